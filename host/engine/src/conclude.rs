@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
@@ -17,9 +16,6 @@ use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::journal::{BlobDigest, Command, Inquiry, JournalError, StepRecord, StepResult, StepState};
 use crate::run::{Signals, Stop};
-
-/// How long all reports together may take to their destinations.
-const DELIVERY: Duration = Duration::from_secs(120);
 
 /// A report: file name and bytes.
 type Report = (String, Vec<u8>);
@@ -117,12 +113,8 @@ impl Engine {
         let written = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
-            written = tokio::time::timeout(DELIVERY, self.deliver(&inquiry, &kept)) => written,
+            written = self.deliver(&inquiry, &kept) => written,
         };
-        let written = written.unwrap_or_else(|_| {
-            let message = format!("not all reports were taken within {} s", DELIVERY.as_secs());
-            Err(EngineError::Destination { path: "reporting.destinations".to_owned(), message })
-        });
         match self.commit(&inquiry.id, finding, kept).await {
             Err(EngineError::Journal(JournalError::Invalid(message))) => {
                 Ok(Some(Stop::NoFinding { message }))

@@ -1,7 +1,7 @@
 //! Writes reports to the folders and object stores that the manifest names. The journal has copies of its own.
 
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures::future::join_all;
@@ -18,6 +18,8 @@ use crate::error::EngineError;
 use crate::journal::Inquiry;
 use crate::signed::signed;
 
+/// How long all reports together may take to their destinations.
+const DELIVERY: Duration = Duration::from_secs(120);
 /// Attempts to upload a report, and the timeout of each part of an attempt.
 const ATTEMPTS: u64 = 4;
 const PATIENCE: Duration = Duration::from_secs(15);
@@ -28,19 +30,29 @@ impl Engine {
     /// # Errors
     /// The first destination that cannot be written to. Its path is as in the manifest: the resolved one may hold a secret.
     pub(crate) async fn deliver(&self, inquiry: &Inquiry, reports: &[KeptReport]) -> Result<(), EngineError> {
-        let mut destinations: Vec<&Destination> = inquiry.plan.reporting.destinations.iter().collect();
+        let of_all =
+            |message| EngineError::Destination { path: "reporting.destinations".to_owned(), message };
+        let mut destinations: Vec<(usize, &Destination)> =
+            inquiry.plan.reporting.destinations.iter().enumerate().collect();
         let mut all = Ok(());
+        let mut left = DELIVERY;
         for (name, digest) in reports {
             if destinations.is_empty() {
                 break;
             }
-            let bytes = Bytes::from(self.journal.blob(digest).await?);
+            let bytes = self.journal.blob(digest).await.map_err(|error| of_all(error.to_string()))?;
+            let bytes = Bytes::from(bytes);
             // Each connection may hold a copy.
             let weight = (bytes.len() * destinations.len()) >> 20;
             let memory = self.runtime.memory();
             let _room = memory.wait(Some(&inquiry.bounds.tenant), weight.min(memory.whole() / 2)).await;
-            let sent = destinations.iter().map(|to| self.deliver_to(inquiry, to, name, &bytes));
-            let mut sent = join_all(sent).await.into_iter();
+            let sent = destinations.iter().map(|to| self.deliver_to(inquiry, *to, name, &bytes));
+            let began = Instant::now();
+            let sent = tokio::time::timeout(left, join_all(sent))
+                .await
+                .map_err(|_| of_all(format!("not all reports were taken within {} s", DELIVERY.as_secs())))?;
+            left = left.saturating_sub(began.elapsed());
+            let mut sent = sent.into_iter();
             destinations.retain(|_| match sent.next() {
                 Some(Err(error)) => {
                     all = std::mem::replace(&mut all, Ok(())).and(Err(error));
@@ -55,7 +67,7 @@ impl Engine {
     async fn deliver_to(
         &self,
         inquiry: &Inquiry,
-        destination: &Destination,
+        (number, destination): (usize, &Destination),
         name: &str,
         report: &Bytes,
     ) -> Result<(), EngineError> {
@@ -64,7 +76,10 @@ impl Engine {
         let written = async {
             match destination {
                 Destination::File { .. } => {
-                    self.write(inquiry, resolver.text(path)?, name.to_owned(), report.clone()).await
+                    // Two destinations may be the same folder.
+                    let partial = format!(".{name}.{}.{number}.partial", inquiry.id);
+                    self.write(inquiry, resolver.text(path)?, (name.to_owned(), partial), report.clone())
+                        .await
                 }
                 Destination::S3 { parameters, .. } => {
                     let keys = resolver.parameters(parameters)?;
@@ -117,15 +132,13 @@ impl Engine {
         &self,
         inquiry: &Inquiry,
         path: String,
-        name: String,
+        (name, partial): (String, String),
         report: Bytes,
     ) -> Result<(), String> {
         let base = inquiry.base_dir.as_ref().map(Path::new);
         let folder =
             self.destination(&path, &inquiry.bounds.tenant, base).map_err(|error| error.to_string())?;
-        let inquiry = inquiry.id.clone();
         tokio::task::spawn_blocking(move || {
-            let partial = format!(".{name}.{inquiry}.partial");
             folder.replace(&name, &partial, &report).map_err(|error| format!("{name} {error}"))
         })
         .await

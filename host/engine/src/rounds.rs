@@ -30,7 +30,8 @@ impl Rounds {
         if self.start(next).saturating_sub(now) <= interval {
             return Due::At(self.start(next));
         }
-        // The clock was set back. Until it is where it was, rounds have their distance from each other.
+        // The clock was set back, so the numbers of rounds are ahead of it. Until it has caught up with them, each round begins one
+        // interval after the last one ended.
         match ended.saturating_add(interval) {
             at if ended <= now && at > now => Due::At(at),
             _ => Due::Now(next),

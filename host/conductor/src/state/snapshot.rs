@@ -82,6 +82,8 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
                 needed_mib = needed >> 20,
                 "the volume has no room for a snapshot, so the log grows on; enlarge the volume"
             );
+            // At least once, as a quota may say no where the volume has room.
+            tokio::time::sleep(ROOM_LOOK).await;
             while !Volume::of(&self.dir)?.has_room_for_accepted(needed) {
                 tokio::time::sleep(ROOM_LOOK).await;
             }
@@ -99,6 +101,8 @@ struct LeavesRoom<'a> {
 impl Write for LeavesRoom<'_> {
     fn write(&mut self, buffer: &[u8]) -> std::io::Result<usize> {
         if Volume::of(self.dir).is_ok_and(|volume| !volume.has_room_for_accepted(buffer.len() as u64)) {
+            // These bytes are needed too. Without them, there would be room at once for all that was written.
+            self.written.fetch_add(buffer.len() as u64, Ordering::Relaxed);
             return Err(ErrorKind::StorageFull.into());
         }
         let written = self.file.write(buffer)?;

@@ -158,6 +158,10 @@ impl Engine {
         // Fetch before taking a place: an API may be slow.
         let wanted = if call.parameters.is_some() { Wanted::Rows } else { Wanted::Access };
         let fetched = self.fetch(inquiry, &attempt.step.name, wanted, patience).await?;
+        let _room = match fetched {
+            Some(_) => None,
+            None => self.place_for_table(inquiry).await,
+        };
         let _place = self.calls.wait(Some(&of.tenant), 1).await;
         let prepared = tokio::time::timeout(patience, self.prepare(attempt, instrument, call, fetched)).await;
         let prepared = prepared.map_err(|_| Failure::WallLimit { limit_ms: milliseconds(patience) })??;

@@ -147,6 +147,13 @@ impl Engine {
         }
     }
 
+    /// A place for reading a file whose rows are written to the disk first, as of a database. `None` if the inquiry reads no such file.
+    pub(crate) async fn place_for_table(&self, inquiry: &Inquiry) -> Option<Share> {
+        let table = inquisitor_substrate::table(inquiry.plan.substrate.as_ref()?).ok()?;
+        table?;
+        Some(self.fetched.places.wait(Some(&inquiry.bounds.tenant), 1).await)
+    }
+
     /// A connection to a server that an inquiry reads from. `certificates` and `identity` are as in [`Trust::new`].
     async fn dial(
         &self,
@@ -195,15 +202,7 @@ impl Engine {
                 secrets.add(asked_with);
                 (Some(rows), Some(place))
             }
-            None => {
-                // The rows of such a file are written to the disk first.
-                let is_table = matches!(inquisitor_substrate::table(&substrate), Ok(Some(_)));
-                let place = match is_table {
-                    true => Some(self.fetched.places.wait(Some(&inquiry.bounds.tenant), 1).await),
-                    false => None,
-                };
-                (self.kept(&substrate, inquiry, step).await?, place)
-            }
+            None => (self.kept(&substrate, inquiry, step).await?, None),
         };
         let opened = self.open(inquiry, substrate, kept, round).await;
         let (source, stops, written) = opened.map_err(|mut failure| {

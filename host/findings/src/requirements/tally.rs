@@ -81,12 +81,15 @@ pub(super) struct Tally {
     roughness: Roughness,
     /// The value before the last one.
     before: Option<f64>,
-    /// The same for the samples that differ from the one before.
+    /// As `roughness`, over the values that differ from the one before them.
     #[serde(default)]
     changes: Roughness,
-    /// The last such value before the current one.
+    /// The value that was shown before the current one.
     #[serde(default)]
     before_change: Option<f64>,
+    /// Changes that led back to the value before the last change.
+    #[serde(default)]
+    returns: u64,
 }
 
 /// Fewer changes of the value do not tell how much it scatters.
@@ -292,6 +295,7 @@ impl Tally {
             before: None,
             changes: Roughness::default(),
             before_change: None,
+            returns: 0,
         }
     }
 
@@ -321,6 +325,7 @@ impl Tally {
         if is_change {
             if let (Some(before), Some(last)) = (self.before_change, self.last) {
                 self.changes.add(before - 2.0 * last.value + sample.value);
+                self.returns += u64::from(before == sample.value);
             }
             self.before_change = self.before;
         }
@@ -419,9 +424,12 @@ impl Tally {
         quartile < (self.step() / 2.0).max(1e-6 * self.changes.quartile(MIN_CHANGES))
     }
 
-    /// Whether samples repeat the one before for longer than the display explains.
+    /// Whether samples repeat the one before for longer than the display explains. A load that is switched on and off has two values
+    /// and no noise.
     fn is_held(&self, quartile: f64) -> bool {
-        self.repeats(quartile) && self.changes.quartile(MIN_CHANGES) > BETWEEN_STEPS * self.step()
+        self.repeats(quartile)
+            && self.changes.quartile(MIN_CHANGES) > BETWEEN_STEPS * self.step()
+            && 2 * self.returns < self.changes.count()
     }
 }
 

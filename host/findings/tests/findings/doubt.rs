@@ -234,6 +234,13 @@ fn noise_is_no_violation_where_a_display_or_a_slow_sensor_hides_it() {
 }
 
 #[test]
+fn a_load_that_is_switched_on_again_and_again_has_no_noise() {
+    let values: Vec<f64> = (0..160).map(|i| if i / 10 % 2 == 0 { 5.0 } else { 12.0 }).collect();
+    let finding = decide(&["a"], &[of_series("a", temperatures(&values, 0.1))], false, 0);
+    assert_eq!(finding.verdict, Verdict::Falsified, "{:?}", finding.reasons);
+}
+
+#[test]
 fn a_short_excursion_is_seen_on_a_coarse_display_and_by_a_slow_sensor() {
     for (step, held) in [(0.5, 1), (1.0, 1), (0.1, 1), (0.0, 6)] {
         assert_eq!(falsified((5.0, 0.2, 0.3), step, held, &[9.0, 11.0, 10.0]), 20, "{step} {held}");

@@ -93,6 +93,8 @@ pub(crate) fn read(
 ) -> Result<Arc<dyn Source>, OpenError> {
     let options = options::read(path, parameters).map_err(OpenError::Parameters)?;
     let end = match is_growing {
+        // Their line ends have two bytes. A half line that is left in is rare there, and the next round reads it whole.
+        true if options.encoding.is_some_and(|encoding| encoding.name().starts_with("UTF-16")) => u64::MAX,
         true => whole_lines(&file)
             .map_err(|error| OpenError::Unavailable { path: path.to_owned(), message: error.to_string() })?,
         false => u64::MAX,
@@ -249,11 +251,11 @@ impl Content {
 }
 
 /// Bytes up to the end of the last whole line. A program that writes through a buffer leaves lines half written, and `-18.4`
-/// looks like `-1` until the rest comes. Compressed text has no lines of its own, and is taken whole.
+/// looks like `-1` until the rest comes. Compressed text has no lines of its own, and those of UTF-16 end with two bytes: both are taken whole.
 fn whole_lines(file: &File) -> io::Result<u64> {
     let mut chunk = [0; 4096];
     let begun = file.read_at(&mut chunk[..GZIP.len()], 0)?;
-    if chunk[..begun] == GZIP {
+    if [GZIP, [0xff, 0xfe], [0xfe, 0xff]].iter().any(|mark| chunk[..begun] == *mark) {
         return Ok(u64::MAX);
     }
     let size = file.metadata()?.len();
@@ -362,6 +364,6 @@ mod tests {
         let long = [b"a\n".as_slice(), &vec![b'x'; 10_000]].concat();
         assert_eq!(whole(&long), 2);
         assert_eq!(whole(&vec![b'x'; 2 * MAX_LINE_BYTES]), u64::MAX);
-        assert_eq!(whole(&GZIP), u64::MAX);
+        assert_eq!((whole(&GZIP), whole(b"\xff\xfet\0\n\0")), (u64::MAX, u64::MAX));
     }
 }

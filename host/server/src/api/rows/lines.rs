@@ -72,7 +72,7 @@ pub(super) fn read(
         return Err(wrong(number as u64 + 1, reason));
     }
     let time = TIMES.into_iter().find(|time| types.contains_key(*time));
-    // What rows without a time are of: their measurement and tags.
+    // Text columns tell what a row is of. Each of its values may come once without a time.
     let mut without_time = HashSet::new();
     let mut lines = Lines { text: String::new(), rows: 0, ignored: 0 };
     let mut take = |mut row: Map<String, Value>| {
@@ -91,8 +91,10 @@ pub(super) fn read(
         if let Some(time) = time
             && !row.contains_key(time)
         {
-            let texts = row.iter().filter(|(name, _)| types.get(*name).is_some_and(|kind| kind == "text"));
-            if !without_time.insert(texts.map(|(name, text)| format!("{name}={text}")).collect::<Vec<_>>()) {
+            let is_text = |name: &String| types.get(name).is_some_and(|kind| kind == "text");
+            let (of, values): (Vec<_>, Vec<_>) = row.iter().partition(|(name, _)| is_text(name));
+            let of: Vec<String> = of.into_iter().map(|(name, text)| format!("{name}={text}")).collect();
+            if !values.into_iter().all(|(name, _)| without_time.insert((of.clone(), name.clone()))) {
                 return Err(Problem::bad_request(format!(
                     "several rows of the same thing have no time, so nobody knows which came when: give each its `{time}`, or send them one by one"
                 )));
@@ -233,6 +235,8 @@ mod tests {
         assert!(twice.contains("give each its `time`"), "{twice}");
         let two = rows(Form::LineProtocol, Precision::Ns, "tank,host=a level=1\ntank,host=b level=2");
         assert_eq!(two.unwrap().rows, 2);
+        let of_two = rows(Form::LineProtocol, Precision::Ns, "room,host=a level=1\nroom,host=a ok=2");
+        assert_eq!(of_two.unwrap().rows, 2);
     }
 
     #[test]
