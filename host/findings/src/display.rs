@@ -17,10 +17,12 @@ const MIN_LONG: usize = 20;
 const MIN_VALUES: usize = 4;
 /// Nor do values that occur less often than this, on average.
 const COMES_AGAIN: usize = 4;
+/// At most one of so many readings may lie between the steps.
+const READINGS_PER_STRAY: usize = 100;
 /// First digits of round steps below one: decimal ones, and halves of them as digital sensors have.
 const ROUND: [f64; 6] = [1.25, 2.0, 2.5, 5.0, 6.25, 10.0];
-/// A display shows at least one value of so many steps. Two states of a switch are smaller multiples.
-const MIN_MULTIPLE: f64 = 5.0;
+/// A display shows at least one value of more than one step. A switch has only 0 and 1.
+const MIN_MULTIPLE: f64 = 1.5;
 
 /// The step of the display that showed these readings, which are in time order; zero if they show none.
 pub(crate) fn step(readings: &[f64]) -> f64 {
@@ -29,7 +31,16 @@ pub(crate) fn step(readings: &[f64]) -> f64 {
     }
     let mut values = readings.to_vec();
     values.sort_unstable_by(f64::total_cmp);
-    values.dedup();
+    let runs = || values.chunk_by(|a, b| a == b);
+    let all: Vec<f64> = runs().map(|run| run[0]).collect();
+    let repeated: Vec<f64> = runs().filter(|run| run.len() > 1).map(|run| run[0]).collect();
+    // A few values that were filled in by hand, or interpolated, do not make a display finer.
+    let has_strays = (1..=readings.len() / READINGS_PER_STRAY).contains(&(all.len() - repeated.len()));
+    step_of(&all, readings).max(if has_strays { step_of(&repeated, readings) } else { 0.0 })
+}
+
+/// The step between these distinct values, which are ascending.
+fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     let steps = || values.windows(2).map(|pair| pair[1] - pair[0]);
     let Some(step) = steps().reduce(f64::min) else { return 0.0 };
     let is_multiple = |distance: f64| (distance / step - (distance / step).round()).abs() < 1e-3;
@@ -37,7 +48,7 @@ pub(crate) fn step(readings: &[f64]) -> f64 {
     let changes = readings.windows(2).map(|pair| (pair[1] - pair[0]).abs());
     let changes: Vec<f64> = changes.filter(|change| *change > 0.0).collect();
     let is_slow = numeric::median(&changes).is_some_and(|change| change < 1.5 * step);
-    if !is_slow || !steps().all(is_multiple) {
+    if !steps().all(is_multiple) {
         return 0.0;
     }
     let is_long = readings.len() >= MIN_LONG
@@ -46,7 +57,8 @@ pub(crate) fn step(readings: &[f64]) -> f64 {
     let looks_shown = is_round(step)
         && values.iter().all(|value| is_multiple(*value))
         && values.iter().any(|value| value.abs() >= MIN_MULTIPLE * step);
-    if is_long || looks_shown { step } else { 0.0 }
+    // Two of the three signs are enough.
+    if u8::from(is_slow) + u8::from(is_long) + u8::from(looks_shown) >= 2 { step } else { 0.0 }
 }
 
 /// Whether displays have such steps. From one on, only powers of ten count: values that are 2 or 5 apart are most often
@@ -72,6 +84,7 @@ mod tests {
             (vec![7.0, 7.5], 0.5),
             (vec![6.8, 7.0], 0.2),
             (vec![6.0, 7.0], 1.0),
+            (vec![3.0, 4.0], 1.0),
             (vec![6.75, 7.0, 7.25], 0.25),
             (vec![3.0, 4.0, 5.0, 6.0, 7.0], 1.0),
             (vec![21.3, 21.4, 21.5], 0.1),
@@ -101,5 +114,12 @@ mod tests {
         ] {
             assert_eq!(step(&readings), 0.0, "{readings:?}");
         }
+    }
+
+    #[test]
+    fn neither_a_stray_value_nor_a_fast_course_hides_whole_degrees() {
+        let slow = shown(&[5.0, 6.0, 7.0]).repeat(10);
+        assert_eq!(step(&[slow.as_slice(), &[5.5], &slow].concat()), 1.0);
+        assert_eq!(step(&[7.0, 5.0, 3.0, 4.0, 6.0].repeat(30)), 1.0);
     }
 }

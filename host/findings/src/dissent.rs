@@ -161,13 +161,16 @@ const ONE_ROOM: f64 = 30.0;
 const ONE_SCALE: f64 = 10.0;
 
 /// Whether an excluded value beyond the limits is near enough to the accepted readings to be true, as from an open
-/// door. `accepted` holds the least and the greatest of these.
+/// door. `accepted` holds the least and the greatest of these. An overload says that the value was large, which may be true.
 pub(crate) fn may_be_true(
     value: f64,
     accepted: (f64, f64),
     unit: &str,
     (least, greatest): (f64, f64),
 ) -> bool {
+    if crate::reading::is_overload(value) {
+        return true;
+    }
     let nearest = value.clamp(accepted.0, accepted.1);
     if let Ok(kelvin) = Converter::between(unit, "K") {
         return (kelvin.value(value) - kelvin.value(nearest)).abs() <= ONE_ROOM;

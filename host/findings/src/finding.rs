@@ -315,6 +315,9 @@ pub struct SubjectFinding {
     pub probability: Option<f64>,
     /// Width of the guard band at the limits.
     pub guard_band: Option<f64>,
+    /// The last value that was seen.
+    #[serde(default)]
+    pub latest: Option<f64>,
     /// The least value that was seen.
     pub least: Option<Extreme>,
     /// The greatest value that was seen.

@@ -352,7 +352,11 @@ impl Trace {
         if rounding == 0.0 {
             return 0.0;
         }
-        let values: Vec<f64> = self.points.iter().map(|point| point.value).collect();
+        // The outer tenths are winsorized: a few spikes do not make the other readings scatter.
+        let mut values: Vec<f64> = self.points.iter().map(|point| point.value).collect();
+        values.sort_unstable_by(f64::total_cmp);
+        let (low, high) = (values[values.len() / 10], values[values.len() - 1 - values.len() / 10]);
+        values.iter_mut().for_each(|value| *value = value.clamp(low, high));
         let variance = Spread::of(&values).and_then(|spread| spread.variance()).unwrap_or(0.0);
         let step = rounding.powi(2) * 12.0;
         // A value between two steps of the display shows both without any scatter.

@@ -346,6 +346,13 @@ fn intake<'a>(
             judged.exclude(row, magnitude, None);
             continue;
         }
+        if crate::reading::is_overload(table.raw[i]) {
+            // It is beyond the limits in any unit.
+            table.value[i] = table.raw[i];
+            let rule = judged.rule(None, "the instrument is not overloaded (9.9E37)");
+            judged.exclude(row, rule, None);
+            continue;
+        }
         let stated = table.raw_uncertainty[i];
         if !stated.is_nan() && !(0.0..=MAX_MAGNITUDE).contains(&stated) {
             judged.exclude(row, uncertainty, None);

@@ -4,6 +4,7 @@ use super::limits::Limits;
 use super::tally::{Sample, Tally};
 use crate::dissent::{self, Dissent};
 use crate::finding::BudgetLine;
+use crate::reading::is_overload;
 
 /// The period that is judged. The old memory covers the time up to `known_until`; the next one will cover the time up
 /// to `settled`.
@@ -48,7 +49,7 @@ pub(super) enum Step {
 }
 
 impl Step {
-    const fn time(&self) -> i64 {
+    pub(super) const fn time(&self) -> i64 {
         match self {
             Self::Sample(sample, _) | Self::Between(sample) => sample.time,
             Self::Lost(time) => *time,
@@ -98,13 +99,15 @@ impl Course {
             }
         }
         let mut kept = kept.unwrap_or_else(|| tally.clone());
-        for (time, _, may_be_true) in self.contradicting.iter().filter(|(time, ..)| is_new(*time)) {
+        for (time, value, may_be_true) in self.contradicting.iter().filter(|(time, ..)| is_new(*time)) {
             let is_settled = usize::from(is_settled(*time));
             tally.contradicting += 1;
             kept.contradicting += is_settled;
             if *may_be_true {
                 tally.possibly_true += 1;
                 kept.possibly_true += is_settled;
+                tally.has_overload |= is_overload(*value);
+                kept.has_overload |= is_settled > 0 && is_overload(*value);
             }
         }
         for one in self.dissent.iter().filter(|one| is_new(one.time)) {

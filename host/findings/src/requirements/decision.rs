@@ -25,6 +25,9 @@ pub(super) fn conclude(
     if tally.samples == 0 {
         let why = dissent::in_words(&tally.dissenters, course.max_faulty, unit);
         let why = why.unwrap_or_else(|| match course.silent.as_slice() {
+            [] if course.steps.first().is_some_and(|first| first.time() > tally.until) => {
+                "all its readings are dated after the period: is its clock ahead?".to_owned()
+            }
             [] if !course.steps.is_empty() => {
                 "at no moment did enough instruments give a usable reading".to_owned()
             }
@@ -53,6 +56,7 @@ pub(super) fn conclude(
         && tally.unassessed == 0
         && tally.possibly_true == 0
         && tally.late == 0
+        && tally.ahead.is_none()
         && tally.ambiguous.is_none()
         && dissent::are_outvoted(&tally.dissenters, course.max_faulty)
     {
@@ -127,8 +131,14 @@ pub(super) fn conclude(
     if tally.late > 0 {
         let readings = if tally.late == 1 { "a reading" } else { "readings" };
         reasons.push(format!(
-            "{readings} beyond the limits came after that time had been judged ({})",
+            "{readings} near or beyond the limits came after that time had been judged ({})",
             tally.late
+        ));
+    }
+    if let Some(time) = tally.ahead {
+        reasons.push(format!(
+            "a reading near or beyond the limits came before its time, {}: is a clock ahead?",
+            format::time(time)
         ));
     }
     if !course.silent.is_empty() {
@@ -158,6 +168,7 @@ pub(super) fn conclude(
         reasons,
         probability: accuracy_is_known.then_some(judgement.probability),
         guard_band: guard.filter(|_| accuracy_is_known && limits.risk.is_some()),
+        latest: tally.last.map(|last| last.value),
         least: extreme(tally.least),
         greatest: extreme(tally.greatest),
         assessed: tally.assessed,
@@ -193,6 +204,7 @@ fn contradiction(course: &Course, tally: &Tally, unit: &str, reasons: &mut Vec<S
     let (readings, lie) = if tally.contradicting == 1 { ("reading", "lies") } else { ("readings", "lie") };
     let may_be_true = match (tally.possibly_true, tally.contradicting) {
         (0, _) => "",
+        _ if tally.has_overload => "; an instrument was overloaded, so nobody knows how large the value was",
         (_, 1) => {
             "; it may be true: it is close to the other readings, and no second instrument contradicts it"
         }
@@ -215,6 +227,7 @@ pub(super) fn unseen(name: &str, reasons: Vec<String>) -> SubjectFinding {
         reasons,
         probability: None,
         guard_band: None,
+        latest: None,
         least: None,
         greatest: None,
         assessed: 0,

@@ -23,6 +23,7 @@ mod course;
 mod decision;
 mod limits;
 mod tally;
+mod untimely;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,6 +35,7 @@ use self::course::{Course, Period, Step};
 use self::decision::{conclude, unseen};
 use self::limits::Limits;
 use self::tally::{Sample, Tally};
+use self::untimely::Judging;
 use crate::arbitration::{self, Quorum};
 use crate::axioms::{Judged, refutes};
 use crate::belief::Departures;
@@ -280,12 +282,18 @@ impl Evidence<'_, '_> {
                 let id = self.table.instruments[trace.instrument as usize];
                 name == CONSENSUS || id == self.table.witness(&asked.quantity, name)
             };
-            let late: usize =
-                seen.iter().filter(is_its).map(|trace| self.late(trace, memory, period, &limits)).sum();
             let (mut kept, mut tally) =
                 course.summarize(&limits, period, before(name), &self.table.instruments);
-            kept.late += late;
-            tally.late += late;
+            for trace in seen.iter().filter(is_its) {
+                let judging = Judging { plan: self.plan, table: self.table, trace, limits: &limits, period };
+                let late = judging.late(&memory.called, &memory.heard);
+                kept.late += late;
+                tally.late += late;
+                let ahead = self.clock.and_then(|_| judging.ahead(asked.until));
+                tally.ahead = tally.ahead.or(ahead);
+                // A reading that is a little ahead is judged when its time has come. Others may be forgotten before.
+                kept.ahead = kept.ahead.or(ahead.filter(|time| time.abs_diff(until) > trace.max_gap));
+            }
             finding.subjects.push(conclude(name, &limits, unit, &course, &tally));
             courses.insert(name.to_owned(), kept);
         };
@@ -356,35 +364,6 @@ impl Evidence<'_, '_> {
             (until, _) => until.or(now).unwrap_or(from),
         };
         (from, until.max(from))
-    }
-
-    /// How many moments of the period got a reading beyond the limits only after they had been judged. Rows may be
-    /// pushed late.
-    fn late(&self, trace: &Trace, memory: &Memory, period: Period, limits: &Limits) -> usize {
-        let called = memory.called.get(self.table.instruments[trace.instrument as usize]);
-        let Some((settled, called)) = memory.settled.zip(called) else { return 0 };
-        let is_known = |point: &&Point| {
-            let source = self.table.source[point.row as usize] as usize;
-            self.table.sources[source].0.time <= *called
-        };
-        // Without any of the judged readings, a late reading cannot be told from one that is read again.
-        if !trace.points.iter().any(|point| is_known(&point)) {
-            return 0;
-        }
-        let is_late = |moment: &&[Point]| {
-            let known = || moment.iter().filter(is_known).map(|point| point.value);
-            let least = known().fold(f64::INFINITY, f64::min);
-            let greatest = known().fold(f64::NEG_INFINITY, f64::max);
-            // A reading that is read again repeats a known value.
-            moment.iter().any(|point| {
-                limits.beyond(point.value).is_some() && !(least..=greatest).contains(&point.value)
-            })
-        };
-        let moments = trace.points.chunk_by(|a, b| a.time == b.time);
-        let judged = moments.filter(|moment| {
-            moment[0].time <= settled && (period.from..=period.until).contains(&moment[0].time)
-        });
-        judged.filter(is_late).count()
     }
 
     fn alone(&self, quantity: Option<u32>, trace: Option<&Trace>, limits: &Limits) -> Course {

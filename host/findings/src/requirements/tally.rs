@@ -67,6 +67,12 @@ pub(super) struct Tally {
     /// Samples beyond the limits that came after their time had been judged.
     #[serde(default)]
     pub(super) late: usize,
+    /// The time of a sample beyond the limits that came before its time.
+    #[serde(default)]
+    pub(super) ahead: Option<i64>,
+    /// Whether one of the samples that may be true is an overload.
+    #[serde(default)]
+    pub(super) has_overload: bool,
     /// The first moment of which one instrument has two different readings.
     #[serde(default)]
     pub(super) ambiguous: Option<i64>,
@@ -286,6 +292,8 @@ impl Tally {
             contradicting: 0,
             possibly_true: 0,
             late: 0,
+            ahead: None,
+            has_overload: false,
             ambiguous: None,
             sides: limits.sides.iter().map(side).collect(),
             kinetic: vec![kinetic; limits.kinetic.len()],
@@ -407,10 +415,15 @@ impl Tally {
     /// read more often than it measures.
     pub(super) fn longest_run(&self) -> u32 {
         let is_held = self.is_held(self.roughness.quartile(0));
-        let runs = self
-            .sides
-            .iter()
-            .map(|side| if is_held { side.longest_run_of_changes } else { side.longest_run });
+        let runs = self.sides.iter().map(|side| {
+            if !is_held {
+                return side.longest_run;
+            }
+            // A value that stays for several times as long as others was measured several times.
+            let usual = self.samples.saturating_sub(side.longest_run.into()).div_ceil(self.changes.count());
+            let usual = u32::try_from(usual).unwrap_or(u32::MAX).max(1);
+            side.longest_run_of_changes.max(side.longest_run / usual)
+        });
         runs.max().unwrap_or(0)
     }
 

@@ -246,3 +246,53 @@ fn a_short_excursion_is_seen_on_a_coarse_display_and_by_a_slow_sensor() {
         assert_eq!(falsified((5.0, 0.2, 0.3), step, held, &[9.0, 11.0, 10.0]), 20, "{step} {held}");
     }
 }
+
+#[test]
+fn an_overload_confirms_nothing_unless_others_saw_that_all_was_well() {
+    let mut overloaded = steady(5.0);
+    overloaded.values[50] = 9.9e37;
+    let observed = [of_series("a", overloaded), of_series("b", steady(5.01)), of_series("c", steady(5.02))];
+    let alone = decide(&["a"], &observed[..1], false, 0);
+    assert_eq!(alone.verdict, Verdict::Inconclusive);
+    assert!(alone.reasons[0].contains("overloaded"), "{:?}", alone.reasons);
+    assert!((alone.estimates[0].value - 5.0).abs() < 0.1);
+    assert_eq!(decide(&["a", "b", "c"], &observed, false, 1).verdict, Verdict::Verified);
+}
+
+#[test]
+fn a_doubtful_reading_that_comes_after_its_time_or_before_it_confirms_nothing() {
+    let mut plan = plan(&["a"]);
+    let max_gap = Some(200 * MINUTE.unsigned_abs());
+    plan.requirements =
+        vec![Requirement { of: Some(Subject::EachInstrument), max_gap, ..strict_consensus() }];
+    plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
+    let clock = Clock { since: START, now: steady(5.0).times[90] };
+    // Most of the time was judged while nothing had come.
+    let (_, memory) = conclude_running(&plan, &[], &[], clock, &Memory::default());
+    for (at, why) in [(10, "came after that time"), (95, "came before its time")] {
+        for (value, is_doubtful) in [(5.1, false), (7.99, true), (20.0, true)] {
+            let mut series = steady(5.0);
+            series.values[at] = value;
+            let observed = [Observed { time: clock.now, ..of_series("a", series) }];
+            let (finding, _) = conclude_running(&plan, &observed, &[], clock, &memory);
+            let told = (finding.verdict == Verdict::Inconclusive, finding.reasons[0].contains(why));
+            assert_eq!(told, (is_doubtful, is_doubtful), "{value} at {at}: {:?}", finding.reasons);
+        }
+    }
+}
+
+#[test]
+fn hours_at_one_value_are_no_noise_of_a_slow_sensor() {
+    let cycling = (0..144).flat_map(|i| [5.0 + 1.5 * (f64::from(i) * 2.1).sin(); 10]);
+    let values: Vec<f64> = cycling.chain([9.5; 600]).collect();
+    let finding = decide(&["a"], &[of_series("a", temperatures(&values, 0.1))], false, 0);
+    assert_eq!(finding.verdict, Verdict::Falsified, "{:?}", finding.reasons);
+}
+
+#[test]
+fn a_spike_does_not_make_the_mean_of_a_coarse_display_finer() {
+    let mut values: Vec<f64> = normal(1).take(1000).map(|noise| (6.37 + 0.07 * noise).round()).collect();
+    values[500] = 30.0;
+    let finding = decide(&["a"], &[of_series("a", temperatures(&values, 0.05))], false, 0);
+    assert!(finding.estimates[0].expanded_uncertainty > Some(0.37), "{:?}", finding.estimates[0].budget);
+}

@@ -53,7 +53,11 @@ fn remarks(estimate: &Estimate) -> String {
         remarks.push(match estimate.contributions.as_slice() {
             // Nobody can say which of two is wrong.
             [one, other] => {
-                let difference = difference(farthest.difference.abs());
+                // Each one's distance from the estimate is a fixed part of their distance from each other.
+                let apart = (one.difference - other.difference).abs();
+                let uncertainty =
+                    farthest.difference_uncertainty.map(|own| own * apart / farthest.difference.abs());
+                let difference = format::plus_minus(apart, uncertainty, unit);
                 format!("{} and {} differ by {difference}", name(&one.instrument), name(&other.instrument))
             }
             _ => {
