@@ -103,7 +103,7 @@ pub fn row(topic: &str, message: &[u8], received: &str) -> Result<Vec<u8>, Strin
             BTreeMap::from([("value".to_owned(), value.map_err(|error| error.to_string())?)])
         }
     };
-    for (name, text) in [("topic", topic), ("received", received)] {
+    for (name, text) in [(file::TOPIC, topic), ("received", received)] {
         members.insert(name.to_owned(), to_raw_value(text).map_err(|error| error.to_string())?);
     }
     let mut row = serde_json::to_vec(&members).map_err(|error| error.to_string())?;
@@ -125,7 +125,7 @@ pub(crate) fn of_file(parameters: &Parameters) -> Parameters {
     let mut parameters = parameters.clone();
     parameters.retain(|name, _| !OWN.contains(&name.as_str()));
     if let Some(types) = parameters.get_mut("types").and_then(Value::as_object_mut) {
-        types.entry("topic").or_insert_with(|| "text".into());
+        types.entry(file::TOPIC).or_insert_with(|| "text".into());
         types.entry("received").or_insert_with(|| "timestamp".into());
     }
     parameters.insert("format".to_owned(), "jsonl".into());

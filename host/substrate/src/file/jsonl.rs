@@ -4,12 +4,12 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::fmt;
 
-use serde::de::{Deserialize, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
+use serde::de::{Deserialize, Deserializer, Error as _, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
 use super::field::{FieldReader, Inference, integer, refusal};
 use super::lines::{Input, Lines, malformed};
 use super::options::Options;
-use super::{MAX_COLUMNS, SAMPLE_ROWS, SchemaColumn};
+use super::{MAX_COLUMNS, SAMPLE_ROWS, SchemaColumn, TOPIC};
 use crate::batch::{ColumnType, SourceError};
 use crate::cell::Cell;
 use crate::parameters::shown;
@@ -22,13 +22,15 @@ enum Member {
     Integer(i64),
     Number(f64),
     Text(String),
+    /// A list or an object. An error only in a column that is read.
+    Nested,
 }
 
 impl Member {
     /// The value as a field of delimited text would have it.
     fn text(&self) -> Cow<'_, str> {
         match self {
-            Self::Null => Cow::Borrowed(""),
+            Self::Null | Self::Nested => Cow::Borrowed(""),
             Self::Boolean(flag) => Cow::Owned(flag.to_string()),
             Self::Integer(integer) => Cow::Owned(integer.to_string()),
             Self::Number(number) => Cow::Owned(number.to_string()),
@@ -39,7 +41,7 @@ impl Member {
     /// Values of different sorts in one column are an error unless its type is declared. Null has no sort.
     fn sort(&self) -> Option<&'static str> {
         match self {
-            Self::Null => None,
+            Self::Null | Self::Nested => None,
             Self::Boolean(_) => Some("a truth value"),
             Self::Integer(_) | Self::Number(_) => Some("a number"),
             Self::Text(_) => Some("text"),
@@ -54,9 +56,6 @@ impl<'de> Deserialize<'de> for Member {
 }
 
 struct MemberVisitor;
-
-/// What is said of arrays and objects inside a row.
-const NESTED: &str = "is nested; rows hold plain values only";
 
 impl<'de> Visitor<'de> for MemberVisitor {
     type Value = Member;
@@ -94,12 +93,12 @@ impl<'de> Visitor<'de> for MemberVisitor {
         Ok(Member::Text(text))
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, _: A) -> Result<Member, A::Error> {
-        Err(A::Error::custom(NESTED))
+    fn visit_seq<A: SeqAccess<'de>>(self, list: A) -> Result<Member, A::Error> {
+        IgnoredAny.visit_seq(list).map(|_| Member::Nested)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, _: A) -> Result<Member, A::Error> {
-        Err(A::Error::custom(NESTED))
+    fn visit_map<A: MapAccess<'de>>(self, object: A) -> Result<Member, A::Error> {
+        IgnoredAny.visit_map(object).map(|_| Member::Nested)
     }
 }
 
@@ -275,6 +274,7 @@ impl Records for JsonLines {
         let (name, kind) = &self.columns[column];
         let cell = match (kind, &self.row[column]) {
             (_, Member::Null) => Ok(Cell::Absent),
+            (_, Member::Nested) => Err("is nested; a column holds plain values only".to_owned()),
             (_, member @ (Member::Integer(_) | Member::Number(_)))
                 if !self.fields.null_values.is_empty() && self.fields.is_absent(member.text().as_bytes()) =>
             {
@@ -299,6 +299,16 @@ impl Records for JsonLines {
                 .ok_or_else(|| refusal(*kind, &member.text())),
             (_, member) => Err(refusal(*kind, &member.text())),
         };
-        cell.map_err(|why| malformed(self.lines.number(), format_args!("column {} {why}", shown(name))))
+        cell.map_err(|why| {
+            // Nobody can look up a line among the messages of a broker.
+            let topic = self
+                .positions
+                .get(TOPIC)
+                .map(|topic| format!(" (topic {})", shown(&self.row[*topic].text())));
+            malformed(
+                self.lines.number(),
+                format_args!("column {} {why}{}", shown(name), topic.unwrap_or_default()),
+            )
+        })
     }
 }

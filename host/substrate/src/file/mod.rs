@@ -61,6 +61,8 @@ pub const MAX_LINE_BYTES: usize = 1 << 20;
 pub const MAX_COLUMNS: usize = 1024;
 /// Lines that `skip_rows` may skip: a preamble, not a position in the data.
 pub const MAX_SKIPPED_ROWS: u64 = 1_000_000;
+/// The column that says where a message of a broker was published.
+pub(crate) const TOPIC: &str = "topic";
 /// Rows that are looked at for times.
 const LOOKED_AT: usize = 20;
 /// Characters of a time at most.
@@ -171,11 +173,17 @@ impl FileSource {
 /// Whether a text is mostly digits and has a time of day, as `20.10.2026 22:05` or `22:05:10`. Addresses of devices have more colons.
 fn shows_clock(text: &str) -> bool {
     let count = |of: fn(&u8) -> bool| text.bytes().filter(of).count();
-    let is_clock = |window: &[u8]| matches!(window, [b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9']);
+    // `10.0.0.7:5025` is an address with a port.
+    let is_clock = |(colon, _)| {
+        let (hour, minutes) = text.as_bytes().split_at(colon);
+        matches!(hour, [.., b'0'..=b'9'])
+            && hour.iter().rfind(|byte| !byte.is_ascii_digit()) != Some(&b'.')
+            && matches!(minutes, [b':', b'0'..=b'5', b'0'..=b'9', rest @ ..] if !rest.first().is_some_and(u8::is_ascii_digit))
+    };
     text.len() <= MAX_TIME
         && (1..=3).contains(&count(|byte| *byte == b':'))
         && count(u8::is_ascii_digit) > count(u8::is_ascii_alphabetic)
-        && text.as_bytes().windows(4).any(is_clock)
+        && text.match_indices(':').any(is_clock)
 }
 
 /// The columns with their declared types and units.
@@ -365,5 +373,11 @@ mod tests {
         assert_eq!(whole(&long), 2);
         assert_eq!(whole(&vec![b'x'; 2 * MAX_LINE_BYTES]), u64::MAX);
         assert_eq!((whole(&GZIP), whole(b"\xff\xfet\0\n\0")), (u64::MAX, u64::MAX));
+    }
+
+    #[test]
+    fn an_address_with_a_port_is_no_time() {
+        assert!(["20.10.2026 22:05", "7:05", "22:05:10.5"].into_iter().all(shows_clock));
+        assert!(!["10.0.0.7:5025", "10.0.0.7:22", "plc1:502"].into_iter().any(shows_clock));
     }
 }
