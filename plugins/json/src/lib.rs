@@ -144,6 +144,8 @@ impl Instrument for Document {
         // A document that is too large to store is requested again.
         if let Err(error) = context.store_state(&serde_json::to_vec(&last)?) {
             log::debug!("the document is not kept: {error}");
+            let without = Last { url: last.url, seen: last.seen, ..Last::default() };
+            context.store_state(&serde_json::to_vec(&without)?)?;
         }
         Ok(observation)
     }

@@ -16,7 +16,7 @@ use inquisitor_sdk::{
 };
 
 use blocks::Block;
-use parameters::{Parameters, Register};
+use parameters::{Kind, Parameters, Register};
 use protocol::Device;
 
 struct Modbus {
@@ -94,11 +94,19 @@ fn reading(register: &Register, block: &Block, data: &[u8]) -> Option<Reading> {
     let bytes = data.get(2 * at..2 * (at + usize::from(register.kind.words())))?;
     let held = register.kind.number(bytes, register.word_order);
     let value = held * register.scale + register.offset;
-    if !value.is_finite() || register.invalid.contains(&held) {
+    // 32 bits cannot hold -999.9 as exactly as the manifest writes it.
+    let is_held =
+        |mark: &f64| if register.kind == Kind::Float32 { *mark as f32 == held as f32 } else { *mark == held };
+    if !value.is_finite() || register.invalid.iter().any(is_held) {
         return None;
     }
     let mut reading = Reading::of(register.quantity.as_str(), value).unit(register.unit.as_str());
-    reading.uncertainty = register.accuracy.and_then(|accuracy| accuracy.uncertainty(value));
+    // A whole number is off by up to half a step, however good the sensor is (GUM F.2.2.1).
+    let step =
+        if matches!(register.kind, Kind::Float32 | Kind::Float64) { 0.0 } else { register.scale.abs() };
+    let stated = register.accuracy.and_then(|accuracy| accuracy.uncertainty(value));
+    reading.uncertainty =
+        stated.map(|stated| if stated > 0.0 { stated.max(step / 12.0_f64.sqrt()) } else { stated });
     Some(reading)
 }
 

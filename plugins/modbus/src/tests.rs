@@ -144,3 +144,21 @@ fn wrong_parameters_say_what_to_write() {
         }
     }
 }
+
+#[test]
+fn a_mark_for_no_value_is_known_in_32_bits() {
+    let mut registers = temperature();
+    registers[0]["invalid"] = json!([-999.9]);
+    assert!(
+        bench(registers, |request| answer(request, &(-999.9_f32).to_be_bytes()).into())
+            .observe(json!({}))
+            .is_err()
+    );
+}
+
+#[test]
+fn a_whole_number_is_no_more_accurate_than_its_step() {
+    let registers = json!([{ "at": 0, "quantity": "temperature", "unit": "Cel", "accuracy": 0.2 }]);
+    let observation = bench(registers, |request| answer(request, &[0, 7]).into()).observe(json!({})).unwrap();
+    assert_eq!(observation.readings()[0].uncertainty, Some(1.0 / 12.0_f64.sqrt()));
+}

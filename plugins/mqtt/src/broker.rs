@@ -17,6 +17,9 @@ pub(crate) struct Broker {
     address: String,
     /// Whether the broker has confirmed the subscription.
     is_subscribed: bool,
+    /// Whether the connection broke, or a packet was left half read.
+    pub(crate) is_broken: bool,
+    timeout: Duration,
 }
 
 pub(crate) struct Message {
@@ -36,7 +39,13 @@ struct Packet {
 impl Broker {
     pub(crate) fn connect(parameters: &Parameters, context: &Context) -> Result<Self, Error> {
         let connection = tcp::connect(context, &parameters.address, seconds(parameters.timeout))?;
-        let mut broker = Self { connection, address: parameters.address.clone(), is_subscribed: false };
+        let mut broker = Self {
+            connection,
+            address: parameters.address.clone(),
+            is_subscribed: false,
+            is_broken: false,
+            timeout: seconds(parameters.timeout),
+        };
         let mut flags = 0b10;
         // Every broker must accept an id of 23 letters and digits.
         let mut payload = text(&format!("inquisitor{:013x}", context.random().u64() >> 12))?;
@@ -46,7 +55,7 @@ impl Broker {
                 payload.extend(text(value)?);
             }
         }
-        // Protocol name and level. No keep-alive, because the connection is short.
+        // Protocol name and level. No keep-alive: nothing runs between two rounds.
         let mut body = b"\0\x04MQTT\x04".to_vec();
         body.extend([flags, 0, 0]);
         body.extend(payload);
@@ -60,13 +69,31 @@ impl Broker {
     }
 
     /// Subscribe to topics. The broker's confirmation may arrive after the first messages.
-    pub(crate) fn subscribe<'a>(&mut self, topics: impl Iterator<Item = &'a str>) -> Result<(), Error> {
+    pub(crate) fn subscribe(&mut self, parameters: &Parameters) -> Result<(), Error> {
+        self.is_subscribed = false;
         let mut body = SUBSCRIPTION.to_vec();
-        for topic in topics {
-            body.extend(text(topic)?);
+        for topic in &parameters.topics {
+            body.extend(text(&topic.topic)?);
             body.push(0);
         }
         self.send(0x82, &body)
+    }
+
+    /// Subscribe again, and return the messages that came since the last round: all before the broker's confirmation, but
+    /// no more than `most`. The broker sends retained messages again (MQTT 3.1.1, 3.8.4).
+    pub(crate) fn resume(&mut self, parameters: &Parameters, most: usize) -> Vec<Message> {
+        let mut waiting = Vec::new();
+        self.connection.set_timeout(self.timeout);
+        // What came before the connection broke can still be read.
+        let _ = self.subscribe(parameters);
+        while !self.is_subscribed && waiting.len() < most {
+            let Ok(message) = self.packet().map_err(Error::from).and_then(|packet| self.take(packet)) else {
+                break;
+            };
+            waiting.extend(message);
+        }
+        self.is_broken = !self.is_subscribed;
+        waiting
     }
 
     /// The next message; `None` if none came in time. If the connection breaks after the subscription, earlier
@@ -75,41 +102,43 @@ impl Broker {
         if wait.is_zero() {
             return self.end();
         }
-        self.connection.set_timeout(wait);
         loop {
+            self.connection.set_timeout(wait);
             let packet = match self.packet() {
                 Ok(packet) => packet,
                 Err(error) if error.kind() == ErrorKind::TimedOut => return self.end(),
                 Err(error) if self.is_subscribed && error.kind() != ErrorKind::InvalidData => {
                     log::warn!("stopped listening: {error}");
+                    self.is_broken = true;
                     return Ok(None);
                 }
                 Err(error) => return Err(error.into()),
             };
-            let Some(body) = packet.body else {
-                log::warn!("skipped a message of more than {MAX_MESSAGE} bytes");
-                continue;
-            };
-            match packet.kind {
-                3 => {
-                    let message = message(packet.flags, body);
-                    return message.map(Some).ok_or_else(|| self.lie("sent a message that breaks off"));
-                }
-                9 if body.get(2..).is_some_and(|codes| codes.contains(&0x80)) => {
-                    return Err(Error::failed(format!(
-                        "{} refuses a topic; may this user listen to it?",
-                        self.address
-                    )));
-                }
-                9 => self.is_subscribed = true,
-                _ => return Err(self.lie("sent what no broker sends to a listener")),
+            if let Some(message) = self.take(packet)? {
+                return Ok(Some(message));
             }
         }
     }
 
-    /// Disconnect. A lost packet does no harm: the connection closes anyway.
-    pub(crate) fn leave(&mut self) {
-        let _ = self.send(0xe0, &[]);
+    /// The message in a packet; `None` if it is something else that a broker may send.
+    fn take(&mut self, packet: Packet) -> Result<Option<Message>, Error> {
+        let Some(body) = packet.body else {
+            log::warn!("skipped a message of more than {MAX_MESSAGE} bytes");
+            return Ok(None);
+        };
+        match packet.kind {
+            3 => message(packet.flags, body)
+                .map(Some)
+                .ok_or_else(|| self.lie("sent a message that breaks off")),
+            9 if body.get(2..).is_some_and(|codes| codes.contains(&0x80)) => {
+                Err(Error::failed(format!("{} refuses a topic; may this user listen to it?", self.address)))
+            }
+            9 => {
+                self.is_subscribed = true;
+                Ok(None)
+            }
+            _ => Err(self.lie("sent what no broker sends to a listener")),
+        }
     }
 
     fn end(&self) -> Result<Option<Message>, Error> {
@@ -133,6 +162,12 @@ impl Broker {
 
     fn packet(&mut self) -> io::Result<Packet> {
         let header = self.connection.bytes(1)?[0];
+        // A packet that has begun may end after the window.
+        self.connection.set_timeout(self.timeout);
+        self.rest_of_packet(header).inspect_err(|_| self.is_broken = true)
+    }
+
+    fn rest_of_packet(&mut self, header: u8) -> io::Result<Packet> {
         let mut length = 0;
         for digit in 0.. {
             let byte = self.connection.bytes(1)?[0];

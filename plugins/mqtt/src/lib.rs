@@ -27,6 +27,8 @@ const MAX_MESSAGES: usize = 50_000;
 
 struct Mqtt {
     parameters: Parameters,
+    /// The connection of the round before, and when that ended, in nanoseconds since the Unix epoch.
+    kept: Option<(Broker, i64)>,
 }
 
 /// The result for a topic in one observation.
@@ -35,6 +37,8 @@ struct Heard {
     readings: u32,
     /// Why the last message gave no reading.
     problem: Option<String>,
+    /// The same for a retained message. It matters only if nothing else came.
+    retained: Option<String>,
 }
 
 impl Instrument for Mqtt {
@@ -49,53 +53,91 @@ impl Instrument for Mqtt {
 
     fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
         parameters.check()?;
-        Ok(Self { parameters })
+        Ok(Self { parameters, kept: None })
     }
 
     fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
         let window = seconds(self.parameters.window);
         check_window(window, context)?;
-        let mut broker = Broker::connect(&self.parameters, context)?;
-        broker.subscribe(self.parameters.topics.iter().map(|topic| topic.topic.as_str()))?;
         let kept = context.load_state().and_then(|state| serde_json::from_slice(&state).ok());
         let mut seen: LastMeasured = kept.unwrap_or_default();
         let mut heard = vec![Heard::default(); self.parameters.topics.len()];
         let mut observation = context.observation();
-        let end = context.monotonic() + window;
-        let mut messages = 0;
-        while !self.is_enough(&heard) {
-            if messages == MAX_MESSAGES {
-                log::warn!("stopped listening after {MAX_MESSAGES} messages; ask for fewer topics");
-                break;
-            }
-            messages += 1;
-            let left = end.saturating_sub(context.monotonic());
-            let Some(message) = broker.next(left)? else { break };
-            for (topic, heard) in self.parameters.topics.iter().zip(&mut heard) {
-                if !topic.matches(&message.topic) {
-                    continue;
-                }
-                match reading(topic, &message, context.now()) {
+        let (waiting, time, broker) = self.resume(context);
+        let was_kept = broker.is_some();
+        let mut take = |heard: &mut [Heard], message: &Message, time: i64| {
+            let topics = self.parameters.topics.iter().zip(heard);
+            for (topic, heard) in topics.filter(|(topic, _)| topic.matches(&message.topic)) {
+                match reading(topic, message, time) {
                     Ok(reading) => {
                         heard.readings += 1;
-                        // A retained message is sent again on each connection.
-                        let from = format!("{} {}", message.topic, topic.value);
-                        if !message.retained || seen.is_new(&from, &reading) {
+                        // A retained message is sent again with each subscription, also one that was heard when it was new.
+                        let is_new = topic.time.is_none()
+                            || seen.is_new(&format!("{} {}", message.topic, topic.value), &reading);
+                        if is_new || !message.retained {
                             observation.push(reading)?;
                         }
                     }
+                    Err(why) if message.retained => heard.retained = Some(why),
                     Err(why) => heard.problem = Some(why),
                 }
             }
+            Ok::<_, Error>(())
+        };
+        for message in &waiting {
+            take(&mut heard, message, time)?;
         }
-        broker.leave();
-        self.tell_silence(&heard)?;
+        let listen = || {
+            let mut broker = broker.map_or_else(|| self.connect(context), Ok)?;
+            let end = context.monotonic() + window;
+            for _ in 0..MAX_MESSAGES {
+                let left = end.saturating_sub(context.monotonic());
+                let next = if self.is_enough(&heard) { None } else { broker.next(left)? };
+                let Some(message) = next else { return Ok(Some(broker)) };
+                take(&mut heard, &message, context.now())?;
+            }
+            log::warn!("stopped listening after {MAX_MESSAGES} messages; ask for fewer topics");
+            Ok::<_, Error>(None)
+        };
+        match listen() {
+            Ok(broker) => {
+                self.kept = broker.filter(|broker| !broker.is_broken).map(|broker| (broker, context.now()))
+            }
+            // What came between the rounds counts, also if the broker has gone since.
+            Err(error) if !waiting.is_empty() => log::warn!("stopped listening: {error}"),
+            Err(error) => return Err(error),
+        }
+        // A failed round would close the connection, and a rare message would be missed.
+        let only_waits = was_kept && self.kept.is_some() && heard.iter().all(|heard| heard.problem.is_none());
+        if let Err(silence) = self.tell_silence(&heard)
+            && !only_waits
+        {
+            return Err(silence);
+        }
         context.store_state(&serde_json::to_vec(&seen)?)?;
         Ok(observation)
     }
 }
 
 impl Mqtt {
+    fn connect(&self, context: &Context) -> Result<Broker, Error> {
+        let mut broker = Broker::connect(&self.parameters, context)?;
+        broker.subscribe(&self.parameters)?;
+        Ok(broker)
+    }
+
+    /// The messages that came since the round before, their time, and the connection if it still works. Nobody noted when
+    /// each of them came, so they get the time at which they are read. Invented times would hide a silence.
+    fn resume(&mut self, context: &Context) -> (Vec<Message>, i64, Option<Broker>) {
+        let Some((mut broker, since)) = self.kept.take() else { return (Vec::new(), 0, None) };
+        let waiting = broker.resume(&self.parameters, MAX_MESSAGES);
+        if broker.is_broken {
+            log::warn!("the connection broke since the last round, so messages may be missing");
+            return (waiting, since, None);
+        }
+        (waiting, context.now(), Some(broker))
+    }
+
     fn is_enough(&self, heard: &[Heard]) -> bool {
         let Some(enough) = self.parameters.stop_after else { return false };
         heard.iter().all(|heard| heard.readings >= enough)
@@ -110,9 +152,9 @@ impl Mqtt {
         for (topic, heard) in self.parameters.topics.iter().zip(heard) {
             let why = match &heard.problem {
                 Some(problem) => problem.clone(),
-                None if heard.readings == 0 => {
+                None if heard.readings == 0 => heard.retained.clone().unwrap_or_else(|| {
                     format!("nothing came on `{}` within {} s", topic.topic, self.parameters.window)
-                }
+                }),
                 None => continue,
             };
             log::warn!("no reading of {}: {why}", topic.quantity);

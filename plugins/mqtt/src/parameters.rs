@@ -85,6 +85,13 @@ impl Parameters {
                 let message = "has a wildcard in a wrong place: `+` stands for a whole level, `#` for all that follow, and is last";
                 return Err(Error::invalid(format!("/topics/{index}/topic"), message));
             }
+            if self.stop_after.is_some() && topic.topic.contains(['+', '#']) {
+                let message = format!(
+                    "would not wait for all topics of `{}`; list them one by one, or leave it out",
+                    topic.topic
+                );
+                return Err(Error::invalid("/stop_after", message));
+            }
             if let Some(Err(message)) = topic.accuracy.map(|accuracy| accuracy.check()) {
                 return Err(Error::invalid(format!("/topics/{index}/accuracy"), message));
             }

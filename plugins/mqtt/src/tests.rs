@@ -125,3 +125,32 @@ fn topics_match_as_the_standard_says() {
         assert!(error.to_string().contains("wildcard in a wrong place"), "{error}");
     }
 }
+
+#[test]
+fn what_is_published_between_two_rounds_is_heard_in_the_second() {
+    let mut rounds = 0;
+    let parameters = json!({ "address": ADDRESS, "topics": level(), "stop_after": 1 });
+    let bench = Bench::<Mqtt>::new().parameters(parameters).tcp(ADDRESS, move |sent| {
+        if sent[0] >> 4 == 1 {
+            return [0x20, 2, 0, 0].into();
+        }
+        rounds += 1;
+        let values: &[&str] = if rounds == 1 { &["1", "50", "2"] } else { &[] };
+        let published = values.iter().flat_map(|value| publish("tank/level", value, false));
+        [0x90, 3, 0, 1, 0].into_iter().chain(published).collect::<Vec<u8>>().into()
+    });
+    let mut session = bench.open().unwrap();
+    for expected in [vec![1.0], vec![50.0, 2.0], vec![]] {
+        let observation = session.observe(json!({})).unwrap();
+        let values: Vec<f64> = observation.readings().iter().filter_map(|one| one.value.as_f64()).collect();
+        assert_eq!(values, expected);
+    }
+}
+
+#[test]
+fn it_does_not_stop_at_the_first_topic_of_a_wildcard() {
+    let topics = json!([{ "topic": "tank/+", "quantity": "level", "unit": "m" }]);
+    let bench =
+        Bench::<Mqtt>::new().parameters(json!({ "address": ADDRESS, "topics": topics, "stop_after": 1 }));
+    assert!(bench.open().err().unwrap().to_string().contains("list them one by one"));
+}

@@ -124,12 +124,13 @@ fn without_unit<'a>(text: &'a str, unit: &str) -> &'a str {
 }
 
 /// Parses an SCPI number. 9.9E37 stands for infinity, which means an overload, and 9.91E37 for "not a number"
-/// (SCPI-1999, volume 1, 7.2.1.4 and 7.2.1.5).
+/// (SCPI-1999, volume 1, 7.2.1.4 and 7.2.1.5). An overload is passed on: the host knows the number, and must learn that the
+/// value was large.
 fn number(text: &str) -> Result<f64, String> {
     let text = text.trim();
     match text.parse::<f64>() {
         Ok(value) if value.abs() == 9.91e37 || value.is_nan() => Err(format!("`{text}`, which is no number")),
-        Ok(value) if value.abs() >= 9.9e37 => Err(format!("`{text}`, an overload: the range is too small")),
+        Ok(value) if value.abs() >= 9.9e37 => Ok(9.9e37_f64.copysign(value)),
         Ok(value) => Ok(value),
         Err(_) => Err(format!("`{}`, which is no number", text.chars().take(100).collect::<String>())),
     }

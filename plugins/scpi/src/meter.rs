@@ -109,21 +109,25 @@ impl Meter {
     /// describes, so its values cannot be used. The question also shows whether each answer belonged to its query.
     pub(crate) fn check_errors(&mut self) -> Result<(), Error> {
         if self.error_query.is_empty() {
-            let answer = self.ask("*IDN?")?;
-            return if answer.trim() == self.identification {
-                Ok(())
-            } else {
-                let answer: String = answer.trim().chars().take(200).collect();
-                Err(Error::failed(format!(
-                    "the device sends more than it is asked for: `{answer}` came in place of its name"
-                )))
-            };
+            return self.check_order();
         }
         let errors = self.errors()?;
         if errors.is_empty() {
             return Ok(());
         }
         Err(Error::failed(format!("the device reports {}", errors.join("; "))))
+    }
+
+    /// Fail unless the next answer belongs to the next query.
+    fn check_order(&mut self) -> Result<(), Error> {
+        let answer = self.read_until(1, |_| true)?;
+        if answer == self.identification || self.identification.is_empty() {
+            return Ok(());
+        }
+        let answer: String = answer.chars().take(200).collect();
+        Err(Error::failed(format!(
+            "the device sends more than it is asked for: `{answer}` came in place of its name"
+        )))
     }
 
     fn errors(&mut self) -> Result<Vec<String>, Error> {
@@ -139,10 +143,13 @@ impl Meter {
                     self.error_query
                 ))
             })?;
+            let has_words = error.split(',').nth(1).is_some_and(|rest| rest.trim().parse::<f64>().is_err());
             // Some devices write a sign before the number.
             match error.split(',').next().and_then(|code| code.trim().parse::<i64>().ok()) {
                 // The end of the queue: `0,"No error"`.
-                Some(0) => return Ok(errors),
+                Some(0) if has_words || !errors.is_empty() => return Ok(errors),
+                // `0` or `0,5` may also be values that are left over.
+                Some(0) => return self.check_order().map(|()| errors),
                 Some(_) => {}
                 None => {
                     let (query, answer) =

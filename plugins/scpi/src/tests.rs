@@ -61,7 +61,7 @@ fn one_connection_serves_all_observations_of_a_session() {
             *count.borrow_mut() += 1;
             "ACME\n".into()
         }
-        b"SYST:ERR?\n" => "0\n".into(),
+        b"SYST:ERR?\n" => "0,\"No error\"\n".into(),
         // A third `*IDN?` means a second connection, which must fail.
         _ if *count.borrow() > 2 => Answer::from("1\n").then_closes(),
         _ => "1\n".into(),
@@ -148,8 +148,6 @@ fn a_device_without_a_queue_of_errors_is_told_how_to_say_so() {
 #[test]
 fn what_is_no_number_is_no_reading() {
     for (answer, why) in [
-        ("9.9E37\n", "an overload"),
-        ("-9.90000000E+37\n", "an overload"),
         ("9.91E37\n", "no number"),
         ("NAN\n", "no number"),
         ("ready\n", "`ready`, which is no number"),
@@ -216,4 +214,17 @@ fn wrong_parameters_say_what_to_write() {
             other => panic!("{other:?}"),
         }
     }
+}
+
+#[test]
+fn an_overload_is_passed_on() {
+    let observation = bench(&[("MEAS:VOLT:DC?", "-9.90000000E+37\n")]).observe(json!({})).unwrap();
+    assert_eq!(observation.readings()[0].value.as_f64(), Some(-9.9e37));
+}
+
+#[test]
+fn a_zero_that_is_left_over_does_not_pass_for_an_empty_queue_of_errors() {
+    assert!(bench(&[("MEAS:VOLT:DC?", "5\n"), ("SYST:ERR?", "0\n")]).observe(json!({})).is_ok());
+    let message = message(&bench(&[("MEAS:VOLT:DC?", "5\n0\n")]));
+    assert!(message.contains("more than it is asked for"), "{message}");
 }

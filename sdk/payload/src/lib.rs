@@ -6,6 +6,7 @@
 #![deny(missing_docs, unsafe_code)]
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use inquisitor_sdk::{Accuracy, Reading, Value};
 use jiff::Timestamp;
@@ -118,20 +119,23 @@ pub fn http_time(text: &str) -> Option<i64> {
     i64::try_from(time.as_nanosecond()).ok()
 }
 
-/// The time of the last measurement from each source. A device may return the same measurement several times, and it
+/// The time and a hash of the value of the last measurement from each source. A device may return the same measurement several times, and it
 /// must count only once.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LastMeasured(BTreeMap<String, i64>);
+pub struct LastMeasured(BTreeMap<String, (i64, u64)>);
 
 impl LastMeasured {
     /// Whether a reading is a new measurement from this source. Without a time we cannot tell, so the answer is yes.
     pub fn is_new(&mut self, from: &str, reading: &Reading) -> bool {
         let Some(time) = reading.time else { return true };
-        if let Some(last) = self.0.get_mut(from) {
-            return std::mem::replace(last, time) != time;
+        // A device with a coarse clock gives several values the same time.
+        let value = BuildHasherDefault::<DefaultHasher>::new().hash_one(format!("{:?}", reading.value));
+        let from = format!("{from} {}", reading.quantity);
+        if let Some(last) = self.0.get_mut(&from) {
+            return std::mem::replace(last, (time, value)) != (time, value);
         }
         if self.0.len() < MAX_SEEN {
-            self.0.insert(from.to_owned(), time);
+            self.0.insert(from, (time, value));
         }
         true
     }
@@ -194,5 +198,7 @@ mod tests {
         let new: Vec<bool> =
             [Some(1), Some(1), Some(2), None, None].map(|time| seen.is_new("a", &reading(time))).into();
         assert_eq!(new, [true, false, true, true, true]);
+        assert!(seen.is_new("a", &Reading::of("level", 50.0).at(2)), "another value");
+        assert!(seen.is_new("a", &Reading::of("depth", 50.0).at(2)), "another quantity");
     }
 }

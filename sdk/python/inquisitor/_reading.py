@@ -10,8 +10,9 @@ from typing import Any, TypeAlias
 
 from ._errors import WrongReading
 
-OVERLOAD = 9.9e37
-"""From this number on SCPI devices mean an overload, or that there is no number (SCPI-1999, volume 1, 7.2.1)."""
+NOT_A_NUMBER = 9.905e37
+"""Between the overload of SCPI devices, 9.9E37, which goes to the host, and their "no number", 9.91E37
+(SCPI-1999, volume 1, 7.2.1)."""
 
 YEARS = (1678, 2261)
 """What nanoseconds since 1970 reach in 64 bits."""
@@ -107,8 +108,8 @@ def number(quantity: str, value: Any) -> int | float:
     finite: int | float = int(value) if isinstance(value, numbers.Integral) else float(value)
     if not math.isfinite(finite):
         raise ValueError(f"{quantity} is {value}; leave a reading out where there is no number")
-    if abs(finite) >= OVERLOAD:
-        raise ValueError(f"{quantity} is {value}, by which SCPI devices mean an overload, or that there is no number")
+    if abs(finite) >= NOT_A_NUMBER:
+        raise ValueError(f"{quantity} is {value}, by which SCPI devices mean that there is no number")
     return finite
 
 

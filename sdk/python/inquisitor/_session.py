@@ -13,6 +13,18 @@ from ._reading import Reading, readings
 from ._step import Step
 
 
+def _check_keys(value: Any, path: str) -> None:
+    """JSON would turn other keys into texts, and the next round would not find them."""
+    if isinstance(value, dict):
+        for key, inner in value.items():
+            if not isinstance(key, str):
+                raise TypeError(f"step.state is kept as JSON, so its keys are texts: write `{path}[{str(key)!r}]`")
+            _check_keys(inner, f"{path}[{key!r}]")
+    elif isinstance(value, list | tuple):
+        for index, inner in enumerate(value):
+            _check_keys(inner, f"{path}[{index}]")
+
+
 class Session:
     """One opened instrument. Errors of the author's code come out as they were raised."""
 
@@ -34,7 +46,8 @@ class Session:
         step = Step(self._host, name, {**self._parameters, **parameters}, json.loads(kept) if kept else {})
         with self._traced():
             observed = list(readings(self._module.observe(step)))
-        state = json.dumps(step.state, sort_keys=True, separators=(",", ":")).encode()
+        state = json.dumps(step.state, separators=(",", ":")).encode()
+        _check_keys(step.state, "step.state")
         if state != (kept or b"{}"):
             self._host.store_state(state)
         return observed
