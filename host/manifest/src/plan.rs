@@ -61,6 +61,19 @@ pub struct Plan {
     pub capabilities: Capabilities,
 }
 
+/// About how many bytes of memory a plan, or a part of one, takes when it is decoded from this JSON. Small objects take the
+/// most: each reserves room for eleven members.
+pub fn memory_of(json: &[u8]) -> usize {
+    let of_pair = |pair: &[u8]| match pair {
+        [b'{', b'"'] => 640,
+        [b'[', b']'] => 1,
+        [b'[', _] => 128,
+        [b',', _] => 48,
+        _ => 1,
+    };
+    json.windows(2).map(of_pair).sum()
+}
+
 impl Plan {
     /// SHA-256 of each blob that must be there to run the plan, ascending: its components, and the file that came
     /// with the manifest.

@@ -28,6 +28,9 @@ pub const MAX_INSTRUMENTS: usize = 1000;
 /// second waits for all of the first.
 pub const MAX_EDGES: usize = 1_000_000;
 
+/// Memory that the parameters of all steps of a plan take, in MiB.
+const MAX_PARAMETERS_MIB: usize = 32;
+
 /// What the stages of compiling share.
 pub(crate) struct Compiler<'a> {
     pub(crate) parsed: &'a Parsed,

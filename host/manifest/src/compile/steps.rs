@@ -3,9 +3,9 @@
 use std::collections::{HashMap, HashSet};
 
 use super::order::{Cycle, Disorder, Rank, Unit, arrange};
-use super::{Compiler, MAX_EDGES, MAX_STEPS};
+use super::{Compiler, MAX_EDGES, MAX_PARAMETERS_MIB, MAX_STEPS};
 use crate::diagnostic::{Code, quote};
-use crate::plan::{Action, PlannedStep};
+use crate::plan::{Action, PlannedStep, memory_of};
 use crate::spec::{Phase, ProtocolKind, Step};
 use crate::tree::At;
 
@@ -118,13 +118,7 @@ impl<'a> Compiler<'a> {
                     .collect(),
             })
             .collect();
-        let total = units.iter().fold(0_usize, |total, unit| total.saturating_add(unit.parts));
-        if total > MAX_STEPS {
-            let message = format!("the plan would have {total} steps; at most {MAX_STEPS} are accepted");
-            let help = "a step without `instrument` becomes one for each instrument".to_owned();
-            let phases = self.field(&["protocol", "phases"]);
-            self.complain(phases, "protocol.phases", Code::PlanTooLarge, message, Some(help));
-        }
+        self.check_size(&sources);
         let arranged = match arrange(&units, self.manifest.protocol.kind) {
             Ok(arranged) => arranged,
             Err(disorder) => {
@@ -136,10 +130,10 @@ impl<'a> Compiler<'a> {
         if self.diagnostics.has_errors() || self.parsed.diagnostics.has_errors() {
             return None;
         }
-        let mut steps = Vec::with_capacity(total);
+        let mut steps = Vec::new();
         let mut after = arranged.after.into_iter();
         let mut needs = arranged.needs.into_iter();
-        let mut owners = Vec::with_capacity(total);
+        let mut owners = Vec::new();
         for &unit in &arranged.units {
             let source = &sources[unit];
             for (name, action) in self.expand(source) {
@@ -321,6 +315,31 @@ impl<'a> Compiler<'a> {
         let at = list.and_then(|list| list.item(index.unwrap_or_default()));
         let path = format!("{}.depends_on[{}]", sources[first].path(), index.unwrap_or_default());
         self.complain(at, &path, Code::DependencyCycle, message, Some(help));
+    }
+
+    /// Complain if the steps would be too many or too large once they are expanded.
+    fn check_size(&mut self, sources: &[Source<'a>]) {
+        let (mut steps, mut memory) = (0_usize, 0_usize);
+        for source in sources {
+            let parts = source.parts(self.manifest.instruments.len());
+            let parameters = source.step.and_then(|(_, step)| serde_json::to_vec(&step.parameters).ok());
+            steps = steps.saturating_add(parts);
+            memory = memory.saturating_add(memory_of(&parameters.unwrap_or_default()).saturating_mul(parts));
+        }
+        let message = match memory >> 20 {
+            _ if steps > MAX_STEPS => {
+                format!("the plan would have {steps} steps; at most {MAX_STEPS} are accepted")
+            }
+            mib if mib > MAX_PARAMETERS_MIB => {
+                format!(
+                    "the parameters of the steps would take {mib} MiB of memory; at most {MAX_PARAMETERS_MIB} are accepted"
+                )
+            }
+            _ => return,
+        };
+        let help = "a step without `instrument` becomes one for each instrument".to_owned();
+        let phases = self.field(&["protocol", "phases"]);
+        self.complain(phases, "protocol.phases", Code::PlanTooLarge, message, Some(help));
     }
 
     /// Names and actions of the steps that a unit becomes.
