@@ -1,23 +1,25 @@
 //! Removes secrets from what a plugin is told and from what it tells.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// What replaces a secret.
 pub const STRUCK_OUT: &str = "[secret]";
 
 /// Secrets, found in all forms in which programs usually write text into other text: as they are, with characters
-/// escaped as in JSON, HTML and URLs, in hexadecimal and in Base64. The first half of a long secret is found too.
+/// escaped as in JSON, HTML and URLs, in hexadecimal and in Base64. The first half of a long secret is found too, and
+/// so is one without its first characters.
 ///
 /// This hides what an honest program repeats, not what a plugin writes in a way of its own. So plugins need not know
 /// any secret: the host can add them to requests.
 #[derive(Clone, Default)]
 pub struct Secrets {
-    forms: Vec<Form>,
+    forms: BTreeSet<Form>,
 }
 
 /// A form in which a secret may appear in a text.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Form {
     /// As these bytes.
     Encoded(Vec<u8>),
@@ -27,6 +29,8 @@ enum Form {
 
 /// Characters that a first half must have at least. A shorter one would match too much other text.
 const SHORTEST_HALF: usize = 12;
+/// Most characters of a secret that an unfinished escape before it, such as `%4` or `\u`, can take as its own.
+const ESCAPE_DIGITS: usize = 4;
 /// Most backslashes before an escaped character: JSON inside of JSON has several.
 const MAX_BACKSLASHES: usize = 4;
 /// Most bytes of one character: two escapes of `u` and four digits, each behind backslashes.
@@ -37,6 +41,12 @@ impl Secrets {
     pub fn new(secrets: impl IntoIterator<Item = String>) -> Self {
         let secrets = secrets.into_iter().filter(|secret| !secret.is_empty());
         Self { forms: secrets.flat_map(|secret| forms(&secret)).collect() }
+    }
+
+    /// Look for the secrets of both.
+    pub(crate) fn and(mut self, other: Self) -> Self {
+        self.forms.extend(other.forms);
+        self
     }
 
     /// Whether there are no secrets to look for.
@@ -235,7 +245,9 @@ fn forms(secret: &str) -> Vec<Form> {
     // Also as plain bytes, because several backslashes in a row can be read in more than one way.
     let json = serde_json::Value::from(secret).to_string();
     let plain = [secret.to_owned(), json[1..json.len() - 1].to_owned()];
-    let encoded = [hex.to_uppercase(), hex].into_iter().chain(plain).chain(base64(secret.as_bytes()));
+    let end = secret.get(ESCAPE_DIGITS..).filter(|end| end.len() >= SHORTEST_HALF).map(str::to_owned);
+    let encoded =
+        [hex.to_uppercase(), hex].into_iter().chain(plain).chain(end).chain(base64(secret.as_bytes()));
     let written = Form::Written(secret.chars().collect());
     encoded.map(|form| Form::Encoded(form.into_bytes())).chain([written]).collect()
 }
@@ -357,5 +369,12 @@ mod tests {
             secrets.strike(&mut text);
             assert!(text.contains(STRUCK_OUT), "{text}");
         }
+    }
+
+    #[test]
+    fn a_secret_whose_first_character_went_into_an_escape_is_found() {
+        let mut answer = "you asked for Af9c4e7ab2d85f60c3".to_owned();
+        Secrets::new(["1f9c4e7ab2d85f60c3".to_owned()]).strike(&mut answer);
+        assert_eq!(answer, "you asked for Af9c[secret]");
     }
 }

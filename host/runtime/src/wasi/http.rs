@@ -16,6 +16,7 @@ use super::sockets::refuse_reserved;
 use super::struck;
 use crate::guest::Guest;
 use crate::recorder::{NetworkAnswers, push_answer};
+use crate::strike::Secrets;
 use crate::trust::public;
 
 /// The longest that each part of a request may wait: to connect, for the first byte, between two bytes. The call's own
@@ -108,8 +109,8 @@ impl WasiHttpHooks for HttpGate {
         Box::new(async move {
             let addresses = reachable(&gate, "http", &host, port, waits.connect).await?;
             let (mut response, connection) = send::send(request, &addresses, waits, tls).await?;
-            for added in added {
-                response = struck::strike(response, added.secrets)?;
+            if let Some(secrets) = added.into_iter().map(|added| added.secrets).reduce(Secrets::and) {
+                response = struck::strike(response, secrets)?;
             }
             Ok((bound_and_digest(response, answers, max_body), connection))
         })

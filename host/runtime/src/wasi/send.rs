@@ -45,6 +45,14 @@ pub(super) async fn look_up(host: &str, port: u16, wait: Duration) -> Result<Vec
     }
 }
 
+/// Why TLS failed, in words. WASI's own code for it has no room for them.
+fn no_tls(error: std::io::Error) -> Error {
+    match error.get_ref().and_then(|error| error.downcast_ref()) {
+        Some(error) => Error::InternalError(Some(format!("no TLS: {}", super::tls::explained(error)))),
+        None => Error::Tls(error),
+    }
+}
+
 /// Send a request to the first address that accepts it. `tls` says which certificates to trust.
 pub(super) async fn send(
     mut request: Request<WasiBody>,
@@ -59,7 +67,7 @@ pub(super) async fn send(
         let stream: Box<dyn Stream> = if is_tls {
             let name = host.trim_start_matches('[').trim_end_matches(']').to_owned();
             let name = ServerName::try_from(name).map_err(Error::InvalidDnsNameError)?;
-            Box::new(TlsConnector::from(tls).connect(name, stream).await.map_err(Error::Tls)?)
+            Box::new(TlsConnector::from(tls).connect(name, stream).await.map_err(no_tls)?)
         } else {
             Box::new(stream)
         };

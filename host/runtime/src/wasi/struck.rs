@@ -1,8 +1,11 @@
 //! Requests to which the host adds secrets. It removes them from the answers before the guest reads anything.
 
+use std::io::Write as _;
+
 use ::http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_LENGTH, IF_RANGE, RANGE};
 use ::http::{HeaderValue, Request, Response};
 use bytes::Bytes;
+use flate2::write::MultiGzDecoder;
 use futures::stream;
 use http_body_util::{BodyExt as _, StreamBody};
 use hyper::body::Frame;
@@ -42,43 +45,79 @@ pub(super) fn strike(response: Response<WasiBody>, secrets: Secrets) -> Result<R
     }
     // Replaced secrets change the length.
     parts.headers.remove(CONTENT_LENGTH);
-    let answer = Answer { body: Some(body), is_plain: false, held: Vec::new(), secrets };
+    let (packed, held) = Default::default();
+    let answer = Answer { body: Some(body), is_plain: false, gzip: None, packed, held, secrets };
     let body = StreamBody::new(stream::try_unfold(answer, Answer::next)).boxed_unsync();
     Ok(Response::from_parts(parts, body))
 }
 
-/// How gzip data begin (RFC 1952). Some servers compress without a header that says so.
+/// How gzip data begin (RFC 1952). A file such as `.csv.gz` has no header that says so. It is unpacked, so that secrets
+/// can be found in it.
 const GZIP: [u8; 2] = [0x1f, 0x8b];
+/// Bytes that are unpacked at a time. They may become a thousand times as many.
+const UNPACKED_AT_ONCE: usize = 256;
 
 struct Answer {
     /// `None` at its end.
     body: Option<WasiBody>,
     /// The first bytes are not those of gzip.
     is_plain: bool,
+    gzip: Option<MultiGzDecoder<Vec<u8>>>,
+    /// Bytes that have come and are not unpacked yet.
+    packed: Bytes,
     /// The last bytes, in which a secret may have begun.
     held: Vec<u8>,
     secrets: Secrets,
 }
 
+fn unreadable() -> Error {
+    Error::HttpResponseContentCoding(Some("gzip".to_owned()))
+}
+
 impl Answer {
+    /// Add the next bytes of the answer to those that are held.
+    async fn read(&mut self) -> Result<(), Error> {
+        if let Some(gzip) = self.gzip.as_mut().filter(|_| !self.packed.is_empty()) {
+            let part = self.packed.split_to(self.packed.len().min(UNPACKED_AT_ONCE));
+            gzip.write_all(&part).map_err(|_| unreadable())?;
+            self.held.append(gzip.get_mut());
+            return Ok(());
+        }
+        let Some(body) = &mut self.body else { return Ok(()) };
+        // Trailers are left out: instruments have no use for them.
+        let data = body.frame().await.transpose()?.map(|frame| frame.into_data().unwrap_or_default());
+        match (data, &mut self.gzip) {
+            (Some(data), Some(_)) => self.packed = data,
+            (Some(data), None) => self.held.extend_from_slice(&data),
+            (None, gzip) => {
+                self.body = None;
+                if let Some(gzip) = gzip {
+                    gzip.try_finish().map_err(|_| unreadable())?;
+                    self.held.append(gzip.get_mut());
+                }
+            }
+        }
+        Ok(())
+    }
+
     async fn next(mut self) -> Result<Option<(Frame<Bytes>, Self)>, Error> {
-        while let Some(body) = &mut self.body {
-            let ready = match body.frame().await {
-                None => {
-                    self.body = None;
-                    self.secrets.strike_bytes(&mut self.held);
-                    std::mem::take(&mut self.held)
+        while self.body.is_some() {
+            // Unpacking and searching may wait for no network, and others need the thread too.
+            tokio::task::yield_now().await;
+            self.read().await?;
+            if !self.is_plain && self.held.starts_with(&GZIP) {
+                // What is packed twice is refused.
+                if self.gzip.replace(MultiGzDecoder::new(Vec::new())).is_some() {
+                    return Err(unreadable());
                 }
-                Some(frame) => {
-                    // Trailers are left out: instruments have no use for them.
-                    let Ok(data) = frame?.into_data() else { continue };
-                    self.held.extend_from_slice(&data);
-                    if !self.is_plain && self.held.starts_with(&GZIP) {
-                        return Err(Error::HttpResponseContentCoding(Some("gzip".to_owned())));
-                    }
-                    self.is_plain |= self.held.len() >= GZIP.len();
-                    self.secrets.take_finished(&mut self.held)
-                }
+                self.packed = std::mem::take(&mut self.held).into();
+            }
+            self.is_plain |= self.held.len() >= GZIP.len();
+            let ready = if self.body.is_some() {
+                self.secrets.take_finished(&mut self.held)
+            } else {
+                self.secrets.strike_bytes(&mut self.held);
+                std::mem::take(&mut self.held)
             };
             if !ready.is_empty() {
                 return Ok(Some((Frame::data(ready.into()), self)));
@@ -126,11 +165,22 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_compressed_answer_is_refused_where_no_header_says_so() {
-        let frames = [&[0x1f][..], &[0x8b, 8, 0]].map(|part| Ok(Frame::data(Bytes::from_static(part))));
-        let compressed = Response::new(StreamBody::new(stream::iter(frames)).boxed_unsync());
-        let read =
-            strike(compressed, Secrets::new(["hunter22".to_owned()])).unwrap().into_body().collect().await;
-        assert!(matches!(read, Err(Error::HttpResponseContentCoding(_))));
+    async fn a_compressed_file_is_unpacked_and_struck_or_refused() {
+        let pack = |bytes: &[u8]| {
+            let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+            gzip.write_all(bytes).and_then(|()| gzip.finish()).unwrap()
+        };
+        let struck = |bytes: &[u8]| {
+            let frames = [&bytes[..1], &bytes[1..]].map(|part| Ok(Frame::data(Bytes::copy_from_slice(part))));
+            let answer = Response::new(StreamBody::new(stream::iter(frames)).boxed_unsync());
+            strike(answer, Secrets::new(["hunter22".to_owned()])).unwrap()
+        };
+        let text: String = (0..10_000).map(|row| format!("{row},hunter22\n")).collect();
+        let packed = pack(text.as_bytes());
+        assert_eq!(read(struck(&packed)).await, text.replace("hunter22", "[secret]"));
+        for wrong in [&pack(&packed), &packed[..4], &packed[..packed.len() / 2]] {
+            let read = struck(wrong).into_body().collect().await;
+            assert!(matches!(read, Err(Error::HttpResponseContentCoding(_))));
+        }
     }
 }

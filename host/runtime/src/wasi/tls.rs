@@ -71,7 +71,7 @@ pub(super) async fn connect(
 }
 
 /// What went wrong, and what helps.
-fn explained(error: &Error) -> String {
+pub(super) fn explained(error: &Error) -> String {
     let hint = match error {
         Error::InvalidCertificate(CertificateError::UnknownIssuer) => {
             "nobody whom this host trusts signed it; name the device's certificate or its authority's with `trust:`"
