@@ -14,6 +14,7 @@ pub use members::{MemberStatus, Staleness};
 pub use queries::{RaftStatus, StoreSizes};
 
 use async_trait::async_trait;
+use futures::FutureExt as _;
 use inquisitor_engine::journal::{
     Applied, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError, Outline,
 };
@@ -58,6 +59,12 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long stopping waits for accepted commands.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How long a sweep waits until the log is applied.
+const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Bytes of the log that may stay for members that are behind, however small the state is.
+const KEPT_LOG_BYTES: u64 = 64 << 20;
+
 /// A plan with more steps, or a finding with more moments, is encoded on a blocking thread: it takes about a millisecond.
 const LARGE: usize = 250;
 
@@ -88,7 +95,7 @@ struct Parts {
     config: Arc<openraft::Config>,
     log_store: RaftLog,
     machine: StateMachine,
-    /// The directory of the state's snapshots.
+    /// The directory in which snapshots are received.
     snapshots: PathBuf,
 }
 
@@ -105,9 +112,10 @@ impl Parts {
             .await
             .map_err(|error| ConductorError::Consensus(format!("cannot start: {error}")))?;
         let mut tasks = JoinSet::new();
-        tasks.spawn(compact::bound_log(raft.clone(), log.clone()));
-        let snapshot = self.snapshots.join(snapshot::CURRENT);
-        tasks.spawn(compact::snapshot_by_size(raft.clone(), log.appended(), snapshot));
+        let state = node.state.clone();
+        tasks.spawn(relieve_volume(state.clone()));
+        let shortening = compact::keep_short(raft.clone(), log.clone(), move || most_kept(&state));
+        tasks.spawn(shortening.map(drop));
         let proposer = Proposer::start(raft.clone());
         let rounds = ReadIndex::start(id, raft.clone(), node.links.clone());
         let forwarder = node.links.clone().map(|links| Forwarder::start(id, links));
@@ -117,6 +125,15 @@ impl Parts {
 }
 
 impl Conductor {
+    /// Opens a data directory on which a host of this version has run. Neither creates nor upgrades one.
+    ///
+    /// # Errors
+    /// As for [`Self::open`], and if there is no such directory.
+    pub async fn open_existing(config: ConductorConfig) -> Result<Self> {
+        Layout::existing(&config.data_dir)?;
+        Self::open(config).await
+    }
+
     /// Opens a data directory, or creates it. With a single member, this returns once the member leads and has applied all
     /// that was ever acknowledged. With a member of a cluster, it returns at once, and the member finds the others in the
     /// background; [`Conductor::obstacles`] says how far it is.
@@ -198,8 +215,7 @@ impl Conductor {
     }
 
     /// Deletes the blobs of this member that the state does not name and that nobody has put or named for `older_than`,
-    /// which is at least [`crate::MIN_SWEEP_AGE`]; also the remains of interrupted writes. If there are old files, reads the
-    /// whole state, on a blocking thread.
+    /// which is at least [`crate::MIN_SWEEP_AGE`].
     ///
     /// # Errors
     /// If the age is too small, this member hears no leader or has not applied all of its log, a backup is being made, or
@@ -217,6 +233,9 @@ impl Conductor {
             ));
         }
         let logged = running.metrics().last_log_index;
+        // A busy member always has an entry that is not applied yet. The sweep refuses if this wait was in vain.
+        let mut applied = self.node.published.applied.subscribe();
+        let _ = timeout(APPLY_TIMEOUT, applied.wait_for(|applied| *applied >= logged).map(drop)).await;
         let blobs = self.node.blobs.clone();
         self.read(move |store| sweep::sweep(store, &blobs, older_than, logged)).await
     }
@@ -261,7 +280,7 @@ impl Conductor {
         self.node.started().await.failed().await
     }
 
-    /// Makes a snapshot now and purges the log before it, except for what is kept for members that are a little behind.
+    /// Makes a snapshot now. With the next command, the log is purged up to the snapshot before.
     ///
     /// # Errors
     /// When Raft has stopped or has not started.
@@ -279,18 +298,51 @@ impl Conductor {
     }
 }
 
+/// Bytes of the log that stay for members that are behind. Beyond the size of the state, a snapshot is less to send. The log
+/// must not fill a small volume either.
+fn most_kept(state: &StateStore) -> u64 {
+    let room = Volume::of(state.file().path()).map_or(u64::MAX, |volume| volume.free / 8);
+    state.file().size().unwrap_or(0).max(KEPT_LOG_BYTES).min(room)
+}
+
+/// While the volume is too full for new work, gives it the space of removed rows. Only for a small state: nobody can read
+/// while it is moved. Never returns.
+async fn relieve_volume(state: Arc<StateStore>) {
+    const MOVED_ONLINE: u64 = 64 << 20;
+    loop {
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        let state = state.clone();
+        let relieve = move || {
+            if Volume::of(state.file().path())?.obstacle().is_some() {
+                state.flush()?;
+                if state.row_bytes()?.all <= MOVED_ONLINE {
+                    state.compact_if_wasteful()?;
+                }
+            }
+            Ok(())
+        };
+        if let Err(error) = blocking(relieve).await {
+            tracing::warn!(error = chain(&error), "free space of the state could not be given back");
+        }
+    }
+}
+
 /// Opens what is on the disk. Blocking.
 fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     let layout = Layout::prepare(data_dir)?;
     // The log first: while it is open, no other host can start on the directory.
     let log_store = RaftLog::open(&layout.log)?;
+    layout.upgrade(data_dir)?;
     let state = Arc::new(StateStore::open(&layout.state)?);
     // redb syncs what is in its files, and not the names of new ones.
     sync_dir(data_dir).map_err(ConductorError::io("sync", data_dir))?;
     check_together(&layout, &log_store, &state)?;
     let identity = Identity::load(state.file(), node_name)?;
     snapshot::resume_install(&state, &layout.snapshots, log_store.purged())?;
-    compact::at_start(&log_store.shared().store, state.file(), &layout.snapshots.join(snapshot::CURRENT));
+    // At a start, because moving a large state takes long, and nobody could read meanwhile.
+    if let Err(error) = state.compact_if_wasteful() {
+        tracing::warn!(error = chain(&error), "free space of the state could not be given back");
+    }
     let machine = StateMachine::new(state.clone(), layout.snapshots.clone())?;
     let blobs = Blobs::open(layout.blobs.clone())?;
     Ok(Opened { log_store, state, machine, identity, blobs, files: layout })

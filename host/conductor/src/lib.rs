@@ -26,6 +26,8 @@ mod cluster;
 mod command;
 mod conductor;
 mod error;
+#[cfg(test)]
+mod kill_tests;
 mod log;
 mod raft;
 mod state;

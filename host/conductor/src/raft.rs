@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 
 /// Newest format of the commands in the log. This program writes it, and reads all earlier ones. Format 2 added the texts of
 /// manifests ([`crate::command::logged`]), 3 pushed rows, 4 the removal of inquiries, 5 small attachments inside records and
-/// the removal of readings. Since 5, inquiries are counted by manifest. 6 added one ledger entry for many rounds.
-pub(crate) const COMMAND_FORMAT: u16 = 6;
+/// the removal of readings. Since 5, inquiries are counted by manifest. 6 added one ledger entry for many rounds, 7 small
+/// reports inside the conclusion.
+pub(crate) const COMMAND_FORMAT: u16 = 7;
 
 /// Commands that are committed together, as one log entry. openraft 0.9 makes each entry durable before it takes the next,
 /// so commands must be grouped before they reach it.
@@ -34,6 +35,18 @@ pub(crate) struct Member {
     pub(crate) address: String,
 }
 
+/// Writes the bytes of a snapshot. Blocking.
+pub(crate) type WriteSnapshot =
+    Box<dyn FnOnce(&mut dyn std::io::Write) -> crate::error::Result<()> + Send + Sync>;
+
+/// Where the rows of a snapshot are.
+pub(crate) enum SnapshotData {
+    /// In the state's file of the member that made it.
+    Rows(WriteSnapshot),
+    /// In the file that this member has received.
+    Received,
+}
+
 openraft::declare_raft_types!(
     /// The conductor's Raft.
     pub(crate) TypeConfig:
@@ -42,7 +55,7 @@ openraft::declare_raft_types!(
         NodeId = u64,
         Node = Member,
         Entry = openraft::Entry<TypeConfig>,
-        SnapshotData = tokio::fs::File,
+        SnapshotData = SnapshotData,
 );
 
 pub(crate) type Entry = openraft::Entry<TypeConfig>;

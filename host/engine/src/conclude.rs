@@ -12,15 +12,17 @@ use tokio::sync::mpsc;
 
 use crate::Engine;
 use crate::deaths::Running;
+use crate::deliver::KeptReports;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
-use crate::journal::{BlobDigest, Command, Inquiry, JournalError, StepRecord, StepResult, StepState};
+use crate::journal::{Command, Inquiry, JournalError, StepRecord, StepResult, StepState};
 use crate::run::{Signals, Stop};
 
 /// A report: file name and bytes.
 type Report = (String, Vec<u8>);
-/// A report that the journal keeps.
-pub(crate) type KeptReport = (String, BlobDigest);
+
+/// Bytes of all reports of an inquiry that are kept with its finding. The others are blobs.
+const MAX_INLINE_REPORT_BYTES: usize = 32 << 10;
 
 impl Engine {
     /// Draw the finding from the records, write the reports, and conclude. `history` is what the driver kept of them; it is read
@@ -73,7 +75,7 @@ impl Engine {
         let (id, submitted, plan) = (inquiry.id.clone(), inquiry.submitted, inquiry.plan.clone());
         let now = self.clock.now();
         // One at a time: all reports together may be larger than the memory of this host.
-        let (rendered, reports) = mpsc::channel(1);
+        let (rendered, reports) = mpsc::channel::<Report>(1);
         let held = (room, running.clone());
         let draw = move |stop: &AtomicBool| {
             // Held until the thread is done, also where nobody waits for it any more: its memory is taken so long.
@@ -93,11 +95,21 @@ impl Engine {
         let keep = async move {
             // Dropped when the journal fails, so that the thread does not wait for ever.
             let mut reports = reports;
-            let mut kept = Vec::new();
+            let (mut kept, mut room) = (KeptReports::default(), MAX_INLINE_REPORT_BYTES);
             while let Some((name, bytes)) = reports.recv().await {
-                kept.push((name, self.journal.put_blob(bytes).await?));
+                let digest = if bytes.len() <= room
+                    && let Ok(text) = str::from_utf8(&bytes)
+                {
+                    room -= bytes.len();
+                    let digest = inquisitor_manifest::digest(&bytes);
+                    kept.inline.insert(digest.clone(), text.to_owned());
+                    digest
+                } else {
+                    self.journal.put_blob(bytes).await?
+                };
+                kept.artifacts.push((name, digest));
             }
-            Ok::<Vec<KeptReport>, EngineError>(kept)
+            Ok::<_, EngineError>(kept)
         };
         // Nobody waits until the thread has noticed: it has nothing that is needed.
         let (drawn, kept) = tokio::select! {
@@ -138,12 +150,13 @@ impl Engine {
         &self,
         id: &str,
         finding: Finding,
-        artifacts: Vec<KeptReport>,
+        KeptReports { artifacts, inline }: KeptReports,
     ) -> Result<(), EngineError> {
         let command = Command::Conclude {
             inquiry: id.to_owned(),
             finding: Box::new(finding),
             artifacts,
+            inline,
             at: crate::now(),
         };
         self.accept("concluding the inquiry", command).await.map(|_| ())

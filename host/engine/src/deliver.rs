@@ -13,9 +13,8 @@ use rusty_s3::Method;
 use url::Url;
 
 use crate::Engine;
-use crate::conclude::KeptReport;
 use crate::error::EngineError;
-use crate::journal::Inquiry;
+use crate::journal::{BlobDigest, InlineReports, Inquiry};
 use crate::signed::signed;
 
 /// How long all reports together may take to their destinations.
@@ -24,23 +23,34 @@ const DELIVERY: Duration = Duration::from_secs(120);
 const ATTEMPTS: u64 = 4;
 const PATIENCE: Duration = Duration::from_secs(15);
 
+/// The reports of an inquiry, as the journal keeps them.
+#[derive(Default)]
+pub(crate) struct KeptReports {
+    /// File names and digests.
+    pub(crate) artifacts: Vec<(String, BlobDigest)>,
+    pub(crate) inline: InlineReports,
+}
+
 impl Engine {
     /// Write the reports to every destination. One that fails keeps them from no other.
     ///
     /// # Errors
     /// The first destination that cannot be written to. Its path is as in the manifest: the resolved one may hold a secret.
-    pub(crate) async fn deliver(&self, inquiry: &Inquiry, reports: &[KeptReport]) -> Result<(), EngineError> {
+    pub(crate) async fn deliver(&self, inquiry: &Inquiry, reports: &KeptReports) -> Result<(), EngineError> {
         let of_all =
             |message| EngineError::Destination { path: "reporting.destinations".to_owned(), message };
         let mut destinations: Vec<(usize, &Destination)> =
             inquiry.plan.reporting.destinations.iter().enumerate().collect();
         let mut all = Ok(());
         let mut left = DELIVERY;
-        for (name, digest) in reports {
+        for (name, digest) in &reports.artifacts {
             if destinations.is_empty() {
                 break;
             }
-            let bytes = self.journal.blob(digest).await.map_err(|error| of_all(error.to_string()))?;
+            let bytes = match reports.inline.get(digest) {
+                Some(text) => text.clone().into_bytes(),
+                None => self.journal.blob(digest).await.map_err(|error| of_all(error.to_string()))?,
+            };
             let bytes = Bytes::from(bytes);
             // Each connection may hold a copy.
             let weight = (bytes.len() * destinations.len()) >> 20;

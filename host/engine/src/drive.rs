@@ -3,7 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures::StreamExt as _;
 use inquisitor_manifest::plan::{Action, PlannedStep};
+use inquisitor_manifest::spec::Substrate;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
@@ -16,9 +18,11 @@ use crate::journal::{Abort, Applied, Command, Inquiry, Status};
 use crate::notify::{self, News, Told};
 use crate::now;
 use crate::run::{Run, Signals, Stop};
-use crate::schedule::RunningSteps;
 use crate::standing::{Standing, Turn};
 use crate::suspects::Suspects;
+
+/// The longest time for the last round over pushed rows. Nothing else stops that round.
+const LAST_ROUND: Duration = Duration::from_secs(60);
 
 /// How an inquiry is driven, and the tokens that stop it.
 #[derive(Debug, Clone, Default)]
@@ -52,27 +56,54 @@ impl Run<'_> {
         if !self.continuous {
             return self.schedule(standing, |_| true).await;
         }
-        let stopped = {
-            let mut running = RunningSteps::new();
-            let plan = &self.inquiry.plan;
-            // One instrument that does not answer must not keep the others from their next rounds.
-            let is_repeated = |step: &PlannedStep| plan.probe_interval(step).is_some();
-            let stopped =
-                self.schedule_until(standing, |step| !is_of_the_end(step), &mut running, is_repeated).await?;
-            match stopped {
-                None => Some(self.observe_again(standing, running).await?),
-                stopped => stopped,
-            }
-        };
-        match stopped {
-            Some(Stop::Asked | Stop::TimedOut) => {
+        let first_rounds = self.board(standing, |step| !is_of_the_end(step));
+        match self.observe(standing, first_rounds).await? {
+            Stop::Asked | Stop::TimedOut => {
                 // Nobody needs the results of calls under way.
-                self.calls.cancel();
+                std::mem::take(&mut self.calls).cancel();
+                let _ends_calls = self.calls.clone().drop_guard();
                 self.signals = self.signals.while_ending();
-                self.wind_up(standing).await
+                match tokio::time::timeout(LAST_ROUND, self.read_last_rows(standing)).await {
+                    Ok(Ok(None)) => self.wind_up(standing).await,
+                    Ok(stopped) => stopped,
+                    // A finding that has not seen all rows could confirm what they refute.
+                    Err(_) => Ok(Some(Stop::NoFinding {
+                        message: format!(
+                            "the instruments did not read the last pushed rows within {} s",
+                            LAST_ROUND.as_secs()
+                        ),
+                    })),
+                }
             }
-            stopped => Ok(stopped),
+            stop => Ok(Some(stop)),
         }
+    }
+
+    /// Run one more round over pushed rows. They were acknowledged, so the finding must see them.
+    async fn read_last_rows(&self, standing: &mut Standing) -> Result<Option<Stop>, EngineError> {
+        let plan = &self.inquiry.plan;
+        if !matches!(plan.substrate, Some(Substrate::Push { .. })) {
+            return Ok(None);
+        }
+        // From here on the journal refuses rows, also if the inquiry ends because its time is over.
+        let end = Command::Cancel { inquiry: self.inquiry.id.clone(), at: now() };
+        self.engine.accept("refusing further rows", end).await?;
+        // From the journal: rounds that were under way may have been leased or recorded.
+        *standing = Standing::new(&self.engine.load(&self.inquiry.id).await?, HistoryLocation::Stored);
+        let mut rounds = Vec::new();
+        for (position, step) in plan.steps.iter().enumerate() {
+            if plan.probe_interval(step).is_some() && standing.missing_need(step).is_none() {
+                let turn = standing.turn(position);
+                let round = if standing.done.contains_key(&position) { turn.round + 1 } else { 0 };
+                rounds.push(self.step(position, round, turn, standing.state(step), Some(i64::MIN)));
+            }
+        }
+        let mut rounds = futures::stream::iter(rounds).buffer_unordered(self.workers());
+        while let Some(ran) = rounds.next().await {
+            let Some(mut ran) = ran? else { return Ok(Some(Stop::HandedBack)) };
+            standing.note(&plan.steps[ran.position], &mut ran);
+        }
+        Ok(None)
     }
 
     /// End a continuous inquiry: record the steps that never ran as skipped, then run the final phases.

@@ -80,7 +80,7 @@ pub struct Policy {
     pub capabilities: Capabilities,
     /// Folders and files of the host's substrate folder that file substrates may read, relative to it; `.` is all of it.
     pub substrate_files: BTreeSet<String>,
-    /// Secrets that manifests may refer to in fields that only the host reads. The host must allow them, too.
+    /// Secrets that manifests may refer to in fields that only the host reads, as `NAME` or `NAME@host:port`. The host must allow them, too.
     pub secrets: BTreeSet<String>,
     /// Secrets that manifests may pass to a plugin. The keys are plugins, written as in `plugins`.
     pub plugin_secrets: BTreeMap<String, BTreeSet<String>>,

@@ -221,7 +221,8 @@ impl History {
             oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
         }
         let oldest = oldest.into_values().max().unwrap_or(since);
-        let told = self.memory.settled().unwrap_or(since).max(oldest);
+        // Counted from the summary, not from the oldest round: that jumps to now when a silent instrument comes back.
+        let told = self.memory.settled().unwrap_or(since);
         let more = next.settled().unwrap_or(since).saturating_sub(told);
         let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
         if is_judged && more > now.saturating_sub(oldest) / 3 {
@@ -463,5 +464,22 @@ mod tests {
         assert_eq!(history.rounds, [(0, 0), (1, 1), (1, 2)], "round 0 of the second step is the oldest");
         history.push(round(1, 3, 40, MAX_KEPT / READING));
         assert_eq!(history.rounds, [(0, 0), (1, 3)]);
+    }
+
+    #[test]
+    fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_comes_back() {
+        const SECOND: i64 = 1_000_000_000;
+        let more = "execution: { history: 16 }\nrequirements: [{ id: r, quantity: t, unit: K, max: 1 }]";
+        let plan = crate::testing::plan(", probeInterval: 1s", more);
+        for back in 20..36 {
+            let mut history = History::new(&plan, Some(0));
+            for number in 0..60 {
+                let now = i64::from(number) * SECOND;
+                history.push(round(0, number, now, 1));
+                history.push(if number < back { failed(1, number) } else { round(1, number, now, 2) });
+                assert!(history.memory.settled().unwrap_or(0) >= now - 16 * SECOND, "{back} {number}");
+                history.conclude(&plan, now, &AtomicBool::new(false)).unwrap();
+            }
+        }
     }
 }

@@ -27,8 +27,8 @@ impl Default for LogLines {
 }
 
 impl LogLines {
-    /// A step failed for good, in this round.
-    pub(crate) fn failed(&self, inquiry: &Inquiry, step: &PlannedStep, failure: &Failure) {
+    /// An attempt at a step failed. `is_final` if this round gets no other.
+    pub(crate) fn failed(&self, inquiry: &Inquiry, step: &PlannedStep, failure: &Failure, is_final: bool) {
         if self.failures.check().is_err() {
             return;
         }
@@ -40,6 +40,7 @@ impl LogLines {
             tenant = inquiry.bounds.tenant,
             step = step.name,
             plugin,
+            is_final,
             failure = bounded(failure.to_string()),
             "a step failed"
         );

@@ -67,7 +67,8 @@ impl Engine {
     async fn substrate_opens(&self, inquiry: &Inquiry) -> Result<(), String> {
         let failed = |failure: Failure| format!("substrate_accessibility: {failure}");
         let patience = self.limits(inquiry).wall;
-        let fetched = self.fetch(inquiry, "preflight", Wanted::Access, patience).await.map_err(failed)?;
+        let fetched =
+            self.fetch(inquiry, ("preflight", 0), Wanted::Access, patience).await.map_err(failed)?;
         let mut resolver = self.resolver(inquiry);
         let opened = self.open_data(inquiry, "", 0, &mut resolver, fetched);
         let opened = tokio::time::timeout(patience, opened).await;

@@ -29,42 +29,15 @@ impl Run<'_> {
         standing: &mut Standing,
         wanted: impl Fn(&PlannedStep) -> bool,
     ) -> Result<Option<Stop>, EngineError> {
-        self.schedule_until(standing, wanted, &mut RunningSteps::new(), |_| false).await
-    }
-
-    /// The same, but as soon as all steps that are left run and may end `later`, they stay in `running`.
-    pub(crate) async fn schedule_until<'s>(
-        &'s self,
-        standing: &mut Standing,
-        wanted: impl Fn(&PlannedStep) -> bool,
-        running: &mut RunningSteps<'s>,
-        later: impl Fn(&PlannedStep) -> bool,
-    ) -> Result<Option<Stop>, EngineError> {
         let steps = &self.inquiry.plan.steps;
-        let mut board =
-            Board::new(steps, |position, step| wanted(step) && !standing.done.contains_key(&position));
+        let (mut board, mut running) = (self.board(standing, wanted), RunningSteps::new());
         let mut stopped = None;
         loop {
-            while stopped.is_none()
-                && running.len() < self.workers()
-                && let Some(position) = board.take_ready()
-            {
-                let step = &steps[position];
-                let turn = standing.turn(position);
-                if let Some(missing) = standing.missing_need(step) {
-                    let mut ran = self.skip(position, 0, turn, skip_reason(steps, missing)).await?;
-                    standing.note(step, &mut ran);
-                    board.finish(position);
-                } else {
-                    running.push(Box::pin(self.step(position, 0, turn, standing.state(step), None)));
+            if stopped.is_none() {
+                self.start_ready(&mut board, standing, &mut running).await?;
+                if board.is_finished() {
+                    return Ok(None);
                 }
-            }
-            let mut left = steps
-                .iter()
-                .enumerate()
-                .filter(|(position, step)| wanted(step) && !standing.done.contains_key(position));
-            if stopped.is_none() && board.has_started_all() && left.all(|(_, step)| later(step)) {
-                return Ok(None);
             }
             let finished = tokio::select! {
                 biased;
@@ -88,6 +61,39 @@ impl Run<'_> {
             }
         }
     }
+
+    /// The board of the steps that are `wanted` and not done.
+    pub(crate) fn board(&self, standing: &Standing, wanted: impl Fn(&PlannedStep) -> bool) -> Board {
+        Board::new(&self.inquiry.plan.steps, |position, step| {
+            wanted(step) && !standing.done.contains_key(&position)
+        })
+    }
+
+    /// Start the first round of the steps that are ready, as far as there are workers. Returns the steps that were skipped.
+    pub(crate) async fn start_ready<'s>(
+        &'s self,
+        board: &mut Board,
+        standing: &mut Standing,
+        running: &mut RunningSteps<'s>,
+    ) -> Result<Vec<usize>, EngineError> {
+        let steps = &self.inquiry.plan.steps;
+        let mut skipped = Vec::new();
+        while running.len() < self.workers()
+            && let Some(position) = board.take_ready()
+        {
+            let step = &steps[position];
+            let turn = standing.turn(position);
+            if let Some(missing) = standing.missing_need(step) {
+                let mut ran = self.skip(position, 0, turn, skip_reason(steps, missing)).await?;
+                standing.note(step, &mut ran);
+                board.finish(position);
+                skipped.push(position);
+            } else {
+                running.push(Box::pin(self.step(position, 0, turn, standing.state(step), None)));
+            }
+        }
+        Ok(skipped)
+    }
 }
 
 /// Why this record of a step ends the inquiry; `None` if it does not.
@@ -101,12 +107,13 @@ pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
 }
 
 /// Which steps are ready, which wait for what.
-struct Board {
+pub(crate) struct Board {
     /// For each step that waits: how many of its predecessors are not done.
     waiting: BTreeMap<usize, usize>,
     /// For each step: those that come after it.
     followers: Vec<Vec<usize>>,
     ready: BTreeSet<usize>,
+    unfinished: BTreeSet<usize>,
 }
 
 impl Board {
@@ -117,6 +124,7 @@ impl Board {
             waiting: BTreeMap::new(),
             followers: vec![Vec::new(); steps.len()],
             ready: BTreeSet::new(),
+            unfinished: (0..steps.len()).filter(|position| runs[*position]).collect(),
         };
         for (position, step) in steps.iter().enumerate().filter(|(position, _)| runs[*position]) {
             let open: Vec<usize> = step.after.iter().copied().filter(|before| runs[*before]).collect();
@@ -136,11 +144,15 @@ impl Board {
         self.ready.pop_first()
     }
 
-    fn has_started_all(&self) -> bool {
+    fn is_finished(&self) -> bool {
+        self.unfinished.is_empty()
+    }
+
+    pub(crate) fn has_started_all(&self) -> bool {
         self.ready.is_empty() && self.waiting.is_empty()
     }
 
-    fn finish(&mut self, position: usize) {
+    pub(crate) fn finish(&mut self, position: usize) {
         for follower in std::mem::take(&mut self.followers[position]) {
             if let Some(open) = self.waiting.get_mut(&follower) {
                 *open -= 1;
@@ -150,6 +162,7 @@ impl Board {
                 }
             }
         }
+        self.unfinished.remove(&position);
     }
 }
 

@@ -18,6 +18,9 @@ const MIN_SECRET_BYTES: usize = 4;
 /// Largest secret file, in bytes.
 const MAX_SECRET_BYTES: u64 = 64 << 10;
 
+/// Most references that are resolved for one call or request. Each one may read a file, and is replaced by its content.
+const MAX_REFERENCES: usize = 256;
+
 /// Where secret references are looked up.
 pub trait Secrets: Send + Sync {
     /// The secret of this name.
@@ -141,12 +144,10 @@ impl<'a> Resolver<'a> {
     /// As for parameters, and if a header cannot be sent.
     pub(crate) fn headers(&mut self, added: &AddedHeaders) -> Result<HostHeaders, String> {
         // Only the secrets of these headers can come back in the answers, so only those are struck out there.
-        let mut own = Resolver::new(self.secrets, self.bounds);
+        let before = self.used.len();
         let resolved: Result<Vec<_>, String> =
-            added.headers.iter().map(|(name, value)| Ok((name.clone(), own.text(value)?))).collect();
-        let headers = HostHeaders::new(added.to.clone(), resolved?, own.used());
-        self.used.append(&mut own.used);
-        headers
+            added.headers.iter().map(|(name, value)| Ok((name.clone(), self.text(value)?))).collect();
+        HostHeaders::new(added.to.clone(), resolved?, Struck::new(self.used[before..].iter().cloned()))
     }
 
     /// How an authority and the host prove themselves to each other, with the secrets of the host's identity resolved.
@@ -160,7 +161,11 @@ impl<'a> Resolver<'a> {
 
     fn look_up(&mut self, name: &str, refused: &mut Option<String>) -> Option<String> {
         let is_allowed = self.bounds.secrets.as_ref().is_none_or(|allowed| allowed.contains(name));
-        let found = if is_allowed {
+        let found = if self.used.len() >= MAX_REFERENCES {
+            Err(format!(
+                "one step may refer to secrets {MAX_REFERENCES} times, and this one does so more often"
+            ))
+        } else if is_allowed {
             self.secrets.get(name)
         } else {
             let tenant = &self.bounds.tenant;

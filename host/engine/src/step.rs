@@ -99,11 +99,21 @@ impl Run<'_> {
                 _ => None,
             };
             let wait = wait.filter(|wait| until.is_none_or(|until| self.begins_before(*wait, until)));
-            self.record(position, round, token, record.clone(), wait.is_none()).await?;
+            // The round that left the state may be forgotten soon, and a blob that no record names is deleted.
+            let named = record.state.clone().or_else(|| state.clone().filter(|_| round > 0));
+            self.record(
+                position,
+                round,
+                token,
+                StepRecord { state: named, ..record.clone() },
+                wait.is_none(),
+            )
+            .await?;
             let (Some(wait), StepResult::Failed(failure)) = (wait, &record.result) else {
                 return self.ran(position, round, number, record).await.map(Some);
             };
             failed += 1;
+            self.engine.log_lines.failed(self.inquiry, step, failure, false);
             self.say(Event::StepRetried {
                 step: step.name.clone(),
                 attempt: number,
@@ -271,7 +281,7 @@ impl Run<'_> {
         let step = &self.inquiry.plan.steps[position];
         self.say(recorded(step, round, &record));
         if let StepResult::Failed(failure) = &record.result {
-            self.engine.log_lines.failed(self.inquiry, step, failure);
+            self.engine.log_lines.failed(self.inquiry, step, failure, true);
         }
         let added = match self.continuous {
             true => self.engine.added(position, step, round, &record).await?,

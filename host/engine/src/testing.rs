@@ -257,7 +257,7 @@ pub(crate) fn plan(instrument: &str, more: &str) -> Plan {
                 aliases: Vec::new(),
                 parameters_schema: serde_json::Value::Bool(true).into(),
                 step_parameters_schema: serde_json::Value::Bool(true).into(),
-                quantities: Vec::new(),
+                quantities: vec![inquisitor_manifest::Quantity { name: "t".into(), unit: "K".into() }],
                 capabilities: Vec::new(),
                 minimum_memory: 0,
             }))

@@ -17,7 +17,7 @@ pub(crate) const END_BYTES: u64 = 2 * BLOCK;
 /// Bytes that are read at once.
 const PIECE: usize = 64 << 10;
 
-pub(crate) fn header(name: &str, size: u64, modified: u64) -> Result<[u8; 512]> {
+pub(crate) fn header(name: &str, size: u64, modified: u64) -> Result<Header> {
     let mut header = Header::new_ustar();
     header.set_path(name).map_err(|error| ConductorError::backup(name, error))?;
     header.set_entry_type(EntryType::Regular);
@@ -27,11 +27,11 @@ pub(crate) fn header(name: &str, size: u64, modified: u64) -> Result<[u8; 512]> 
     header.set_mtime(modified);
     header.set_size(size);
     header.set_cksum();
-    Ok(*header.as_bytes())
+    Ok(header)
 }
 
 /// Zero bytes that pad a file of this size.
-pub(crate) fn padding(size: u64) -> u64 {
+fn padding(size: u64) -> u64 {
     size.next_multiple_of(BLOCK) - size
 }
 
@@ -74,7 +74,7 @@ impl<R: Read> Archive<R> {
             Some(modified) => modified,
             None => read.mtime().map_err(|_| damaged(foreign))?,
         };
-        if header(name, size, modified)? != bytes {
+        if *header(name, size, modified)?.as_bytes() != bytes {
             return Err(damaged(match read.path_bytes().as_ref() == name.as_bytes() {
                 true => "its header was changed",
                 false => "it is missing; something else is in its place",
@@ -170,16 +170,11 @@ mod tests {
     use super::*;
 
     fn archive(files: &[(&str, &[u8])]) -> Vec<u8> {
-        let mut bytes = Vec::new();
+        let mut tar = tar::Builder::new(Vec::new());
         for (name, content) in files {
-            let size = content.len() as u64;
-            bytes.extend(header(name, size, 7).unwrap());
-            bytes.extend(*content);
-            bytes.resize(bytes.len() + padding(size) as usize, 0);
-            assert_eq!(bytes.len() as u64 % BLOCK, 0);
+            tar.append(&header(name, content.len() as u64, 7).unwrap(), *content).unwrap();
         }
-        bytes.resize(bytes.len() + END_BYTES as usize, 0);
-        bytes
+        tar.into_inner().unwrap()
     }
 
     fn read(bytes: &[u8]) -> Result<Vec<Vec<u8>>> {
@@ -226,7 +221,7 @@ mod tests {
     #[test]
     fn a_file_of_more_than_eight_gibibytes_has_a_header() {
         let size = 9 << 30;
-        let bytes = header("state.snap", size, 7).unwrap();
+        let bytes = *header("state.snap", size, 7).unwrap().as_bytes();
         assert_eq!(Archive::new(&bytes[..]).next("state.snap").unwrap(), size);
     }
 }

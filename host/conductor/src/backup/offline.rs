@@ -9,8 +9,8 @@ use openraft::storage::{RaftLogStorage as _, RaftStateMachine as _};
 
 use super::create::{Backup, Source};
 use crate::cluster::identity::{Identity, Layout};
-use crate::error::{ConductorError, Result};
-use crate::log::RaftLog;
+use crate::error::{ConductorError, Result, chain};
+use crate::log::{RaftLog, Shared};
 use crate::raft::StorageError;
 use crate::state::machine::StateMachine;
 use crate::state::snapshot;
@@ -20,6 +20,20 @@ use crate::storage::blocking::blocking;
 
 /// Log entries that are applied at a time.
 const SLICE: u64 = 256;
+
+/// Keeps a host from starting on the directory, until it is dropped.
+struct OpenLog(Arc<Shared>);
+
+impl Drop for OpenLog {
+    fn drop(&mut self) {
+        if let Err(error) = self.0.close() {
+            tracing::warn!(
+                error = chain(&error),
+                "the log was not closed cleanly; it is checked at the next start"
+            );
+        }
+    }
+}
 
 impl Backup {
     /// Begins a backup of a stopped host's data directory. Returns it with the number of log entries that are left out.
@@ -60,8 +74,15 @@ impl Backup {
                 return Err(closed.err().unwrap_or(error));
             }
         };
-        let source = Source::Directory { blobs, log: shared };
-        let backup = Self::begin(source, store.clone(), &identity.name, &layout.snapshots, at, None).await;
+        let backup = Self::begin(
+            Source::Directory(blobs),
+            store.clone(),
+            &identity.name,
+            &layout.snapshots,
+            at,
+            Box::new(OpenLog(shared)),
+        )
+        .await;
         // From here on only the copy of the state and the blobs are read.
         blocking(move || store.close()).await?;
         Ok((backup?, left_out))

@@ -11,19 +11,10 @@ use openraft::SnapshotPolicy;
 use crate::cluster::peers::PeerList;
 use crate::error::{ConductorError, Result};
 
-/// Log entries after which a snapshot is made and the log before it purged. A snapshot copies the whole state, so it must
-/// not be frequent. If entries are large, the size of the log triggers one earlier ([`crate::log::compact`]).
-const SNAPSHOT_EVERY: u64 = 20_000;
-/// Entries that stay in the log after a snapshot, so that a member that is a little behind needs no snapshot.
-const KEEP_IN_LOG: u64 = 1_000;
+/// In practice the bytes of the log decide long before the number of its entries ([`crate::log::compact`]).
+const SNAPSHOT_EVERY: u64 = 1_000_000;
 /// Entries that a new member may be behind when it becomes a voter.
 pub(crate) const CAUGHT_UP: u64 = 1_000;
-/// How long a member may take for one piece of a snapshot. After the last piece it installs the whole snapshot. A dead
-/// member is noticed much earlier, by its connection.
-const SNAPSHOT_PIECE_TIMEOUT: Duration = Duration::from_secs(600);
-
-/// Bytes of a snapshot in one message.
-pub(crate) const SNAPSHOT_CHUNK_BYTES: u64 = 1 << 20;
 
 /// How to open a conductor.
 #[derive(Clone)]
@@ -32,7 +23,7 @@ pub struct ConductorConfig {
     pub data_dir: PathBuf,
     /// The member's name. In a cluster it must be one of the listed names; a single member may have any.
     pub node_name: String,
-    /// Log entries after which a snapshot is made.
+    /// Log entries after which a snapshot is made at the latest. No more than as many stay in the log after it.
     pub snapshot_every: u64,
     /// The cluster that the member belongs to. `None` for a single member, which listens to nobody.
     pub cluster: Option<ClusterConfig>,
@@ -106,9 +97,7 @@ impl ConductorConfig {
         let base = openraft::Config {
             cluster_name: cluster.to_owned(),
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.snapshot_every),
-            max_in_snapshot_log_to_keep: KEEP_IN_LOG.min(self.snapshot_every),
-            snapshot_max_chunk_size: SNAPSHOT_CHUNK_BYTES,
-            install_snapshot_timeout: millis(SNAPSHOT_PIECE_TIMEOUT),
+            max_in_snapshot_log_to_keep: self.snapshot_every,
             replication_lag_threshold: CAUGHT_UP,
             ..openraft::Config::default()
         };

@@ -24,7 +24,6 @@ use crate::cluster::transfers::{MAX_TRANSFERS, lock};
 use crate::error::{ConductorError, chain};
 use crate::raft::{Member, is_majority};
 use crate::state::read;
-use crate::state::rows::View;
 use crate::storage::blobs::Blobs;
 
 type Result<T, E = JournalError> = std::result::Result<T, E>;
@@ -377,7 +376,7 @@ impl Node {
         let (state, blobs) = (self.state.clone(), self.blobs.clone());
         let missing = crate::storage::blocking::blocking(move || {
             let mut missing = Vec::new();
-            for digest in crate::state::sweep::named(&View::new(&state)?)? {
+            for digest in state.flushed()?.named()? {
                 let digest = Hash(digest);
                 if !blobs
                     .hold(&digest)

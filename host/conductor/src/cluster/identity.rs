@@ -19,11 +19,14 @@ use crate::error::{ConductorError, Result};
 use crate::storage::blobs::{none_if_missing, sync_dir};
 use crate::storage::database::{Commit, Store};
 use crate::storage::encoding::{decode, encode};
+use crate::storage::volume::Volume;
 
 const IDENTITY: TableDefinition<'static, &'static str, &'static [u8]> = TableDefinition::new("identity");
 const MEMBER: &str = "member";
-/// Format of the state's file.
+/// Format of the identity.
 const FORMAT: u32 = 1;
+/// Format of the data directory. Since 2, rows are compressed and references to blobs are counted.
+const DIRECTORY_FORMAT: u32 = 2;
 /// The file that marks a data directory. A first start writes it first, so that it can be repeated after an interruption.
 const MARKER: &str = "inquisitor-data";
 /// Prefix of the marker's temporary file, which may stay behind after an interrupted start.
@@ -154,7 +157,7 @@ impl Layout {
     pub(crate) fn prepare(dir: &Path) -> Result<Self> {
         let new = !dir.exists();
         directories().create(dir).map_err(ConductorError::io("create the data directory", dir))?;
-        if !is_marked(dir)? {
+        if format_of(dir)?.is_none() {
             if !new {
                 check_empty(dir)?;
             }
@@ -165,13 +168,34 @@ impl Layout {
         Ok(layout)
     }
 
-    /// The layout of a directory on which a host has run.
-    pub(crate) fn existing(dir: &Path) -> Result<Self> {
-        if !is_marked(dir)? {
-            let problem = format!("it has no file `{MARKER}`; name the directory that a host ran on");
+    /// Marks a directory of an earlier version as one of this version. The earlier version refuses it from then on.
+    pub(crate) fn upgrade(&self, dir: &Path) -> Result<()> {
+        if format_of(dir)? == Some(DIRECTORY_FORMAT) {
+            return Ok(());
+        }
+        // The rows are written anew beside the old ones. Without room for that, neither version could start.
+        let (needed, free) = (self.state.metadata().map_or(0, |about| about.len()), Volume::of(dir)?.free);
+        if free < needed {
+            let (needed, free) = (needed >> 20, free >> 20);
+            let problem = format!(
+                "it is of an earlier version; converting it takes {needed} MiB, and {free} are free: enlarge the volume"
+            );
             return Err(ConductorError::NotOurs { dir: dir.to_owned(), problem });
         }
-        Ok(Self::of(dir))
+        Self::finish(dir)
+    }
+
+    /// The layout of a directory on which a host of this version has run.
+    pub(crate) fn existing(dir: &Path) -> Result<Self> {
+        let problem = match format_of(dir)? {
+            Some(DIRECTORY_FORMAT) => return Ok(Self::of(dir)),
+            Some(_) => {
+                "it is of an earlier version; use that one, or let `inquisitor serve` upgrade it, which cannot be undone"
+                    .to_owned()
+            }
+            None => format!("it has no file `{MARKER}`; name the directory that a host ran on"),
+        };
+        Err(ConductorError::NotOurs { dir: dir.to_owned(), problem })
     }
 
     /// Creates the folders in an empty directory, which may not exist yet, but not the marker. [`Self::finish`] writes it
@@ -224,19 +248,19 @@ fn directories() -> std::fs::DirBuilder {
     builder
 }
 
-/// Whether the directory has our marker.
-fn is_marked(dir: &Path) -> Result<bool> {
+/// The format that the marker names; `None` if there is no marker.
+fn format_of(dir: &Path) -> Result<Option<u32>> {
     let marker = dir.join(MARKER);
     let text =
         none_if_missing(std::fs::read_to_string(&marker)).map_err(ConductorError::io("read", &marker))?;
-    let Some(text) = text else { return Ok(false) };
+    let Some(text) = text else { return Ok(None) };
     let format = text.trim_end().strip_prefix(MARKER_PREFIX).and_then(|format| format.parse::<u32>().ok());
     match format {
-        Some(FORMAT) => Ok(true),
+        Some(..=DIRECTORY_FORMAT) => Ok(format),
         Some(found) => Err(ConductorError::NewerFormat {
             what: format!("the data directory {}", dir.display()),
             found,
-            supported: FORMAT,
+            supported: DIRECTORY_FORMAT,
         }),
         None => Err(ConductorError::NotOurs {
             dir: dir.to_owned(),
@@ -267,7 +291,7 @@ fn write_marker(dir: &Path) -> Result<()> {
     let marker = &dir.join(MARKER);
     let failed = || ConductorError::io("write", marker);
     let mut file = tempfile::Builder::new().prefix(MARKER_DRAFT).tempfile_in(dir).map_err(failed())?;
-    file.write_all(format!("{MARKER_PREFIX}{FORMAT}\n").as_bytes()).map_err(failed())?;
+    file.write_all(format!("{MARKER_PREFIX}{DIRECTORY_FORMAT}\n").as_bytes()).map_err(failed())?;
     file.as_file().sync_all().map_err(failed())?;
     file.persist(marker).map_err(|error| failed()(error.error))?;
     Ok(())

@@ -80,8 +80,14 @@ pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
     let Some(running) = node.running() else { return };
     let mut metrics = running.raft.server_metrics();
     let mut is_ready = false;
-    // A new disk that was let in hears of older memberships first, which do not contain it.
-    let mut is_new = node.stage() != MemberStage::Member;
+    // A new disk that was let in hears of older memberships first, which do not contain it, also after a restart.
+    let mut is_new = true;
+    let waiting = match node.stage() {
+        MemberStage::Member => {
+            "catching up; if the others do not list this member, it was removed from the cluster"
+        }
+        _ => "catching up",
+    };
     loop {
         let standing = standing(&running.membership(), running.id, &links.address());
         is_new &= matches!(standing, Standing::Unknown | Standing::Stranger);
@@ -93,7 +99,7 @@ pub(crate) async fn settle(node: Arc<Node>, links: Arc<Links>) {
                     tracing::warn!("blobs may be missing; they are fetched when they are needed");
                 }
             }
-            Standing::Stranger if is_new => node.set_stage(MemberStage::Joining("catching up".to_owned())),
+            Standing::Stranger if is_new => node.set_stage(MemberStage::Joining(waiting.to_owned())),
             Standing::Stranger => node.set_stage(MemberStage::Removed),
             Standing::Unknown => {}
             Standing::Unsettled => {

@@ -1,52 +1,86 @@
 //! Receives snapshots from the leader, piece by piece.
 //!
-//! openraft could take the pieces itself, but it would purge the log right after the last one, while the snapshot is still
-//! in an unnamed file. Here the whole snapshot has a name on the disk before openraft hears of it
+//! openraft purges the log as soon as it hears of a snapshot. So the whole snapshot has a name on the disk before that
 //! ([`crate::state::snapshot`]).
 
+use std::io::Write as _;
 use std::path::PathBuf;
+use std::time::Duration;
 
-use openraft::error::{InstallSnapshotError, RaftError};
-use openraft::network::snapshot_transport::{Chunked, SnapshotTransport as _, Streaming};
-use openraft::raft::InstallSnapshotRequest;
+use tempfile::NamedTempFile;
 use tokio::sync::Mutex;
 
-use crate::raft::{Raft, Snapshot, StorageError, TypeConfig, Vote};
+use crate::cluster::network::wire::SnapshotPiece;
+use crate::error::{ConductorError, Result};
+use crate::raft::{Raft, Snapshot, SnapshotData, Vote};
 use crate::state::snapshot;
 use crate::storage::blocking::blocking;
+use crate::storage::volume::Volume;
+
+/// After this long without a piece, the rest is not expected any more.
+const STALLED: Duration = Duration::from_secs(60);
 
 /// Receives one snapshot at a time.
 pub(crate) struct Receiver {
     snapshots: PathBuf,
-    under_way: Mutex<Option<Streaming<TypeConfig>>>,
+    /// The pieces so far, and their bytes. The snapshot's hash shows whether they belong together.
+    under_way: Mutex<Option<(NamedTempFile, u64)>>,
 }
 
 impl Receiver {
-    /// `snapshots` is the directory of the state's snapshots.
+    /// `snapshots` is the directory in which they are received.
     pub(crate) fn new(snapshots: PathBuf) -> Self {
         Self { snapshots, under_way: Mutex::new(None) }
     }
 
+    /// Deletes the pieces of a snapshot whose sender has stopped, as a leader that died does.
+    pub(crate) fn forget_stalled(&self) {
+        let is_stalled = |(draft, _): &mut (NamedTempFile, u64)| {
+            let written = draft.as_file().metadata().and_then(|file| file.modified());
+            written.is_ok_and(|written| written.elapsed().unwrap_or_default() > STALLED)
+        };
+        if let Some(stalled) = self.under_way.try_lock().ok().and_then(|mut begun| begun.take_if(is_stalled))
+        {
+            tokio::task::spawn_blocking(move || drop(stalled));
+        }
+    }
+
     /// Takes a piece; with the last one, installs the snapshot. Returns this member's vote, which is later than the sender's
     /// if the sender no longer leads.
-    pub(crate) async fn take(
-        &self,
-        raft: &Raft,
-        piece: InstallSnapshotRequest<TypeConfig>,
-    ) -> Result<Vote, RaftError<u64, InstallSnapshotError>> {
-        let sender = piece.vote;
-        let own = raft.with_raft_state(|state| *state.vote_ref()).await?;
-        if sender < own {
+    pub(crate) async fn take(&self, raft: &Raft, piece: SnapshotPiece, data: Vec<u8>) -> Result<Vote> {
+        let stopped = |error| ConductorError::Consensus(format!("this member has stopped: {error}"));
+        let mut under_way = self.under_way.lock().await;
+        let own = raft.with_raft_state(|state| *state.vote_ref()).await.map_err(stopped)?;
+        if piece.vote < own {
             return Ok(own);
         }
-        let mut under_way = self.under_way.lock().await;
-        let Some(whole) = Chunked::receive_snapshot(&mut under_way, raft, piece).await? else {
+        let (begun, dir, meta) = (under_way.take(), self.snapshots.clone(), piece.meta.clone());
+        *under_way = blocking(move || {
+            let mut draft = match begun {
+                Some((draft, bytes)) if bytes == piece.offset => draft,
+                _ if piece.offset == 0 => {
+                    tracing::info!("receiving a snapshot from the leader");
+                    snapshot::draft(&dir)?
+                }
+                _ => return Err(ConductorError::Cluster("a piece of the snapshot is missing".into())),
+            };
+            // Once the log is purged, the member cannot start without this snapshot. Its rows take more room in the file.
+            if !Volume::of(&dir)?.has_room_for_accepted(2 * piece.offset) {
+                let problem = "this member's volume has no room for the state of the others; enlarge it";
+                return Err(ConductorError::Cluster(problem.into()));
+            }
+            draft.write_all(&data).map_err(ConductorError::io("receive a snapshot in", &dir))?;
+            match piece.done {
+                true => snapshot::keep_received(&dir, draft, &meta).map(|()| None),
+                false => Ok(Some((draft, piece.offset + data.len() as u64))),
+            }
+        })
+        .await?;
+        if !piece.done {
             return Ok(own);
-        };
-        let (dir, meta, file) = (self.snapshots.clone(), whole.meta.clone(), whole.snapshot.into_std().await);
-        let kept = blocking(move || snapshot::keep_received(&dir, &file, &meta).map(|()| file)).await;
-        let file = kept.map_err(StorageError::from)?;
-        let whole = Snapshot { meta: whole.meta, snapshot: Box::new(tokio::fs::File::from_std(file)) };
-        Ok(raft.install_full_snapshot(sender, whole).await?.vote)
+        }
+        tracing::info!("the snapshot was received; installing it");
+        let whole = Snapshot { meta: piece.meta, snapshot: Box::new(SnapshotData::Received) };
+        Ok(raft.install_full_snapshot(piece.vote, whole).await.map_err(stopped)?.vote)
     }
 }

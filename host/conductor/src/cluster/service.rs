@@ -5,8 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::future::join_all;
 use inquisitor_peer::{Handler, Payload, PeerIdentity, Refusal, Request, Response};
-use openraft::error::{InstallSnapshotError, RaftError};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -49,7 +48,10 @@ impl Service {
         let (from, rest) = self.sender(peer, &path, &bytes).await?;
         let running = self.node.running().ok_or_else(|| busy("this member has not joined yet"))?;
         match path.as_str() {
-            wire::APPEND => self.append(running, message(rest)?).await,
+            wire::APPEND => {
+                self.snapshots.forget_stalled();
+                self.append(running, message(rest)?).await
+            }
             wire::VOTE => {
                 let request: VoteRequest<u64> = message(rest)?;
                 encode(&running.raft.vote(request).await.map_err(|error| failed(&error))?)
@@ -157,26 +159,12 @@ impl Service {
     async fn snapshot(&self, running: &Running, bytes: &[u8]) -> Answer {
         let (piece, data): (SnapshotPiece, _) =
             postcard::take_from_bytes(bytes).map_err(|error| invalid(&error.to_string()))?;
-        let request = InstallSnapshotRequest::<TypeConfig> {
-            vote: piece.vote,
-            meta: piece.meta,
-            offset: piece.offset,
-            data: data.to_vec(),
-            done: piece.done,
-        };
-        let (raft, snapshots) = (running.raft.clone(), self.snapshots.clone());
-        // In a task, so that it always ends: a half-written piece would leave the file at another position than is noted.
-        let taken = tokio::spawn(async move { snapshots.take(&raft, request).await });
-        match taken.await.map_err(|error| failed(&error))? {
-            Ok(vote) => {
-                self.links.contacts.heard_leader();
-                encode(&SnapshotReply::Taken(vote))
-            }
-            Err(RaftError::APIError(InstallSnapshotError::SnapshotMismatch(mismatch))) => {
-                encode(&SnapshotReply::Mismatch(mismatch))
-            }
-            Err(error) => Err(failed(&error)),
-        }
+        let (raft, snapshots, data) = (running.raft.clone(), self.snapshots.clone(), data.to_vec());
+        // In a task, so that no other snapshot takes this one's place before it is installed.
+        let taken = tokio::spawn(async move { snapshots.take(&raft, piece, data).await });
+        let vote = taken.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
+        self.links.contacts.heard_leader();
+        encode(&SnapshotReply::Taken(vote))
     }
 }
 

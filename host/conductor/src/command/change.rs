@@ -11,7 +11,7 @@
 
 use bytes::Bytes;
 use inquisitor_engine::gating::{Access, KeyRecord, PluginRecord};
-use inquisitor_engine::journal::{BlobDigest, Command};
+use inquisitor_engine::journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -22,6 +22,7 @@ use crate::command::facts::{
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::encode;
+use crate::storage::encoding::last_if_there;
 
 /// Bytes of one encoded command. A plan of ten thousand steps has about four million; an entry is held in memory and sent
 /// to every member as a whole.
@@ -92,6 +93,8 @@ pub(crate) enum Change {
         verdict: String,
         artifacts: Vec<(String, BlobDigest)>,
         at: i64,
+        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "InlineReports::is_empty")]
+        inline: InlineReports,
     },
     Abort {
         inquiry: String,
@@ -248,9 +251,9 @@ impl Change {
                 Self::Update { inquiry, finding, verdict, at }
             }
             Command::Cancel { inquiry, at } => Self::Cancel { inquiry, at },
-            Command::Conclude { inquiry, finding, artifacts, at } => {
+            Command::Conclude { inquiry, finding, artifacts, inline, at } => {
                 let (finding, verdict) = (to_json("the finding", &*finding)?, word(&finding.verdict)?);
-                Self::Conclude { inquiry, finding, verdict, artifacts, at }
+                Self::Conclude { inquiry, finding, verdict, artifacts, inline, at }
             }
             Command::Abort { inquiry, reason, at } => {
                 let name = reason.name().to_owned();
@@ -345,7 +348,11 @@ pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
             named
         }
         Command::Record { record, .. } => record_blobs(record).collect(),
-        Command::Conclude { artifacts, .. } => artifacts.iter().map(|(_, digest)| digest).collect(),
+        Command::Conclude { artifacts, inline, .. } => artifacts
+            .iter()
+            .map(|(_, digest)| digest)
+            .filter(|digest| !inline.contains_key(*digest))
+            .collect(),
         Command::InstallPlugin { plugin, .. } => vec![&plugin.digest],
         Command::Authorized { change, .. } => blobs(change),
         Command::Lease { .. }
@@ -424,6 +431,7 @@ mod tests {
                 finding: bytes(b"1"),
                 verdict: "VERIFIED".into(),
                 artifacts: vec![("a".into(), "ef".into())],
+                inline: InlineReports::new(),
                 at: 0,
             },
             Change::Abort { inquiry: q(), reason: bytes(b"2"), name: "cancelled".into(), at: 5 },

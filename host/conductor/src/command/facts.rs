@@ -5,7 +5,8 @@ use bytes::Bytes;
 use inquisitor_engine::gating::Tenant;
 use inquisitor_engine::journal::{Attached, BlobDigest, StepRecord, StepResult};
 use inquisitor_ledger::Hash;
-use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_manifest::plan::Plan;
+use itertools::Itertools as _;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -64,18 +65,10 @@ pub(crate) struct TenantFacts {
     pub(crate) created: i64,
 }
 
-/// The steps that have rounds: those that observe an instrument at an interval. `None` if the plan has no such instrument,
-/// so that it is not continuous.
+/// The steps that have rounds: those that observe an instrument at an interval. `None` if the plan is not continuous.
 pub(crate) fn rounds(plan: &Plan) -> Option<RepeatedSteps> {
-    let probed = |id: &str| plan.instruments.get(id).is_some_and(|found| found.probe_interval.is_some());
-    if !plan.instruments.values().any(|instrument| instrument.probe_interval.is_some()) {
-        return None;
-    }
-    let observing = plan.steps.iter().enumerate().filter_map(|(position, step)| match &step.action {
-        Action::Observe { instrument, .. } if probed(instrument) => Some(position),
-        _ => None,
-    });
-    Some(RepeatedSteps::new(plan.execution.history, observing))
+    let repeated = plan.steps.iter().positions(|step| plan.probe_interval(step).is_some());
+    plan.is_continuous().then(|| RepeatedSteps::new(plan.execution.history, repeated))
 }
 
 /// Bytes of an idempotency key.

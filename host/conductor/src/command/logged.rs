@@ -99,6 +99,8 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
             | Command::Cancel { .. }
             | Command::Conclude { .. }
             | Command::Abort { .. }
+            | Command::RemoveInquiry { .. }
+            | Command::RemoveReadings { .. }
     )
 }
 

@@ -38,11 +38,6 @@ impl RepeatedSteps {
         Self { history: history.max(1), observing: observing.into() }
     }
 
-    /// Whether any step has more than one round.
-    pub(crate) fn has_any(&self) -> bool {
-        !self.observing.is_empty()
-    }
-
     pub(crate) fn count(&self) -> u32 {
         self.observing.iter().map(|byte| byte.count_ones()).sum()
     }

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_engine::journal::{BlobDigest, Inquiry, InquiryId, StepRecord};
+use inquisitor_engine::journal::{BlobDigest, Inquiry, InquiryId, JournalError, StepRecord};
 use inquisitor_ledger::{Checkpoint, Hash};
 use inquisitor_manifest::plan::Plan;
 use openraft::ServerState;
@@ -27,7 +27,6 @@ use crate::state::read::{self, Attempted, Small, StoredFinding};
 use crate::state::record::Removed;
 use crate::state::registry::Registry;
 use crate::state::rows::{ReadRows as _, View};
-use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::blocking::panicked;
@@ -81,12 +80,14 @@ pub struct StoreSizes {
     pub ledger_entries: u64,
     /// Bytes of the Raft log's file.
     pub log_bytes: u64,
-    /// Bytes of that file in use after the last purge; the whole file before the first purge since the start.
+    /// About the bytes of the entries in that file; the whole file before the first purge since the start.
     pub log_used_bytes: u64,
     /// Bytes of the applied state's file.
     pub state_bytes: u64,
-    /// Bytes of the rows in that file at the last snapshot; the whole file before the first snapshot.
+    /// Bytes of the rows in that file.
     pub state_used_bytes: u64,
+    /// The part of these that stays for ever: the ledger, and what is needed to find and prove its entries.
+    pub ledger_bytes: u64,
     /// Bytes of all blobs.
     pub blob_bytes: u64,
     /// Number of blobs.
@@ -259,8 +260,17 @@ impl Conductor {
 
     /// The plan of an inquiry; `None` if there is no such inquiry.
     pub async fn plan(&self, id: &str) -> Result<Option<Plan>> {
+        self.plan_into(id, |plan| plan).await
+    }
+
+    /// Reads the plan of an inquiry and converts it with `make`, both on one blocking thread.
+    pub async fn plan_into<T: Send + 'static>(
+        &self,
+        id: &str,
+        make: impl FnOnce(Plan) -> T + Send + 'static,
+    ) -> Result<Option<T>> {
         let id = id.to_owned();
-        self.read(move |store| read::plan(store, &id)).await
+        self.read(move |store| Ok(read::plan(store, &id)?.map(make))).await
     }
 
     /// How an attempt at a step ended, by step, round and attempt; `None` if that is not kept, or no longer.
@@ -287,6 +297,17 @@ impl Conductor {
         self.read_few(|store| read::artifacts(store, id))
     }
 
+    /// The bytes of one of these reports.
+    ///
+    /// # Errors
+    /// If it is a blob that no member has.
+    pub async fn artifact(&self, id: &str, digest: &str) -> Result<Vec<u8>, JournalError> {
+        match self.read_few(|store| read::inline_reports(store, id))?.remove(digest) {
+            Some(report) => Ok(report.into_bytes()),
+            None => self.node.blob(digest).await,
+        }
+    }
+
     /// The last finding of an inquiry, as it is stored; `None` if there is none.
     pub async fn finding(&self, id: &str) -> Result<Option<StoredFinding>> {
         self.read_few(|store| read::finding(store, id))
@@ -297,7 +318,6 @@ impl Conductor {
         let (log, state, blobs) =
             (self.files.log.clone(), self.files.state.clone(), self.node.blobs.totals());
         let log_used = self.log.used();
-        let snapshot = self.files.snapshots.join(snapshot::CURRENT);
         self.read(move |store| {
             let size = |path: &Path| {
                 std::fs::metadata(path).map(|file| file.len()).map_err(ConductorError::io("read", path))
@@ -305,12 +325,14 @@ impl Conductor {
             let view = View::new(store)?;
             let head = Head::read(&view)?;
             let (log_bytes, state_bytes) = (size(&log)?, size(&state)?);
+            let rows = store.row_bytes()?;
             Ok(StoreSizes {
                 ledger_entries: head.size,
                 log_bytes,
-                log_used_bytes: log_used.unwrap_or(log_bytes).min(log_bytes),
+                log_used_bytes: log_used.min(log_bytes),
                 state_bytes,
-                state_used_bytes: size(&snapshot).unwrap_or(state_bytes).min(state_bytes),
+                state_used_bytes: rows.all,
+                ledger_bytes: rows.ledger,
                 blob_bytes: blobs.bytes,
                 blobs: blobs.blobs,
                 inquiries: head.next_sequence,

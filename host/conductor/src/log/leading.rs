@@ -5,6 +5,8 @@
 //! time. openraft hears of another member's acknowledgement only once the entries are on the leader's own disk too
 //! ([`crate::cluster::network`]). So whatever is committed is on the disks of a majority, including the leader's.
 //!
+//! Without this, three members took a fifth fewer submits a second from 1 and from 16 clients, and as many from 128.
+//!
 //! A leader that crashes may therefore lose entries that others have in its term. It must never make other entries in that
 //! term. So after a restart it does not go on leading, as openraft would have it ([`crate::log::RaftLog::act_as`]).
 

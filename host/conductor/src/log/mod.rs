@@ -24,7 +24,7 @@ use openraft::{EntryPayload, OptionalSend, RaftLogReader, ServerState};
 use redb::{ReadableTable, TableDefinition};
 use tokio::sync::{oneshot, watch};
 
-use crate::error::{ConductorError, Result, chain};
+use crate::error::{ConductorError, Result};
 use crate::log::leading::Leading;
 use crate::log::writer::{Op, Writer};
 use crate::raft::{Entry, LogId, ServerMetrics, StorageError, TypeConfig, Vote};
@@ -44,7 +44,7 @@ const FORMAT_KEY: &str = "format";
 const FORMAT: u32 = 1;
 
 /// redb's cache for the file, which is written and hardly read.
-const CACHE_BYTES: usize = 8 << 20;
+const CACHE_BYTES: usize = 4 << 20;
 /// Entries that stay in memory once they are on disk, for members that are a little behind.
 const RECENT_ENTRIES: usize = 1024;
 /// Bytes of these entries.
@@ -65,8 +65,8 @@ pub(crate) struct Shared {
     /// The first index that is not on disk; or the error after which nothing more is written.
     durable: watch::Sender<Result<u64, String>>,
     writer: Writer,
-    /// Bytes of the file that were in use after the last purge; 0 before the first.
-    used: AtomicU64,
+    /// How many of the appended bytes are purged.
+    purged: AtomicU64,
 }
 
 /// What is known without reading the file.
@@ -180,19 +180,14 @@ impl Shared {
         }
     }
 
-    /// Called by the writer thread after a purge.
-    pub(crate) fn purged(&self) {
-        match compact::after_purge(&self.store) {
-            Ok(used) => self.used.store(used, Ordering::Relaxed),
-            Err(error) => {
-                tracing::warn!(error = chain(&error), "free space of the log could not be given back");
-            }
-        }
+    /// Notes how many of the [`Self::appended`] bytes are purged.
+    fn note_purged(&self, bytes: u64) {
+        self.purged.store(bytes, Ordering::Relaxed);
     }
 
-    /// Bytes of the file that were in use after the last purge; `None` before the first since the start.
-    pub(crate) fn used(&self) -> Option<u64> {
-        Some(self.used.load(Ordering::Relaxed)).filter(|used| *used > 0)
+    /// About the bytes of the entries in the file. Until the first purge, all that the file had at the start counts.
+    pub(crate) fn used(&self) -> u64 {
+        self.appended.borrow().saturating_sub(self.purged.load(Ordering::Relaxed))
     }
 
     /// Writes what is left, ends the writer thread and closes the file.
@@ -271,7 +266,7 @@ impl RaftLog {
             durable: watch::Sender::new(Ok(recent.flushed_next)),
             recent: Mutex::new(recent),
             writer: Writer::start(weak.clone()),
-            used: AtomicU64::new(0),
+            purged: AtomicU64::new(0),
         });
         Ok(Self { shared })
     }

@@ -109,7 +109,6 @@ fn write(shared: &Shared, ops: Vec<Op>) {
         tracing::error!(error = chain(error), "the log cannot be written; this member stops");
         shared.failed(chain(error));
     }
-    let has_purged = result.is_ok() && ops.iter().any(|op| matches!(op, Op::Purge { .. }));
     for op in ops {
         let answer = match &result {
             Ok(()) => Ok(()),
@@ -130,9 +129,6 @@ fn write(shared: &Shared, ops: Vec<Op>) {
             }
             Op::Fact { done: None, .. } | Op::Stop => {}
         }
-    }
-    if has_purged {
-        shared.purged();
     }
 }
 

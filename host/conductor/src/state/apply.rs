@@ -26,7 +26,7 @@ use crate::command::entry::{Note, access_entry};
 use crate::command::logged::Logged;
 use crate::error::Result;
 use crate::state::head::CLUSTER;
-use crate::state::keys::{node_key, numbered_key};
+use crate::state::keys::{LOWEST_STORED_LEVEL, node_key, numbered_key};
 use crate::state::record::InquiryRow;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
@@ -41,6 +41,8 @@ pub(crate) struct Progress {
 
     /// Term of the log entry.
     pub(crate) term: u64,
+    /// Format of the log entry. An old entry must have the effect that it had when it was new.
+    pub(crate) format: u16,
     /// Entries that were gathered since this was last emptied, for subscribers.
     pub(crate) gathered: Vec<Gathered>,
 }
@@ -71,7 +73,7 @@ impl From<Applied> for Outcome {
 
 /// Applies one command. The result depends only on the rows, the command and the term of its log entry, so it is the same on
 /// every member.
-pub(crate) fn apply(rows: &mut RowWriter<'_>, progress: &mut Progress, logged: &Logged) -> Result<Applied> {
+pub(crate) fn apply(rows: &mut RowWriter, progress: &mut Progress, logged: &Logged) -> Result<Applied> {
     if let Some(request) = &logged.request
         && let Some(answer) = once::answered(rows, request)?
     {
@@ -98,7 +100,7 @@ pub(crate) fn apply(rows: &mut RowWriter<'_>, progress: &mut Progress, logged: &
     Ok(answer)
 }
 
-fn apply_proposal(rows: &mut RowWriter<'_>, progress: &mut Progress, proposal: &Proposal) -> Result<Applied> {
+fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Proposal) -> Result<Applied> {
     let (access, change) = match proposal {
         Proposal::Plain(change) => (None, change),
         Proposal::Authorized(access, change) => (Some(access), change),
@@ -132,7 +134,7 @@ fn apply_proposal(rows: &mut RowWriter<'_>, progress: &mut Progress, proposal: &
 }
 
 /// Records what a change did: in the ledger, or among the gathered entries of its inquiry.
-fn tell(rows: &mut RowWriter<'_>, progress: &mut Progress, change: &Change, note: &Note) -> Result<()> {
+fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &Note) -> Result<()> {
     if let Some(inquiry) = change.inquiry() {
         match gathered::place(rows, change)? {
             Place::Ledger => {}
@@ -152,12 +154,7 @@ fn tell(rows: &mut RowWriter<'_>, progress: &mut Progress, change: &Change, note
 }
 
 /// Adds the ledger entry for what was gathered, with the time of the change that makes it due.
-fn close_before(
-    rows: &mut RowWriter<'_>,
-    progress: &mut Progress,
-    change: &Change,
-    inquiry: &str,
-) -> Result<()> {
+fn close_before(rows: &mut RowWriter, progress: &mut Progress, change: &Change, inquiry: &str) -> Result<()> {
     let Some(note) = gathered::close(rows, inquiry)? else { return Ok(()) };
     let close = Change::CloseRounds { inquiry: inquiry.to_owned(), at: change.at() };
     let index = progress.ledger.size();
@@ -165,7 +162,7 @@ fn close_before(
 }
 
 /// Keeps the cluster's id. The first leader decides it.
-fn found(rows: &mut RowWriter<'_>, cluster: &Uuid) -> Result<Applied> {
+fn found(rows: &mut RowWriter, cluster: &Uuid) -> Result<Applied> {
     if rows.has(Table::Meta, CLUSTER)? {
         return Ok(Applied::AlreadyDone);
     }
@@ -173,7 +170,7 @@ fn found(rows: &mut RowWriter<'_>, cluster: &Uuid) -> Result<Applied> {
     Ok(Applied::Done)
 }
 
-fn apply_change(rows: &mut RowWriter<'_>, progress: &mut Progress, change: &Change) -> Result<Outcome> {
+fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Outcome> {
     match change {
         Change::Submit { .. } => submission::submit(rows, progress, change),
         Change::Lease { inquiry, step, round, attempt, executor, at } => {
@@ -193,20 +190,20 @@ fn apply_change(rows: &mut RowWriter<'_>, progress: &mut Progress, change: &Chan
         Change::RevokeKey { id, at } => gating::revoke_key(rows, id, *at),
         Change::InstallPlugin { plugin, .. } => gating::install_plugin(rows, plugin),
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_deref()),
-        Change::Push { inquiry, rows: pushed, .. } => pushed::push(rows, inquiry, pushed),
+        Change::Push { inquiry, rows: pushed, .. } => pushed::push(rows, inquiry, pushed, progress.format),
         Change::RemoveInquiry { inquiry, rule, at } => removal::remove(rows, inquiry, rule, *at),
         Change::RemoveReadings { inquiry, rule, at } => removal::remove_readings(rows, inquiry, rule, *at),
     }
 }
 
-fn close_rounds(rows: &mut RowWriter<'_>, inquiry: &str) -> Result<Outcome> {
+fn close_rounds(rows: &mut RowWriter, inquiry: &str) -> Result<Outcome> {
     match gathered::close(rows, inquiry)? {
         Some(note) => Ok(Outcome { applied: Applied::Done, changed: true, note }),
         None => already_done(),
     }
 }
 
-fn append_to_ledger(rows: &mut RowWriter<'_>, ledger: &mut Frontier, entry: &Entry) -> Result<()> {
+fn append_to_ledger(rows: &mut RowWriter, ledger: &mut Frontier, entry: &Entry) -> Result<()> {
     let index = ledger.size();
     let bytes = entry.to_bytes()?;
     rows.put(Table::Ledger, &index.to_be_bytes(), &bytes)?;
@@ -215,7 +212,11 @@ fn append_to_ledger(rows: &mut RowWriter<'_>, ledger: &mut Frontier, entry: &Ent
     }
     // The first node is the leaf; its hash can be calculated from the entry.
     for node in ledger.append(&bytes).into_iter().skip(1) {
-        rows.put(Table::Nodes, &node_key(node.level, node.index), &node.hash.0)?;
+        let key = node_key(node.level, node.index);
+        rows.hash(Table::Nodes, &key, &node.hash.0);
+        if node.level >= LOWEST_STORED_LEVEL {
+            rows.put_quietly(Table::Nodes, &key, &node.hash.0)?;
+        }
     }
     Ok(())
 }
@@ -236,7 +237,7 @@ fn inquiry_row(rows: &impl ReadRows, inquiry: &str) -> Result<Option<InquiryRow>
     rows.row(Table::Inquiries, inquiry.as_bytes())
 }
 
-fn put_inquiry(rows: &mut RowWriter<'_>, inquiry: &str, row: &InquiryRow) -> Result<()> {
+fn put_inquiry(rows: &mut RowWriter, inquiry: &str, row: &InquiryRow) -> Result<()> {
     rows.put_row(Table::Inquiries, inquiry.as_bytes(), row)
 }
 

@@ -8,7 +8,6 @@ use inquisitor_ledger::Hash;
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use proptest::prelude::*;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::{PlanFacts, RecordFacts};
@@ -16,6 +15,7 @@ use crate::command::parts::{OriginRow, RepeatedSteps};
 use crate::raft::Entry;
 use crate::state::machine::StateMachine;
 use crate::state::read;
+use crate::state::references::mark_row;
 use crate::state::registry::Registry;
 use crate::state::rows::View;
 use crate::state::storage_tests::{entry, new_tenant, open};
@@ -104,7 +104,7 @@ fn change() -> impl Strategy<Value = Change> {
         1 => id().prop_map(|inquiry| Change::CloseRounds { inquiry, at: 1 }),
         1 => id().prop_map(|inquiry| Change::Cancel { inquiry, at: 1 }),
         1 => id().prop_map(move |inquiry| Change::Conclude {
-            inquiry, finding: other.clone(), verdict: "VERIFIED".into(), artifacts: vec![], at: 1
+            inquiry, finding: other.clone(), verdict: "VERIFIED".into(), artifacts: vec![], inline: Default::default(), at: 1
         }),
         1 => id().prop_map(move |inquiry| Change::Abort {
             inquiry, reason: reason.clone(), name: "cancelled".into(), at: 1
@@ -184,12 +184,20 @@ fn published(machine: &StateMachine) -> String {
     shown(&machine.published().registry.borrow())
 }
 
+/// The blobs that a walk over all rows finds.
+fn named_by_rows(store: &StateStore) -> Vec<[u8; 32]> {
+    let mut named = std::collections::HashSet::new();
+    let file = store.flushed().unwrap();
+    file.for_each(|table, key, stored| mark_row(table, key, &table.value_of(stored)?, &mut named)).unwrap();
+    itertools::sorted(named).collect()
+}
+
 async fn alike(entries: Vec<Entry>) -> Result<(), TestCaseError> {
     let dirs = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
     let middle = entries.len() / 2;
     let (_log, mut at_once, first) = open(&dirs[0]);
     at_once.apply(entries[..middle].to_vec()).await.unwrap();
-    let mut snapshot = at_once.get_snapshot_builder().await.build_snapshot().await.unwrap();
+    let snapshot = at_once.get_snapshot_builder().await.build_snapshot().await.unwrap();
     at_once.apply(entries[middle..].to_vec()).await.unwrap();
 
     let (log, mut one_by_one, before) = open(&dirs[1]);
@@ -202,12 +210,7 @@ async fn alike(entries: Vec<Entry>) -> Result<(), TestCaseError> {
     let (_log, mut one_by_one, reopened) = open(&dirs[1]);
 
     let (_log, mut from_snapshot, late) = open(&dirs[2]);
-    let mut received = from_snapshot.begin_receiving_snapshot().await.unwrap();
-    let mut bytes = Vec::new();
-    snapshot.snapshot.read_to_end(&mut bytes).await.unwrap();
-    received.write_all(&bytes).await.unwrap();
-    received.flush().await.unwrap();
-    from_snapshot.install_snapshot(&snapshot.meta, received).await.unwrap();
+    from_snapshot.install_snapshot(&snapshot.meta, snapshot.snapshot).await.unwrap();
 
     for entry in &entries[middle..] {
         one_by_one.apply([entry.clone()]).await.unwrap();
@@ -217,6 +220,7 @@ async fn alike(entries: Vec<Entry>) -> Result<(), TestCaseError> {
     for (machine, store) in [(&one_by_one, &reopened), (&from_snapshot, &late)] {
         prop_assert_eq!(read::head(store).unwrap(), read::head(&first).unwrap());
         prop_assert!(everything(store) == everything(&first), "the rows differ");
+        prop_assert_eq!(store.flushed().unwrap().named().unwrap(), named_by_rows(store));
         prop_assert_eq!(published(machine), published(&at_once));
     }
     prop_assert_eq!(shown(&loaded), published(&at_once));

@@ -69,6 +69,9 @@ pub(crate) fn plugin_key(tenant: Option<&str>, digest: &str) -> Vec<u8> {
     key
 }
 
+/// Subtrees of fewer than eight entries are hashed again when a proof needs them. They would be three of four rows.
+pub(crate) const LOWEST_STORED_LEVEL: u8 = 3;
+
 /// Key of a subtree of the ledger.
 pub(crate) fn node_key(level: u8, index: u64) -> [u8; 9] {
     let mut key = [0; 9];

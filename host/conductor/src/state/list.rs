@@ -208,14 +208,14 @@ pub(crate) fn summary(store: &StateStore, id: &str) -> Result<Option<Summary>> {
     view.get(Table::Inquiries, id.as_bytes())?.map(|row| summarise(&view, id.to_owned(), &row)).transpose()
 }
 
-fn listed(view: &View<'_>, id: InquiryId) -> Result<Summary> {
+fn listed(view: &View, id: InquiryId) -> Result<Summary> {
     match view.get(Table::Inquiries, id.as_bytes())? {
         Some(row) => summarise(view, id, &row),
         None => Err(ConductorError::damaged("the state", format!("inquiry {id} is listed and not there"))),
     }
 }
 
-fn summarise(view: &View<'_>, id: InquiryId, row: &[u8]) -> Result<Summary> {
+fn summarise(view: &View, id: InquiryId, row: &[u8]) -> Result<Summary> {
     let row: InquiryRow = decode("an inquiry", row)?;
     let stage = match row.stage {
         InquiryStage::Running => SummaryStage::Running,
@@ -249,7 +249,7 @@ fn summarise(view: &View<'_>, id: InquiryId, row: &[u8]) -> Result<Summary> {
 }
 
 /// Whether a step of the inquiry was ever leased.
-fn has_begun(view: &View<'_>, id: &str) -> Result<bool> {
+fn has_begun(view: &View, id: &str) -> Result<bool> {
     Ok(!view.starting_with(Table::Steps, &text_key(&[id]), 1)?.is_empty())
 }
 
@@ -365,7 +365,7 @@ pub(crate) fn with_old_readings(
 }
 
 /// The inquiries of a tenant in the order of their submission.
-fn each_of<'v>(view: &'v View<'_>, tenant: &str) -> Result<impl Iterator<Item = Result<Summary>> + 'v> {
+fn each_of<'v>(view: &'v View, tenant: &str) -> Result<impl Iterator<Item = Result<Summary>> + 'v> {
     let rows = view.iter(Table::TenantOrder, &text_key(&[tenant]))?;
     Ok(rows.map(|row| listed(view, text(row?.1)?)))
 }

@@ -17,9 +17,11 @@ use uuid::Uuid;
 use crate::command::logged::Logged;
 use crate::error::{ConductorError, Result};
 use crate::raft::{
-    Answers, COMMAND_FORMAT, Entry, LogId, Snapshot, SnapshotMeta, StorageError, StoredMembership, TypeConfig,
+    Answers, COMMAND_FORMAT, Entry, LogId, Snapshot, SnapshotData, SnapshotMeta, StorageError,
+    StoredMembership, TypeConfig,
 };
 use crate::state::apply::{Gathered, Progress, apply};
+use crate::state::file::FileReader;
 use crate::state::head::{HEAD, Head, MEMBERSHIP, read_cluster, read_membership};
 use crate::state::registry::Registry;
 use crate::state::rows::{RowWriter, View};
@@ -121,6 +123,7 @@ impl StateMachine {
             ledger: head.ledger()?,
             next_sequence: head.next_sequence,
             term: 0,
+            format: COMMAND_FORMAT,
             gathered: Vec::new(),
         };
         let (answers, changes) = self.store.write(|rows| {
@@ -153,7 +156,7 @@ impl StateMachine {
     }
 }
 
-fn apply_entry(rows: &mut RowWriter<'_>, progress: &mut Progress, entry: &Entry) -> Result<Answers> {
+fn apply_entry(rows: &mut RowWriter, progress: &mut Progress, entry: &Entry) -> Result<Answers> {
     match &entry.payload {
         EntryPayload::Blank => Ok(Answers(Vec::new())),
         EntryPayload::Membership(membership) => {
@@ -170,6 +173,7 @@ fn apply_entry(rows: &mut RowWriter<'_>, progress: &mut Progress, entry: &Entry)
                 });
             }
 
+            progress.format = batch.format;
             progress.term = entry.log_id.leader_id.term;
             let apply_one = |bytes: &bytes::Bytes| apply(rows, progress, &Logged::decode(bytes)?);
             Ok(Answers(batch.changes.iter().map(apply_one).collect::<Result<_, _>>()?))
@@ -205,23 +209,25 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn get_snapshot_builder(&mut self) -> Builder {
-        Builder::new(self.store.clone(), self.snapshots.clone())
+        Builder(self.store.clone())
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<tokio::fs::File>, StorageError> {
-        let file = snapshot::receive(&self.snapshots)?;
-        Ok(Box::new(tokio::fs::File::from_std(file)))
+    async fn begin_receiving_snapshot(&mut self) -> Result<Box<SnapshotData>, StorageError> {
+        Ok(Box::new(SnapshotData::Received))
     }
 
     async fn install_snapshot(
         &mut self,
         meta: &SnapshotMeta,
-        snapshot: Box<tokio::fs::File>,
+        snapshot: Box<SnapshotData>,
     ) -> Result<(), StorageError> {
-        let file = snapshot.into_std().await;
         let (store, dir, meta) = (self.store.clone(), self.snapshots.clone(), meta.clone());
         let Loaded { head, registry, cluster } = blocking(move || {
-            snapshot::keep_received(&dir, &file, &meta)?;
+            if let SnapshotData::Rows(write) = *snapshot {
+                let mut draft = snapshot::draft(&dir)?;
+                write(&mut draft)?;
+                snapshot::keep_received(&dir, draft, &meta)?;
+            }
             snapshot::install_received(&store, &dir)?;
             Loaded::read(&store)
         })
@@ -233,6 +239,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, StorageError> {
-        Ok(snapshot::current(&self.snapshots)?)
+        let snapshot = snapshot::of(FileReader::new(self.store.file())?)?;
+        Ok(snapshot.meta.last_log_id.is_some().then_some(snapshot))
     }
 }

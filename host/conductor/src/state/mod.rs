@@ -2,14 +2,15 @@
 //!
 //! - `apply`: what each command changes, and which are refused; `machine` applies what the log commits.
 //! - `table`, `keys`, `record`: which rows there are; `head`: how far the state is.
-//! - `rows`: reading and writing them; `store`, `memtable`: where they are stored, and when they are durable.
-//! - `snapshot`: the state in one file.
+//! - `rows`: reading and writing them; `store`, `memtable`, `file`: where they are stored, and when they are durable.
+//! - `snapshot`: the state as a stream, for other members and for backups.
 //! - `read`, `list`: one inquiry, the ledger, and lists; `registry`: tenants, keys and plugins in memory.
-//! - `sweep`: blobs that no row names any more; `usage`: how much each tenant has stored.
+//! - `references`: which blobs the rows name; `sweep`: deletes the others; `usage`: how much each tenant has stored.
 
 pub(crate) mod apply;
 #[cfg(test)]
 mod determinism_tests;
+pub(crate) mod file;
 pub(crate) mod head;
 pub(crate) mod keys;
 pub(crate) mod list;
@@ -17,6 +18,7 @@ pub(crate) mod machine;
 pub(crate) mod memtable;
 pub(crate) mod read;
 pub(crate) mod record;
+pub(crate) mod references;
 pub(crate) mod registry;
 pub(crate) mod rows;
 pub(crate) mod snapshot;

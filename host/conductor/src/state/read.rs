@@ -6,20 +6,19 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use inquisitor_engine::journal::{
-    BlobDigest, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
+    BlobDigest, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
 };
 use inquisitor_findings::finding::Finding;
 use inquisitor_ledger::{
     Checkpoint, Hash, LedgerError, NodeReader, consistency_proof, export_checkpoint_line, inclusion_proof,
-    leaf_hash, root_at,
+    leaf_hash, node_hash, root_at,
 };
-use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::plan::{Plan, memory_of};
 
-use crate::command::parts::RepeatedSteps;
 use crate::error::{ConductorError, Result};
 use crate::state::head::Head;
 use crate::state::keys::{
-    inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key, round_key,
+    LOWEST_STORED_LEVEL, inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key, round_key,
 };
 use crate::state::record::{
     EndRow, InquiryRow, InquiryStage, PlanRow, PushCursorRow, RecordRow, Removed, StepRow,
@@ -53,10 +52,10 @@ pub(crate) fn outline(store: &StateStore, id: &str) -> Result<Option<Outline>> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else { return Ok(None) };
     Ok(Some(Outline {
-        continuous: row.rounds.as_ref().is_some_and(RepeatedSteps::has_any),
+        continuous: row.rounds.is_some(),
         running: row.stage == InquiryStage::Running,
         cancel_requested: row.cancel_requested.is_some(),
-        plan_bytes: view.row::<PlanRow>(Table::Plans, id.as_bytes())?.map_or(0, |row| row.plan.len()),
+        plan_memory: view.row::<PlanRow>(Table::Plans, id.as_bytes())?.map_or(0, |row| memory_of(&row.plan)),
         tenant: row.tenant,
     }))
 }
@@ -82,7 +81,7 @@ pub(crate) fn small_inquiry(store: &StateStore, id: &str) -> Result<Small> {
     Ok(Small::Read(Some(Box::new(whole(&view, id, row)?))))
 }
 
-fn whole(view: &View<'_>, id: &str, row: InquiryRow) -> Result<Inquiry> {
+fn whole(view: &View, id: &str, row: InquiryRow) -> Result<Inquiry> {
     let plan: PlanRow = view
         .row(Table::Plans, id.as_bytes())?
         .ok_or_else(|| ConductorError::damaged("the state", format!("inquiry {id} has no plan")))?;
@@ -142,6 +141,13 @@ pub(crate) fn artifacts(store: &StateStore, id: &str) -> Result<Vec<(String, Blo
     Ok(match View::new(store)?.row(Table::Ends, id.as_bytes())? {
         Some(EndRow::Concluded { artifacts, .. }) => artifacts,
         _ => Vec::new(),
+    })
+}
+
+pub(crate) fn inline_reports(store: &StateStore, id: &str) -> Result<InlineReports> {
+    Ok(match View::new(store)?.row(Table::Ends, id.as_bytes())? {
+        Some(EndRow::Concluded { inline, .. }) => inline,
+        _ => InlineReports::new(),
     })
 }
 
@@ -209,13 +215,13 @@ pub(crate) fn has_inquiry(store: &StateStore, id: &str) -> Result<bool> {
 }
 
 /// The status of an inquiry, and its interim finding if it has one.
-fn standing(view: &View<'_>, id: &str, stage: &InquiryStage) -> Result<(Option<Interim>, Status)> {
+fn standing(view: &View, id: &str, stage: &InquiryStage) -> Result<(Option<Interim>, Status)> {
     Ok(match (stage, view.row(Table::Ends, id.as_bytes())?) {
         (InquiryStage::Running, None) => (None, Status::Running),
         (InquiryStage::Running, Some(EndRow::Interim { finding, at })) => {
             (Some(Interim { finding: decode_json("a finding", &finding)?, at }), Status::Running)
         }
-        (InquiryStage::Concluded { at, .. }, Some(EndRow::Concluded { finding, artifacts })) => {
+        (InquiryStage::Concluded { at, .. }, Some(EndRow::Concluded { finding, artifacts, .. })) => {
             let finding: Finding = decode_json("a finding", &finding)?;
             (None, Status::Concluded { finding: Box::new(finding), artifacts, at: *at })
         }
@@ -229,7 +235,7 @@ fn standing(view: &View<'_>, id: &str, stage: &InquiryStage) -> Result<(Option<I
     })
 }
 
-fn steps(view: &View<'_>, id: &str) -> Result<BTreeMap<usize, StepState>> {
+fn steps(view: &View, id: &str) -> Result<BTreeMap<usize, StepState>> {
     let prefix = inquiry_prefix(id);
     let mut steps = BTreeMap::new();
     for (key, value) in view.starting_with(Table::Steps, &prefix, usize::MAX)? {
@@ -313,7 +319,7 @@ pub(crate) fn last_entries(store: &StateStore, id: &str, before: u64, limit: usi
 }
 
 /// The ledger entry that a key of an inquiry's entries names.
-fn entry_of(view: &View<'_>, key: &[u8]) -> Result<Entry> {
+fn entry_of(view: &View, key: &[u8]) -> Result<Entry> {
     let index = number_of(key)?;
     match view.get(Table::Ledger, &index.to_be_bytes())? {
         Some(entry) => Ok((index, entry)),
@@ -328,12 +334,16 @@ pub(crate) fn gathered_entries(store: &StateStore, id: &str, first: u64, count: 
     Ok(rows.into_iter().map(|(_, entry)| entry).collect())
 }
 
-impl NodeReader for View<'_> {
+impl NodeReader for View {
     type Error = ConductorError;
 
     fn node(&self, level: u8, index: u64) -> Result<Option<Hash>> {
         if level == 0 {
             return Ok(self.get(Table::Ledger, &index.to_be_bytes())?.map(|entry| leaf_hash(&entry)));
+        }
+        if level < LOWEST_STORED_LEVEL {
+            let halves = self.node(level - 1, 2 * index)?.zip(self.node(level - 1, 2 * index + 1)?);
+            return Ok(halves.map(|(left, right)| node_hash(&left, &right)));
         }
         let Some(bytes) = self.get(Table::Nodes, &node_key(level, index))? else { return Ok(None) };
         let hash = <[u8; 32]>::try_from(bytes).map_err(|_| {
@@ -344,7 +354,7 @@ impl NodeReader for View<'_> {
 }
 
 /// Refuses sizes that the ledger has not reached.
-fn view_with(store: &StateStore, size: u64) -> Result<View<'_>> {
+fn view_with(store: &StateStore, size: u64) -> Result<View> {
     let view = View::new(store)?;
     let now = Head::read(&view)?.ledger()?.size();
     if size > now {

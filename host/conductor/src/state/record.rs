@@ -1,10 +1,11 @@
 //! The rows of the applied state that are not plain JSON: small, typed, in postcard.
 
 use bytes::Bytes;
-use inquisitor_engine::journal::{BlobDigest, InquiryId};
-use serde::{Deserialize, Deserializer, Serialize};
+use inquisitor_engine::journal::{BlobDigest, InlineReports, InquiryId};
+use serde::{Deserialize, Serialize};
 
 use crate::command::parts::{Digest, OriginRow, RepeatedSteps};
+use crate::storage::encoding::last_if_there;
 
 /// The parts of an inquiry that change, and those that lists show.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -107,6 +108,8 @@ pub(crate) enum EndRow {
         /// JSON of the finding.
         finding: Bytes,
         artifacts: Vec<(String, BlobDigest)>,
+        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "InlineReports::is_empty")]
+        inline: InlineReports,
     },
     Aborted {
         /// JSON of the reason.
@@ -137,11 +140,6 @@ pub(crate) struct StepRow {
     /// When it was leased, in nanoseconds since the Unix epoch.
     #[serde(deserialize_with = "last_if_there")]
     pub(crate) leased: Option<i64>,
-}
-
-/// The last field of a row. Rows of older versions end before it.
-fn last_if_there<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i64>, D::Error> {
-    Ok(Option::deserialize(deserializer).unwrap_or_default())
 }
 
 /// How far the rows that were pushed to an inquiry are read. Each push has a number.
@@ -240,7 +238,11 @@ mod tests {
         );
         let record = RecordRow { term: 1, is_final: true, blobs: vec![[2; 32]], json: bytes(b"{}") };
         let ends = [
-            EndRow::Concluded { finding: bytes(b"1"), artifacts: vec![("a".into(), "b".into())] },
+            EndRow::Concluded {
+                finding: bytes(b"1"),
+                artifacts: vec![("a".into(), "b".into())],
+                inline: InlineReports::new(),
+            },
             EndRow::Aborted { reason: bytes(b"2") },
             EndRow::Interim { finding: bytes(b"3"), at: 1 },
         ];

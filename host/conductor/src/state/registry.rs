@@ -59,7 +59,7 @@ impl Registry {
         self.plugins.values().map(Arc::as_ref)
     }
 
-    pub(crate) fn load(view: &View<'_>, version: u64) -> Result<Self> {
+    pub(crate) fn load(view: &View, version: u64) -> Result<Self> {
         let mut changes = Vec::new();
         for table in Table::REGISTRY {
             for row in view.iter(table, &[])? {

@@ -3,9 +3,6 @@
 //! Every table has byte strings as keys and values, so that a snapshot and the state's hash treat all alike.
 //! [`crate::state::store`] keeps the rows, in memory and in a file.
 
-use crate::state::table::ChangedRow;
-use crate::state::table::Row;
-use crate::state::table::Table;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -18,8 +15,10 @@ use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
 
 use crate::error::Result;
+use crate::state::file::FileReader;
 use crate::state::keys::prefix_end;
-use crate::state::store::{Counts, FileReader, FileTable, StateStore, Unflushed};
+use crate::state::store::{StateStore, Unflushed};
+use crate::state::table::{ChangedRow, Counts, Row, Table};
 use crate::storage::encoding::{decode, encode};
 
 /// Rows that are removed at a time.
@@ -81,20 +80,21 @@ fn present(rows: Rows<'_>) -> impl Iterator<Item = Result<Row>> {
     })
 }
 
-/// A key or a value while its page is held.
-type Guard<'a> = redb::AccessGuard<'a, &'static [u8]>;
-
 /// The rows as they were at one moment.
-pub(crate) struct View<'a> {
-    store: &'a StateStore,
+pub(crate) struct View {
     recent: Unflushed,
     file: Arc<FileReader>,
 }
 
-impl<'a> View<'a> {
-    pub(crate) fn new(store: &'a StateStore) -> Result<Self> {
+impl View {
+    pub(crate) fn new(store: &StateStore) -> Result<Self> {
         let (recent, file) = store.begin_read()?;
-        Ok(Self { store, recent, file })
+        Ok(Self { recent, file })
+    }
+
+    /// The rows of the file, without those in memory.
+    pub(crate) fn of_file(file: Arc<FileReader>) -> Result<Self> {
+        Ok(Self { recent: Unflushed::none(file.counts()?), file })
     }
 
     /// The rows whose keys begin with `prefix`, one at a time.
@@ -106,22 +106,10 @@ impl<'a> View<'a> {
         Ok(Box::new(present(self.rows(table, prefix, &prefix_end(prefix), false)?)))
     }
 
-    fn table(&self, table: Table) -> Result<Option<&FileTable>> {
-        self.file.table(table).map_err(self.store.file().error())
-    }
-
     /// The rows from `from` on and below `to`.
     fn rows(&self, table: Table, from: &[u8], to: &[u8], backwards: bool) -> Result<Rows<'_>> {
-        let mut rows: Rows<'_> = Box::new(std::iter::empty());
-        if let Some(open) = self.table(table)? {
-            let failed = self.store.file().error();
-            let range = open.range(from..to).map_err(&failed)?;
-            let row = move |row: Result<(Guard<'_>, Guard<'_>), _>| {
-                let (key, value) = row.map_err(&failed)?;
-                Ok((key.value().to_vec(), Some(value.value().to_vec())))
-            };
-            rows = if backwards { Box::new(range.rev().map(row)) } else { Box::new(range.map(row)) };
-        }
+        let stored = self.file.range(table, from, to)?.map(|row| row.map(|(key, value)| (key, Some(value))));
+        let mut rows: Rows<'_> = if backwards { Box::new(stored.rev()) } else { Box::new(stored) };
         for memtable in self.recent.oldest_first() {
             rows = merged(memtable.range(table, from, to, self.recent.version(), backwards), rows, backwards);
         }
@@ -129,16 +117,9 @@ impl<'a> View<'a> {
     }
 }
 
-impl ReadRows for View<'_> {
+impl ReadRows for View {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        match self.recent.get(table, key) {
-            Some(value) => Ok(value),
-            None => {
-                let Some(open) = self.table(table)? else { return Ok(None) };
-                let value = open.get(key).map_err(self.store.file().error())?;
-                Ok(value.map(|value| value.value().to_vec()))
-            }
-        }
+        self.recent.get(table, key).map_or_else(|| self.file.get(table, key), Ok)
     }
 
     fn range(&self, table: Table, from: &[u8], to: &[u8], limit: usize, backwards: bool) -> Result<Vec<Row>> {
@@ -157,28 +138,32 @@ pub(crate) type RegistryChange = (Table, Vec<u8>, Option<Vec<u8>>);
 type Written = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 /// Writes rows on top of the existing ones, reads both, and hashes what one log entry writes.
-pub(crate) struct RowWriter<'a> {
-    view: View<'a>,
+pub(crate) struct RowWriter {
+    view: View,
     written: [Written; Table::ALL.len()],
     counts: Counts,
     hasher: Sha256,
 }
 
-impl<'a> RowWriter<'a> {
-    pub(crate) fn new(view: View<'a>) -> Self {
+impl RowWriter {
+    pub(crate) fn new(view: View) -> Self {
         let counts = view.recent.counts();
         Self { view, written: Default::default(), counts, hasher: Sha256::new() }
     }
 
     /// Writes a row and counts it into the entry's hash.
     pub(crate) fn put(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<()> {
+        self.hash(table, key, value);
+        self.put_quietly(table, key, value)
+    }
+
+    /// Counts a row into the entry's hash without writing it.
+    pub(crate) fn hash(&mut self, table: Table, key: &[u8], value: &[u8]) {
         self.hasher.update([1, table as u8]);
         for part in [key, value] {
             self.hasher.update((part.len() as u64).to_be_bytes());
             self.hasher.update(part);
         }
-
-        self.put_quietly(table, key, value)
     }
 
     /// Writes a row in postcard, like [`Self::put`].
@@ -249,7 +234,7 @@ impl<'a> RowWriter<'a> {
     }
 }
 
-impl ReadRows for RowWriter<'_> {
+impl ReadRows for RowWriter {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         match self.written[table as usize].get(key) {
             Some(value) => Ok(value.clone()),
@@ -272,7 +257,7 @@ impl ReadRows for RowWriter<'_> {
 
 impl StateStore {
     /// Writes rows. When this returns, all of them can be read; if the work fails, none is written.
-    pub(crate) fn write<T>(&self, work: impl FnOnce(&mut RowWriter<'_>) -> Result<T>) -> Result<T> {
+    pub(crate) fn write<T>(&self, work: impl FnOnce(&mut RowWriter) -> Result<T>) -> Result<T> {
         let _writing = self.writing();
         let mut rows = RowWriter::new(View::new(self)?);
         let value = work(&mut rows)?;

@@ -8,15 +8,13 @@ use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};
 use openraft::{CommittedLeaderId, EntryPayload, RaftLogReader, RaftSnapshotBuilder, StorageHelper};
 use tempfile::TempDir;
-use tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
 
 use crate::cluster::identity::Layout;
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::{PlanFacts, TenantFacts};
 use crate::command::parts::OriginRow;
 use crate::log::RaftLog;
-use crate::log::compact;
-use crate::raft::{Batch, COMMAND_FORMAT, Entry, LogId, StorageError, TypeConfig, Vote};
+use crate::raft::{Batch, COMMAND_FORMAT, Entry, LogId, SnapshotData, StorageError, TypeConfig, Vote};
 use crate::state::list::{self, InquiryFilter, Summary};
 use crate::state::machine::StateMachine;
 use crate::state::read;
@@ -24,7 +22,7 @@ use crate::state::rows::{ReadRows as _, View};
 use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::state::table::Table;
-use crate::storage::database::Store;
+use crate::storage::database::LARGE;
 
 struct Disk;
 
@@ -98,6 +96,20 @@ pub(crate) fn entry(term: u64, index: u64, changes: Vec<Bytes>) -> Entry {
     }
 }
 
+fn bytes_of(snapshot: SnapshotData) -> Vec<u8> {
+    let SnapshotData::Rows(write) = snapshot else { panic!("it has no rows") };
+    let mut bytes = Vec::new();
+    write(&mut bytes).unwrap();
+    bytes
+}
+
+fn snapshot_of(bytes: Vec<u8>) -> Box<SnapshotData> {
+    Box::new(SnapshotData::Rows(Box::new(move |out| {
+        out.write_all(&bytes).unwrap();
+        Ok(())
+    })))
+}
+
 #[test]
 fn the_stores_pass_openrafts_suite() {
     Suite::test_all(Disk).unwrap();
@@ -166,9 +178,7 @@ async fn a_snapshot_carries_everything_and_damage_is_refused_whole() {
     changes.push(new_tenant("pharma"));
     source.apply([entry(1, 0, changes)]).await.unwrap();
     let snapshot = source.get_snapshot_builder().await.build_snapshot().await.unwrap();
-    let mut bytes = Vec::new();
-    let mut file = *snapshot.snapshot;
-    file.read_to_end(&mut bytes).await.unwrap();
+    let bytes = bytes_of(*snapshot.snapshot);
 
     let (_log, mut target, target_store) = open(&to);
     target.apply([entry(1, 0, vec![submission("other")])]).await.unwrap();
@@ -176,16 +186,10 @@ async fn a_snapshot_carries_everything_and_damage_is_refused_whole() {
     for at in [3, 9, bytes.len() / 2, bytes.len() - 1] {
         let mut damaged = bytes.clone();
         damaged[at] ^= 1;
-        let mut received = target.begin_receiving_snapshot().await.unwrap();
-        received.write_all(&damaged).await.unwrap();
-        received.flush().await.unwrap();
-        assert!(target.install_snapshot(&snapshot.meta, received).await.is_err(), "byte {at}");
+        assert!(target.install_snapshot(&snapshot.meta, snapshot_of(damaged)).await.is_err(), "byte {at}");
         assert_eq!(read::head(&target_store).unwrap(), before);
     }
-    let mut received = target.begin_receiving_snapshot().await.unwrap();
-    received.write_all(&bytes).await.unwrap();
-    received.seek(std::io::SeekFrom::Start(5)).await.unwrap();
-    target.install_snapshot(&snapshot.meta, received).await.unwrap();
+    target.install_snapshot(&snapshot.meta, snapshot_of(bytes)).await.unwrap();
 
     assert_eq!(read::head(&target_store).unwrap(), read::head(&source_store).unwrap());
     let published = target.published();
@@ -230,8 +234,11 @@ async fn a_member_comes_back_wherever_the_installing_of_a_snapshot_broke_off() {
         store.flush().unwrap();
 
         let sent = source.get_current_snapshot().await.unwrap().unwrap();
+        let bytes = bytes_of(*sent.snapshot);
         if crash_after >= Kept {
-            snapshot::keep_received(&snapshots, &sent.snapshot.into_std().await, &sent.meta).unwrap();
+            let draft = snapshot::draft(&snapshots).unwrap();
+            std::fs::write(&draft, &bytes).unwrap();
+            snapshot::keep_received(&snapshots, draft, &sent.meta).unwrap();
         }
         if crash_after >= LogPurged {
             log.purge(id(1, 9)).await.unwrap();
@@ -240,9 +247,8 @@ async fn a_member_comes_back_wherever_the_installing_of_a_snapshot_broke_off() {
             snapshot::install_received(&store, &snapshots).unwrap();
         }
         if crash_after == StateReplaced {
-            std::fs::rename(snapshots.join("current.snap"), snapshots.join("received.snap")).unwrap();
+            std::fs::write(snapshots.join("received.snap"), &bytes).unwrap();
         }
-        // The writer thread compacts the file after a purge. A crash would end that thread, closing waits for it.
         log.shared().close().unwrap();
         drop((log, target, store));
 
@@ -261,31 +267,14 @@ async fn a_member_comes_back_wherever_the_installing_of_a_snapshot_broke_off() {
 }
 
 #[tokio::test]
-async fn a_snapshot_that_is_older_than_an_installed_one_does_not_take_its_place() {
-    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (_log, mut source, _) = open(&from);
-    source.apply([entry(1, 0, vec![submission("a")]), entry(1, 1, vec![submission("b")])]).await.unwrap();
-    let newer = source.get_snapshot_builder().await.build_snapshot().await.unwrap();
-    let (_log, mut target, store) = open(&to);
-    target.apply([entry(1, 0, vec![submission("a")])]).await.unwrap();
-    let mut builder = target.get_snapshot_builder().await;
-    let snapshots = Layout::prepare(&to.path().join("data")).unwrap().snapshots;
-    snapshot::keep_received(&snapshots, &newer.snapshot.into_std().await, &newer.meta).unwrap();
-    std::fs::rename(snapshots.join("received.snap"), snapshots.join("current.snap")).unwrap();
-    assert_eq!(builder.build_snapshot().await.unwrap().meta, newer.meta);
-    drop(store);
-}
-
-#[test]
-fn the_log_keeps_no_more_bytes_for_members_behind_than_it_should() {
+async fn a_snapshot_holds_only_what_a_crash_would_leave() {
     let dir = tempfile::tempdir().unwrap();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let (mut log, _, _) = open(&dir);
-    let large = Bytes::from(vec![0_u8; 1 << 20]);
-    runtime.block_on(log.blocking_append((0..8).map(|index| entry(1, index, vec![large.clone()])))).unwrap();
-    let shared = log.shared();
-    assert_eq!(compact::surplus(&shared.store, 9 << 20).unwrap(), None);
-    assert_eq!(compact::surplus(&shared.store, (3 << 20) + 1000).unwrap(), Some(4));
+    let (_log, mut machine, _) = open(&dir);
+    machine.apply([entry(1, 0, vec![submission("a")])]).await.unwrap();
+    assert!(machine.get_current_snapshot().await.unwrap().is_none());
+    machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
+    machine.apply([entry(1, 1, vec![submission("b")])]).await.unwrap();
+    assert_eq!(machine.get_current_snapshot().await.unwrap().unwrap().meta.last_log_id, Some(id(1, 0)));
 }
 
 #[tokio::test]
@@ -337,12 +326,10 @@ async fn a_purge_gives_back_what_a_large_log_no_longer_needs() {
     for index in 0..80 {
         log.blocking_append([entry(1, index, vec![large.clone()])]).await.unwrap();
     }
-    assert!(shared.store.size().unwrap() > compact::LARGE && shared.used().is_none());
+    assert!(shared.store.size().unwrap() > LARGE);
     log.purge(id(1, 76)).await.unwrap();
-    // This write waits for the compacting.
-    log.save_vote(&Vote::new(2, 7)).await.unwrap();
-    let (file, used) = (shared.store.size().unwrap(), shared.used().unwrap());
-    assert!((3 << 20..16 << 20).contains(&used) && (used..20 << 20).contains(&file), "{used} of {file}");
+    shared.store.compact_if_wasteful(3 << 20).unwrap();
+    assert!(shared.store.size().unwrap() < 20 << 20);
     let left = log.get_log_reader().await.try_get_log_entries(77..80).await.unwrap();
     assert_eq!(left, [77, 78, 79].map(|index| entry(1, index, vec![large.clone()])));
     log.blocking_append([entry(2, 80, vec![large])]).await.unwrap();
@@ -351,14 +338,13 @@ async fn a_purge_gives_back_what_a_large_log_no_longer_needs() {
 #[test]
 fn a_start_gives_back_what_a_large_state_no_longer_needs() {
     let dir = tempfile::tempdir().unwrap();
-    let (log, state) = (dir.path().join("log.redb"), dir.path().join("state.redb"));
-    let (log, store) = (Store::open(&log, 1 << 20).unwrap(), StateStore::open(&state).unwrap());
+    let store = StateStore::open(&dir.path().join("state.redb")).unwrap();
     let rows = |keys: std::ops::Range<u8>, keep: bool| {
         let written = store.write(|rows| {
             for key in keys {
                 match keep {
-                    true => rows.put_quietly(Table::Plans, &[key], &[key; 1 << 20])?,
-                    false => rows.delete(Table::Plans, &[key])?,
+                    true => rows.put_quietly(Table::Pushed, &[key], &[key; 1 << 20])?,
+                    false => rows.delete(Table::Pushed, &[key])?,
                 }
             }
             Ok(())
@@ -368,14 +354,12 @@ fn a_start_gives_back_what_a_large_state_no_longer_needs() {
     rows(0..80, true);
     rows(0..78, false);
     let state = store.file();
-    let (before, snapshot) = (state.size().unwrap(), dir.path().join("current.snap"));
-    assert!(before > compact::LARGE);
-    compact::at_start(&log, state, &snapshot);
-    assert_eq!(state.size().unwrap(), before, "nothing is known of how much there is to move");
-    std::fs::write(&snapshot, vec![0; 2 << 20]).unwrap();
-    compact::at_start(&log, state, &snapshot);
+    assert!(state.size().unwrap() > LARGE);
+    assert_eq!(store.row_bytes().unwrap().all, 2 * (1 + (1 << 20)));
+    drop(View::new(&store));
+    store.compact_if_wasteful().unwrap();
     assert!(state.size().unwrap() < 16 << 20, "{}", state.size().unwrap());
     let view = View::new(&store).unwrap();
-    assert_eq!(view.count(Table::Plans).unwrap(), 2);
-    assert_eq!(view.get(Table::Plans, &[79]).unwrap().unwrap(), [79; 1 << 20]);
+    assert_eq!(view.count(Table::Pushed).unwrap(), 2);
+    assert_eq!(view.get(Table::Pushed, &[79]).unwrap().unwrap(), [79; 1 << 20]);
 }

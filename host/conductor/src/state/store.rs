@@ -10,24 +10,23 @@
 //!
 //! [`StateStore::write`] lets one task write at a time. Readers see the rows of one moment and wait for nobody.
 
+use std::collections::HashSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use redb::{
-    ReadTransaction, ReadableDatabase as _, ReadableTableMetadata as _, TableError, WriteTransaction,
-};
-
+use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result};
+use crate::state::file::{FileReader, FileWriter, RowBytes};
 use crate::state::keys::prefix_end;
 use crate::state::memtable::Memtable;
-use crate::state::table::{ChangedRow, Table};
+use crate::state::table::{ChangedRow, Counts, Table};
 use crate::storage::database::{Commit, Store};
 
 /// From this size on, rows in memory are written to the file. A larger value means fewer transactions, which write the pages
 /// of rows that change often less often; but a start after an unclean stop has to apply as much again.
 pub(crate) const FLUSH_BYTES: usize = 4 << 20;
 /// redb's cache for the file. The hot rows are few and small; the operating system caches the file as well.
-const CACHE_BYTES: usize = 16 << 20;
+const CACHE_BYTES: usize = 8 << 20;
 
 pub(crate) struct StateStore {
     file: Store,
@@ -36,6 +35,8 @@ pub(crate) struct StateStore {
     writing: Mutex<()>,
     /// Held while the file is written.
     flushing: Mutex<()>,
+    /// Blobs that lost their last reference; `None` if any may have.
+    released: Mutex<Option<HashSet<Digest>>>,
 }
 
 /// Rows on their way to the file.
@@ -64,6 +65,11 @@ pub(crate) struct Unflushed {
 }
 
 impl Unflushed {
+    /// No rows. `counts` are those of the file.
+    pub(crate) fn none(counts: Counts) -> Self {
+        Self { counts, ..Self::default() }
+    }
+
     /// The version of the rows that can be seen here.
     pub(crate) fn version(&self) -> u64 {
         self.version
@@ -91,11 +97,35 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl StateStore {
-    /// Opens or creates the file.
+    /// Opens or creates the file. One of an earlier version is written anew.
     pub(crate) fn open(path: &Path) -> Result<Self> {
         let file = Store::open(path, CACHE_BYTES)?;
-        let recent = Unflushed { counts: count(&file)?, ..Unflushed::default() };
-        Ok(Self { file, recent: Mutex::new(recent), writing: Mutex::default(), flushing: Mutex::default() })
+        let found = FileReader::new(&file)?;
+        let recent = Mutex::new(Unflushed::none(found.counts()?));
+        let (writing, flushing, released) = Default::default();
+        let store = Self { file, recent, writing, flushing, released };
+        if found.row_bytes()?.is_none() && found.range(Table::Meta, &[], &prefix_end(&[]))?.next().is_some() {
+            tracing::info!("the state of an earlier version is compressed, which is done once");
+            store.replace(|rows| found.for_each(|table, key, value| rows.put(table, key, value)))?;
+        }
+        Ok(store)
+    }
+
+    /// The file, once all rows that were written before are in it. Blocking.
+    pub(crate) fn flushed(&self) -> Result<FileReader> {
+        self.flush()?;
+        FileReader::new(&self.file)
+    }
+
+    /// The blobs that lost their last reference since the last call. `None` if that is not known: at the first call, and
+    /// after all rows were replaced.
+    pub(crate) fn take_released(&self) -> Option<HashSet<Digest>> {
+        lock(&self.released).replace(HashSet::new())
+    }
+
+    /// Makes the next [`Self::take_released`] return `None`.
+    pub(crate) fn forget_released(&self) {
+        *lock(&self.released) = None;
     }
 
     /// The file, for its data that are no rows of the state.
@@ -109,10 +139,7 @@ impl StateStore {
         let mut recent = lock(&self.recent);
         let file = match &recent.file {
             Some(file) => file.clone(),
-            None => {
-                let begun = self.file.with(|database| database.begin_read().map_err(self.file.error()))?;
-                recent.file.insert(Arc::new(FileReader::new(begun))).clone()
-            }
+            None => recent.file.insert(Arc::new(FileReader::new(&self.file)?)).clone(),
         };
         Ok((recent.clone(), file))
     }
@@ -147,12 +174,18 @@ impl StateStore {
         let _flushing = lock(&self.flushing);
         while lock(&self.recent).flushed < wanted {
             let Leaving { rows, version } = self.set_apart();
-            self.file.write(Commit::DurableQuickRepair, |transaction| {
+            let released = self.file.write(Commit::DurableQuickRepair, |transaction| {
                 let mut file = FileWriter::new(&self.file, transaction);
-                let changed = |table| rows.range(table, &[], &prefix_end(&[]), version, false);
-                let mut tables = Table::ALL.iter();
-                tables.try_for_each(|&table| changed(table).try_for_each(|row| file.write(table, &row)))
+                for &table in Table::ALL {
+                    for (key, value) in rows.range(table, &[], &prefix_end(&[]), version, false) {
+                        file.write(table, &key, value.as_deref())?;
+                    }
+                }
+                file.finish()
             })?;
+            if let Some(known) = &mut *lock(&self.released) {
+                known.extend(released);
+            }
             let mut recent = lock(&self.recent);
             recent.leaving = None;
             recent.file = None;
@@ -179,16 +212,28 @@ impl StateStore {
         // Rows in memory would be taken for newer ones.
         self.flush()?;
         let value = self.file.write(Commit::DurableQuickRepair, |transaction| {
-            for &table in Table::ALL {
-                transaction.delete_table(table.definition()).map_err(self.file.error())?;
-            }
-            fill(&mut FileWriter::new(&self.file, transaction))
+            let mut file = FileWriter::emptied(&self.file, transaction)?;
+            let value = fill(&mut file)?;
+            file.finish()?;
+            Ok(value)
         })?;
-        let counts = count(&self.file)?;
+        self.forget_released();
+        let counts = FileReader::new(&self.file)?.counts()?;
         let mut recent = lock(&self.recent);
         recent.file = None;
         recent.counts = counts;
         Ok(value)
+    }
+
+    /// Bytes of the rows in the file.
+    pub(crate) fn row_bytes(&self) -> Result<RowBytes> {
+        Ok(FileReader::new(&self.file)?.row_bytes()?.unwrap_or_default())
+    }
+
+    /// Gives free space back to the file system, if most of the file is free and nobody reads. Blocking.
+    pub(crate) fn compact_if_wasteful(&self) -> Result<()> {
+        lock(&self.recent).file = None;
+        self.file.compact_if_wasteful(self.row_bytes()?.all)
     }
 
     /// Writes what is in memory and closes the file.
@@ -204,88 +249,6 @@ impl StateStore {
     }
 }
 
-/// Numbers of rows of the tables that are counted, by [`Table::counted`].
-pub(crate) type Counts = [u64; Table::COUNTED.len()];
-
-fn count(file: &Store) -> Result<Counts> {
-    let mut counts = Counts::default();
-    for (count, table) in counts.iter_mut().zip(Table::COUNTED) {
-        let rows = file.read(table.definition(), |open| open.len().map_err(file.error()))?;
-        *count = rows.unwrap_or_default();
-    }
-    Ok(counts)
-}
-
-/// A table of the file, open for reading.
-pub(crate) type FileTable = redb::ReadOnlyTable<&'static [u8], &'static [u8]>;
-
-/// The file at one moment, shared by all who read it until it is written again.
-pub(crate) struct FileReader {
-    transaction: ReadTransaction,
-    // Opened when first used; `None` if nothing was ever written to it.
-    tables: [OnceLock<Option<FileTable>>; Table::ALL.len()],
-}
-
-impl FileReader {
-    fn new(transaction: ReadTransaction) -> Self {
-        Self { transaction, tables: [const { OnceLock::new() }; Table::ALL.len()] }
-    }
-
-    /// A table, if it exists.
-    pub(crate) fn table(&self, table: Table) -> Result<Option<&FileTable>, TableError> {
-        let place = &self.tables[table as usize];
-        if let Some(open) = place.get() {
-            return Ok(open.as_ref());
-        }
-        let open = match self.transaction.open_table(table.definition()) {
-            Ok(open) => Some(open),
-            Err(TableError::TableDoesNotExist(_)) => None,
-            Err(error) => return Err(error),
-        };
-        Ok(place.get_or_init(|| open).as_ref())
-    }
-}
-
-/// A table of the file, open for writing.
-type WriteTable<'txn> = redb::Table<'txn, &'static [u8], &'static [u8]>;
-
-pub(crate) struct FileWriter<'txn> {
-    store: &'txn Store,
-    transaction: &'txn WriteTransaction,
-    // Opened when first used: each open table costs time at the commit.
-    tables: [Option<WriteTable<'txn>>; Table::ALL.len()],
-}
-
-impl<'txn> FileWriter<'txn> {
-    fn new(store: &'txn Store, transaction: &'txn WriteTransaction) -> Self {
-        Self { store, transaction, tables: [const { None }; Table::ALL.len()] }
-    }
-
-    fn write(&mut self, table: Table, (key, value): &ChangedRow) -> Result<()> {
-        let failed = self.store.error();
-        match value {
-            Some(value) => self.put(table, key, value),
-            None => self.table(table)?.remove(key.as_slice()).map(drop).map_err(failed),
-        }
-    }
-
-    pub(crate) fn put(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<()> {
-        let failed = self.store.error();
-        self.table(table)?.insert(key, value).map(drop).map_err(failed)
-    }
-
-    fn table(&mut self, table: Table) -> Result<&mut WriteTable<'txn>> {
-        let place = &mut self.tables[table as usize];
-        match place {
-            Some(open) => Ok(open),
-            none => {
-                let open = self.transaction.open_table(table.definition()).map_err(self.store.error())?;
-                Ok(none.insert(open))
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
@@ -293,8 +256,10 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::state::record::RecordRow;
     use crate::state::rows::{ReadRows, RowWriter, View};
     use crate::state::table::Row;
+    use crate::storage::encoding::encode;
 
     #[derive(Debug, Clone)]
     enum Step {
@@ -326,7 +291,7 @@ mod tests {
     }
 
     fn write(
-        rows: &mut RowWriter<'_>,
+        rows: &mut RowWriter,
         model: &mut Model,
         changes: &[(u8, Option<u8>)],
     ) -> Result<(), TestCaseError> {
@@ -426,7 +391,7 @@ mod tests {
         let put = |value: u8| {
             let written = store.write(|rows| {
                 rows.put(Table::Keys, b"a", &[value])?;
-                rows.put(Table::Ends, b"a", &[value])?;
+                rows.put(Table::Ledger, b"a", &[value])?;
                 Ok(())
             });
             written.unwrap();
@@ -439,8 +404,31 @@ mod tests {
         drop(store);
         let store = StateStore::open(&path).unwrap();
         let view = View::new(&store).unwrap();
-        for table in [Table::Keys, Table::Ends] {
+        for table in [Table::Keys, Table::Ledger] {
             assert_eq!(view.get(table, b"a").unwrap(), Some(vec![1]));
         }
+    }
+
+    #[test]
+    fn a_file_of_an_earlier_version_keeps_its_rows_and_its_blobs() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("state.redb");
+        let record =
+            RecordRow { term: 1, is_final: true, blobs: vec![[2; 32]], json: vec![b' '; 1000].into() };
+        let earlier = Store::open(&path, 1 << 20).unwrap();
+        let written = earlier.write(Commit::Durable, |transaction| {
+            for table in [Table::Meta, Table::Records] {
+                let mut table = transaction.open_table(table.definition()).unwrap();
+                table.insert(b"a".as_slice(), encode(&record)?.as_slice()).unwrap();
+            }
+            Ok(())
+        });
+        written.and_then(|()| earlier.close()).unwrap();
+
+        let store = StateStore::open(&path).unwrap();
+        assert_eq!(View::new(&store).unwrap().row(Table::Records, b"a").unwrap(), Some(record));
+        let file = store.flushed().unwrap();
+        assert_eq!(file.named().unwrap(), [[2; 32]]);
+        assert!((1000..1200).contains(&file.row_bytes().unwrap().unwrap().all), "one of two is compressed");
     }
 }

@@ -2,8 +2,13 @@
 //!
 //! Every table has byte strings as keys and values, so that a snapshot and the state's hash treat all alike.
 
+use std::borrow::Cow;
+
 use redb::TableDefinition;
 use strum::VariantArray as _;
+
+use crate::error::Result;
+use crate::storage::compression::decompress;
 
 /// A table of the applied state, the same on every member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray)]
@@ -28,7 +33,7 @@ pub(crate) enum Table {
     Unfinished = 7,
     /// The ledger's entries; by index.
     Ledger = 8,
-    /// The ledger's complete subtrees of two leaves and more; by level and index.
+    /// The ledger's complete subtrees of eight leaves and more; by level and index.
     Nodes = 9,
     /// Which ledger entries an inquiry has: no values; by id and index.
     Entries = 10,
@@ -94,11 +99,31 @@ impl Table {
     /// The tables whose rows the [`Registry`](crate::state::registry::Registry) shows.
     pub(crate) const REGISTRY: [Self; 3] = [Self::Tenants, Self::Keys, Self::Plugins];
 
+    /// Whether the values are compressed in the file and in snapshots.
+    pub(crate) fn is_compressed(self) -> bool {
+        matches!(self, Self::Plans | Self::Ends | Self::Records | Self::Ledger | Self::Manifests)
+    }
+
+    /// The value of a row as the file or a snapshot has it.
+    pub(crate) fn value_of(self, stored: &[u8]) -> Result<Cow<'_, [u8]>> {
+        if self.is_compressed() { decompress(stored) } else { Ok(stored.into()) }
+    }
+
+    /// Whether the rows stay for ever: the ledger, and what is needed to find and prove its entries.
+    pub(crate) fn is_of_ledger(self) -> bool {
+        matches!(
+            self,
+            Self::Ledger | Self::Nodes | Self::Entries | Self::RemovedInquiries | Self::RemovedTenants
+        )
+    }
+
     pub(crate) fn definition(self) -> TableDefinition<'static, &'static [u8], &'static [u8]> {
         TableDefinition::new(self.into())
     }
 }
 
+/// Numbers of rows of the tables that are counted, by [`Table::counted`].
+pub(crate) type Counts = [u64; Table::COUNTED.len()];
 /// A row: key and value.
 pub(crate) type Row = (Vec<u8>, Vec<u8>);
 /// A row that was written; `None` marks a deleted row.

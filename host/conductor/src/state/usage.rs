@@ -11,7 +11,8 @@ use crate::command::parts::digest;
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{inquiry_prefix, number_of};
 use crate::state::list::text;
-use crate::state::record::{EndRow, InquiryRow, InquiryStage, PlanRow, PushCursorRow, RecordRow};
+use crate::state::record::{InquiryRow, InquiryStage, PlanRow, PushCursorRow, RecordRow};
+use crate::state::references::named_by;
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
 use crate::state::table::Table;
@@ -92,7 +93,7 @@ impl Meter {
 }
 
 /// Bytes of an inquiry's rows, and of the blobs that they name, except plugins.
-fn size_of(view: &View<'_>, blobs: &Blobs, id: &str, manifest: &str) -> Result<u64> {
+fn size_of(view: &View, blobs: &Blobs, id: &str, manifest: &str) -> Result<u64> {
     let blob = |digest| Ok::<_, ConductorError>(blobs.size(&Hash(digest))?.unwrap_or(0));
     let manifest = digest(manifest)?;
     let mut bytes = match view.get(Table::Manifests, &manifest)? {
@@ -112,10 +113,8 @@ fn size_of(view: &View<'_>, blobs: &Blobs, id: &str, manifest: &str) -> Result<u
     bytes += reading.map_or(0, |reading| reading.unread);
     if let Some(end) = view.get(Table::Ends, id.as_bytes())? {
         bytes += end.len() as u64;
-        if let EndRow::Concluded { artifacts, .. } = decode("an inquiry's end", &end)? {
-            for (_, artifact) in artifacts {
-                bytes += blob(digest(&artifact)?)?;
-            }
+        for report in named_by(Table::Ends, &end)? {
+            bytes += blob(report)?;
         }
     }
     for record in view.iter(Table::Records, &inquiry_prefix(id))? {

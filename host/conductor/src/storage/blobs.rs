@@ -3,6 +3,7 @@
 //! `blobs/ab/cdef…` holds the bytes whose digest is `abcdef…`. A blob never changes, so writing one twice is the same as
 //! writing it once.
 
+use std::collections::HashSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
@@ -31,6 +32,8 @@ pub(crate) struct Blobs {
     recent: Arc<RecentDigests<Hash>>,
     /// Blobs whose names were on the disk when they were looked for.
     synced: Arc<RecentDigests<Hash>>,
+    /// Blobs that the next sweep has to look at: new ones, and those that were too young for the last.
+    candidates: Arc<Mutex<HashSet<Hash>>>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -40,23 +43,25 @@ pub(crate) struct Totals {
 }
 
 impl Blobs {
-    /// Makes the folders, and counts what is there. Blocking.
+    /// Makes the folders, removes what interrupted writes left, and counts the rest. Blocking.
     pub(crate) fn open(dir: PathBuf) -> Result<Self> {
         // All folders at once, so that none is used before its own entry is durable.
-        let folders = (0..=u8::MAX).map(|first| dir.join(format!("{first:02x}")));
-        let mut missing = folders.filter(|folder| !folder.is_dir()).peekable();
-        if missing.peek().is_some() {
+        let missing: Vec<PathBuf> = folders(&dir).filter(|folder| !folder.is_dir()).collect();
+        if !missing.is_empty() {
             for folder in missing {
                 std::fs::create_dir_all(&folder).map_err(ConductorError::io("create", &folder))?;
             }
             sync_dir(&dir).map_err(ConductorError::io("sync", &dir))?;
         }
-        let blobs = Self { dir, totals: Arc::default(), recent: Arc::default(), synced: Arc::default() };
+        let (totals, recent, synced, candidates) = Default::default();
+        let blobs = Self { dir, totals, recent, synced, candidates };
         let mut totals = Totals::default();
-        blobs.for_each(|file| {
-            if file.digest.is_some() {
+        blobs.for_each(|path| {
+            if digest_of(path).is_some() {
                 totals.blobs += 1;
-                totals.bytes += file.bytes;
+                totals.bytes += path.metadata()?.len();
+            } else if path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(INCOMING)) {
+                std::fs::remove_file(path)?;
             }
             Ok(())
         })?;
@@ -78,43 +83,48 @@ impl Blobs {
     }
 
     /// Walks all files of the folder.
-    pub(crate) fn for_each(&self, mut work: impl FnMut(&StoredFile) -> Result<()>) -> Result<()> {
-        let failed = |path: &Path| ConductorError::io("read", path);
-        for folder in std::fs::read_dir(&self.dir).map_err(failed(&self.dir))? {
-            let folder = folder.map_err(failed(&self.dir))?.path();
-            if !folder.is_dir() {
-                continue;
-            }
-            for file in std::fs::read_dir(&folder).map_err(failed(&folder))? {
-                let file = file.map_err(failed(&folder))?;
-                let path = file.path();
-                // A temporary file may have been renamed since the folder was read, and any file removed.
-                let Some(metadata) = none_if_missing(file.metadata()).map_err(failed(&path))? else {
-                    continue;
-                };
-                let modified = metadata.modified().map_err(failed(&path))?;
-                work(&StoredFile { digest: digest_of(&path), bytes: metadata.len(), modified, path })?;
-            }
-        }
-        Ok(())
+    fn for_each(&self, mut work: impl FnMut(&Path) -> std::io::Result<()>) -> Result<()> {
+        folders(&self.dir).try_for_each(|folder| {
+            let files = std::fs::read_dir(&folder);
+            let walked = files.and_then(|mut files| files.try_for_each(|file| work(&file?.path())));
+            walked.map_err(ConductorError::io("read", &folder))
+        })
     }
 
-    /// Removes a file if it is still at least this old. Returns whether it did.
-    pub(crate) fn remove_older(&self, file: &StoredFile, than: Duration) -> Result<bool> {
-        let mut totals = self.lock();
-        if file.digest.is_some_and(|digest| self.is_recent(&digest)) {
-            return Ok(false);
+    /// The digests of all blobs. Blocking.
+    pub(crate) fn all(&self) -> Result<Vec<Hash>> {
+        let mut all = Vec::new();
+        self.for_each(|path| {
+            all.extend(digest_of(path));
+            Ok(())
+        })?;
+        Ok(all)
+    }
+
+    fn candidates(&self) -> MutexGuard<'_, HashSet<Hash>> {
+        self.candidates.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The blobs that were written since the last call, or were too young to be removed.
+    pub(crate) fn take_candidates(&self) -> HashSet<Hash> {
+        std::mem::take(&mut self.candidates())
+    }
+
+    /// Removes a blob if its file is at least this old. Returns its size if it did.
+    pub(crate) fn remove_older(&self, digest: &Hash, than: Duration) -> Result<Option<u64>> {
+        let (mut totals, path) = (self.lock(), self.path(digest));
+        let Some(modified) = modified(&path).map_err(ConductorError::io("read", &path))? else {
+            return Ok(None);
+        };
+        if self.is_recent(digest) || age(modified) < than {
+            self.candidates().insert(*digest);
+            return Ok(None);
         }
-        let modified = modified(&file.path).map_err(ConductorError::io("read", &file.path))?;
-        if modified.is_none_or(|modified| age(modified) < than) {
-            return Ok(false);
-        }
-        std::fs::remove_file(&file.path).map_err(ConductorError::io("remove", &file.path))?;
-        if file.digest.is_some() {
-            totals.blobs = totals.blobs.saturating_sub(1);
-            totals.bytes = totals.bytes.saturating_sub(file.bytes);
-        }
-        Ok(true)
+        let bytes = self.size(digest)?;
+        std::fs::remove_file(&path).map_err(ConductorError::io("remove", &path))?;
+        totals.blobs = totals.blobs.saturating_sub(1);
+        totals.bytes = totals.bytes.saturating_sub(bytes.unwrap_or(0));
+        Ok(bytes)
     }
 
     /// Whether the blob was put lately, so that it is there and stays.
@@ -182,6 +192,7 @@ impl Blobs {
         totals.blobs += u64::from(before.is_none());
         totals.bytes = totals.bytes.saturating_sub(before.unwrap_or(0)) + bytes.len() as u64;
         drop(totals);
+        self.candidates().insert(digest);
         sync_dir(path.parent().unwrap_or(&self.dir)).map_err(|error| failed(chain(&error)))?;
         self.recent.note(digest);
         Ok(digest)
@@ -268,22 +279,8 @@ impl Blobs {
     }
 }
 
-/// A file in the folder of blobs.
-#[derive(Debug, Clone)]
-pub(crate) struct StoredFile {
-    /// `None` for a file that is being written, or whose writing was interrupted.
-    pub(crate) digest: Option<Hash>,
-    pub(crate) bytes: u64,
-    pub(crate) modified: SystemTime,
-    pub(crate) path: PathBuf,
-}
-
-impl StoredFile {
-    /// Whether it has not changed for at least this long, and is ours.
-    pub(crate) fn is_older(&self, than: Duration) -> bool {
-        let is_draft = self.path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(INCOMING));
-        (self.digest.is_some() || is_draft) && age(self.modified) >= than
-    }
+fn folders(dir: &Path) -> impl Iterator<Item = PathBuf> {
+    (0..=u8::MAX).map(|first| dir.join(format!("{first:02x}")))
 }
 
 /// `None` if there is no such file.

@@ -1,7 +1,9 @@
 //! A redb file that can be closed while others still hold it.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::RwLock;
+use std::time::Instant;
 
 use redb::{
     CompactionError, Database, DatabaseError, ReadOnlyTable, ReadableDatabase as _, TableDefinition,
@@ -9,6 +11,12 @@ use redb::{
 };
 
 use crate::error::{ConductorError, Result};
+use crate::storage::volume::Volume;
+
+/// Less waste than this is left alone, and a compaction itself may write about as much.
+const LITTLE: u64 = 2 << 20;
+/// Files below this size are compacted only on a full volume.
+pub(crate) const LARGE: u64 = 64 << 20;
 
 /// A database and its file's name, for messages.
 pub(crate) struct Store {
@@ -85,33 +93,34 @@ impl Store {
         })
     }
 
-    /// The file's size, and how much of it is in use. Walks through all that is in it.
-    pub(crate) fn room(&self) -> Result<Room> {
-        let used = self.with(|database| {
-            let transaction = database.begin_write().map_err(self.error())?;
-            let stats = transaction.stats().map_err(self.error())?;
-            transaction.abort().map_err(self.error())?;
-            Ok(stats.allocated_pages() * stats.page_size() as u64)
-        })?;
-        Ok(Room { file: self.size()?, used })
-    }
-
     pub(crate) fn size(&self) -> Result<u64> {
         std::fs::metadata(&self.path)
             .map(|metadata| metadata.len())
             .map_err(ConductorError::io("read", &self.path))
     }
 
-    /// Moves the used pages to the beginning of the file and cuts off the rest. Returns the bytes that were freed. Everybody
-    /// else waits meanwhile. Does nothing while a read transaction is open.
-    pub(crate) fn compact(&self) -> Result<u64> {
-        let before = self.size()?;
+    /// Gives free space back to the file system, if the `used` bytes of the rows are a third or less of what the file takes on
+    /// the disk. Everybody else waits meanwhile. Does nothing while a read transaction is open.
+    ///
+    /// redb reuses freed pages, but only cuts off those at the end. So a file may stay as large as it ever was. Even a full
+    /// file may take twice its rows, because pages may be half empty.
+    pub(crate) fn compact_if_wasteful(&self, used: u64) -> Result<()> {
+        let file = std::fs::metadata(&self.path).map_err(ConductorError::io("read", &self.path))?;
+        let (begun, bytes, volume) = (Instant::now(), file.len(), Volume::of(&self.path)?);
+        let matters = bytes >= LARGE || volume.obstacle().is_some();
+        // The length counts too, for file systems that compress.
+        let taken = (file.blocks() * 512).max(bytes / 2);
+        if !matters || taken < 3 * used + LITTLE || volume.free < LITTLE {
+            return Ok(());
+        }
         let mut guard = self.database.write().unwrap_or_else(std::sync::PoisonError::into_inner);
         match guard.as_mut().ok_or(ConductorError::Closed)?.compact() {
-            Ok(_) => Ok(before.saturating_sub(self.size()?)),
-            Err(CompactionError::TransactionInProgress) => Ok(0),
-            Err(error) => Err(self.error()(error)),
-        }
+            Err(CompactionError::TransactionInProgress) => return Ok(()),
+            compacted => compacted.map_err(self.error())?,
+        };
+        let (freed, took_s) = (bytes.saturating_sub(self.size()?), begun.elapsed().as_secs_f64());
+        tracing::info!(file = %self.path.display(), bytes, freed, took_s, "free space was given back");
+        Ok(())
     }
 
     /// Closes the file and frees its lock.
@@ -120,13 +129,6 @@ impl Store {
         let Some(database) = guard.take() else { return Ok(()) };
         database.close().map_err(self.error())
     }
-}
-
-/// How a file is filled, in bytes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Room {
-    pub(crate) file: u64,
-    pub(crate) used: u64,
 }
 
 /// What a transaction writes beside its rows.

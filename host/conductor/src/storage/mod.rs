@@ -1,10 +1,12 @@
 //! Files of the data directory, whatever they contain.
 //!
 //! `database` opens, commits and closes a redb file; `blobs` stores what is too large for the log; `encoding` encodes rows;
-//! `volume` says how much room there is.
+//! `compression` makes them small; `pieces` streams what a thread writes; `volume` says how much room there is.
 
 pub(crate) mod blobs;
 pub(crate) mod blocking;
+pub(crate) mod compression;
 pub(crate) mod database;
 pub(crate) mod encoding;
+pub(crate) mod pieces;
 pub(crate) mod volume;

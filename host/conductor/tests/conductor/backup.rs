@@ -20,6 +20,10 @@ async fn bytes(mut backup: Backup) -> Vec<u8> {
     bytes
 }
 
+fn small_report() -> String {
+    inquisitor_ledger::Hash::digest(b"small").to_string()
+}
+
 /// Something of everything: ended and unfinished inquiries, a continuous one, keys, tenants, plugins, reports.
 async fn fill(conductor: &Conductor) -> String {
     let manifest = manifest(conductor).await;
@@ -42,7 +46,8 @@ async fn fill(conductor: &Conductor) -> String {
     let conclude = Command::Conclude {
         inquiry: "reported".into(),
         finding: Box::new(finding("well")),
-        artifacts: vec![("empty.txt".into(), empty)],
+        artifacts: vec![("empty.txt".into(), empty), ("small.md".into(), small_report())],
+        inline: [(small_report(), "small".into())].into(),
         at: 1,
     };
     done(conductor, conclude).await;
@@ -94,6 +99,7 @@ async fn a_restored_host_has_everything_and_goes_on_as_a_cluster_of_its_own() {
     assert_eq!(now.members.len(), 1);
     assert_eq!(again.sizes().await.unwrap().blobs, 4);
     assert_eq!(again.blob(&component).await.unwrap(), vec![7; 600 << 10]);
+    assert_eq!(again.artifact("reported", &small_report()).await.unwrap(), b"small");
     // The same idempotency key is the same submission, and work goes on.
     let repeated = submit_as("acme", "another", &manifest, plan("n", 1), Some("once"));
     let applied = again.propose(repeated).await.unwrap();
@@ -150,7 +156,7 @@ async fn every_changed_or_missing_byte_is_noticed_and_says_where() {
     };
     let sums = find(b"  inquisitor-backup.json");
     assert!(named(sums).contains("SHA256SUMS"), "{}", named(sums));
-    let entry = find(br#""kind":"step-recorded""#);
+    let entry = find(b"INQSNAP") + 1000;
     assert!(named(entry).contains("state.snap"), "{}", named(entry));
     // The content of the blob, not its mention.
     let blob = bytes.windows(9).position(|window| window == b"manifest\0").unwrap();

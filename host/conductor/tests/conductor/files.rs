@@ -1,5 +1,7 @@
 //! The files of log and state stay bounded, however much goes through them.
 
+use std::sync::LazyLock;
+
 use crate::support::*;
 use inquisitor_conductor::{Conductor, ConductorConfig};
 use inquisitor_engine::journal::{Applied, Journal, StepRecord};
@@ -12,14 +14,20 @@ const ROUNDS: u32 = 100;
 /// Below this size files are left alone.
 const LARGE: u64 = 64 << 20;
 
-fn large(round: u32) -> StepRecord {
-    failed(&format!("{round} {}", "x".repeat(RECORD)))
+pub(crate) fn large(round: u32) -> StepRecord {
+    // Digests, so that compression hides no growth. Rows are compressed one by one, so all can have the same.
+    static DIGESTS: LazyLock<String> = LazyLock::new(|| {
+        (0..RECORD / 64)
+            .map(|part| inquisitor_ledger::Hash::digest(&part.to_le_bytes()).to_string())
+            .collect()
+    });
+    failed(&format!("{round} {}", *DIGESTS))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_purged_and_pruned_makes_no_file_grow_for_ever() {
     let dir = tempfile::tempdir().unwrap();
-    let config = ConductorConfig { snapshot_every: 20, ..ConductorConfig::new(dir.path().join("data"), "a") };
+    let config = ConductorConfig::new(dir.path().join("data"), "a");
     let conductor = Conductor::open(config.clone()).await.unwrap();
     let manifest = manifest(&conductor).await;
     let component = conductor.put_blob(b"component".to_vec()).await.unwrap();

@@ -229,6 +229,14 @@ async fn push(conductor: &Conductor, rows: &str) -> Applied {
 }
 
 #[tokio::test]
+async fn no_rows_are_taken_once_the_end_was_asked_for() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(dir.path(), 10).await;
+    conductor.propose(Command::Cancel { inquiry: "q".into(), at: 2 }).await.unwrap();
+    assert_eq!(push(&conductor, "late\n").await, Applied::Refused(Refusal::Ended));
+}
+
+#[tokio::test]
 async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(dir.path(), 10).await;

@@ -56,6 +56,7 @@ async fn what_the_state_names_stays_and_the_rest_goes_when_it_is_old() {
         inquiry: "r".into(),
         finding: Box::new(finding("well")),
         artifacts: vec![("report.html".into(), report.clone())],
+        inline: Default::default(),
         at: 1,
     };
     done(&conductor, conclude).await;
@@ -81,6 +82,12 @@ async fn what_the_state_names_stays_and_the_rest_goes_when_it_is_old() {
         assert!(!file(&data, digest).exists());
     }
     assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept::default());
+
+    // A later sweep finds what was released since. The other inquiry still names the manifest.
+    done(&conductor, Command::RemoveInquiry { inquiry: "r".into(), rule: "a test".into(), at: 2 }).await;
+    let bytes = "report".len() as u64;
+    assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept { deleted: 1, bytes });
+    conductor.blob(&named[0]).await.unwrap();
 }
 
 #[tokio::test]
@@ -113,7 +120,8 @@ async fn what_an_interrupted_write_left_goes_too_and_strangers_stay() {
         let file = std::fs::File::options().append(true).open(folder.join(name)).unwrap();
         file.set_modified(SystemTime::now() - Duration::from_secs(86_400)).unwrap();
     }
-    assert_eq!(conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap(), Swept { deleted: 1, bytes: 4 });
-    assert!(folder.join("notes.txt").exists());
+    let conductor = reopened(conductor, &data).await;
+    conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap();
+    assert!(folder.join("notes.txt").exists() && !folder.join(".incoming-abc").exists());
     assert_eq!(conductor.sizes().await.unwrap().blobs, 1);
 }

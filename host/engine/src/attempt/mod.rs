@@ -157,7 +157,7 @@ impl Engine {
         self.wait_for_breaker(instrument, &of, patience).await?;
         // Fetch before taking a place: an API may be slow.
         let wanted = if call.parameters.is_some() { Wanted::Rows } else { Wanted::Access };
-        let fetched = self.fetch(inquiry, &attempt.step.name, wanted, patience).await?;
+        let fetched = self.fetch(inquiry, (&attempt.step.name, attempt.deaths), wanted, patience).await?;
         let _room = match fetched {
             Some(_) => None,
             None => self.place_for_table(inquiry).await,

@@ -213,6 +213,9 @@ impl Catalogue {
         let _alone = self.loading_large.lock().await;
         for path in &self.now().unloaded {
             let loaded = load_file(runtime, path).await;
+            if let Err(broken) = &loaded {
+                tracing::error!(plugin = broken.name, "a plugin is left out: {}", broken.message);
+            }
             self.change(|plugins| {
                 plugins.unloaded.retain(|unloaded| unloaded != path);
                 match loaded {

@@ -1,4 +1,4 @@
-//! What comes after the first round of a continuous inquiry: the instruments with a probe interval are observed at their
+//! The rounds of a continuous inquiry: the instruments with a probe interval are observed at their
 //! times, and the finding is drawn again as readings come.
 
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ use crate::journal::{Command, Inquiry, JournalError};
 use crate::notify::News;
 use crate::rounds::{Due, Rounds, missed};
 use crate::run::{Run, Stop, past};
-use crate::schedule::{RunningSteps, broken, skip_reason};
+use crate::schedule::{Board, RunningSteps, broken, skip_reason};
 use crate::standing::Standing;
 
 /// The shortest time between two findings of one inquiry.
@@ -44,12 +44,14 @@ type Drawing<'a> = Pin<Box<dyn Future<Output = Result<Result<Drawn, Stop>, Engin
 type Drawn = (Option<Box<History>>, Option<(Verdict, i64)>);
 
 impl Run<'_> {
-    /// Observe round after round until something stops it. First rounds may still be `running`.
-    pub(crate) async fn observe_again<'s>(
-        &'s self,
+    /// Observe round after round until something stops it. Later rounds do not wait for the `first_rounds` of other steps: an
+    /// instrument that does not answer must not silence the others.
+    pub(crate) async fn observe(
+        &self,
         standing: &mut Standing,
-        mut running: RunningSteps<'s>,
+        mut first_rounds: Board,
     ) -> Result<Stop, EngineError> {
+        let mut running = RunningSteps::new();
         let plan = Arc::new(self.inquiry.plan.clone());
         let (mut waiting, mut busy): (BTreeMap<usize, Rounds>, BTreeMap<usize, Rounds>) =
             self.repeated().into_iter().partition(|(position, _)| standing.done.contains_key(position));
@@ -57,6 +59,9 @@ impl Run<'_> {
         // Whoever drove it before may have left something.
         let mut closes = Some(tokio::time::Instant::now());
         let stop = loop {
+            let skipped = self.start_ready(&mut first_rounds, standing, &mut running).await?;
+            waiting.extend(skipped.iter().filter_map(|position| busy.remove_entry(position)));
+            updates.is_early &= !first_rounds.has_started_all();
             let mut wake = MAX_SLEEP;
             let now = self.engine.clock.now();
             for (position, due) in self.in_turn(&waiting, standing, now) {
@@ -118,6 +123,8 @@ impl Run<'_> {
                     if let Some(rounds) = busy.remove(&ran.position) {
                         waiting.insert(ran.position, rounds);
                     }
+                    first_rounds.finish(ran.position);
+                    updates.is_early &= ran.round == 0;
                     if !matches!(ran.added, Added::Nothing) {
                         updates.note(ran.position);
                     }
@@ -197,6 +204,8 @@ struct Updates<'a> {
     /// Rounds of a step that may wait for a finding: half of what the history keeps, so that each is weighed, and enters the
     /// summary of what is forgotten, before it is forgotten.
     max_unseen: u32,
+    /// Whether a finding would only say that instruments are silent which nobody has asked yet.
+    is_early: bool,
     drawing: Option<Drawing<'a>>,
     /// Cancelled when a finding that is being drawn is worth nothing more.
     stop: CancellationToken,
@@ -210,6 +219,7 @@ impl<'a> Updates<'a> {
         Self {
             unseen: BTreeMap::new(),
             max_unseen: (plan.execution.history / 2).max(1),
+            is_early: true,
             drawing: None,
             stop: CancellationToken::new(),
             begun: now,
@@ -277,7 +287,11 @@ impl<'a> Updates<'a> {
     /// When the finding may be drawn that is due: at once where so many rounds wait for it that the next ones soon could not.
     fn possible(&self) -> Option<tokio::time::Instant> {
         let is_urgent = self.unseen.values().any(|unseen| *unseen >= self.max_unseen.div_ceil(2));
-        (self.is_due() && self.drawing.is_none()).then_some(if is_urgent { self.begun } else { self.next })
+        (self.is_due() && !self.is_early && self.drawing.is_none()).then_some(if is_urgent {
+            self.begun
+        } else {
+            self.next
+        })
     }
 }
 

@@ -97,10 +97,11 @@ impl Answers {
 
 impl Engine {
     /// Fetch the rows for a step of the inquiry from another server, within `patience`. `None` if its data are on this host.
+    /// `deaths` counts the other hosts that died of the step.
     pub(crate) async fn fetch(
         &self,
         inquiry: &Inquiry,
-        step: &str,
+        (step, deaths): (&str, u32),
         wanted: Wanted,
         patience: Duration,
     ) -> Result<Option<Fetched>, Failure> {
@@ -113,7 +114,8 @@ impl Engine {
             return Ok(None);
         };
         let place = self.fetched.places.wait(Some(&inquiry.bounds.tenant), 1).await;
-        let running = self.deaths.begin(&inquiry.bounds.tenant, &[&inquiry.id, step, "substrate"], 0).await;
+        let running =
+            self.deaths.begin(&inquiry.bounds.tenant, &[&inquiry.id, step, "substrate"], deaths).await;
         let _running = running.map_err(|times| Failure::HostDied { times })?;
         let authority = substrate.authority().unwrap_or_default();
         let mut secrets = self.resolver(inquiry);

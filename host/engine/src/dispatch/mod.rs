@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
-use inquisitor_runtime::shares::share;
+use inquisitor_runtime::shares::{Shares, share};
 use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
@@ -33,9 +33,8 @@ use self::queue::{Queue, Waiting};
 /// continuous ones. The rest of a line is read from the journal when half of this is free.
 const MAX_LINE: usize = 5_000;
 
-/// An inquiry takes one more place for every this many bytes of its plan, because that is in memory while it is driven, where it takes
-/// about twice as much.
-const BYTES_OF_PLACE: usize = 50 << 10;
+/// An inquiry takes one more place for every this many bytes of memory that its plan takes while it is driven.
+const BYTES_OF_PLACE: usize = 100 << 10;
 
 /// The longest wait before an inquiry is driven again after the journal failed.
 const MAX_BACKOFF: Duration = Duration::from_secs(60);
@@ -78,6 +77,8 @@ struct Shared {
     observer: Arc<dyn Observer>,
     config: DispatchConfig,
     state: Mutex<State>,
+    /// Places for large inquiries that were cancelled while they waited. Ending one reads its plan.
+    ending: Shares,
     /// There is something to do for the loop.
     changed: Notify,
     /// A drive has ended.
@@ -213,6 +214,7 @@ impl Dispatcher {
             observer,
             config,
             state: Mutex::default(),
+            ending: Shares::new(config.max_running),
             changed: Notify::new(),
             ended: Notify::new(),
         }))
@@ -398,13 +400,13 @@ impl Shared {
         failures: u32,
         inquiry: Option<Outline>,
     ) -> bool {
-        let Some(Outline { tenant, continuous, running, cancel_requested, plan_bytes }) = inquiry else {
+        let Some(Outline { tenant, continuous, running, cancel_requested, plan_memory }) = inquiry else {
             return false;
         };
         if !running || state.stage != DispatcherState::Driving {
             return false;
         }
-        let mut waiting = Waiting { inquiry: id, tenant, failures, places: 1 + plan_bytes / BYTES_OF_PLACE };
+        let mut waiting = Waiting { inquiry: id, tenant, failures, places: 1 + plan_memory / BYTES_OF_PLACE };
         if cancel_requested {
             // Started without a place: ending it takes no time, and whoever asked for it waits.
             if let Some(active) = state.active.get(&waiting.inquiry) {
@@ -413,7 +415,9 @@ impl Shared {
             }
             let taken = state.once.take(&waiting.inquiry).or_else(|| state.continuous.take(&waiting.inquiry));
             waiting.failures = taken.map_or(failures, |taken| taken.failures);
-            self.start_one(state, waiting, continuous);
+            let drive = Drive::continuous();
+            drive.end.cancel();
+            self.start_one(state, waiting, continuous, drive);
             return false;
         }
         !state.knows(&waiting.inquiry) && state.line_up(continuous, waiting)
@@ -426,15 +430,14 @@ impl Shared {
             return;
         }
         while let Some(waiting) = state.next(false, self.config.max_running) {
-            self.start_one(&mut state, waiting, false);
+            self.start_one(&mut state, waiting, false, Drive::continuous());
         }
         while let Some(waiting) = state.next(true, self.config.max_continuous) {
-            self.start_one(&mut state, waiting, true);
+            self.start_one(&mut state, waiting, true, Drive::continuous());
         }
     }
 
-    fn start_one(self: &Arc<Self>, state: &mut State, waiting: Waiting, continuous: bool) {
-        let drive = Drive::continuous();
+    fn start_one(self: &Arc<Self>, state: &mut State, waiting: Waiting, continuous: bool, drive: Drive) {
         let (inquiry, tenant, places) = (waiting.inquiry.clone(), waiting.tenant.clone(), waiting.places);
         state.drives += 1;
         let number = state.drives;
@@ -455,9 +458,14 @@ impl Shared {
     }
 
     async fn run(self: Arc<Self>, number: u64, waiting: Waiting, drive: Drive, observer: Arc<Progress>) {
-        let Waiting { inquiry, tenant, failures, .. } = waiting;
+        let Waiting { inquiry, tenant, failures, places } = waiting;
+        let ending = match drive.end.is_cancelled() && places > 1 {
+            true => Some(self.ending.wait(Some(&tenant), places).await),
+            false => None,
+        };
         let began = tokio::time::Instant::now();
         let driven = AssertUnwindSafe(self.engine.drive(&inquiry, observer, drive)).catch_unwind().await;
+        drop(ending);
         // One that went well for so long has recovered from earlier failures.
         let failures = if began.elapsed() >= MAX_BACKOFF { 0 } else { failures };
         let again = match driven {

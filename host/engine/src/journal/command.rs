@@ -4,7 +4,7 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 
-use super::{BlobDigest, InquiryId, StepRecord, Token};
+use super::{BlobDigest, InlineReports, InquiryId, StepRecord, Token};
 use crate::gating::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
@@ -94,6 +94,8 @@ pub enum Command {
         finding: Box<Finding>,
         /// The reports written, name and blob.
         artifacts: Vec<(String, BlobDigest)>,
+        /// The reports among them that are no blobs.
+        inline: InlineReports,
         /// Nanoseconds since the Unix epoch.
         at: i64,
     },

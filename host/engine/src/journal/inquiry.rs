@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::plan::{Plan, memory_of};
 use serde::{Deserialize, Serialize};
 
 use super::{Abort, BlobDigest, InquiryId, StepRecord};
@@ -56,8 +56,8 @@ pub struct Outline {
     pub running: bool,
     /// Whether somebody asked for its end.
     pub cancel_requested: bool,
-    /// Bytes of its plan as JSON.
-    pub plan_bytes: usize,
+    /// About how many bytes of memory its plan takes.
+    pub plan_memory: usize,
 }
 
 impl From<Inquiry> for Outline {
@@ -66,7 +66,7 @@ impl From<Inquiry> for Outline {
             continuous: inquiry.plan.is_continuous(),
             running: inquiry.status == Status::Running,
             cancel_requested: inquiry.cancel_requested.is_some(),
-            plan_bytes: serde_json::to_vec(&inquiry.plan).map_or(0, |plan| plan.len()),
+            plan_memory: serde_json::to_vec(&inquiry.plan).map_or(0, |plan| memory_of(&plan)),
             tenant: inquiry.bounds.tenant,
         }
     }

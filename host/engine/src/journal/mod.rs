@@ -20,6 +20,9 @@ pub type InquiryId = String;
 /// SHA-256 of a blob, lower-case hex.
 pub type BlobDigest = String;
 
+/// The texts of small reports, by digest. They are kept with the finding: a blob takes a file, and two syncs on every member.
+pub type InlineReports = std::collections::BTreeMap<BlobDigest, String>;
+
 /// Size and root of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = LedgerCheckpoint)]

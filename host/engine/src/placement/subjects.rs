@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use inquisitor_manifest::plan::memory_of;
 use tokio::sync::OnceCell;
 
 use super::Lost;
@@ -11,8 +12,8 @@ use crate::journal::{Inquiry, Journal};
 
 /// Most inquiries that are kept.
 const MAX_INQUIRIES: usize = 256;
-/// Most steps of all kept plans together. The plan that was used last is always kept.
-const MAX_STEPS: usize = 20_000;
+/// Most bytes of memory of all kept plans together. The plan that was used last is always kept.
+const MAX_MEMORY: usize = 64 << 20;
 
 /// The inquiries that were used last, by id, without the states of their steps: those change.
 #[derive(Default)]
@@ -27,7 +28,8 @@ struct State {
 #[derive(Default)]
 struct Known {
     used: u64,
-    inquiry: Arc<OnceCell<Arc<Inquiry>>>,
+    /// With the memory that its plan takes.
+    inquiry: Arc<OnceCell<(Arc<Inquiry>, usize)>>,
 }
 
 impl InquiryCache {
@@ -36,7 +38,7 @@ impl InquiryCache {
         let cell = self.lock().used(id);
         let read = cell.get_or_try_init(|| read(journal, id)).await;
         match read {
-            Ok(inquiry) => {
+            Ok((inquiry, _)) => {
                 let inquiry = inquiry.clone();
                 self.lock().make_room();
                 Ok(inquiry)
@@ -53,11 +55,12 @@ impl InquiryCache {
     }
 }
 
-async fn read(journal: &dyn Journal, id: &str) -> Result<Arc<Inquiry>, Lost> {
+async fn read(journal: &dyn Journal, id: &str) -> Result<(Arc<Inquiry>, usize), Lost> {
     match journal.inquiry(id).await {
         Ok(Some(mut inquiry)) => {
             inquiry.steps.clear();
-            Ok(Arc::new(inquiry))
+            let memory = serde_json::to_vec(&inquiry.plan).map_or(0, |plan| memory_of(&plan));
+            Ok((Arc::new(inquiry), memory))
         }
         Ok(None) => Err(Lost::new(format!("the inquiry {id} is not known there"))),
         Err(error) => Err(Lost::new(error.to_string())),
@@ -65,7 +68,7 @@ async fn read(journal: &dyn Journal, id: &str) -> Result<Arc<Inquiry>, Lost> {
 }
 
 impl State {
-    fn used(&mut self, id: &str) -> Arc<OnceCell<Arc<Inquiry>>> {
+    fn used(&mut self, id: &str) -> Arc<OnceCell<(Arc<Inquiry>, usize)>> {
         self.uses += 1;
         let known = self.known.entry(id.to_owned()).or_default();
         known.used = self.uses;
@@ -79,12 +82,12 @@ impl State {
     }
 
     fn make_room(&mut self) {
-        let steps = |known: &Known| known.inquiry.get().map_or(0, |inquiry| inquiry.plan.steps.len());
-        let mut kept: usize = self.known.values().map(steps).sum();
-        while self.known.len() > 1 && (self.known.len() > MAX_INQUIRIES || kept > MAX_STEPS) {
+        let memory = |known: &Known| known.inquiry.get().map_or(0, |(_, memory)| *memory);
+        let mut kept: usize = self.known.values().map(memory).sum();
+        while self.known.len() > 1 && (self.known.len() > MAX_INQUIRIES || kept > MAX_MEMORY) {
             let oldest = self.known.iter().min_by_key(|(_, known)| known.used).map(|(id, _)| id.clone());
             let Some(gone) = oldest.and_then(|id| self.known.remove(&id)) else { return };
-            kept -= steps(&gone);
+            kept -= memory(&gone);
         }
     }
 }
@@ -128,7 +131,7 @@ mod tests {
         let (journal, subjects) = (MemoryJournal::default(), InquiryCache::default());
         for id in ["a", "b", "c"] {
             let mut plan = plan("", "");
-            plan.steps = vec![plan.steps[0].clone(); MAX_STEPS / 2 + 1];
+            plan.name = "[".repeat(MAX_MEMORY / 2 / memory_of(b"[["));
             journal.submit(id, "default", plan);
             subjects.get(&journal, id).await.unwrap();
             assert_eq!(kept(&subjects), 1, "{id}");

@@ -15,12 +15,11 @@ use std::time::Duration;
 
 use inquisitor_peer::Class;
 use openraft::error::{
-    InstallSnapshotError, NetworkError, RPCError, RaftError, RemoteError, Timeout, Unreachable,
+    Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Timeout, Unreachable,
 };
 use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use openraft::{RPCTypes, RaftNetwork, RaftNetworkFactory};
 use tokio::task::JoinHandle;
@@ -29,19 +28,27 @@ use crate::cluster::network::links::{AskError, Links, Question};
 use crate::cluster::network::wire::{SnapshotPiece, SnapshotReply, Target};
 use crate::error::chain;
 use crate::log::Shared;
-use crate::raft::{LogId, Member, TypeConfig, Vote};
+use crate::raft::{LogId, Member, Snapshot, SnapshotData, StorageError, TypeConfig, Vote};
+use crate::storage::pieces::Pieces;
 
 /// Entries of this size or more may take longer to send than openraft waits for an answer.
 const LARGE_APPEND_BYTES: usize = 256 << 10;
 /// How long sending large entries may take. A dead member is noticed long before.
 const LARGE_APPEND_DEADLINE: Duration = Duration::from_secs(60);
+/// How long a piece of a snapshot may take.
+const PIECE_DEADLINE: Duration = Duration::from_secs(60);
+/// How long a member may take to install a snapshot. Giving up would only begin it again, and the connection shows a death.
+const INSTALL_DEADLINE: Duration = Duration::from_secs(24 * 3600);
+/// The longest pause after a snapshot that did not arrive.
+const MAX_SNAPSHOT_PAUSE: Duration = Duration::from_secs(5);
 /// How long an unreachable member is left alone. Well below an election timeout, so that a member that is back hears its
 /// leader before it stands for election.
 const BACKOFF: Duration = Duration::from_millis(150);
 /// Requests in a row without an answer after which a member counts as away: a busy one misses some.
 const AWAY_AFTER: u32 = 10;
 
-type RpcError<E = openraft::error::Infallible> = RPCError<u64, Member, RaftError<u64, E>>;
+type RpcError = RPCError<u64, Member, RaftError<u64>>;
+type SnapshotError = StreamingError<TypeConfig, Fatal<u64>>;
 
 /// Makes connections to peers. `links` is `None` for a single member, which has no peers.
 pub(crate) struct Network {
@@ -106,6 +113,37 @@ impl Peer {
         self.links.clone().ok_or_else(|| Unreachable::new(&Alone))
     }
 
+    /// Sends a snapshot. Returns the member's vote.
+    async fn send_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Result<Vote, SnapshotError> {
+        let (links, Snapshot { meta, snapshot }) = (self.links()?, snapshot);
+        let SnapshotData::Rows(write) = *snapshot else {
+            return Err(ReplicationClosed::new("only the state's own rows are sent").into());
+        };
+        let mut piece = SnapshotPiece { vote, meta, offset: 0, done: false };
+        // The first piece is empty, so that nothing is read for a member that is away.
+        let mut theirs = self.send_piece(&links, &piece, &[]).await?;
+        let mut rows = Pieces::of(write);
+        while !piece.done && theirs <= vote {
+            let data = rows.next().await.map_err(StorageError::from)?.unwrap_or_default();
+            piece.done = data.is_empty();
+            theirs = self.send_piece(&links, &piece, &data).await?;
+            piece.offset += data.len() as u64;
+        }
+        Ok(theirs)
+    }
+
+    async fn send_piece(
+        &self,
+        links: &Links,
+        message: &SnapshotPiece,
+        payload: &[u8],
+    ) -> Result<Vote, Unreachable> {
+        let deadline = if message.done { INSTALL_DEADLINE } else { PIECE_DEADLINE };
+        let question = Question { path: wire::SNAPSHOT, message, payload, deadline };
+        let answer = links.ask(self.from, &self.to, Class::Bulk, &question).await;
+        answer.map(|SnapshotReply::Taken(vote)| vote).map_err(|error| Unreachable::new(&error))
+    }
+
     /// Sends entries in a task that outlives this call's deadline, and sends heartbeats until they have arrived.
     async fn append_large(
         &mut self,
@@ -156,7 +194,7 @@ impl Peer {
 }
 
 /// The error for openraft: after `Unreachable` it leaves the peer alone for [`BACKOFF`].
-fn failure<E: std::error::Error>(error: &AskError) -> RpcError<E> {
+fn failure(error: &AskError) -> RpcError {
     match error {
         AskError::Peer(peer) if !peer.certainly_not_processed() => NetworkError::new(error).into(),
         _ => Unreachable::new(error).into(),
@@ -235,24 +273,25 @@ impl RaftNetwork<TypeConfig> for Peer {
         answer
     }
 
-    async fn install_snapshot(
+    async fn full_snapshot(
         &mut self,
-        rpc: InstallSnapshotRequest<TypeConfig>,
-        option: RPCOption,
-    ) -> Result<InstallSnapshotResponse<u64>, RpcError<InstallSnapshotError>> {
-        let piece = SnapshotPiece { vote: rpc.vote, meta: rpc.meta, offset: rpc.offset, done: rpc.done };
-        let question = Question {
-            path: wire::SNAPSHOT,
-            message: &piece,
-            payload: &rpc.data,
-            deadline: option.hard_ttl(),
-        };
-        match self.links()?.ask(self.from, &self.to, Class::Bulk, &question).await {
-            Ok(SnapshotReply::Taken(vote)) => Ok(InstallSnapshotResponse { vote }),
-            Ok(SnapshotReply::Mismatch(mismatch)) => {
-                Err(RemoteError::new(self.to.id, RaftError::APIError(mismatch.into())).into())
+        vote: Vote,
+        snapshot: Snapshot,
+        cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<u64>, SnapshotError> {
+        let sent = async {
+            let began = tokio::time::Instant::now();
+            let sent = self.send_snapshot(vote, snapshot).await;
+            if sent.is_err() {
+                // A member that fails each time, as with a full disk, must not keep its leader busy.
+                tokio::time::sleep((began.elapsed() * 3).min(MAX_SNAPSHOT_PAUSE)).await;
             }
-            Err(error) => Err(failure(&error)),
+            sent
+        };
+        tokio::select! {
+            closed = cancel => Err(closed.into()),
+            theirs = sent => theirs.map(SnapshotResponse::new),
         }
     }
 

@@ -8,14 +8,13 @@ use bytes::Bytes;
 use inquisitor_engine::journal::Applied;
 use inquisitor_engine::placement::{Assignment, Offer};
 use inquisitor_peer::Protocol;
-use openraft::error::SnapshotMismatch;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::cluster::config::SNAPSHOT_CHUNK_BYTES;
 use crate::command::change::MAX_COMMAND_BYTES;
 use crate::raft::{LogId, Member, Raft, SnapshotMeta, Vote};
+use crate::storage::pieces::PIECE_BYTES;
 
 /// The oldest and the newest version that this program speaks.
 pub(crate) fn protocol() -> Protocol {
@@ -63,7 +62,7 @@ pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
         APPEND => Some(MAX_APPEND_BYTES),
         PROPOSE => Some((MAX_PROPOSE_BYTES + MAX_COMMAND_BYTES) as u64 + FRAME_BYTES),
         // The metadata name every member.
-        SNAPSHOT => Some(SNAPSHOT_CHUNK_BYTES + (1 << 20)),
+        SNAPSHOT => Some(PIECE_BYTES as u64 + (1 << 20)),
         _ if path.starts_with(BLOB_PUT) => Some(BLOB_CHUNK_BYTES as u64),
         _ if [BLOB_HOLD, BLOB_PULL, BLOB_GET].iter().any(|blob| path.starts_with(blob)) => Some(0),
         _ => None,
@@ -186,8 +185,6 @@ pub(crate) struct SnapshotPiece {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum SnapshotReply {
     Taken(Vote),
-    /// Another snapshot is being received; begin again.
-    Mismatch(SnapshotMismatch),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,7 +14,7 @@ use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
 /// Replaces the finding of an inquiry that has not ended.
-pub(super) fn update(rows: &mut RowWriter<'_>, inquiry: &str, finding: &Bytes, at: i64) -> Result<Outcome> {
+pub(super) fn update(rows: &mut RowWriter, inquiry: &str, finding: &Bytes, at: i64) -> Result<Outcome> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
@@ -28,7 +28,7 @@ pub(super) fn update(rows: &mut RowWriter<'_>, inquiry: &str, finding: &Bytes, a
 }
 
 /// Notes that somebody asked to cancel the inquiry.
-pub(super) fn cancel(rows: &mut RowWriter<'_>, inquiry: &str, at: i64) -> Result<Outcome> {
+pub(super) fn cancel(rows: &mut RowWriter, inquiry: &str, at: i64) -> Result<Outcome> {
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
@@ -42,11 +42,15 @@ pub(super) fn cancel(rows: &mut RowWriter<'_>, inquiry: &str, at: i64) -> Result
 }
 
 /// Concludes or aborts.
-pub(super) fn end(rows: &mut RowWriter<'_>, change: &Change) -> Result<Outcome> {
+pub(super) fn end(rows: &mut RowWriter, change: &Change) -> Result<Outcome> {
     let (inquiry, end, stage) = match change {
-        Change::Conclude { inquiry, finding, verdict, artifacts, at } => (
+        Change::Conclude { inquiry, finding, verdict, artifacts, inline, at } => (
             inquiry,
-            EndRow::Concluded { finding: finding.clone(), artifacts: artifacts.clone() },
+            EndRow::Concluded {
+                finding: finding.clone(),
+                artifacts: artifacts.clone(),
+                inline: inline.clone(),
+            },
             InquiryStage::Concluded { verdict: verdict.clone(), at: *at },
         ),
         Change::Abort { inquiry, reason, name, at } => (

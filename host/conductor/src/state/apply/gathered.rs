@@ -36,7 +36,7 @@ pub(super) enum Place {
 }
 
 /// Decides where a change is recorded. A new verdict goes to the ledger, and is remembered.
-pub(super) fn place(rows: &mut RowWriter<'_>, change: &Change) -> Result<Place> {
+pub(super) fn place(rows: &mut RowWriter, change: &Change) -> Result<Place> {
     match change {
         Change::Lease { round: 1.., .. } => Ok(Place::Record),
         Change::Record { round: 1.., .. } | Change::Push { .. } => Ok(Place::Gathered),
@@ -59,7 +59,7 @@ pub(super) fn place(rows: &mut RowWriter<'_>, change: &Change) -> Result<Place> 
 /// Adds an entry about a change; `term` is that of the log entry. Returns the bytes of the entry, and whether there is room
 /// for another.
 pub(super) fn add(
-    rows: &mut RowWriter<'_>,
+    rows: &mut RowWriter,
     inquiry: &str,
     change: &Change,
     term: u64,
@@ -88,7 +88,7 @@ pub(super) fn add(
 }
 
 /// Closes the tree, and returns what the ledger says of it; `None` if the tree is empty.
-pub(super) fn close(rows: &mut RowWriter<'_>, inquiry: &str) -> Result<Option<Note>> {
+pub(super) fn close(rows: &mut RowWriter, inquiry: &str) -> Result<Option<Note>> {
     let mut gathered = row(rows, inquiry)?;
     if gathered.next == gathered.first {
         return Ok(None);
@@ -103,7 +103,7 @@ pub(super) fn close(rows: &mut RowWriter<'_>, inquiry: &str) -> Result<Option<No
 }
 
 /// Removes all entries of an inquiry.
-pub(super) fn remove(rows: &mut RowWriter<'_>, inquiry: &str) -> Result<()> {
+pub(super) fn remove(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
     if rows.has(Table::GatheredUntil, inquiry.as_bytes())? {
         rows.delete_starting_with(Table::Gathered, &inquiry_prefix(inquiry))?;
         rows.delete(Table::GatheredUntil, inquiry.as_bytes())?;
@@ -112,12 +112,12 @@ pub(super) fn remove(rows: &mut RowWriter<'_>, inquiry: &str) -> Result<()> {
 }
 
 /// How many entries are kept: for each round that is kept, a record and at most one finding.
-fn most(rows: &RowWriter<'_>, inquiry: &str) -> Result<u64> {
+fn most(rows: &RowWriter, inquiry: &str) -> Result<u64> {
     let rounds = inquiry_row(rows, inquiry)?.and_then(|row| row.rounds);
     Ok(rounds.map_or(0, |rounds| 2 * u64::from(rounds.history) * u64::from(rounds.count())))
 }
 
-fn row(rows: &RowWriter<'_>, inquiry: &str) -> Result<GatheredRow> {
+fn row(rows: &RowWriter, inquiry: &str) -> Result<GatheredRow> {
     Ok(rows.row(Table::GatheredUntil, inquiry.as_bytes())?.unwrap_or_default())
 }
 

@@ -17,7 +17,7 @@ use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
-pub(super) fn create_tenant(rows: &mut RowWriter<'_>, tenant: &TenantFacts) -> Result<Outcome> {
+pub(super) fn create_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Result<Outcome> {
     let new = tenant_row(tenant, tenant.created);
     if let Some(there) = rows.get(Table::Tenants, tenant.name.as_bytes())?
         && there == encode(&new)?
@@ -42,7 +42,7 @@ pub(super) fn create_tenant(rows: &mut RowWriter<'_>, tenant: &TenantFacts) -> R
     done()
 }
 
-pub(super) fn update_tenant(rows: &mut RowWriter<'_>, tenant: &TenantFacts) -> Result<Outcome> {
+pub(super) fn update_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Result<Outcome> {
     let Some(mut usage) = tenant_use(rows, &tenant.name)? else { return no_such_tenant(&tenant.name) };
     let there: Option<TenantRow> = rows.row(Table::Tenants, tenant.name.as_bytes())?;
     let new = tenant_row(tenant, there.as_ref().map_or(0, |there| there.created));
@@ -64,7 +64,7 @@ fn no_such_tenant(tenant: &str) -> Result<Outcome> {
 }
 
 /// Removes a tenant, its keys and its plugins. Its ended inquiries stay, and so its name stays taken.
-pub(super) fn remove_tenant(rows: &mut RowWriter<'_>, tenant: &str) -> Result<Outcome> {
+pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Outcome> {
     let in_use = |reason: String| refused(Refusal::TenantInUse { tenant: tenant.to_owned(), reason });
     if tenant == DEFAULT_TENANT {
         return in_use("it is the one that always exists".into());
@@ -98,7 +98,7 @@ pub(super) fn remove_tenant(rows: &mut RowWriter<'_>, tenant: &str) -> Result<Ou
     Ok(Outcome { applied: Applied::Done, changed: true, note })
 }
 
-pub(super) fn create_key(rows: &mut RowWriter<'_>, key: &KeyRecord) -> Result<Outcome> {
+pub(super) fn create_key(rows: &mut RowWriter, key: &KeyRecord) -> Result<Outcome> {
     if let Some(tenant) = &key.tenant
         && tenant_use(rows, tenant)?.is_none()
     {
@@ -128,7 +128,7 @@ pub(super) fn revoked<'a>(rows: &impl ReadRows, access: &'a Access) -> Result<Op
     Ok(key.is_some_and(|key| key.revoked.is_some()).then_some(id))
 }
 
-pub(super) fn revoke_key(rows: &mut RowWriter<'_>, id: &str, at: i64) -> Result<Outcome> {
+pub(super) fn revoke_key(rows: &mut RowWriter, id: &str, at: i64) -> Result<Outcome> {
     let Some(mut key) = rows.row::<KeyRecord>(Table::Keys, id.as_bytes())? else {
         return refused(Refusal::NoSuchKey { id: id.to_owned() });
     };
@@ -140,7 +140,7 @@ pub(super) fn revoke_key(rows: &mut RowWriter<'_>, id: &str, at: i64) -> Result<
     done()
 }
 
-pub(super) fn install_plugin(rows: &mut RowWriter<'_>, plugin: &PluginRecord) -> Result<Outcome> {
+pub(super) fn install_plugin(rows: &mut RowWriter, plugin: &PluginRecord) -> Result<Outcome> {
     if let Some(tenant) = &plugin.tenant
         && tenant_use(rows, tenant)?.is_none()
     {
@@ -179,7 +179,7 @@ fn version_key(tenant: Option<&str>, plugin: &PluginRecord) -> Vec<u8> {
 }
 
 pub(super) fn remove_plugin(
-    rows: &mut RowWriter<'_>,
+    rows: &mut RowWriter,
     digest_text: &str,
     tenant: Option<&str>,
 ) -> Result<Outcome> {

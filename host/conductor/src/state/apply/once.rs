@@ -15,7 +15,7 @@ use crate::storage::encoding::decode_json;
 pub(super) const MAX_REMEMBERED: u64 = 65_536;
 
 /// The answer that the request got, if it was applied before.
-pub(super) fn answered(rows: &RowWriter<'_>, request: &RequestId) -> Result<Option<Applied>> {
+pub(super) fn answered(rows: &RowWriter, request: &RequestId) -> Result<Option<Applied>> {
     // JSON, as refusals have no form in postcard.
     let answer = rows.get(Table::Requests, request)?;
     answer.map(|answer| decode_json("an answer", &answer)).transpose()
@@ -23,7 +23,7 @@ pub(super) fn answered(rows: &RowWriter<'_>, request: &RequestId) -> Result<Opti
 
 /// Keeps an answer, and removes the oldest if there are too many.
 pub(super) fn remember(
-    rows: &mut RowWriter<'_>,
+    rows: &mut RowWriter,
     request: &RequestId,
     answer: &Applied,
     at_most: u64,

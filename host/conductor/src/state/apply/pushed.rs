@@ -16,9 +16,10 @@ use crate::state::table::Table;
 /// Most bytes of unread rows of one inquiry. They are in the state, so every member has them.
 const MAX_UNREAD: u64 = 16 << 20;
 
-pub(super) fn push(rows: &mut RowWriter<'_>, inquiry: &str, pushed: &[u8]) -> Result<Outcome> {
+pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u16) -> Result<Outcome> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
-    if row.stage != InquiryStage::Running {
+    // After a cancellation the last round may have begun, and nobody would read these rows.
+    if row.stage != InquiryStage::Running || (row.cancel_requested.is_some() && format >= 7) {
         return refused(Refusal::Ended);
     }
     let mut reading = match reading(rows, inquiry)? {
@@ -42,7 +43,7 @@ pub(super) fn push(rows: &mut RowWriter<'_>, inquiry: &str, pushed: &[u8]) -> Re
 }
 
 /// Called when a round of a step is leased: it reads all rows that are there by now.
-pub(super) fn leased(rows: &mut RowWriter<'_>, inquiry: &str, step: u32) -> Result<()> {
+pub(super) fn leased(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let next = reading.next;
     let Some((_, _, until)) = reading.steps.iter_mut().find(|(known, ..)| *known == step) else {
@@ -56,7 +57,7 @@ pub(super) fn leased(rows: &mut RowWriter<'_>, inquiry: &str, step: u32) -> Resu
 }
 
 /// Called when a round of a step has brought readings. Removes rows that all steps have read.
-pub(super) fn read(rows: &mut RowWriter<'_>, inquiry: &str, step: u32) -> Result<()> {
+pub(super) fn read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let needed = |reading: &PushCursorRow| reading.steps.iter().map(|(_, from, _)| *from).min().unwrap_or(0);
     let before = needed(&reading);
@@ -76,7 +77,7 @@ pub(super) fn read(rows: &mut RowWriter<'_>, inquiry: &str, step: u32) -> Result
 }
 
 /// Removes all rows of an inquiry that has ended.
-pub(super) fn forget(rows: &mut RowWriter<'_>, inquiry: &str) -> Result<()> {
+pub(super) fn forget(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
     if !rows.has(Table::PushCursor, inquiry.as_bytes())? {
         return Ok(());
     }
@@ -90,6 +91,6 @@ fn reading(rows: &impl ReadRows, inquiry: &str) -> Result<Option<PushCursorRow>>
     rows.row(Table::PushCursor, inquiry.as_bytes())
 }
 
-fn put_reading(rows: &mut RowWriter<'_>, inquiry: &str, reading: &PushCursorRow) -> Result<()> {
+fn put_reading(rows: &mut RowWriter, inquiry: &str, reading: &PushCursorRow) -> Result<()> {
     rows.put_row(Table::PushCursor, inquiry.as_bytes(), reading)
 }

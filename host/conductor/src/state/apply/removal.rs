@@ -11,7 +11,7 @@ use crate::state::record::{InquiryStage, Removed};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-pub(super) fn remove(rows: &mut RowWriter<'_>, inquiry: &str, rule: &str, at: i64) -> Result<Outcome> {
+pub(super) fn remove(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Outcome> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage == InquiryStage::Running {
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });
@@ -41,12 +41,7 @@ pub(super) fn remove(rows: &mut RowWriter<'_>, inquiry: &str, rule: &str, at: i6
 }
 
 /// Removes the records of an ended inquiry's steps: readings, logs and transcripts.
-pub(super) fn remove_readings(
-    rows: &mut RowWriter<'_>,
-    inquiry: &str,
-    rule: &str,
-    at: i64,
-) -> Result<Outcome> {
+pub(super) fn remove_readings(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Outcome> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage == InquiryStage::Running {
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });

@@ -24,12 +24,7 @@ pub(super) struct Lease {
     pub(super) at: i64,
 }
 
-pub(super) fn lease(
-    rows: &mut RowWriter<'_>,
-    inquiry: &str,
-    asked: &Lease,
-    executor: &str,
-) -> Result<Outcome> {
+pub(super) fn lease(rows: &mut RowWriter, inquiry: &str, asked: &Lease, executor: &str) -> Result<Outcome> {
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if asked.step >= row.steps {
         return refused(Refusal::NoSuchStep { step: asked.step as usize });
@@ -75,7 +70,7 @@ pub(super) fn lease(
     Ok(Applied::Leased(Token { term: asked.term, attempt: asked.attempt }).into())
 }
 
-pub(super) fn record(rows: &mut RowWriter<'_>, change: &Change) -> Result<Outcome> {
+pub(super) fn record(rows: &mut RowWriter, change: &Change) -> Result<Outcome> {
     let Change::Record { inquiry, step, round, term, attempt, record, facts, is_final } = change else {
         return Err(ConductorError::damaged("a command in the log", "it is no record"));
     };
@@ -133,7 +128,7 @@ pub(super) fn record(rows: &mut RowWriter<'_>, change: &Change) -> Result<Outcom
 
 /// Removes the oldest round's records if there are more than the history keeps.
 fn prune(
-    rows: &mut RowWriter<'_>,
+    rows: &mut RowWriter,
     inquiry: &str,
     step: u32,
     leased: &mut StepRow,

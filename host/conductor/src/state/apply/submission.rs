@@ -29,7 +29,7 @@ pub(super) fn is_there(rows: &impl ReadRows, inquiry: &str, facts: &PlanFacts) -
     Ok(inquiry_row(rows, inquiry)?.is_some_and(|there| there.content == facts.content))
 }
 
-pub(super) fn submit(rows: &mut RowWriter<'_>, progress: &mut Progress, change: &Change) -> Result<Outcome> {
+pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Outcome> {
     let Change::Submit { inquiry: id, plan, facts, manifest, base_dir, bounds, origin, at } = change else {
         return Err(ConductorError::damaged("a command in the log", "it is no submission"));
     };
@@ -118,7 +118,7 @@ pub(super) fn submit(rows: &mut RowWriter<'_>, progress: &mut Progress, change: 
 }
 
 /// Stores a manifest's text, once for all inquiries with this manifest. It is removed with the last of them.
-pub(super) fn keep_manifest(rows: &mut RowWriter<'_>, text: &[u8]) -> Result<()> {
+pub(super) fn keep_manifest(rows: &mut RowWriter, text: &[u8]) -> Result<()> {
     let digest = Hash::digest(text).0;
     if rows.has(Table::Manifests, &digest)? {
         return Ok(());
@@ -129,7 +129,7 @@ pub(super) fn keep_manifest(rows: &mut RowWriter<'_>, text: &[u8]) -> Result<()>
 
 /// Changes the number of inquiries with this manifest. Its text is removed with the last one.
 pub(super) fn count_manifest(
-    rows: &mut RowWriter<'_>,
+    rows: &mut RowWriter,
     manifest: &str,
     change: impl FnOnce(u32) -> u32,
 ) -> Result<()> {
@@ -157,7 +157,7 @@ fn made_before(rows: &impl ReadRows, facts: &PlanFacts) -> Result<Option<Outcome
 }
 
 /// Releases the manifest id, the plugins and the tenant's place that an inquiry holds until it ends.
-pub(super) fn release(rows: &mut RowWriter<'_>, row: &InquiryRow) -> Result<()> {
+pub(super) fn release(rows: &mut RowWriter, row: &InquiryRow) -> Result<()> {
     let sequence = row.sequence.to_be_bytes();
     let unfinished: UnfinishedRow = rows
         .row(Table::Unfinished, &sequence)?

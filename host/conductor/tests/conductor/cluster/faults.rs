@@ -257,3 +257,35 @@ async fn members_that_were_all_killed_elect_anew_and_have_what_was_acknowledged(
         assert!(cluster.has(name, "before").await && cluster.has(name, "after").await, "{name}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_log_waits_for_a_member_that_is_away_and_a_new_disk_gets_a_state_of_many_pieces() {
+    use crate::support::{done, leased, record};
+    let mut cluster = Cluster::three().await;
+    let (leader, away) = (cluster.leader().await, cluster.follower().await);
+    let write = async |cluster: &Cluster, numbers: std::ops::Range<u32>| {
+        for number in numbers {
+            let (member, id) = (cluster.member(&leader), format!("q{number}"));
+            cluster.submit(&leader, &id).await;
+            let token = leased(member, &id, 0, 1).await;
+            done(member, record(&id, 0, token, crate::files::large(number), true)).await;
+        }
+        cluster.status(&leader).await
+    };
+    cluster.kill(&away);
+    let term = cluster.status(&leader).await.term;
+    let without = write(&cluster, 0..56).await;
+    // Only a leader knows who is behind, and a busy machine may elect another.
+    assert!(without.term != term || without.purged_index < Some(10), "{without:?}");
+
+    cluster.start(&away).await;
+    cluster.agree().await;
+    assert!(write(&cluster, 56..96).await.purged_index > Some(10));
+
+    cluster.kill(&away);
+    cluster.lose_disk(&away);
+    cluster.start(&away).await;
+    cluster.formed().await;
+    cluster.agree().await;
+    assert!(cluster.member(&away).sizes().await.unwrap().state_used_bytes > 3 << 20);
+}

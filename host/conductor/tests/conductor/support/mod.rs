@@ -249,6 +249,7 @@ pub fn conclude(inquiry: &str, reason: &str) -> Command {
         inquiry: inquiry.into(),
         finding: Box::new(finding(reason)),
         artifacts: Vec::new(),
+        inline: Default::default(),
         at: 4_000_000_000,
     }
 }

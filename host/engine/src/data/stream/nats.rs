@@ -125,7 +125,7 @@ impl Decoder for Codec {
 
     fn decode(&mut self, from: &mut BytesMut) -> Result<Option<Frame>, Error> {
         let wrong = |what: &str| Error::new(ErrorKind::InvalidData, what.to_owned());
-        let Some(end) = from.iter().take(MAX_LINE).position(|byte| *byte == b'\n') else {
+        let Some(end) = memchr::memchr(b'\n', &from[..from.len().min(MAX_LINE)]) else {
             return if from.len() < MAX_LINE { Ok(None) } else { Err(wrong("a line has no end")) };
         };
         let line = std::str::from_utf8(&from[..end]).map_err(|_| wrong("a line is no text"))?.trim_end();

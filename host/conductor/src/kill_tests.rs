@@ -1,0 +1,106 @@
+//! A process is killed at each sync of a compaction and of a restore. `strace` sends the signal.
+
+use std::os::unix::process::ExitStatusExt as _;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use crate::state::rows::{ReadRows as _, View};
+use crate::state::store::StateStore;
+use crate::state::table::Table;
+use crate::storage::database::LARGE;
+use crate::{Conductor, ConductorConfig, restore};
+
+/// The folder that the killed process works in; only these tests set it.
+const FOLDER: &str = "INQUISITOR_TEST_FOLDER";
+
+/// The process that is killed. Does nothing when run as a test.
+#[test]
+fn worker() {
+    let Some(folder) = std::env::var_os(FOLDER) else { return };
+    let folder = Path::new(&folder);
+    match std::fs::File::open(folder.join("backup.tar")) {
+        Ok(backup) => drop(restore(backup, &folder.join("restored"), None).unwrap()),
+        Err(_) => StateStore::open(&folder.join("state.redb")).unwrap().compact_if_wasteful().unwrap(),
+    }
+}
+
+fn lacks_strace() -> bool {
+    let lacks = Command::new("strace").arg("-V").output().is_err();
+    assert!(!lacks || std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_none(), "strace is missing");
+    lacks
+}
+
+/// Runs [`worker`] until it makes this system call for the n-th time. Returns whether it got so far.
+fn is_killed(folder: &Path, call: &str, nth: u32) -> bool {
+    let status = Command::new("strace")
+        .args(["-f", "-qq", "-o", "/dev/null", "-e", &format!("inject={call}:signal=KILL:when={nth}")])
+        .arg(std::env::current_exe().unwrap())
+        .args(["kill_tests::worker", "--exact"])
+        .env(FOLDER, folder)
+        .stdout(Stdio::null())
+        .status()
+        .unwrap();
+    assert!(status.success() || status.signal() == Some(9), "{status}");
+    !status.success()
+}
+
+#[test]
+fn a_compaction_that_is_killed_at_any_sync_loses_no_row() {
+    if lacks_strace() {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let (wasteful, state) = (folder.path().join("wasteful.redb"), folder.path().join("state.redb"));
+    let store = StateStore::open(&wasteful).unwrap();
+    store
+        .write(|rows| (0..36).try_for_each(|key| rows.put_quietly(Table::Pushed, &[key], &[key; 1 << 20])))
+        .unwrap();
+    store.flush().unwrap();
+    store.write(|rows| (1..35).try_for_each(|key| rows.delete(Table::Pushed, &[key]))).unwrap();
+    store.close().unwrap();
+    for nth in 1.. {
+        assert!(std::fs::copy(&wasteful, &state).unwrap() >= LARGE);
+        let is_killed = is_killed(folder.path(), "fdatasync", nth);
+        let store = StateStore::open(&state).unwrap();
+        let rows = View::new(&store).unwrap().starting_with(Table::Pushed, &[], 10).unwrap();
+        assert!(rows == [0, 35].map(|key| (vec![key], vec![key; 1 << 20])), "sync {nth}");
+        if !is_killed {
+            assert!(nth > 3 && store.file().size().unwrap() < LARGE / 4, "{nth}");
+            break;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_restore_that_is_killed_at_any_sync_is_whole_or_refused() {
+    if lacks_strace() {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let conductor = Conductor::open(ConductorConfig::new(folder.path().join("data"), "a")).await.unwrap();
+    let (mut backup, mut bytes) = (conductor.backup(1).await.unwrap(), Vec::new());
+    while let Some(piece) = backup.next().await.unwrap() {
+        bytes.extend(piece);
+    }
+    std::fs::write(folder.path().join("backup.tar"), bytes).unwrap();
+    let restored = folder.path().join("restored");
+    for call in ["fdatasync", "fsync"] {
+        // The syncs in between are those of the 256 folders for blobs.
+        for nth in (1..).filter(|nth| call != "fsync" || !(4..258).contains(nth)) {
+            let is_killed = is_killed(folder.path(), call, nth);
+            if restored.join("inquisitor-data").exists() {
+                let head = crate::state::read::head(&StateStore::open(&restored.join("state.redb")).unwrap());
+                assert_eq!(head.unwrap().state_hash, backup.manifest().state_hash, "{call} {nth}");
+                Conductor::open(ConductorConfig::new(&restored, "a")).await.unwrap().shutdown().await;
+            } else {
+                let refused = Conductor::open(ConductorConfig::new(&restored, "a")).await.is_err();
+                assert!(is_killed && refused, "{call} {nth}");
+            }
+            std::fs::remove_dir_all(&restored).unwrap();
+            if !is_killed {
+                assert!(nth > 3, "{call} {nth}");
+                break;
+            }
+        }
+    }
+}

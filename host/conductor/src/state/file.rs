@@ -1,0 +1,230 @@
+//! Reads and writes the state's file.
+//!
+//! Beside the rows, the file holds two things that follow from them: how many rows name each blob, and how many bytes the
+//! rows take. Both change in the same transaction as the rows, and neither is part of a snapshot.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+use redb::{
+    ReadOnlyTable, ReadTransaction, ReadableDatabase as _, ReadableTable as _, ReadableTableMetadata as _,
+    TableDefinition, TableError, WriteTransaction,
+};
+
+use crate::command::parts::Digest;
+use crate::error::{ConductorError, Result};
+use crate::state::references::named_by;
+use crate::state::table::{Counts, Row, Table};
+use crate::storage::compression::Compressor;
+use crate::storage::database::Store;
+
+/// How many rows name a blob; by its digest. A blob that nothing names has no row.
+const REFERENCES: TableDefinition<'static, Digest, u64> = TableDefinition::new("references");
+/// One row: the two numbers of [`RowBytes`].
+const ROW_BYTES: TableDefinition<'static, (), (u64, u64)> = TableDefinition::new("row-bytes");
+
+/// Bytes of the keys and the compressed values in the file.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct RowBytes {
+    pub(crate) all: u64,
+    /// The part that stays for ever ([`Table::is_of_ledger`]).
+    pub(crate) ledger: u64,
+}
+
+type ReadTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
+type WriteTable<'txn> = redb::Table<'txn, &'static [u8], &'static [u8]>;
+
+/// The file at one moment. While this exists, redb reuses no page that it sees.
+pub(crate) struct FileReader {
+    path: PathBuf,
+    transaction: ReadTransaction,
+    // Opened when first used; `None` if nothing was ever written to it.
+    tables: [OnceLock<Option<ReadTable>>; Table::ALL.len()],
+}
+
+impl FileReader {
+    pub(crate) fn new(store: &Store) -> Result<Self> {
+        let transaction = store.with(|database| database.begin_read().map_err(store.error()))?;
+        let tables = [const { OnceLock::new() }; Table::ALL.len()];
+        Ok(Self { path: store.path().to_owned(), transaction, tables })
+    }
+
+    fn error<E: Into<redb::Error>>(&self) -> impl Fn(E) -> ConductorError {
+        |error| ConductorError::Database { path: self.path.clone(), source: Box::new(error.into()) }
+    }
+
+    fn open<K: redb::Key, V: redb::Value>(
+        &self,
+        table: TableDefinition<'_, K, V>,
+    ) -> Result<Option<ReadOnlyTable<K, V>>> {
+        match self.transaction.open_table(table) {
+            Err(TableError::TableDoesNotExist(_)) => Ok(None),
+            opened => opened.map(Some).map_err(self.error()),
+        }
+    }
+
+    fn table(&self, table: Table) -> Result<Option<&ReadTable>> {
+        let place = &self.tables[table as usize];
+        if let Some(open) = place.get() {
+            return Ok(open.as_ref());
+        }
+        let open = self.open(table.definition())?;
+        Ok(place.get_or_init(|| open).as_ref())
+    }
+
+    pub(crate) fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
+        let Some(open) = self.table(table)? else { return Ok(None) };
+        let stored = open.get(key).map_err(self.error())?;
+        stored.map(|stored| table.value_of(stored.value()).map(Cow::into_owned)).transpose()
+    }
+
+    /// The rows with keys in `from..to`.
+    pub(crate) fn range(
+        &self,
+        table: Table,
+        from: &[u8],
+        to: &[u8],
+    ) -> Result<impl DoubleEndedIterator<Item = Result<Row>> + use<'_>> {
+        let range = self.table(table)?.map(|open| open.range(from..to)).transpose().map_err(self.error())?;
+        Ok(range.into_iter().flatten().map(move |row| {
+            let (key, stored) = row.map_err(self.error())?;
+            Ok((key.value().to_vec(), table.value_of(stored.value())?.into_owned()))
+        }))
+    }
+
+    /// Walks all rows of all tables. Values are as they are stored ([`Table::value_of`]).
+    pub(crate) fn for_each(&self, mut work: impl FnMut(Table, &[u8], &[u8]) -> Result<()>) -> Result<()> {
+        for &table in Table::ALL {
+            let Some(open) = self.table(table)? else { continue };
+            for row in open.iter().map_err(self.error())? {
+                let (key, stored) = row.map_err(self.error())?;
+                work(table, key.value(), stored.value())?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn counts(&self) -> Result<Counts> {
+        let mut counts = Counts::default();
+        for (count, table) in counts.iter_mut().zip(Table::COUNTED) {
+            *count = self.table(table)?.map_or(Ok(0), ReadTable::len).map_err(self.error())?;
+        }
+        Ok(counts)
+    }
+
+    /// `None` if the file is new, or an earlier version wrote it.
+    pub(crate) fn row_bytes(&self) -> Result<Option<RowBytes>> {
+        let Some(open) = self.open(ROW_BYTES)? else { return Ok(None) };
+        let row = open.get(()).map_err(self.error())?;
+        Ok(row.map(|row| row.value()).map(|(all, ledger)| RowBytes { all, ledger }))
+    }
+
+    /// Whether any row names this blob.
+    pub(crate) fn names(&self, blob: &Digest) -> Result<bool> {
+        let Some(open) = self.open(REFERENCES)? else { return Ok(false) };
+        Ok(open.get(blob).map_err(self.error())?.is_some())
+    }
+
+    /// All blobs that rows name, ascending. A manifest that is stored in the state needs no blob.
+    pub(crate) fn named(&self) -> Result<Vec<Digest>> {
+        let mut named = Vec::new();
+        let Some(open) = self.open(REFERENCES)? else { return Ok(named) };
+        for row in open.iter().map_err(self.error())? {
+            let blob = row.map_err(self.error())?.0.value();
+            if self.get(Table::Manifests, &blob)?.is_none() {
+                named.push(blob);
+            }
+        }
+        Ok(named)
+    }
+}
+
+/// Writes rows in one transaction. [`Self::finish`] must come before the commit.
+pub(crate) struct FileWriter<'txn> {
+    store: &'txn Store,
+    transaction: &'txn WriteTransaction,
+    // Opened when first used: each open table costs time at the commit.
+    tables: [Option<WriteTable<'txn>>; Table::ALL.len()],
+    compressor: Compressor,
+    /// By how much the references to each blob have changed.
+    references: BTreeMap<Digest, i64>,
+    /// By how much the two numbers of [`RowBytes`] have changed.
+    grown: (i64, i64),
+}
+
+impl<'txn> FileWriter<'txn> {
+    pub(crate) fn new(store: &'txn Store, transaction: &'txn WriteTransaction) -> Self {
+        let (tables, compressor) = ([const { None }; Table::ALL.len()], Compressor::default());
+        Self { store, transaction, tables, compressor, references: BTreeMap::new(), grown: (0, 0) }
+    }
+
+    /// Like [`Self::new`], and removes all rows first.
+    pub(crate) fn emptied(store: &'txn Store, transaction: &'txn WriteTransaction) -> Result<Self> {
+        for &table in Table::ALL {
+            transaction.delete_table(table.definition()).map_err(store.error())?;
+        }
+        transaction.delete_table(REFERENCES).map_err(store.error())?;
+        transaction.delete_table(ROW_BYTES).map_err(store.error())?;
+        Ok(Self::new(store, transaction))
+    }
+
+    pub(crate) fn put(&mut self, table: Table, key: &[u8], value: &[u8]) -> Result<()> {
+        self.write(table, key, Some(value))
+    }
+
+    /// Writes a row; `None` removes it.
+    pub(crate) fn write(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<()> {
+        let open = match &mut self.tables[table as usize] {
+            Some(open) => open,
+            none => none.insert(self.transaction.open_table(table.definition()).map_err(self.store.error())?),
+        };
+        let mut count = |sign: i64, value: &[u8], stored: &[u8]| {
+            let bytes = sign * (key.len() + stored.len()) as i64;
+            self.grown.0 += bytes;
+            self.grown.1 += if table.is_of_ledger() { bytes } else { 0 };
+            for blob in named_by(table, value)? {
+                *self.references.entry(blob).or_default() += sign;
+            }
+            Ok(())
+        };
+        let before = match value {
+            Some(value) => {
+                let compressed =
+                    table.is_compressed().then(|| self.compressor.compress(value)).transpose()?;
+                let stored = compressed.as_deref().unwrap_or(value);
+                count(1, value, stored)?;
+                open.insert(key, stored)
+            }
+            None => open.remove(key),
+        };
+        match before.map_err(self.store.error())? {
+            Some(before) => count(-1, &table.value_of(before.value())?, before.value()),
+            None => Ok(()),
+        }
+    }
+
+    /// Writes what follows from the rows. Returns the blobs that lost their last reference.
+    pub(crate) fn finish(self) -> Result<Vec<Digest>> {
+        let failed = self.store.error();
+        let mut bytes = self.transaction.open_table(ROW_BYTES).map_err(self.store.error())?;
+        let (all, ledger) = bytes.get(()).map_err(&failed)?.map_or((0, 0), |row| row.value());
+        let now = (all.saturating_add_signed(self.grown.0), ledger.saturating_add_signed(self.grown.1));
+        bytes.insert((), now).map_err(&failed)?;
+
+        let mut references = self.transaction.open_table(REFERENCES).map_err(self.store.error())?;
+        let mut released = Vec::new();
+        for (blob, change) in self.references.into_iter().filter(|(_, change)| *change != 0) {
+            let before = references.get(blob).map_err(&failed)?.map_or(0, |count| count.value());
+            match before.saturating_add_signed(change) {
+                0 => {
+                    released.push(blob);
+                    references.remove(blob).map_err(&failed)?
+                }
+                count => references.insert(blob, count).map_err(&failed)?,
+            };
+        }
+        Ok(released)
+    }
+}

@@ -1,0 +1,39 @@
+//! Which blobs the rows of the state name.
+
+use std::collections::HashSet;
+
+use inquisitor_engine::gating::PluginRecord;
+
+use crate::command::parts::{Digest, digest};
+use crate::error::Result;
+use crate::state::record::{EndRow, InquiryRow, PlanRow, RecordRow};
+use crate::state::table::Table;
+use crate::storage::encoding::decode;
+
+/// The blobs that one row names.
+pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<Digest>> {
+    Ok(match table {
+        Table::Inquiries => vec![digest(&decode::<InquiryRow>("an inquiry", row)?.manifest)?],
+        Table::Plans => decode::<PlanRow>("a plan", row)?.plugins,
+        Table::Ends => match decode("an inquiry's end", row)? {
+            EndRow::Concluded { artifacts, inline, .. } => {
+                let blobs = artifacts.iter().filter(|(_, report)| !inline.contains_key(report));
+                blobs.map(|(_, report)| digest(report)).collect::<Result<_>>()?
+            }
+            EndRow::Aborted { .. } | EndRow::Interim { .. } => Vec::new(),
+        },
+        Table::Records => decode::<RecordRow>("a record", row)?.blobs,
+        Table::Plugins => vec![digest(&decode::<PluginRecord>("a plugin", row)?.digest)?],
+        _ => Vec::new(),
+    })
+}
+
+/// Marks the blobs that one row names. A manifest that is stored in the state needs no blob, so its row removes the mark.
+/// Rows must come in the order of [`Table::ALL`], where those that name a manifest come first.
+pub(crate) fn mark_row(table: Table, key: &[u8], row: &[u8], named: &mut HashSet<Digest>) -> Result<()> {
+    if table == Table::Manifests {
+        named.remove(key);
+    }
+    named.extend(named_by(table, row)?);
+    Ok(())
+}
