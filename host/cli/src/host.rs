@@ -130,7 +130,7 @@ pub(crate) async fn open(
     Ok(Host { conductor, engine })
 }
 
-/// Open an existing data directory. Commands that only read must not create one.
+/// Open an existing data directory. Commands that only read must not create or upgrade one.
 ///
 /// # Errors
 /// As for [`open`], and if the directory does not exist.
@@ -138,7 +138,8 @@ pub(crate) async fn existing_conductor(data_dir: &Path) -> anyhow::Result<Arc<Co
     if !data_dir.is_dir() {
         anyhow::bail!("there is no data directory {}", data_dir.display());
     }
-    conductor(data_dir, LOCAL).await
+    let conductor = Conductor::open_existing(ConductorConfig::new(data_dir, LOCAL)).await;
+    conductor.map(Arc::new).with_context(|| format!("cannot open the data directory {}", data_dir.display()))
 }
 
 /// Open the state of the member with this name.

@@ -28,7 +28,6 @@ use crate::metrics::Metrics;
 use crate::problem::{Kind, Problem, Result};
 use crate::quota::Stored;
 use crate::ready::Readiness;
-use crate::retention::ClockWatch;
 use crate::worker::Leased;
 
 /// How long a request waits for large plugins. If they were compiled before, they load within this time.
@@ -68,7 +67,6 @@ pub(crate) struct App {
     pub(crate) measurements: Measurements,
     /// Places for answers that hold much memory.
     pub(crate) large: LargeAnswers,
-    pub(crate) clock: ClockWatch,
     /// Memory for large records while clients read them, in MiB. Separate from that of instruments, so that a slow reader
     /// holds up none of them.
     pub(crate) reading: Shares,

@@ -1,6 +1,6 @@
 //! Removes inquiries that the host or their tenant no longer keeps. Only the leader does this, a few at a time.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
@@ -11,12 +11,15 @@ use crate::app::{App, now};
 use crate::problem::Result;
 use inquisitor_manifest::show_duration as duration;
 
-/// How often expired inquiries are looked for.
-pub(crate) const EVERY: Duration = Duration::from_secs(20);
+/// The pause between two runs is this many times as long as the search took, within the two bounds. Files stay as large as
+/// they ever were, so little must pile up in a pause.
+const PAUSE_FACTOR: u32 = 100;
+const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
+const LONGEST_PAUSE: Duration = Duration::from_secs(20);
 /// At most this many inquiries of one tenant are removed in one run.
 const AT_ONCE: usize = 10_000;
 /// Commands that are proposed at the same time.
-const TOGETHER: usize = 64;
+const TOGETHER: usize = 128;
 
 /// The largest step of the system's clock that is trusted, in nanoseconds.
 const SET_BY: u64 = 60_000_000_000;
@@ -25,7 +28,7 @@ const DISTRUST: Duration = Duration::from_secs(3600);
 
 /// Notices when the system's clock is set.
 #[derive(Default)]
-pub(crate) struct ClockWatch(Mutex<Option<Clock>>);
+struct ClockWatch(Option<Clock>);
 
 #[derive(Clone, Copy)]
 struct Clock {
@@ -36,9 +39,9 @@ struct Clock {
 
 impl ClockWatch {
     /// Whether the clock has made no large step lately. It shows `time` at the moment `at`.
-    fn is_trusted(&self, time: i64, at: Instant) -> bool {
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let Clock { time: before, at: then, mut was_set } = last.unwrap_or(Clock { time, at, was_set: None });
+    fn is_trusted(&mut self, time: i64, at: Instant) -> bool {
+        let Clock { time: before, at: then, mut was_set } =
+            self.0.unwrap_or(Clock { time, at, was_set: None });
         let passed = u64::try_from(at.duration_since(then).as_nanos()).unwrap_or(u64::MAX);
         let set_by = before.saturating_add_unsigned(passed).abs_diff(time);
         if set_by > SET_BY {
@@ -49,17 +52,47 @@ impl ClockWatch {
             );
             was_set = Some(at);
         }
-        *last = Some(Clock { time, at, was_set });
+        self.0 = Some(Clock { time, at, was_set });
         was_set.is_none_or(|set| at.duration_since(set) > DISTRUST)
     }
 }
 
-/// Remove what is no longer kept, of all tenants.
-pub(crate) async fn remove_expired(app: &App) {
-    let is_trusted = app.clock.is_trusted(now(), Instant::now());
-    if !*app.conductor.leads().borrow() {
-        return;
+/// Remove what is no longer kept, again and again.
+pub(crate) async fn follow(app: Arc<App>) {
+    let mut clock = ClockWatch::default();
+    loop {
+        let is_trusted = clock.is_trusted(now(), Instant::now());
+        let mut run = Run::default();
+        if *app.conductor.leads().borrow() {
+            remove_expired(&app, is_trusted, &mut run).await;
+        }
+        let pause = if run.is_behind { run.searched } else { run.searched * PAUSE_FACTOR };
+        tokio::time::sleep(pause.clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
     }
+}
+
+/// How one run over all tenants went.
+#[derive(Default)]
+struct Run {
+    searched: Duration,
+    /// Whether much had piled up.
+    is_behind: bool,
+}
+
+impl Run {
+    async fn search<E>(
+        &mut self,
+        search: impl Future<Output = std::result::Result<Vec<String>, E>>,
+    ) -> std::result::Result<Vec<String>, E> {
+        let began = Instant::now();
+        let found = search.await?;
+        self.searched += began.elapsed();
+        self.is_behind |= found.len() >= TOGETHER;
+        Ok(found)
+    }
+}
+
+async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
     let registry = app.conductor.registry();
     let tenants = registry.tenants().map(|tenant| (&tenant.name, tenant.policy.retention));
     for (tenant, own) in tenants {
@@ -67,19 +100,20 @@ pub(crate) async fn remove_expired(app: &App) {
         if !is_trusted {
             (retention.inquiries, retention.readings) = (None, None);
         }
-        if let Err(problem) = remove_of(app, tenant, retention).await {
+        if let Err(problem) = remove_of(app, tenant, retention, run).await {
             tracing::warn!(tenant, problem = problem.detail, "old inquiries could not be removed");
         }
     }
 }
 
-async fn remove_of(app: &App, tenant: &str, retention: Retention) -> Result<()> {
+async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run) -> Result<()> {
     if retention == Retention::default() {
         return Ok(());
     }
     let before = |period: u64| now().saturating_sub(i64::try_from(period).unwrap_or(i64::MAX));
     let keep = retention.keep.map(|keep| usize::try_from(keep).unwrap_or(usize::MAX));
-    let expired = app.conductor.expired(tenant, keep, retention.inquiries.map(before), AT_ONCE).await?;
+    let expired =
+        run.search(app.conductor.expired(tenant, keep, retention.inquiries.map(before), AT_ONCE)).await?;
     let command = |inquiry| Command::RemoveInquiry { inquiry, rule: rule(retention), at: now() };
     let removed = propose_all(app, expired.into_iter().map(command)).await?;
     if removed > 0 {
@@ -87,7 +121,7 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention) -> Result<()> 
     }
     let Some(period) = retention.readings else { return Ok(()) };
     let rule = format!("retention: readings {}", duration(period));
-    let old = app.conductor.with_old_readings(tenant, before(period), AT_ONCE).await?;
+    let old = run.search(app.conductor.with_old_readings(tenant, before(period), AT_ONCE)).await?;
     let command = |inquiry| Command::RemoveReadings { inquiry, rule: rule.clone(), at: now() };
     let removed = propose_all(app, old.into_iter().map(command)).await?;
     if removed > 0 {
@@ -121,8 +155,8 @@ mod tests {
 
     #[test]
     fn a_clock_that_was_set_is_not_trusted_for_an_hour() {
-        let (watch, start) = (ClockWatch::default(), Instant::now());
-        let shows = |seconds: u64, ahead: i64| {
+        let (mut watch, start) = (ClockWatch::default(), Instant::now());
+        let mut shows = |seconds: u64, ahead: i64| {
             let time = 1_000 + seconds as i64 + ahead;
             watch.is_trusted(time * 1_000_000_000, start + Duration::from_secs(seconds))
         };

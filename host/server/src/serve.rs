@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use inquisitor_conductor::{Conductor, MIN_SWEEP_AGE};
+use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
 use inquisitor_engine::catalogue::Catalogue;
 use inquisitor_engine::dispatch::{DispatchConfig, Dispatcher};
 use inquisitor_engine::events::{Event, Observer};
@@ -46,10 +46,8 @@ use crate::{api, declared, leadership};
 
 type Result<T, E = ServerError> = std::result::Result<T, E>;
 
-/// How often unused blobs are deleted, which reads the whole state. The second value applies while the disk is short of
-/// room.
-const SWEEP_EVERY: Duration = Duration::from_secs(3600);
-const SWEEP_WHEN_FULL: Duration = Duration::from_secs(60);
+/// How often unused blobs are deleted.
+const SWEEP_EVERY: Duration = Duration::from_secs(60);
 /// How often the addresses of the cluster's members are looked up, so that no instrument reaches a member by another name.
 const MEMBERS_EVERY: Duration = Duration::from_secs(10);
 /// Pause before a plugin that could not be loaded is tried again. Doubles each time, up to [`MAX_PLUGIN_RETRY_PAUSE`].
@@ -208,7 +206,6 @@ fn build(config: ServerConfig, parts: Parts) -> Result<Arc<App>> {
         ended: api::inquiries::EndedAnswers::default(),
         measurements: api::measurements::Measurements::default(),
         large: api::large::LargeAnswers::default(),
-        clock: retention::ClockWatch::default(),
         reading,
         step_names: api::events::StepNames::default(),
         backups: Arc::new(Semaphore::new(1)),
@@ -259,15 +256,9 @@ impl Host {
         self.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush(app).await));
         self.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys(app).await));
         self.spawn(follow_members(app.clone()));
-        self.spawn(every(retention::EVERY, app.clone(), async |app| retention::remove_expired(app).await));
+        self.spawn(retention::follow(app.clone()));
         self.spawn(every(quota::EVERY, app.clone(), async |app| quota::measure(app).await));
         self.spawn(every(SWEEP_EVERY, app.clone(), async |app| sweep(&app.conductor).await));
-        self.spawn(every(SWEEP_WHEN_FULL, app.clone(), async |app| {
-            let disk = inquisitor_folder::Folder::open(&app.incoming);
-            if disk.is_ok_and(|disk| !disk.has_room_for_large_data()) {
-                sweep(&app.conductor).await;
-            }
-        }));
         if let Some(tls) = tls {
             let metrics = app.metrics.clone();
             self.spawn(async move { tls.follow(&metrics).await });
@@ -474,7 +465,8 @@ async fn sweep(conductor: &Conductor) {
                 "blobs that nothing names were deleted"
             );
         }
-        Ok(_) => {}
+        // The member is behind, or makes a backup: the next sweep does the work.
+        Ok(_) | Err(ConductorError::Sweep(_)) => {}
         Err(error) => {
             let error = &error as &dyn std::error::Error;
             tracing::warn!(error, "blobs that nothing names could not be looked for");

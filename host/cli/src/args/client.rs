@@ -310,7 +310,8 @@ pub(crate) struct PolicyOptions {
     /// What file substrates may read, relative to the host's substrate folder; `.` is all of it. Repeatable.
     #[arg(long, value_name = "PATH", value_delimiter = ',')]
     pub(crate) substrate_files: Option<Vec<String>>,
-    /// Secrets that the host may use for its manifests, so that no plugin sees them. Repeatable.
+    /// Secrets that the host may use for its manifests, so that no plugin sees them. NAME@HOST:PORT goes to that address alone.
+    /// Repeatable.
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub(crate) secrets: Option<Vec<String>>,
     /// Secrets that its manifests may give to a plugin, which can do with them what it likes. Repeatable.

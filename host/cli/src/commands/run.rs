@@ -264,7 +264,7 @@ async fn write_artifacts(conductor: &Conductor, inquiry: &Inquiry, folder: &Path
     std::fs::create_dir_all(&folder)
         .with_context(|| format!("cannot make the folder {}", folder.display()))?;
     for (name, digest) in artifacts {
-        let bytes = conductor.blob(digest).await?;
+        let bytes = conductor.artifact(&inquiry.id, digest).await?;
         let file = folder.join(name);
         std::fs::write(&file, bytes).with_context(|| format!("cannot write {}", file.display()))?;
         print::note(&format!("wrote {}", file.display()));

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
-use inquisitor_engine::journal::Journal as _;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
@@ -18,7 +17,7 @@ use super::extract::{NoQuery, Path, has_already};
 use super::inquiries;
 use super::large;
 use super::problems::OfSomething;
-use super::shared::shortened;
+use super::shared::{Binary, shortened};
 use crate::app::App;
 use crate::gate::{Caller, Principal};
 use crate::problem::{Problem, Result};
@@ -86,7 +85,7 @@ async fn of(app: &App, principal: &Principal, id: &str) -> Result<Vec<(String, S
     ),
     responses(
         (status = 200, description = "The report.", content(
-            (String = "text/markdown"), (String = "text/html"), (Object = "application/json"), (String = "image/svg+xml"), (Vec<u8> = "application/octet-stream"),
+            (String = "text/markdown"), (String = "text/html"), (Object = "application/json"), (String = "image/svg+xml"), (inline(Binary) = "application/octet-stream"),
         ), headers(("ETag" = String, description = "Its digest."))),
         (status = 304, description = "The client has it."),
         OfSomething,
@@ -109,7 +108,7 @@ async fn artifact(
         return Ok((StatusCode::NOT_MODIFIED, tag).into_response());
     }
     let turn = app.large.turn(principal.sees()).await?;
-    let bytes = app.conductor.blob(&digest).await?;
+    let bytes = app.conductor.artifact(&id, &digest).await?;
     let headers = [
         (header::CONTENT_TYPE, HeaderValue::from_static(media_type(&name))),
         (header::CONTENT_LENGTH, HeaderValue::from(bytes.len())),

@@ -14,6 +14,7 @@ use utoipa_axum::routes;
 use super::extract::{BodyProblem, NoQuery};
 use super::problems::Usual;
 use super::raft;
+use crate::api::shared::Binary;
 use crate::app::{App, now};
 use crate::gate::{Action, Caller, Principal};
 use crate::problem::{Kind, Problem, Result};
@@ -35,7 +36,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 #[utoipa::path(
     post, path = "/v1/backup", tag = "host",
     responses(
-        (status = 200, description = "The backup.", body = Vec<u8>, content_type = "application/x-tar"),
+        (status = 200, description = "The backup.", body = inline(Binary), content_type = "application/x-tar"),
         Usual,
     )
 )]

@@ -170,7 +170,7 @@ fn operation_id(method: &str, path: &str) -> String {
         license(name = "Apache-2.0", identifier = "Apache-2.0"),
     ),
     servers((url = "/", description = "This host")),
-    components(schemas(problem::Problem)),
+    components(schemas(problem::Problem, events::DurableEvent, events::LogEvent, events::ProgressEvent, events::EndEvent)),
     security(("bearer" = []), ("key" = [])),
     tags(
         (name = "plugins", description = "Components that measure."),

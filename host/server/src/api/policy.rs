@@ -11,6 +11,8 @@ use utoipa::ToSchema;
 
 use inquisitor_manifest::{show_duration as duration, show_size as size};
 
+use crate::gate::secret_entry;
+
 /// What the inquiries of a tenant may do. The default allows every kind of inquiry and every plugin that the tenant can see,
 /// but no network, files or secrets.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
@@ -33,6 +35,7 @@ pub struct Policy {
     pub substrate_files: BTreeSet<String>,
     /// Names of secrets that manifests may refer to for use by the host itself, such as in headers that it adds. The host
     /// must allow them too.
+    /// `NAME@host:port` is sent to that address alone; a plain `NAME` to any host that `capabilities` has by name.
     pub secrets: BTreeSet<String>,
     /// Names of secrets that manifests may give to a plugin, by plugin (named as in `plugins`). The plugin can do anything
     /// with them.
@@ -201,14 +204,16 @@ impl Policy {
                 );
             }
         }
-        let given = self.plugin_secrets.values().flatten();
-        for (at, mut names) in
-            [("secrets", self.secrets.iter().collect()), ("plugin_secrets", given.collect::<Vec<_>>())]
-        {
-            names.retain(|name| !is_secret_name(name));
-            if !names.is_empty() {
-                add(mistakes, at, "names of secrets are letters, digits and underscores");
-            }
+        let mut entries = self.secrets.iter().map(|entry| secret_entry(entry));
+        if !entries.all(|(name, to)| is_secret_name(name) && to.is_none_or(is_authority)) {
+            add(
+                mistakes,
+                "secrets",
+                "each is `NAME` or `NAME@host:port`; names of secrets are letters, digits and underscores",
+            );
+        }
+        if !self.plugin_secrets.values().flatten().all(|name| is_secret_name(name)) {
+            add(mistakes, "plugin_secrets", "names of secrets are letters, digits and underscores");
         }
         for (name, list) in [("kinds", &self.kinds), ("plugins", &self.plugins)] {
             if list.iter().flatten().any(String::is_empty) {

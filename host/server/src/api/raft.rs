@@ -86,7 +86,7 @@ async fn transfer(
 
 /// Make a snapshot.
 ///
-/// On this member. The log before the snapshot is purged, except for entries that members a little behind may need. For keys
+/// On this member. It writes its newest rows to the disk, so that its log can be purged. Members also do that by themselves. For keys
 /// above tenants.
 #[utoipa::path(
     post, path = "/v1/raft/snapshot", tag = "host",

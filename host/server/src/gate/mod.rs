@@ -15,6 +15,7 @@ mod refusals;
 
 pub(crate) use action::Action;
 pub(crate) use key::{NO_GOOD_KEY, draw_secret, has_key, hash_secret, still_good};
+pub(crate) use policy::secret_entry;
 pub(crate) use refusals::WINDOW;
 
 use std::path::Path;
@@ -366,9 +367,17 @@ pub(crate) async fn admit_bytes(
 }
 
 /// What [`admit`] would refuse in a plan, for clients that ask before they submit.
-pub(crate) fn review(app: &App, tenant: &str, plan: &Plan, base_dir: Option<&Path>) -> Result<Obstacles> {
+pub(crate) async fn review(
+    app: &App,
+    tenant: &str,
+    plan: &Plan,
+    base_dir: Option<&Path>,
+    bytes: usize,
+) -> Result<Obstacles> {
     let registry = app.conductor.registry();
-    Ok(obstacles(app, find_tenant(&registry, tenant)?, plan, base_dir, 0))
+    let found = find_tenant(&registry, tenant)?;
+    quota::measure_if_full(app, found).await;
+    Ok(obstacles(app, found, plan, base_dir, bytes as u64))
 }
 
 /// What the tenant's policy and the operator of this host do not allow.

@@ -19,7 +19,12 @@ pub(super) fn bounds(tenant: &str, policy: &Policy) -> Bounds {
     Bounds {
         tenant: tenant.to_owned(),
         secrets: Some(
-            policy.secrets.iter().chain(policy.plugin_secrets.values().flatten()).cloned().collect(),
+            policy
+                .secrets
+                .iter()
+                .chain(policy.plugin_secrets.values().flatten())
+                .map(|entry| secret_entry(entry).0.to_owned())
+                .collect(),
         ),
         addresses: Some(named(policy.capabilities.http.iter().chain(&policy.capabilities.tcp))),
         substrate_files: Some(policy.substrate_files.clone()),
@@ -41,11 +46,8 @@ pub(super) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
     for grant in &asked.files {
         folder(grant, &policy.capabilities.files, &mut found);
     }
-    for name in secrets_of_the_host(plan) {
-        if !policy.secrets.contains(&name) {
-            let asked = format!("the secret `{name}`");
-            found.add("secrets", &asked, &listed(&policy.secrets), by("--secrets", &name));
-        }
+    for (name, to) in secrets_of_the_host(plan) {
+        secret_of_the_host(&name, to.as_deref(), policy, &mut found);
     }
     for (instrument, name) in secrets_of_plugins(plan) {
         let names = names_of(instrument);
@@ -86,7 +88,8 @@ pub(super) fn beyond_the_host(
 ) -> Vec<Obstacle> {
     let mut found = Found::default();
     let given = secrets_of_plugins(plan).into_iter().map(|(_, name)| name);
-    for name in secrets_of_the_host(plan).into_iter().chain(given).filter(|name| !allows_secret(name)) {
+    let used = secrets_of_the_host(plan).into_iter().map(|(name, _)| name);
+    for name in used.chain(given).filter(|name| !allows_secret(name)) {
         let message = format!("this host lets no manifest refer to the secret `{name}`");
         found.push("secrets", message, AllowedBy::Operator("--allow-secret", name));
     }
@@ -154,6 +157,35 @@ fn plugin(instrument: &PlannedInstrument, policy: &Policy, found: &mut Found) {
     }
 }
 
+/// The name in an entry of a policy's `secrets`, and the pattern `host:port` after its `@`.
+pub(crate) fn secret_entry(entry: &str) -> (&str, Option<&str>) {
+    entry.split_once('@').map_or((entry, None), |(name, pattern)| (name, Some(pattern)))
+}
+
+/// Whoever gets a secret can read it. So a secret goes only to the addresses that its entry names. Without any, it goes to
+/// the hosts that the policy names: a `*` would include the submitter's own server.
+fn secret_of_the_host(name: &str, to: Option<&str>, policy: &Policy, found: &mut Found) {
+    let is_unnamed = to.is_some_and(|to| {
+        let allowed = policy.capabilities.http.iter().chain(&policy.capabilities.tcp);
+        let matching: Vec<&String> = allowed.filter(|pattern| authority_matches(pattern, to)).collect();
+        !matching.is_empty() && matching.iter().all(|pattern| pattern.starts_with("*:"))
+    });
+    let allows = |entry: &String| match secret_entry(entry) {
+        (other, _) if other != name => false,
+        (_, Some(pattern)) => to.is_some_and(|to| authority_matches(pattern, to)),
+        (_, None) => !is_unnamed,
+    };
+    if policy.secrets.iter().any(allows) {
+        return;
+    }
+    let (asked, entry) = match to {
+        Some(to) => (format!("the secret `{name}` to be sent to `{to}`"), format!("{name}@{to}")),
+        None => (format!("the secret `{name}`"), name.to_owned()),
+    };
+    let note = if is_unnamed { "; `*` among the capabilities lets no secret go anywhere" } else { "" };
+    found.add("secrets", &asked, &format!("{}{note}", listed(&policy.secrets)), by("--secrets", entry));
+}
+
 /// What a policy may call a plugin.
 fn names_of(instrument: &PlannedInstrument) -> [String; 3] {
     let PlannedInstrument { plugin, version, digest, .. } = instrument;
@@ -169,27 +201,30 @@ pub(super) fn borrowed_names(
     is_borrowed: impl Fn(&PlannedInstrument) -> bool,
 ) -> Vec<Obstacle> {
     let mut found = Found::default();
-    let named = policy.plugins.iter().flatten().chain(policy.plugin_secrets.keys());
-    let named: BTreeSet<&String> = named.collect();
-    for instrument in plan.instruments.values() {
+    let secrets = secrets_of_plugins(plan);
+    for instrument in plan.instruments.values().filter(|instrument| is_borrowed(instrument)) {
         let [name, version, digest] = names_of(instrument);
-        if (named.contains(&name) || named.contains(&version))
-            && !named.contains(&digest)
-            && is_borrowed(instrument)
-        {
-            let asked = format!(
-                "the plugin `{version}` that the tenant uploaded under a name which everybody has a plugin by"
-            );
-            let allowed = format!("the one that everybody has, or `{digest}` where the policy names it");
-            // If the policy allows any plugin, it names this one only for its secrets.
-            let secret = policy.plugin_secrets.get(&name).or(policy.plugin_secrets.get(&version));
-            let allowed_by = match secret.and_then(BTreeSet::first) {
-                Some(secret) if policy.plugins.is_none() => {
-                    by("--plugin-secrets", format!("{digest}={secret}"))
-                }
-                _ => by("--plugins", digest),
-            };
-            found.add("plugins", &asked, &allowed, allowed_by);
+        let asked = format!(
+            "the plugin `{version}` that the tenant uploaded under a name which everybody has a plugin by"
+        );
+        let allowed = format!("the one that everybody has, or `{digest}` where the policy names it");
+        let by_name_alone =
+            |allows: &dyn Fn(&String) -> bool| (allows(&name) || allows(&version)) && !allows(&digest);
+        if by_name_alone(&|named| policy.plugins.as_ref().is_some_and(|plugins| plugins.contains(named))) {
+            found.add("plugins", &asked, &allowed, by("--plugins", &digest));
+        }
+        for (_, secret) in secrets.iter().filter(|(of, _)| std::ptr::eq(*of, instrument)) {
+            if by_name_alone(&|named| {
+                policy.plugin_secrets.get(named).is_some_and(|given| given.contains(secret))
+            }) {
+                let asked = format!("the secret `{secret}` for {asked}");
+                found.add(
+                    "plugin_secrets",
+                    &asked,
+                    &allowed,
+                    by("--plugin-secrets", format!("{digest}={secret}")),
+                );
+            }
         }
     }
     found.0
@@ -261,10 +296,12 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
             | Substrate::Brought { parameters, .. }
             | Substrate::Push { parameters },
         ) => secret::names_in(parameters),
-        // The host removes the secrets from the answers.
-        Some(Substrate::Api { .. }) => BTreeSet::new(),
-        // A query or a topic can be written so that the rows have the secrets.
-        Some(Substrate::Database { parameters, .. } | Substrate::Stream { parameters, .. }) => {
+        // A query, a topic or a pointer can be written so that the rows or an error have the secrets.
+        Some(
+            Substrate::Api { parameters, .. }
+            | Substrate::Database { parameters, .. }
+            | Substrate::Stream { parameters, .. },
+        ) => {
             let mut parameters = parameters.clone();
             parameters.retain(|name, _| !HOST_ONLY.contains(&name.as_str()));
             secret::names_in(&parameters)
@@ -277,44 +314,45 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
     of_sessions.chain(of_steps).flat_map(names).chain(given).collect()
 }
 
-/// Parameters with which the host logs in at a database or a broker. No instrument sees them.
-const HOST_ONLY: [&str; 2] = ["password", "identity"];
+/// Parameters with which the host logs in at an API, a database or a broker. No instrument sees them.
+const HOST_ONLY: [&str; 3] = ["headers", "password", "identity"];
 
-/// Names of the secrets that only the host uses for a plan. No plugin sees them.
-fn secrets_of_the_host(plan: &Plan) -> BTreeSet<String> {
-    let mut names = BTreeSet::new();
-    for added in &plan.asked().headers {
-        names.extend(added.headers.values().flat_map(|value| names_in_text(value)));
-    }
+/// The secrets that only the host uses for a plan, each with the `host:port` that it is used with, if any. No plugin sees them.
+fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
+    let mut all = BTreeSet::new();
+    let mut add = |names: BTreeSet<String>, to: Option<String>| {
+        all.extend(names.into_iter().map(|name| (name, to.clone())));
+    };
     let asked = plan.asked();
-    let identities = asked.trust.iter().chain(&asked.tls).filter_map(|trust| trust.identity.as_deref());
-    names.extend(identities.flat_map(names_in_text));
-    match &plan.substrate {
-        Some(Substrate::File { path, .. }) => names.extend(names_in_text(path)),
-        Some(Substrate::Api { url, parameters }) => {
-            names.extend(names_in_text(url));
-            names.extend(secret::names_in(parameters));
-        }
-        Some(Substrate::Database { parameters, .. } | Substrate::Stream { parameters, .. }) => {
-            let given = HOST_ONLY.iter().filter_map(|name| parameters.get(*name)?.as_str());
-            names.extend(given.flat_map(names_in_text));
-        }
-        _ => {}
+    for added in &asked.headers {
+        add(added.headers.values().flat_map(|value| names_in_text(value)).collect(), Some(added.to.clone()));
     }
+    for trust in asked.trust.iter().chain(&asked.tls) {
+        add(names_in_text(trust.identity.as_deref().unwrap_or_default()), Some(trust.to.clone()));
+    }
+    let of_source = match &plan.substrate {
+        Some(Substrate::File { path, .. }) => names_in_text(path),
+        Some(Substrate::Api { url, parameters }) => &names_in_text(url) | &secret::names_in(parameters),
+        Some(Substrate::Database { parameters, .. } | Substrate::Stream { parameters, .. }) => HOST_ONLY
+            .iter()
+            .filter_map(|name| parameters.get(*name)?.as_str())
+            .flat_map(names_in_text)
+            .collect(),
+        _ => BTreeSet::new(),
+    };
+    add(of_source, plan.substrate.as_ref().and_then(Substrate::authority));
     for notice in &plan.notify {
-        names.extend(names_in_text(&notice.url));
-        names.extend(notice.secret.iter().flat_map(|secret| names_in_text(secret)));
+        add(names_in_text(&notice.url), notice.authority());
+        add(names_in_text(notice.secret.as_deref().unwrap_or_default()), notice.authority());
     }
     for artifact in &plan.reporting.artifacts {
-        names.extend(secret::names_in(&artifact.parameters));
+        add(secret::names_in(&artifact.parameters), None);
     }
     for destination in &plan.reporting.destinations {
-        names.extend(secret::names_in(destination.parameters()));
-        if let Destination::File { path, .. } = destination {
-            names.extend(names_in_text(path));
-        }
+        let (Destination::File { path, parameters } | Destination::S3 { path, parameters }) = destination;
+        add(&names_in_text(path) | &secret::names_in(parameters), destination.authority());
     }
-    names
+    all
 }
 
 fn names_in_text(text: &str) -> BTreeSet<String> {

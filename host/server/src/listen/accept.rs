@@ -5,18 +5,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
+use tokio_io_timeout::TimeoutWriter;
+use tokio_util::io::InspectReader;
 use tokio_util::task::TaskTracker;
 
 use super::activity::Activity;
 use super::connection;
 use super::slots::{Slot, Slots};
-use super::stall::Stall;
 use super::tls::Tls;
 use crate::config::ServerConfig;
 use crate::error::ServerError;
 
+/// How long a write may wait for the client. Otherwise one that takes nothing would hold its connection for ever.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the loop waits after it could not accept a connection, for example because the process has no file descriptors
 /// left.
 const BACKOFF: Duration = Duration::from_millis(100);
@@ -117,11 +121,39 @@ async fn serve(stream: TcpStream, tls: Option<&Tls>, slot: &Slot, stop: watch::R
         tracing::debug!(%error, "TCP_NODELAY cannot be set");
     }
     let activity = Arc::new(Activity::default());
-    let stream = Stall::new(stream, activity.clone());
+    let stream = watched(stream, activity.clone());
     let Some(tls) = tls else { return connection::serve(stream, activity, router, bounds, stop).await };
     match tokio::time::timeout(bounds.header_timeout, tls.accept(stream)).await {
         Ok(Ok(stream)) => connection::serve(stream, activity, router, bounds, stop).await,
         Ok(Err(error)) => tracing::debug!(%error, "a TLS handshake failed"),
         Err(_) => tracing::debug!("a TLS handshake did not come to its end in time"),
+    }
+}
+
+/// The stream with a timeout for writes. It tells `activity` when the client sends something.
+fn watched(
+    stream: impl AsyncRead + AsyncWrite,
+    activity: Arc<Activity>,
+) -> impl AsyncRead + AsyncWrite + Unpin {
+    let mut stream = TimeoutWriter::new(stream);
+    stream.set_timeout(Some(WRITE_TIMEOUT));
+    InspectReader::new(Box::pin(stream), move |bytes| {
+        if !bytes.is_empty() {
+            activity.read();
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncWriteExt as _;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_client_that_reads_nothing_is_given_up() {
+        let ((ours, _theirs), began) = (tokio::io::duplex(16), tokio::time::Instant::now());
+        let error = watched(ours, Arc::default()).write_all(&[0; 64]).await.unwrap_err();
+        assert_eq!((error.kind(), began.elapsed()), (std::io::ErrorKind::TimedOut, WRITE_TIMEOUT));
     }
 }

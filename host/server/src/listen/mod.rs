@@ -2,7 +2,6 @@
 //!
 //! - `accept`: the accept loop; `slots`: how many connections there may be, in all and from one source.
 //! - `connection`: one connection, HTTP/1.1 or HTTP/2; `activity`: how long it may be idle.
-//! - `stall`: clients that do not read what they asked for.
 //! - `linger`: reading on after a refusal.
 //! - `tls`: certificates, and reloading them.
 //! - `origin`: pages of other hosts that may call this one.
@@ -18,7 +17,6 @@ mod layers;
 mod linger;
 mod origin;
 mod slots;
-mod stall;
 mod tls;
 
 pub(crate) use accept::{bind, run};

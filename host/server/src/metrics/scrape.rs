@@ -111,7 +111,7 @@ impl Gauges {
             )?,
             store_used_bytes: add.gauges(
                 "inquisitor_store_used_bytes",
-                "Bytes of the files of log and state that hold something: after the log's last purge, in the last snapshot of the state.",
+                "Bytes of the entries and rows in the files, by store: log or state; and ledger, the part of the state that stays for ever.",
                 &["store"],
             )?,
             volume_free_bytes: add.gauges(
@@ -179,7 +179,11 @@ impl Gauges {
                 {
                     self.store_bytes.with_label_values(&[store]).set(gauge(bytes));
                 }
-                for (store, bytes) in [("log", sizes.log_used_bytes), ("state", sizes.state_used_bytes)] {
+                for (store, bytes) in [
+                    ("log", sizes.log_used_bytes),
+                    ("state", sizes.state_used_bytes),
+                    ("ledger", sizes.ledger_bytes),
+                ] {
                     self.store_used_bytes.with_label_values(&[store]).set(gauge(bytes));
                 }
                 self.volume("data", sizes.volume);

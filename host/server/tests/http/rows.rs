@@ -138,3 +138,21 @@ async fn rows_that_no_instrument_could_read_are_refused() {
         "{refused:?}"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_that_came_after_the_last_round_are_in_the_final_finding() {
+    let host = Setup::new().start().await;
+    let id = submit(&host, &TANK.replace("200ms", "1h")).await;
+    let first_round = async {
+        while host.get(&format!("/v1/inquiries/{id}")).await.body["step_details"][0]["outcome"] != "completed"
+        {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, first_round).await.unwrap();
+    assert_eq!(Answer::of(rows(&host, &id, "text/csv", "site,level\nnorth,50.5\n")).await.status, 200);
+    host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
+    super::inquiries::ended(&host, &id).await;
+    let finding = host.get(&format!("/v1/inquiries/{id}/findings")).await.body;
+    assert_eq!(finding["finding"]["estimates"][0]["value"], 50.5, "{finding:#}");
+}

@@ -113,7 +113,7 @@ fn of(manifest: &BackupManifest) -> String {
         manifest.cluster,
         manifest.created,
         manifest.applied.index,
-        count(manifest.inquiries, "inquiry", "inquiries"),
+        count(manifest.inquiries, "inquiry ever submitted", "inquiries ever submitted"),
         manifest.unfinished,
         count(manifest.blobs.count, "blob", "blobs"),
         count(manifest.ledger.size, "ledger entry", "ledger entries"),

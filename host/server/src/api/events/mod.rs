@@ -125,7 +125,7 @@ struct EventsQuery {
         ("Last-Event-ID" = Option<u64>, Header, description = "Id of the last event that the client has."),
         EventsQuery,
     ),
-    responses((status = 200, description = "The events.", content_type = "text/event-stream", body = DurableEvent), OfSomething)
+    responses((status = 200, description = "The events.", content_type = "text/event-stream", body = String), OfSomething)
 )]
 async fn events(
     Caller(app, principal): Caller,

@@ -26,7 +26,7 @@ use super::events::{self, Outline};
 use super::extract::{NoQuery, Path, Query};
 use super::page::{self, Page};
 use super::problems::{OfSomething, Usual};
-use super::shared::shortened;
+use super::shared::{from_plan, room_for_plan, shortened};
 use crate::app::{App, now};
 use crate::gate::{Action, Caller, Permit, Principal};
 use crate::problem::{Problem, Result};
@@ -200,13 +200,10 @@ async fn details(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQu
                 false => None,
             };
             // Thousands of steps take much memory while their details are written, so it is reserved first.
-            let mib = summary.steps as usize / STEPS_IN_A_MIB;
-            let _memory = match mib {
-                0 => None,
-                mib => Some(app.reading.wait(principal.sees(), mib).await),
-            };
+            let room = room_for_plan(&app, &id, summary.steps as usize / STEPS_IN_A_MIB).await?;
             let engine = app.engine.clone();
             let show = move |inquiry| {
+                let _held = room;
                 let summary = view::summary(summary);
                 let details = view::details(&engine, summary, inquiry, removed.as_ref(), queued_before);
                 serde_json::to_vec(&details)
@@ -372,8 +369,8 @@ async fn logs(
     Query(query): Query<LogsQuery>,
 ) -> Result<Json<StepLogs>> {
     check_has_readings(&app, &principal, &id).await?;
-    let plan = app.conductor.plan(&id).await?.ok_or_else(|| missing(&id))?;
-    let step = plan.steps.get(position).map(|step| step.name.clone());
+    let step = from_plan(&app, &id, move |plan| plan.steps.get(position).map(|step| step.name.clone()));
+    let step = step.await?.ok_or_else(|| missing(&id))?;
     let step = step.ok_or_else(|| Problem::not_found(format!("the inquiry has no step {position}")))?;
     let rounds = query.round.map_or(0..=u32::MAX, |round| round..=round);
     let last = app.conductor.attempts(&id, position, rounds, MAX_LOGGED_ATTEMPTS, true).await?;

@@ -24,7 +24,7 @@ use super::types::{BroughtFile, SubmittedInquiry, ValidationReport};
 use super::view;
 use crate::api::extract::{self, NoQuery, Query, expect_type};
 use crate::api::problems::Usual;
-use crate::api::shared::{off_thread, tenant_of};
+use crate::api::shared::{from_plan, in_turn, off_thread, tenant_of};
 use crate::app::App;
 use crate::gate::{Action, Caller, Principal, admit, review};
 use crate::problem::{Kind, Problem, Result};
@@ -102,13 +102,11 @@ pub(super) async fn submit(
     principal.permit(&app, Action::InquirySubmit, "", principal.sees()).await.map(drop)?;
     let idempotency_key = idempotency_key(&headers)?;
     let checked = check(&app, &principal, &headers, body).await?;
-    let Some(plan) = checked.plan else { return Err(invalid(&checked.diagnostics)) };
-    if is_dry {
-        let report = report(&app, &checked.diagnostics, Some(&plan), checked.tenant)?;
-        return Ok(Json(report).into_response());
+    if is_dry && checked.plan.is_some() {
+        return Ok(Json(report(&app, checked).await?).into_response());
     }
-    let base_dir = app.config.base_dir();
-    let bytes = checked.text.len() + checked.brought.as_ref().map_or(0, |(kept, _)| kept.len());
+    let (base_dir, bytes) = (app.config.base_dir(), checked.bytes());
+    let Some(plan) = checked.plan else { return Err(invalid(&checked.diagnostics)) };
     let (permit, bounds) = admit(&app, &principal, &checked.tenant, &plan, base_dir, bytes).await?;
     let mut inquiry = view::new_inquiry(&plan, &checked.tenant, &principal.key);
     let file = match checked.brought {
@@ -132,7 +130,7 @@ pub(super) async fn submit(
     if submitted.earlier {
         // Another member may know more about the earlier inquiry, so catch up first.
         app.conductor.linearize().await?;
-        let earlier = app.conductor.plan(&submitted.inquiry).await?.and_then(|plan| plan.substrate);
+        let earlier = from_plan(&app, &submitted.inquiry, |plan| plan.substrate).await?.flatten();
         if data_of(earlier.as_ref()) != file.as_ref().map(|file| file.sha256.as_str()) {
             let detail = format!("the idempotency key made inquiry {} of other data", submitted.inquiry);
             return Err(Problem::new(Kind::IdempotencyKeyReused, detail));
@@ -187,7 +185,7 @@ async fn validate(
 ) -> Result<Json<ValidationReport>> {
     principal.permit(&app, Action::InquiryValidate, "", principal.sees()).await.map(drop)?;
     let checked = check(&app, &principal, &headers, body).await?;
-    Ok(Json(report(&app, &checked.diagnostics, checked.plan.as_ref(), checked.tenant)?))
+    Ok(Json(report(&app, checked).await?))
 }
 
 /// SHA-256 of the file that came with a plan.
@@ -206,6 +204,13 @@ struct Checked {
     diagnostics: Diagnostics,
     /// For a file that came with the manifest: the bytes to store, and what to tell the client.
     brought: Option<(Vec<u8>, BroughtFile)>,
+}
+
+impl Checked {
+    /// Bytes that count against the tenant's quota at once.
+    fn bytes(&self) -> usize {
+        self.text.len() + self.brought.as_ref().map_or(0, |(kept, _)| kept.len())
+    }
 }
 
 /// Read the manifest and compile it with the plugins that its tenant sees.
@@ -241,6 +246,9 @@ async fn check(app: &Arc<App>, principal: &Principal, headers: &HeaderMap, body:
         let detail = format!("the plugin `{name}` was uploaded, and this member still loads it");
         return Err(Problem::new(Kind::Loading, detail).retry_after(1));
     }
+    if let Some(detail) = failed_to_load(app, &validated) {
+        return Err(Problem::new(Kind::Unavailable, detail));
+    }
     let Validated { parsed, plan, diagnostics } =
         catalogue.check_scripts(&app.runtime, &tenant, validated).await;
     let text = parsed.text().to_owned();
@@ -275,20 +283,20 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
     lacking.next().map(|record| record.name.clone())
 }
 
-/// Do long work on threads of low priority, when it is the tenant's turn. The place stays taken until the work is done, even
-/// if the client has gone.
-async fn in_turn<T: Send + 'static>(
-    app: &App,
-    principal: &Principal,
-    work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T> {
-    let place = app.compiling.wait(principal.tenant.as_deref(), 1).await;
-    let work = move || {
-        let done = work();
-        drop(place);
-        done
-    };
-    app.engine.spawn_blocking(work).await.map_err(|error| Problem::internal(&error))
+/// Why a manifest lacks a plugin that ships with the host, if this member could not load it.
+fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
+    let manifest =
+        validated.parsed.manifest.as_ref().filter(|_| validated.diagnostics.has(Code::PluginNotInstalled))?;
+    app.catalogue.broken().iter().filter(|broken| broken.of_host).find_map(|broken| {
+        let name = broken.source.path()?.file_stem()?.to_str()?;
+        manifest.instruments.iter().any(|one| one.kind.split('@').next() == Some(name)).then(|| {
+            format!(
+                "this host could not load its plugin `{name}`: {}. Its operator can compile it ahead, as `inquisitor plugin compile \
+                 --help` shows, and start the host again",
+                broken.message
+            )
+        })
+    })
 }
 
 /// The manifest's tenant, and the manifest compiled with the plugins that this tenant sees.
@@ -301,14 +309,11 @@ fn compile_for(app: &App, principal: &Principal, bytes: &[u8]) -> Result<(String
     Ok((tenant, Validated { parsed, plan, diagnostics }))
 }
 
-fn report(
-    app: &App,
-    diagnostics: &Diagnostics,
-    plan: Option<&Plan>,
-    tenant: String,
-) -> Result<ValidationReport> {
-    let Obstacles { violations, remedies } = match plan {
-        Some(plan) => review(app, &tenant, plan, app.config.base_dir())?,
+async fn report(app: &App, checked: Checked) -> Result<ValidationReport> {
+    let bytes = checked.bytes();
+    let Checked { tenant, plan, diagnostics, .. } = checked;
+    let Obstacles { violations, remedies } = match &plan {
+        Some(plan) => review(app, &tenant, plan, app.config.base_dir(), bytes).await?,
         None => Obstacles::default(),
     };
     Ok(ValidationReport {
@@ -319,7 +324,7 @@ fn report(
         diagnostics: diagnostics.as_slice().to_vec(),
         violations,
         remedies,
-        plan: plan.map(|plan| view::plan_summary(plan, tenant)),
+        plan: plan.map(|plan| view::plan_summary(&plan, tenant)),
     })
 }
 

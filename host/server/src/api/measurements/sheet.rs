@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use inquisitor_conductor::{StoredFinding, SummaryStage, Usage};
 use inquisitor_engine::gating::Quota;
 use inquisitor_findings::finding::{
-    Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, Spot, SubjectFinding,
+    Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, SubjectFinding,
     Verdict,
 };
 use inquisitor_manifest::plan::Plan;
@@ -212,7 +212,7 @@ impl ManifestSeries<'_> {
             self.instrument(finding, instrument)?;
         }
         for requirement in &finding.requirements {
-            self.requirement(finding, requirement)?;
+            self.requirement(requirement)?;
         }
         Ok(())
     }
@@ -251,7 +251,7 @@ impl ManifestSeries<'_> {
         Ok(())
     }
 
-    fn requirement(&mut self, finding: &Finding, requirement: &RequirementFinding) -> Result<(), SheetError> {
+    fn requirement(&mut self, requirement: &RequirementFinding) -> Result<(), SheetError> {
         let RequirementFinding { id, quantity, unit, .. } = requirement;
         let decision = match requirement.decision {
             Decision::Conforms => "conforms",
@@ -265,7 +265,7 @@ impl ManifestSeries<'_> {
             }
         }
         for subject in &requirement.subjects {
-            if let Some(margin) = margin(finding, requirement, subject) {
+            if let Some(margin) = margin(requirement, subject) {
                 self.set(&MARGIN, &[id, &subject.subject, quantity, unit], margin)?;
             }
         }
@@ -284,14 +284,8 @@ fn agrees(finding: &Finding, instrument: &str, latest: &LatestReading) -> Option
 }
 
 /// How far the last value of a subject is from the nearest limit, less the guard band.
-fn margin(finding: &Finding, requirement: &RequirementFinding, subject: &SubjectFinding) -> Option<f64> {
-    let value = match finding.instruments.iter().find(|one| one.instrument == subject.subject) {
-        Some(instrument) => {
-            let latest = instrument.latest.iter().find(|latest| latest.quantity == requirement.quantity);
-            latest.and_then(|latest| latest.usable).map(|Spot { value, .. }| value)
-        }
-        None => estimate_of(finding, &requirement.quantity).map(|estimate| estimate.latest.value),
-    }?;
+fn margin(requirement: &RequirementFinding, subject: &SubjectFinding) -> Option<f64> {
+    let value = subject.latest?;
     let above = requirement.min.map(|min| value - min);
     let below = requirement.max.map(|max| max - value);
     let nearest = above.into_iter().chain(below).reduce(f64::min)?;

@@ -21,7 +21,7 @@ use super::extract::{Path, Query, has_already};
 use super::large;
 use super::page;
 use super::problems::OfSomething;
-use super::shared::{off_thread, shortened};
+use super::shared::{Binary, off_thread, shortened};
 use crate::app::App;
 use crate::gate::{Action, Caller, Principal};
 use crate::problem::{Problem, Result};
@@ -240,7 +240,7 @@ fn digest_of(reference: &str) -> Option<&str> {
         ("If-None-Match" = Option<String>, Header, description = "`ETag` of an earlier answer."),
     ),
     responses(
-        (status = 200, description = "The component.", body = Vec<u8>, content_type = "application/wasm", headers(("ETag" = String, description = "Its digest."))),
+        (status = 200, description = "The component.", body = inline(Binary), content_type = "application/wasm", headers(("ETag" = String, description = "Its digest."))),
         (status = 304, description = "The client has it."),
         OfSomething,
     )

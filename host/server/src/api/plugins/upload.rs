@@ -11,7 +11,7 @@ use super::types::Plugin;
 use crate::api::extract::{Query, expect_type};
 use crate::api::install::{self, Installation};
 use crate::api::problems::Usual;
-use crate::api::shared::{off_thread, tenant_of};
+use crate::api::shared::{Binary, off_thread, tenant_of};
 use crate::api::uploads::Upload;
 use crate::app::App;
 use crate::gate::{self, Action, Caller, Principal};
@@ -50,8 +50,8 @@ pub(super) struct UploadQuery {
     request_body(
         description = "The bytes of a component.",
         content(
-            (Vec<u8> = "application/wasm"),
-            (Vec<u8> = "application/octet-stream"),
+            (inline(Binary) = "application/wasm"),
+            (inline(Binary) = "application/octet-stream"),
         ),
     ),
     responses(

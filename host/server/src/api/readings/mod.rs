@@ -20,6 +20,7 @@ use super::extract::{Path, Query, prefers};
 use super::inquiries;
 use super::page::{self, Page};
 use super::problems::OfSomething;
+use super::shared::from_plan;
 use crate::app::App;
 use crate::gate::Caller;
 use crate::problem::{Problem, Result};
@@ -102,10 +103,10 @@ async fn readings(
         Selection { step: query.step, instrument: query.instrument, quantity: query.quantity, since };
     // An export waits for its turn before anything large is read.
     let turn = if is_csv { Some(app.large.turn(principal.sees()).await?) } else { None };
-    let plan = app.conductor.plan(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
+    let (start, inquiry) = (from.map_or((0, 0), |from| (from.position, from.round)), id.clone());
+    let parts = from_plan(&app, &id, move |plan| (Parts::new(&inquiry, &plan, &selection, start), selection));
+    let (parts, selection) = parts.await?.ok_or_else(|| inquiries::missing(&id))?;
     let judgement = Judgement::of(app.conductor.finding(&id).await?).await?;
-    let start = from.map_or((0, 0), |from| (from.position, from.round));
-    let parts = Parts::new(&id, &plan, &selection, start);
     if let Some(turn) = turn {
         let disposition = format!(
             "attachment; filename=\"readings-{}.csv\"",

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use flate2::read::GzDecoder;
 use http::{HeaderMap, StatusCode, header};
 use inquisitor_conductor::MAX_PUSH_BYTES;
+use inquisitor_engine::journal::{Journal as _, Outline};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -21,7 +22,7 @@ use utoipa_axum::routes;
 use super::lines::Form;
 use super::{Precision, keep};
 use crate::api::extract::{Query, body, too_large};
-use crate::api::shared::{off_thread, shortened, tenant_of};
+use crate::api::shared::{in_turn, shortened, tenant_of};
 use crate::app::App;
 use crate::gate::{Action, Caller, admit_bytes};
 use crate::listen::reserve;
@@ -98,11 +99,15 @@ async fn write(
     // Held until the rows are committed.
     let _memory =
         is_packed.then(|| reserve(&app.bodies, Some(&tenant), unpacked_size(&bytes))).transpose()?;
-    let bytes = if is_packed { off_thread(move || unpacked(&bytes)).await?? } else { bytes };
+    let bytes = if is_packed { in_turn(&app, &principal, move || unpacked(&bytes)).await?? } else { bytes };
     admit_bytes(&app, &principal, Action::InquiryPush, &tenant, bytes.len()).await?;
     let precision = query.precision.unwrap_or_default();
-    keep(&app, permit, inquiry, Form::LineProtocol, precision, bytes).await?;
-    Ok(StatusCode::NO_CONTENT)
+    let kept = keep(&app, &principal, permit, inquiry.clone(), Form::LineProtocol, precision, bytes).await;
+    let is_ending = |outline: Outline| outline.cancel_requested || !outline.running;
+    if kept.is_err() && app.conductor.outline(&inquiry).await?.is_some_and(is_ending) {
+        return Err(not_running(&app, &tenant, &query.bucket).await?);
+    }
+    kept.map(|_| StatusCode::NO_CONTENT)
 }
 
 /// Clients drop rows after a 404 and send them again after a 503, so only an unknown manifest is a 404.

@@ -27,9 +27,9 @@ use utoipa_axum::routes;
 use super::extract::{self, Path, Query, content_type, expect_type};
 use super::inquiries;
 use super::problems::OfSomething;
-use super::shared::off_thread;
+use super::shared::{from_plan, in_turn};
 use crate::app::{App, now};
-use crate::gate::{Action, Caller, Permit, admit_bytes};
+use crate::gate::{Action, Caller, Permit, Principal, admit_bytes};
 use crate::problem::{Problem, Result};
 use lines::{Form, Lines};
 
@@ -37,8 +37,8 @@ use lines::{Form, Lines};
 pub(crate) use influx::PATH as INFLUX_PATH;
 pub(crate) use influx::errors as influx_errors;
 
-/// Rows that are checked at once.
-const AT_ONCE: usize = 1000;
+/// Rows that are checked at once. Few, because each may have a thousand columns.
+const AT_ONCE: usize = 100;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(push)).merge(influx::routes())
@@ -90,6 +90,7 @@ pub struct Pushed {
         description = "JSON lines, CSV with a header, or InfluxDB's line protocol; 1 MiB at most.",
         content(
             (String = "application/jsonl"),
+            (Object = "application/json"),
             (String = "application/x-ndjson"),
             (String = "text/csv"),
             (String = "text/plain"),
@@ -115,20 +116,21 @@ async fn push(
     let form = Form::of(content_type(&headers)?.as_deref());
     let bytes = extract::body(body, MAX_PUSH_BYTES as u64).await?;
     admit_bytes(&app, &principal, Action::InquiryPush, &inquiry.tenant, bytes.len()).await?;
-    keep(&app, permit, id, form, query.precision.unwrap_or_default(), bytes).await.map(Json)
+    keep(&app, &principal, permit, id, form, query.precision.unwrap_or_default(), bytes).await.map(Json)
 }
 
 /// Parse and check the rows, then commit them.
 async fn keep(
     app: &App,
+    principal: &Principal,
     permit: Permit,
     inquiry: String,
     form: Form,
     precision: Precision,
     bytes: Bytes,
 ) -> Result<Pushed> {
-    let plan = app.conductor.plan(&inquiry).await?;
-    let Some(Substrate::Push { parameters }) = plan.and_then(|plan| plan.substrate) else {
+    let substrate = from_plan(app, &inquiry, |plan| plan.substrate).await?;
+    let Some(Substrate::Push { parameters }) = substrate.flatten() else {
         return Err(Problem::conflict("the inquiry takes no rows: its substrate is not of the type `push`"));
     };
     let at = now();
@@ -139,7 +141,7 @@ async fn keep(
         check(&lines, &parameters)?;
         Ok::<_, Problem>(lines)
     };
-    let Lines { text, rows, ignored } = off_thread(read).await??;
+    let Lines { text, rows, ignored } = in_turn(app, principal, read).await??;
     if rows > 0 {
         app.change(permit, Command::Push { inquiry, rows: text, at }).await?;
     }

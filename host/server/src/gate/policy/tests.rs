@@ -67,7 +67,7 @@ fn plan() -> Plan {
 
 #[test]
 fn a_name_does_not_stand_for_what_a_tenant_uploaded_under_it() {
-    let with = |name: &str| Policy { plugins: Some(BTreeSet::from([name.to_owned()])), ..fitting() };
+    let with = |name: &str| Policy { plugins: Some(BTreeSet::from([name.to_owned()])), ..Policy::default() };
     let digest = format!("sha256:{}", "ab".repeat(32));
     for name in ["thermal-probe", "thermal-probe@1.2.0"] {
         assert!(borrowed_names(&plan(), &with(name), |_| false).is_empty());
@@ -76,6 +76,27 @@ fn a_name_does_not_stand_for_what_a_tenant_uploaded_under_it() {
     }
     assert!(borrowed_names(&plan(), &with(&digest), |_| true).is_empty());
     assert!(borrowed_names(&plan(), &Policy::default(), |_| true).is_empty());
+    let may_run = Policy { plugin_secrets: fitting().plugin_secrets, ..with(&digest) };
+    let [found] = borrowed_names(&plan(), &may_run, |_| true).try_into().unwrap();
+    assert_eq!(found.rule, "plugin_secrets", "the secrets of its name are not its own");
+}
+
+#[test]
+fn a_secret_goes_only_to_addresses_that_the_policy_names() {
+    for (entry, http, is_allowed) in [
+        ("KEY", "api.example.org:*", true),
+        ("KEY", "*:443", false),
+        ("KEY@API.example.org:443", "*:443", true),
+        ("KEY@*:443", "*:443", true),
+        ("KEY@api.example.org:80", "api.example.org:*", false),
+        ("KEY@other.example.org:443", "api.example.org:443", false),
+        ("OTHER@api.example.org:443", "api.example.org:443", false),
+    ] {
+        let mut policy = Policy { secrets: BTreeSet::from([entry.to_owned()]), ..fitting() };
+        policy.capabilities.http = vec![http.to_owned()];
+        assert_eq!(rules(&plan(), &policy).is_empty(), is_allowed, "{entry} beside {http}");
+        assert!(!is_allowed || bounds("acme", &policy).secrets.unwrap().contains("KEY"));
+    }
 }
 
 /// What allows exactly the plan above.
