@@ -133,6 +133,55 @@ fn upload() {
     println!("{sent} uploads, {taken} taken");
 }
 
+/// Components that import what the host has, or almost has, with types that it does not expect.
+#[test]
+fn imports() {
+    const INTERFACES: [(&str, &str); 10] = [
+        ("wasi:clocks/monotonic-clock", "now"),
+        ("wasi:random/random", "get-random-bytes"),
+        ("wasi:cli/exit", "exit"),
+        ("wasi:io/poll", "pollable"),
+        ("wasi:filesystem/preopens", "get-directories"),
+        ("wasi:sockets/tcp", "[method]tcp-socket.accept"),
+        ("wasi:http/outgoing-handler", "handle"),
+        ("inquisitor:instrument/context", "log"),
+        ("inquisitor:instrument/substrate", "open"),
+        ("env", "system"),
+    ];
+    const VERSIONS: [&str; 7] =
+        ["", "@", "@0.2.999", "@0.3.0-rc", "@2.0.0", "@0.2.0+\\1b[2J", "@18446744073709551616.ä"];
+    const TYPES: [&str; 7] = [
+        "(func)",
+        "(func (result u64))",
+        r#"(func (param "len" u64) (result (list u8)))"#,
+        r#"(func (param "a" (list (option string))) (result (result)))"#,
+        "(type (sub resource))",
+        "(instance)",
+        "(core module)",
+    ];
+    const EXPORTS: &str = r#"(instance $none)
+        (export "inquisitor:instrument/metadata@1.0.0" (instance $none))
+        (export "inquisitor:instrument/instrument@1.0.0" (instance $none))"#;
+    let server = Server::start();
+    let sent = again_and_again(3, |random| {
+        let imports = (0..=random.below(3)).map(|_| {
+            let ((interface, item), kind) = (random.of(&INTERFACES), random.of(&TYPES));
+            // Mostly a version that is served, so that the component gets as far as the linker.
+            let served = if interface.starts_with("wasi") { "@0.2.0" } else { "@1.0.0" };
+            let version = if random.below(4) == 0 { random.of(&VERSIONS) } else { served };
+            match random.below(8) {
+                0 => format!(r#"(import "{interface}{version}" {kind})"#),
+                _ => format!(r#"(import "{interface}{version}" (instance (export "{item}" {kind})))"#),
+            }
+        });
+        let text = format!("(component {} {EXPORTS})", imports.collect::<String>());
+        let status = post(&server, &wat::parse_str(&text).unwrap());
+        assert_eq!(status, 422, "{text}; the host's log:\n{}", server.log());
+    });
+    is_unharmed(&server);
+    println!("{sent} components");
+}
+
 /// Requests without a key, as raw bytes.
 #[test]
 fn requests() {

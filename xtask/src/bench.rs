@@ -83,8 +83,16 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         peers::debian(&peers::ETCD)?;
     }
     if needs_host {
-        // Build together with the benchmarks, so that dependencies are built only once, with the features that all need.
-        run(cargo(repository).args(["build", "--release", "--workspace", "--bins", "--benches"]))?;
+        // Build together with a benchmark, so that dependencies are built only once, with the features that all need.
+        run(cargo(repository).args([
+            "build",
+            "--release",
+            "--workspace",
+            "--bin",
+            "inquisitor",
+            "--bench",
+            "server",
+        ]))?;
     }
     for part in parts {
         let mut bench = cargo(repository);

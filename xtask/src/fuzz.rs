@@ -37,6 +37,8 @@ enum Target {
     Peers,
     /// Uploads: mutated components, posted to a running host.
     Upload,
+    /// Components with generated imports, posted to a running host.
+    Imports,
     /// The API: schemathesis, from the host's own openapi.json.
     Api,
 }
@@ -54,6 +56,7 @@ pub(crate) fn run_fuzz(repository: &Path, arguments: &Arguments) -> anyhow::Resu
         Target::Requests => against_a_host(repository, "requests", arguments.seconds),
         Target::Peers => against_a_host(repository, "peers", arguments.seconds),
         Target::Upload => against_a_host(repository, "upload", arguments.seconds),
+        Target::Imports => against_a_host(repository, "imports", arguments.seconds),
         Target::Api => {
             peers::python(repository)?;
             against_a_host(repository, "api", arguments.seconds)
@@ -93,19 +96,9 @@ fn guided(repository: &Path, name: &str, seeds: &[&str], seconds: u64) -> anyhow
 /// Runs a test that needs a host, for a given time.
 fn against_a_host(repository: &Path, test: &str, seconds: u64) -> anyhow::Result<()> {
     plugins::run(repository, &plugins::Arguments::default())?;
-    run(cargo(repository).args(["build", "--package", "inquisitor"]))?;
-    let mut fuzz = cargo(repository);
-    fuzz.args([
-        "test",
-        "--package",
-        "inquisitor-tests",
-        "--test",
-        "fuzz",
-        "--",
-        "--nocapture",
-        "--exact",
-        test,
-    ]);
+    crate::test::build(repository)?;
+    let mut fuzz = crate::test::linted(repository, "test")?;
+    fuzz.args(crate::test::SELECTION).args(["--", "--nocapture", "--exact", test]);
     fuzz.env("FUZZ_SECONDS", seconds.to_string());
     run(&mut fuzz)
 }

@@ -32,7 +32,7 @@ enum Only {
     },
     /// The chart in a Kubernetes of one node: installed, updated under load, watched by Prometheus, restored.
     Kubernetes,
-    /// All attacks at once on a host with 512 MiB: it lives, and another tenant keeps its time.
+    /// All attacks, three at a time, on a host with 512 MiB: it lives, and another tenant keeps its time.
     Hostile {
         /// For how long, in seconds.
         #[arg(long, default_value_t = 300)]
@@ -45,7 +45,7 @@ const CARGO_DENY: &str = "cargo-deny";
 
 /// What is built and tested. All parts use the same selection: with another one, features would differ, and cargo
 /// would rebuild most dependencies.
-const SELECTION: [&str; 4] = ["--workspace", "--lib", "--bins", "--tests"];
+pub(crate) const SELECTION: [&str; 4] = ["--workspace", "--lib", "--bins", "--tests"];
 
 /// Tests that take minutes but little CPU time, because they wait for the limits that stop attacks.
 const THOSE_THAT_WAIT: [&str; 1] = ["no_attack_reaches_another_tenant_or_the_host"];
@@ -88,8 +88,12 @@ pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Res
     })?;
     // Everything that tests need is installed by now, so no test may be skipped for a missing program.
     std::thread::scope(|scope| {
-        let waiting =
-            scope.spawn(|| part("tests that mostly wait", || ignored(repository, &THOSE_THAT_WAIT)));
+        let waiting = scope.spawn(|| {
+            part("tests that mostly wait", || ignored(repository, &THOSE_THAT_WAIT))?;
+            part("deployment", || {
+                run(deployment(repository, "python")?.args(["-m", "pytest", "--ignore=test_cluster.py"]))
+            })
+        });
         let others = working(repository);
         waiting.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).and(others)
     })?;
@@ -109,10 +113,7 @@ fn working(repository: &Path) -> anyhow::Result<()> {
             .env("INQUISITOR_REQUIRE_PEERS", "1"))
     })?;
     part("documentation tests", || run(linted(repository, "test")?.args(["--workspace", "--doc"])))?;
-    part("cluster under faults", || cluster::run_faults(repository, &cluster::Arguments::short()))?;
-    part("deployment", || {
-        run(deployment(repository, "python")?.args(["-m", "pytest", "--ignore=test_cluster.py"]))
-    })
+    part("cluster under faults", || cluster::run_faults(repository, &cluster::Arguments::short()))
 }
 
 /// A command in the folder of the deployment tests, with the programs that they need on the path.
@@ -206,8 +207,17 @@ fn kills(repository: &Path, count: u64) -> anyhow::Result<()> {
 fn all_attacks_at_once(repository: &Path, seconds: u64) -> anyhow::Result<()> {
     part("build and lints", || build(repository))?;
     plugins::run(repository, &plugins::Arguments::default())?;
-    // The neighbour's response time only means something for a release build.
-    run(cargo(repository).args(["build", "--release", "--package", "inquisitor"]))?;
+    // The neighbour's response time only means something for a release build. It has the features of the benchmarks, so
+    // that both use the same one.
+    run(cargo(repository).args([
+        "build",
+        "--release",
+        "--workspace",
+        "--bin",
+        "inquisitor",
+        "--bench",
+        "server",
+    ]))?;
     run(linted(repository, "test")?
         .args(SELECTION)
         .args(["all_attacks_at_once_leave_the_neighbour_its_time", "--", "--exact", "--nocapture"])
@@ -234,7 +244,7 @@ fn slow_checks(repository: &Path) -> anyhow::Result<()> {
 
 /// A cargo command that also lints this repository's crates while compiling them. `cargo clippy` would check all
 /// dependencies once more, and leave nothing that can be run.
-fn linted(repository: &Path, command: &str) -> anyhow::Result<Command> {
+pub(crate) fn linted(repository: &Path, command: &str) -> anyhow::Result<Command> {
     let sysroot = Command::new("rustc").args(["--print", "sysroot"]).current_dir(repository).output()?.stdout;
     let driver = PathBuf::from(String::from_utf8(sysroot)?.trim()).join("bin/clippy-driver");
     ensure!(driver.is_file(), "there is no {}; `rustup component add clippy` installs it", driver.display());

@@ -21,8 +21,8 @@ fn meters() -> SocketAddr {
             let meter = std::thread::Builder::new().stack_size(64 << 10);
             let answers = move || {
                 let mut answers = stream.try_clone()?;
-                for _ in BufReader::new(stream).lines() {
-                    answers.write_all(b"0\n")?;
+                for query in BufReader::new(stream).lines() {
+                    answers.write_all(if query? == "SYST:ERR?" { b"0,\"No error\"\n" } else { b"0\n" })?;
                 }
                 Ok::<_, std::io::Error>(())
             };

@@ -2,7 +2,8 @@
 //! - durable submits against a bare redb loop that syncs every commit, and one with group commit;
 //! - reads against a bare axum handler that returns the same bytes;
 //! - a thousand meters that are each read every second;
-//! - start, memory, and the speed of reads with 10,000 inquiries.
+//! - start, memory, and the speed of reads with 10,000 inquiries;
+//! - disk and memory of 10,000 inquiries, and of 100,000 under retention.
 //!
 //! Needs `wrk` and the release binary; `cargo xtask bench server` provides both. Prints a table. Compare ratios, not
 //! numbers of different runs. Load, host and disk share the machine's cores.
@@ -10,6 +11,7 @@
 
 mod bare;
 mod instruments;
+mod storage;
 mod wrk;
 
 use std::path::Path;
@@ -63,6 +65,7 @@ fn main() {
     submits(folder.path(), &extent);
     reads(folder.path(), &extent);
     growth(folder.path(), &extent);
+    storage::measure(folder.path(), extent.inquiries);
     instruments::observe(folder.path(), if short { 5 } else { 60 });
 }
 

@@ -80,3 +80,31 @@ fn an_instrument_that_does_not_answer_keeps_no_other_from_its_rounds() {
     });
     assert_eq!(rounds.1, "running", "the other one has not ended its first");
 }
+
+#[test]
+fn a_self_test_that_does_not_end_keeps_no_other_instrument_from_its_rounds() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = silent.local_addr().unwrap().to_string();
+    let server = Server::start();
+    assert_eq!(server.run(["tenant", "set", "default", "--allow-tcp", &address]).code, 0);
+    let queries = json!([{ "ask": "READ?", "quantity": "voltage", "unit": "V" }]);
+    let meter = json!({ "address": address, "timeout": 25, "queries": queries });
+    let manifest = json!({
+        "version": "1.0", "id": "pair", "name": "A pair", "metadata": { "author": "Tests" },
+        "protocol": { "type": "parallel", "phases": ["initialization", "execution"] },
+        "instruments": [
+            { "type": "scpi", "id": "silent", "probeInterval": "200ms", "parameters": meter },
+            { "type": "thermal-probe", "id": "good", "probeInterval": "200ms" },
+        ],
+        "capabilities": { "tcp": [address] },
+    });
+    let answer = server.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes()).unwrap();
+    let id = serde_json::from_slice::<Value>(&answer).unwrap()["id"].as_str().unwrap().to_owned();
+    let steps = server.until("three rounds of the good one", || {
+        let shown: Value =
+            serde_json::from_slice(&server.ask("GET", &format!("/v1/inquiries/{id}"), b"")?).ok()?;
+        let steps = shown["step_details"].as_array()?;
+        steps.iter().any(|step| step["round"].as_u64() >= Some(3)).then(|| steps.clone())
+    });
+    assert_eq!(steps[0]["outcome"], "running", "{steps:#?}");
+}

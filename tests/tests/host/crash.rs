@@ -138,14 +138,28 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
     // Unmount the volume before the host's folder is removed.
     let volume = volume;
     let address = server.url().strip_prefix("http://").unwrap().to_owned();
-    let acknowledged: BTreeSet<String> = (0..20).filter_map(|number| submit(&address, number)).collect();
+    // Clients submit all the time, until nobody takes their answers.
+    let (answers, answered) = std::sync::mpsc::channel();
+    for client in 100..104 {
+        let (address, answers) = (address.clone(), answers.clone());
+        std::thread::spawn(move || {
+            while answers.send(submit(&address, client)).is_ok() {
+                std::thread::sleep(Duration::from_millis(50));
+            }
+        });
+    }
+    let mut acknowledged: BTreeSet<String> = answered.iter().take(20).flatten().collect();
     assert_eq!(acknowledged.len(), 20);
 
-    volume.fill();
-    assert_eq!(submit(&address, 20), None, "nothing new is taken in");
+    // First too little room for new work, then none at all.
+    let large = std::fs::File::create(volume.0.join("large")).unwrap();
+    let free = inquisitor_conductor::Volume::of(&volume.0).unwrap().free;
+    rustix::fs::fallocate(&large, rustix::fs::FallocateFlags::empty(), 0, free - (8 << 20)).unwrap();
     let refusal =
         server.run(["submit", server.file("one.yaml", &manifest(21)).to_str().unwrap(), "--retry-for", "0s"]);
-    assert!(refusal.stderr.contains("volume has 0 of 48 MiB left"), "{refusal:?}");
+    assert!(refusal.stderr.contains("of 48 MiB left"), "{refusal:?}");
+    volume.fill();
+    assert_eq!(submit(&address, 20), None, "nothing new is taken in");
     // Other changes are still written until the volume is full.
     let mut tenants = 0;
     server.until("the host to run out of room", || {
@@ -160,10 +174,38 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
     server.until("the host to be ready again", || server.get("/ready"));
     assert!(began.elapsed() < Duration::from_secs(10), "{:?}", began.elapsed());
     assert!(submit(&address, 22).is_some());
+    acknowledged.extend(answered.try_iter().flatten());
+    drop(answered);
     let listed = server.run(["inquiry", "list", "--all", "-o", "json"]).json();
     let ids: BTreeSet<String> =
         listed.as_array().unwrap().iter().map(|one| one["id"].as_str().unwrap().to_owned()).collect();
     assert!(acknowledged.is_subset(&ids), "{:?} are lost", acknowledged.difference(&ids));
+}
+
+#[test]
+fn a_host_whose_volume_was_full_goes_on_when_inquiries_are_removed() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(volume) = Volume::at(folder.path().join("data")) else {
+        eprintln!("left out: only root can mount a volume");
+        return;
+    };
+    let server = Server::on(folder, &[]);
+    // Unmount the volume before the host's folder is removed.
+    let volume = volume;
+    // Digests, so that compression saves little. A manifest of this size is kept in a row.
+    let digests: String =
+        (0..800_u32).map(|part| inquisitor_ledger::Hash::digest(&part.to_le_bytes()).to_string()).collect();
+    let submit =
+        |number| server.ask("POST", "/v1/inquiries", format!("{}# {digests}\n", manifest(number)).as_bytes());
+    assert!((0..200).all(|number| submit(number).is_some()));
+    server.until("their end", || (server.metric("inquisitor_inquiries_unfinished") == 0.0).then_some(()));
+    let large = std::fs::File::create(volume.0.join("large")).unwrap();
+    let free = inquisitor_conductor::Volume::of(&volume.0).unwrap().free;
+    rustix::fs::fallocate(&large, rustix::fs::FallocateFlags::empty(), 0, free - (8 << 20)).unwrap();
+    assert_eq!(submit(200), None);
+
+    assert_eq!(server.run(["tenant", "set", "default", "--keep-newest", "1"]).code, 0);
+    server.until("room for an inquiry", || submit(200));
 }
 
 fn no_step_was_recorded_twice(export: &str) {

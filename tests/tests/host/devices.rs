@@ -248,7 +248,7 @@ fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
         ("scpi-stalls", scpi(&silent()), "`*IDN?`: ADDRESS did not answer within 1 s"),
         (
             "scpi-lies",
-            scpi(&answers(&[b"ACME\n", b"ACME\n", b"0\n", b"0\n", b"NAN\n", b"0\n"])),
+            scpi(&answers(&[b"ACME\n", b"ACME\n", b"0,none\n", b"0,none\n", b"NAN\n", b"0,none\n"])),
             "`NAN`, which is no number",
         ),
         (

@@ -1,6 +1,6 @@
 //! Requests that the host itself makes: to an API with pages, versions, headers and refusals, and notices of verdicts.
 
-use std::io::{Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -53,7 +53,7 @@ fn an_api_is_read_page_by_page_with_a_secret_that_no_plugin_sees() {
     let (address, requests) = api(|request| {
         match request.split(' ').nth(1).unwrap() {
         "/rows?from=1" => "200 OK\nlink: </rows?page=2>; rel=\"next\"\n\n{\"data\": [{\"level\": 1, \"by\": \"hunter22\"}]}",
-        "/rows?page=2" => "200 OK\n\n{\"data\": [{\"level\": 2, \"by\": \"hunter22\"}, {\"level\": 9, \"by\": \"x\"}, {\"level\": 3, \"by\": \"hunter22\"}]}",
+        "/rows?page=2" => "200 OK\n\n{\"data\": [{\"level\": 2, \"by\": \"hunter22\"}, {\"level\": 9, \"by\": \"x\", \"unread\": {\"nested\": []}}, {\"level\": 3, \"by\": \"hunter22\"}]}",
         _ => "404 Not Found\n\nno such page",
     }.to_owned()
     });
@@ -197,4 +197,47 @@ fn reports_go_to_an_object_store_signed() {
         "{request}"
     );
     assert!(request.contains("Kept elsewhere") && !request.contains("wJalrXUtnFEMI"), "{request}");
+}
+
+#[test]
+fn a_file_in_an_object_store_is_asked_for_with_a_signature() {
+    let (address, requests) = api(|_| "200 OK\n\nlevel\n1.5\n".to_owned());
+    let keys = json!({ "access_key": "AKIDEXAMPLE", "secret_key": "wJalrXUtnFEMI" });
+    let manifest =
+        manifest(&format!("http://{address}/lab/levels.csv"), &json!({ "format": "csv", "s3": keys }));
+    let document = run_manifest(tempfile::tempdir().unwrap().path(), &manifest.to_string(), &[]).json();
+    assert_eq!(document["finding"]["estimates"][0]["value"], 1.5, "{document:#}");
+    let request = &requests.lock().unwrap()[0];
+    assert!(request.starts_with("GET /lab/levels.csv?") && request.contains("X-Amz-Signature="), "{request}");
+    assert!(!request.contains("wJalrXUtnFEMI"), "{request}");
+}
+
+#[test]
+fn an_instrument_speaks_https_only_with_a_server_that_it_was_told_to_trust() {
+    let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    let key = own.signing_key.serialize_der().try_into().unwrap();
+    let tls = rustls::ServerConfig::builder().with_no_client_auth();
+    let tls = Arc::new(tls.with_single_cert(vec![own.cert.der().clone()], key).unwrap());
+    let address = device(move |stream| {
+        let mut connection = rustls::ServerConnection::new(tls.clone()).unwrap();
+        let mut stream = rustls::Stream::new(&mut connection, stream);
+        let head =
+            BufReader::new(&mut stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
+        let keys = head.filter(|line| line == "x-key: hunter22").count();
+        write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: 3\r\n\r\n[{keys}]")
+    });
+    let run = |grant: Value| {
+        let values = json!([{ "value": "/0", "quantity": "keys", "unit": "1" }]);
+        let manifest = json!({
+            "version": "1.0", "id": "https", "name": "HTTPS", "metadata": { "author": "Tests" },
+            "protocol": { "type": "sequential", "phases": ["execution"] },
+            "instruments": [{ "type": "json", "id": "one", "parameters": { "url": format!("https://{address}/"), "values": values } }],
+            "capabilities": { "http": [grant] }, "execution": { "retry_policy": { "max_attempts": 1 } },
+        });
+        run_manifest(tempfile::tempdir().unwrap().path(), &manifest.to_string(), &[]).json()
+    };
+    let trusted = run(json!({ "to": address, "trust": own.cert.pem(), "headers": { "X-Key": "hunter22" } }));
+    assert_eq!(trusted["finding"]["estimates"][0]["value"], 1.0, "{trusted:#}");
+    let unknown = run(json!(address));
+    assert!(unknown["steps"][0]["message"].to_string().contains("with `trust:`"), "{unknown:#}");
 }

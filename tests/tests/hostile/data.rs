@@ -24,8 +24,19 @@ pub(crate) const ATTACKS: &[Attack] = &[
     }),
     (Submitter, "a service hides a secret in what it compresses", |host| {
         let told = fetched(host, "gzip");
-        assert!(!told.contains(TOKEN) && !told.contains("Bearer"), "{told}");
-        assert!(told.contains("content coding"), "{told}");
+        assert!(!told.contains(TOKEN) && told.contains("Bearer [secret]"), "{told}");
+    }),
+    (Submitter, "a secret is named five thousand times, so that answers are searched as often", |host| {
+        let mut manifest = of_service(host, "word");
+        manifest["substrate"]["source"]["parameters"]["headers"]["X-A"] = "${TOKEN}".repeat(5000).into();
+        let told = host.told(&host.acme, &manifest);
+        assert!(told.contains("may refer to secrets 256 times"), "{told}");
+    }),
+    (Submitter, "an error about a pointer repeats most of a secret", |host| {
+        let mut manifest = of_service(host, "word");
+        manifest["substrate"]["source"]["parameters"] = json!({ "rows": "/~${TOKEN}" });
+        let refusal = host.submit(&host.acme, &manifest).unwrap_err();
+        assert!(refusal.contains("plugin_secrets"), "{refusal}");
     }),
     (Submitter, "a refusal repeats the address with a secret", |host| {
         let told = fetched(host, "guess/x?key=${TOKEN}");

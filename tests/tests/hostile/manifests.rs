@@ -35,6 +35,25 @@ pub(crate) const ATTACKS: &[Attack] = &[
         );
         assert!(host.unreclaimable_mib() < 512, "{} MiB", host.unreclaimable_mib());
     }),
+    (Submitter, "the parameters of a step are copied for a thousand instruments", |host| {
+        let mut manifest = inquiry("hostile", &json!({}), &json!({}));
+        let instrument = |number| json!({ "id": format!("i{number}"), "type": "hostile" });
+        manifest["instruments"] = (0..1000).map(instrument).collect();
+        manifest["protocol"]["phases"][0]["steps"] =
+            json!([{ "name": "all", "type": "measurement", "parameters": { "pad": "x".repeat(1 << 20) } }]);
+        let refusal = host.submit(&host.acme, &manifest).unwrap_err();
+        assert!(refusal.contains("MiB of memory"), "{refusal}");
+    }),
+    (Submitter, "a plan that takes a hundred times its size in memory is read by many", |host| {
+        let manifest = inquiry("hostile", &json!({}), &json!({ "pad": vec![json!({ "a": 0 }); 20_000] }));
+        let path = format!("/v1/inquiries/{}/readings", host.run(&host.acme, &manifest).unwrap());
+        std::thread::scope(|scope| {
+            for _ in 0..40 {
+                scope.spawn(|| host.ask(&host.acme, "GET", &path, b""));
+            }
+        });
+        assert!(host.unreclaimable_mib() < 512, "{} MiB", host.unreclaimable_mib());
+    }),
     (Submitter, "thousands of steps wait for thousands that are misspelt", |host| {
         let name = |number| format!("step-name-{number:06}-{}", "y".repeat(20));
         let step = |number| json!({ "name": name(number), "type": "measurement", "depends_on": [name(number + 100_000)] });
