@@ -18,7 +18,7 @@ use crate::journal::{Abort, Applied, Command, Inquiry, Status};
 use crate::notify::{self, News, Told};
 use crate::now;
 use crate::run::{Run, Signals, Stop};
-use crate::standing::{Standing, Turn};
+use crate::standing::Standing;
 use crate::suspects::Suspects;
 
 /// The longest time for the last round over pushed rows. Nothing else stops that round.
@@ -108,10 +108,11 @@ impl Run<'_> {
 
     /// End a continuous inquiry: record the steps that never ran as skipped, then run the final phases.
     async fn wind_up(&self, standing: &mut Standing) -> Result<Option<Stop>, EngineError> {
+        // From the journal: an attempt that was under way has already taken the next number.
+        let stored = Standing::new(&self.engine.load(&self.inquiry.id).await?, HistoryLocation::Stored);
         for (position, step) in self.inquiry.plan.steps.iter().enumerate() {
             if !is_of_the_end(step) && !standing.done.contains_key(&position) {
-                // Read from the journal: an attempt that was under way has already taken the next number.
-                let turn = self.engine.turn(&self.inquiry.id, position).await?;
+                let turn = stored.turn(position);
                 let mut ran = self
                     .skip(position, 0, turn, "the inquiry was stopped before it ended".to_owned())
                     .await?;
@@ -270,12 +271,6 @@ impl Engine {
 
     pub(crate) async fn load(&self, id: &str) -> Result<Inquiry, EngineError> {
         self.journal.inquiry(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_owned()))
-    }
-
-    /// How far a step is, as the journal has it now.
-    async fn turn(&self, id: &str, position: usize) -> Result<Turn, EngineError> {
-        let inquiry = self.load(id).await?;
-        Ok(Standing::new(&inquiry, HistoryLocation::Stored).turn(position))
     }
 
     async fn abort(&self, id: &str, reason: Abort) -> Result<(), EngineError> {

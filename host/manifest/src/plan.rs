@@ -62,7 +62,7 @@ pub struct Plan {
 }
 
 /// About how many bytes of memory a plan, or a part of one, takes when it is decoded from this JSON. Small objects take the
-/// most: each reserves room for eleven members.
+/// most: each reserves room for eleven members. Members of a cluster store the result, so a change is one of their format.
 pub fn memory_of(json: &[u8]) -> usize {
     let of_pair = |pair: &[u8]| match pair {
         [b'{', b'"'] => 640,

@@ -44,7 +44,7 @@ const FORMAT_KEY: &str = "format";
 const FORMAT: u32 = 1;
 
 /// redb's cache for the file, which is written and hardly read.
-const CACHE_BYTES: usize = 4 << 20;
+const CACHE_BYTES: usize = 1 << 20;
 /// Entries that stay in memory once they are on disk, for members that are a little behind.
 const RECENT_ENTRIES: usize = 1024;
 /// Bytes of these entries.

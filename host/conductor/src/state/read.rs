@@ -13,7 +13,7 @@ use inquisitor_ledger::{
     Checkpoint, Hash, LedgerError, NodeReader, consistency_proof, export_checkpoint_line, inclusion_proof,
     leaf_hash, node_hash, root_at,
 };
-use inquisitor_manifest::plan::{Plan, memory_of};
+use inquisitor_manifest::plan::Plan;
 
 use crate::error::{ConductorError, Result};
 use crate::state::head::Head;
@@ -35,6 +35,8 @@ pub const MAX_PAGE: usize = 1000;
 const SMALL_STEPS: u32 = 8;
 /// The same for the bytes of its finding, which lists up to 100,000 moments.
 const SMALL_END: usize = 64 << 10;
+/// The same for the memory that its plan takes.
+const SMALL_PLAN: usize = 256 << 10;
 
 /// An entry's index and canonical bytes.
 type Entry = (u64, Vec<u8>);
@@ -55,7 +57,7 @@ pub(crate) fn outline(store: &StateStore, id: &str) -> Result<Option<Outline>> {
         continuous: row.rounds.is_some(),
         running: row.stage == InquiryStage::Running,
         cancel_requested: row.cancel_requested.is_some(),
-        plan_memory: view.row::<PlanRow>(Table::Plans, id.as_bytes())?.map_or(0, |row| memory_of(&row.plan)),
+        plan_memory: row.plan_memory.unwrap_or(0),
         tenant: row.tenant,
     }))
 }
@@ -68,14 +70,18 @@ pub(crate) enum Small {
     Large,
 }
 
-/// Reads an inquiry, unless it has more than [`SMALL_STEPS`] steps, is continuous, or has a finding above [`SMALL_END`].
+/// Reads an inquiry, unless it has more than [`SMALL_STEPS`] steps, is continuous, or has a large plan or finding.
 pub(crate) fn small_inquiry(store: &StateStore, id: &str) -> Result<Small> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else {
         return Ok(Small::Read(None));
     };
     let end = view.get(Table::Ends, id.as_bytes())?.map_or(0, |end| end.len());
-    if row.steps > SMALL_STEPS || row.rounds.is_some() || end > SMALL_END {
+    if row.steps > SMALL_STEPS
+        || row.rounds.is_some()
+        || end > SMALL_END
+        || row.plan_memory > Some(SMALL_PLAN)
+    {
         return Ok(Small::Large);
     }
     Ok(Small::Read(Some(Box::new(whole(&view, id, row)?))))

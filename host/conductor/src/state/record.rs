@@ -34,6 +34,9 @@ pub(crate) struct InquiryRow {
     pub(crate) rounds: Option<RepeatedSteps>,
     pub(crate) cancel_requested: Option<i64>,
     pub(crate) stage: InquiryStage,
+    /// About how many bytes of memory its plan takes. `None` if an older version submitted it.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "last_if_there")]
+    pub(crate) plan_memory: Option<usize>,
 }
 
 /// What is left of a removed inquiry, or of removed readings.
@@ -193,6 +196,7 @@ mod tests {
     #[test]
     fn the_encoding_is_that_of_format_1() {
         let row = InquiryRow {
+            plan_memory: None,
             sequence: 1,
             submitted: 2,
             manifest: "ab".into(),

@@ -26,7 +26,7 @@ use crate::storage::database::{Commit, Store};
 /// of rows that change often less often; but a start after an unclean stop has to apply as much again.
 pub(crate) const FLUSH_BYTES: usize = 4 << 20;
 /// redb's cache for the file. The hot rows are few and small; the operating system caches the file as well.
-const CACHE_BYTES: usize = 8 << 20;
+const CACHE_BYTES: usize = 6 << 20;
 
 pub(crate) struct StateStore {
     file: Store,

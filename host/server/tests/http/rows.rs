@@ -156,3 +156,23 @@ async fn rows_that_came_after_the_last_round_are_in_the_final_finding() {
     let finding = host.get(&format!("/v1/inquiries/{id}/findings")).await.body;
     assert_eq!(finding["finding"]["estimates"][0]["value"], 50.5, "{finding:#}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_that_no_round_could_read_withhold_the_confirmation() {
+    let host = Setup::new().start().await;
+    let manifest = TANK
+        .replace("200ms", "2s")
+        .replace("time: timestamp, ", "")
+        .replace("value: level,", "value: level, accuracy: 0.1,")
+        + "limits: { fuel: 1000000 }\nrequirements: [{ id: low, quantity: level, unit: m, max: 5 }]\n";
+    let id = submit(&host, &manifest).await;
+    let push = |lines: &str| Answer::of(rows(&host, &id, "text/csv", &format!("site,level\n{lines}")));
+    assert_eq!(push("north,1\nnorth,1.1\nnorth,1\n").await.status, 200);
+    values(&host, &id, 3).await;
+    assert_eq!(push(&"north,99\n".repeat(30_000)).await.status, 200);
+    host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
+    super::inquiries::ended(&host, &id).await;
+    let finding = host.get(&format!("/v1/inquiries/{id}/findings")).await.body;
+    assert_eq!(finding["finding"]["verdict"], "INCONCLUSIVE", "{finding:#}");
+    assert!(finding.to_string().contains("could not read the last rows"), "{finding:#}");
+}

@@ -3,6 +3,7 @@
 use inquisitor_engine::gating::DEFAULT_TENANT;
 use inquisitor_engine::journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
+use inquisitor_manifest::plan::memory_of;
 
 use super::{Outcome, Progress, already_done, done, inquiry_row, put_inquiry, refused};
 use crate::command::change::{Change, Proposal};
@@ -81,6 +82,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         rounds: facts.rounds.clone(),
         cancel_requested: None,
         stage: InquiryStage::Running,
+        plan_memory: (progress.format >= 7).then(|| memory_of(plan)),
     };
     progress.next_sequence += 1;
     let sequence = row.sequence.to_be_bytes();
