@@ -281,7 +281,9 @@ impl Checks {
     fn prove(&mut self, clients: &Clients) -> Result<(), String> {
         let noted = clients.history.checkpoints_from(self.proved.size + 1);
         let members = self.copies.len();
-        for (number, (size, root)) in noted.into_iter().enumerate() {
+        // Retention adds entries meanwhile. Checkpoints beyond what was read of all members are proved the next time.
+        let read = self.copies.iter().map(|copy| copy.auditor.checkpoint().size).min().unwrap_or(0);
+        for (number, (&size, &root)) in noted.range(..=read).enumerate() {
             let next = Checkpoint { size, root };
             prove(clients, number % members, &self.proved, &next)?;
             self.proofs += 1;
