@@ -202,8 +202,8 @@ impl Engine {
             journal,
             catalogue,
             processors: Shares::new(processors),
-            // At least four: one tenant may take three quarters, and then one is left for the others.
-            drawings: Shares::new((2 * processors).max(4)),
+            // A finding may take minutes, so each tenant can always draw one.
+            drawings: Shares::with_least((2 * processors).max(4), 1),
             breakers: Breakers::new(config.breaker.clone()),
             calls: Shares::with_least(calls, LEAST_CALLS),
             idle: Idle::new(slots - calls),

@@ -194,8 +194,8 @@ fn build(config: ServerConfig, parts: Parts) -> Result<Arc<App>> {
         leased,
         gate: Gate::new(config.api_key.as_deref()),
         requests: Shares::new(config.max_requests),
-        // One tenant can take three of the four places.
-        compiling: Shares::new(4),
+        // One tenant can take three of the four places, and each can always have one.
+        compiling: Shares::with_least(4, 1),
         stored,
         bodies,
         answers,

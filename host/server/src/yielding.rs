@@ -15,6 +15,10 @@ impl Yielding {
     pub(crate) fn start() -> std::io::Result<Self> {
         let threads = Builder::new_multi_thread()
             .thread_name("instruments")
+            // A call that computes keeps a thread for milliseconds. By default, new calls and ready sockets would wait for
+            // dozens of those.
+            .global_queue_interval(2)
+            .event_interval(8)
             .on_thread_start(|| {
                 // This is for this thread alone. If it fails, the thread works all the same.
                 if let Err(error) = rustix::process::nice(NICENESS) {

@@ -64,10 +64,9 @@ pub(super) async fn serve<I>(
 {
     let mut watch = Watch::new(activity.clone(), bounds.header_timeout);
     let holder = Arc::clone(&bounds.holder);
-    let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
-        request.extensions_mut().insert(Arc::clone(&holder));
+    let service = hyper::service::service_fn(move |request: Request<Incoming>| {
         let under_way = activity.begin(request.version());
-        answer(router.clone(), request, under_way)
+        answer(router.clone(), request, Arc::clone(&holder), under_way)
     });
     let builder = builder();
     let connection = builder.serve_connection(TokioIo::new(io), service);
@@ -80,7 +79,7 @@ pub(super) async fn serve<I>(
     }
     loop {
         tokio::select! {
-            ended = connection.as_mut() => {
+            ended = bounds.holder.turns.drive(connection.as_mut()) => {
                 if let Err(error) = ended {
                     tracing::debug!(error, "a connection ended");
                 }
@@ -122,18 +121,17 @@ fn builder() -> Builder<TokioExecutor> {
 
 async fn answer(
     router: Router,
-    request: Request<Incoming>,
+    mut request: Request<Incoming>,
+    holder: Arc<OpenConnection>,
     under_way: UnderWay,
 ) -> Result<Response, Infallible> {
-    let is_taken_away = request
-        .extensions()
-        .get::<Arc<OpenConnection>>()
-        .is_some_and(|holder| holder.taken_away.is_cancelled());
-    if is_taken_away {
+    if holder.taken_away.is_cancelled() {
         // On HTTP/2, a hundred more requests may have been read already.
         return Ok(StatusCode::SERVICE_UNAVAILABLE.into_response());
     }
+    request.extensions_mut().insert(Arc::clone(&holder));
     let response = router.oneshot(request.map(Body::new)).await?;
+    holder.turns.answered(response.extensions().get());
     let memory = response.extensions().get::<Arc<Share>>().cloned();
     Ok(response.map(|body| Body::new(PartwiseBody::new(body, under_way, memory))))
 }

@@ -2,6 +2,7 @@
 //!
 //! - `accept`: the accept loop; `slots`: how many connections there may be, in all and from one source.
 //! - `connection`: one connection, HTTP/1.1 or HTTP/2; `activity`: how long it may be idle.
+//! - `turns`: which connection is served next.
 //! - `linger`: reading on after a refusal.
 //! - `tls`: certificates, and reloading them.
 //! - `origin`: pages of other hosts that may call this one.
@@ -18,6 +19,7 @@ mod linger;
 mod origin;
 mod slots;
 mod tls;
+mod turns;
 
 pub(crate) use accept::{bind, run};
 pub(crate) use answers::{Answers, COMPRESSED_FROM, weighed};

@@ -21,6 +21,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::connection::Bounds;
+use super::turns::{self, Turns};
 use crate::problem::{Kind, Problem};
 
 /// Reserved connections for probes, beyond the others.
@@ -43,12 +44,13 @@ pub(crate) struct OpenConnection {
     has_good_key: AtomicBool,
     /// Cancelled when another one needs the slot.
     pub(super) taken_away: CancellationToken,
+    pub(super) turns: Turns,
 }
 
 impl OpenConnection {
-    fn new(source: String) -> Arc<Self> {
+    fn new(source: String, turns: Turns) -> Arc<Self> {
         let (has_good_key, taken_away) = (AtomicBool::new(false), CancellationToken::new());
-        Arc::new(Self { source, since: Instant::now(), has_good_key, taken_away })
+        Arc::new(Self { source, since: Instant::now(), has_good_key, taken_away, turns })
     }
 
     fn is_strange(&self) -> bool {
@@ -75,6 +77,7 @@ pub(super) struct Slots {
     /// Connections in the reserved slots, the oldest first.
     kept: Mutex<VecDeque<Arc<OpenConnection>>>,
     probes: Router,
+    turns: Shares,
 }
 
 /// The slot of a connection, until this is dropped.
@@ -94,6 +97,7 @@ impl Slots {
             router,
             kept: Mutex::default(),
             probes,
+            turns: turns::places(),
         }
     }
 
@@ -126,7 +130,7 @@ impl Slots {
     /// A slot for a connection from this address: a usual one, or else a reserved one.
     pub(super) async fn slot(&self, from: IpAddr) -> Slot {
         let source = source(from);
-        let holder = OpenConnection::new(source.clone());
+        let holder = OpenConnection::new(source.clone(), Turns::new(&self.turns));
         if let Some(share) = self.usual(&source).await {
             self.note(&holder);
             let others = Some((self.usual.clone(), source));
