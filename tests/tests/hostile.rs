@@ -78,6 +78,7 @@ const MEMORY_MIB: u64 = 1024;
 static ALONE: Mutex<()> = Mutex::new(());
 
 #[test]
+#[ignore = "measures response times: `cargo xtask test` runs it alone"]
 fn all_attacks_at_once_leave_the_neighbour_its_time() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let seconds = std::env::var("HOSTILE_SECONDS").ok().and_then(|text| text.parse().ok());

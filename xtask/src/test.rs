@@ -15,7 +15,7 @@ use crate::{cluster, peers, plugins};
 pub(crate) struct Arguments {
     #[command(subcommand)]
     only: Option<Only>,
-    /// Also what is slow and seldom changes its answer: lints of benchmarks, documentation, licences, the template of an instrument, reproducible components.
+    /// Also what is slow and seldom changes its answer: long simulations, lints of benchmarks, documentation, licences, the template of an instrument, reproducible components.
     #[arg(long)]
     all: bool,
 }
@@ -49,6 +49,9 @@ pub(crate) const SELECTION: [&str; 4] = ["--workspace", "--lib", "--bins", "--te
 
 /// Tests that take minutes but little CPU time, because they wait for the limits that stop attacks.
 const THOSE_THAT_WAIT: [&str; 1] = ["no_attack_reaches_another_tenant_or_the_host"];
+
+/// A test that measures response times, so nothing else may run beside it.
+const ALL_ATTACKS: &str = "all_attacks_at_once_leave_the_neighbour_its_time";
 
 pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     match &arguments.only {
@@ -97,6 +100,7 @@ pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Res
         let others = working(repository);
         waiting.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).and(others)
     })?;
+    part("all attacks at once", || ignored(repository, &[ALL_ATTACKS]))?;
     part("chart in Kubernetes", || in_kubernetes(repository, if arguments.all { "" } else { "not long" }))?;
     if arguments.all {
         slow_checks(repository)?;
@@ -220,12 +224,15 @@ fn all_attacks_at_once(repository: &Path, seconds: u64) -> anyhow::Result<()> {
     ]))?;
     run(linted(repository, "test")?
         .args(SELECTION)
-        .args(["all_attacks_at_once_leave_the_neighbour_its_time", "--", "--exact", "--nocapture"])
+        .args([ALL_ATTACKS, "--", "--ignored", "--exact", "--nocapture"])
         .env("HOSTILE_SECONDS", seconds.to_string())
         .env("INQUISITOR_TEST_BINARY", plugins::target_dir(repository).join("release/inquisitor")))
 }
 
 fn slow_checks(repository: &Path) -> anyhow::Result<()> {
+    part("long simulations", || {
+        ignored(repository, &["coverage::the_interval_holds_the_truth_in_long_records_too"])
+    })?;
     part("lints of benchmarks", || {
         run(cargo(repository).args(["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]))
     })?;

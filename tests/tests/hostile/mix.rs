@@ -44,7 +44,8 @@ pub(crate) fn attack(seconds: u64) -> String {
     let most = Mutex::new((0, [""; AT_ONCE]));
     let goes_on = || !is_over.load(Ordering::Relaxed);
     let goes_on = &goes_on;
-    let mut stalls = Vec::new();
+    // The neighbour's longest wait, with the attacks that ran when it ended.
+    let mut longest = (Duration::ZERO, [""; AT_ONCE]);
     let usual_hook = std::panic::take_hook();
     // Another test checks the result of each attack. Here it does not matter, so hide the panics.
     std::panic::set_hook(Box::new(|_| {}));
@@ -79,13 +80,11 @@ pub(crate) fn attack(seconds: u64) -> String {
             });
         }
         let end = Instant::now() + Duration::from_secs(seconds);
-        let mut began = (Instant::now(), [""; AT_ONCE]);
+        let mut began = Instant::now();
         let is_early = || {
-            if began.0.elapsed() > SHORT_RUN / 4 {
-                stalls.push(format!("{:.1?} under {:?}", began.0.elapsed(), began.1));
-            }
-            began = (Instant::now(), *under_way.lock().unwrap());
-            began.0 < end
+            longest = longest.max((began.elapsed(), *under_way.lock().unwrap()));
+            began = Instant::now();
+            began < end
         };
         let waited = catch_unwind(AssertUnwindSafe(|| waits(&host, is_early)));
         is_over.store(true, Ordering::Relaxed);
@@ -106,9 +105,8 @@ pub(crate) fn attack(seconds: u64) -> String {
         (most.into_inner().unwrap(), std::fs::read_to_string("/proc/loadavg").unwrap());
     let told = format!(
         "{} attacks in {seconds} s; {count} inquiries of the neighbour: median {median:.1?}, 99th of 100 {worst:.1?}; without attacks \
-         {before:.1?} before and {after:.1?} after; the host took {most} of {MEMORY_MIB} MiB, under {when:?}; load {load}{}",
-        done.into_inner(),
-        stalls.join("\n")
+         {before:.1?} before and {after:.1?} after; the host took {most} of {MEMORY_MIB} MiB, under {when:?}; longest wait: {longest:.1?}; load {load}",
+        done.into_inner()
     );
     host.has_no_defect();
     assert!(most < MEMORY_MIB, "the kernel would have ended the host: {told}");

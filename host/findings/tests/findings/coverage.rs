@@ -89,14 +89,14 @@ fn covers(plan: &Plan, ids: &[&str], readings: usize, trouble: Trouble, seed: u6
 }
 
 /// The rows of the table for one kind of trouble.
-fn rows(trouble: Trouble, name: &str) -> String {
+fn rows(trouble: Trouble, name: &str, lengths: &[usize]) -> String {
     let ids = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"];
     let mut rows = String::new();
     for count in [1, 2, 3, 5, 10] {
         let ids = &ids[..count];
         let plan = if trouble == Trouble::SharedReference { calibrated(ids) } else { plan(ids) };
         write!(rows, "| {name} | {count} |").unwrap();
-        for readings in [1, 10, 100, 1000] {
+        for &readings in lengths {
             let outcomes: Vec<bool> =
                 (0..TRIALS).filter_map(|seed| covers(&plan, ids, readings, trouble, seed)).collect();
             let stated = outcomes.len() as f64;
@@ -122,12 +122,22 @@ fn rows(trouble: Trouble, name: &str) -> String {
     rows
 }
 
+fn table(lengths: &[usize]) -> String {
+    std::thread::scope(|scope| {
+        let all = Trouble::ALL.map(|(trouble, name)| scope.spawn(move || rows(trouble, name, lengths)));
+        all.map(|rows| rows.join().unwrap()).concat()
+    })
+}
+
 #[test]
 fn an_interval_of_95_percent_holds_the_truth_that_often() {
-    let rows = std::thread::scope(|scope| {
-        let all = Trouble::ALL.map(|(trouble, name)| scope.spawn(move || rows(trouble, name)));
-        all.map(|rows| rows.join().unwrap()).concat()
-    });
+    table(&[1, 10, 100]);
+}
+
+#[test]
+#[ignore = "computes for minutes: `cargo xtask test --all` runs it"]
+fn the_interval_holds_the_truth_in_long_records_too() {
+    let rows = table(&[1, 10, 100, 1000]);
     let head = "| | instruments | 1 reading | 10 | 100 | 1,000 |\n|---|--:|--:|--:|--:|--:|\n";
     // The last digits depend on the machine's cosine, so the table is written but not compared.
     crate::common::readme::write_table("coverage", &format!("{head}{rows}"));

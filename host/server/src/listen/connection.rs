@@ -125,6 +125,7 @@ async fn answer(
     holder: Arc<OpenConnection>,
     under_way: UnderWay,
 ) -> Result<Response, Infallible> {
+    holder.turns.begin_request().await;
     if holder.taken_away.is_cancelled() {
         // On HTTP/2, a hundred more requests may have been read already.
         return Ok(StatusCode::SERVICE_UNAVAILABLE.into_response());

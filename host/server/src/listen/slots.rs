@@ -130,7 +130,7 @@ impl Slots {
     /// A slot for a connection from this address: a usual one, or else a reserved one.
     pub(super) async fn slot(&self, from: IpAddr) -> Slot {
         let source = source(from);
-        let holder = OpenConnection::new(source.clone(), Turns::new(&self.turns));
+        let holder = OpenConnection::new(source.clone(), Turns::new(&self.turns, &source));
         if let Some(share) = self.usual(&source).await {
             self.note(&holder);
             let others = Some((self.usual.clone(), source));

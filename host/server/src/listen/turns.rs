@@ -1,10 +1,12 @@
 //! Shares the async threads among those who send requests: each tenant has its turn, and all strangers together have one.
+//! Until a connection has its first answer, nobody knows whose it is. It then takes the turns of the address that it comes from.
 //!
 //! Without turns, every connection that has work stands in the scheduler's queue. A client with a thousand busy connections
 //! has a thousand places there, and each step of another tenant's inquiry waits behind them all. With turns, only a few
 //! connections stand in that queue. The others are not read meanwhile, so waiting takes no memory.
 
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
 
@@ -25,13 +27,24 @@ pub(super) fn places() -> Shares {
 /// The turns of one connection.
 pub(super) struct Turns {
     places: Shares,
-    /// Who got the last answer. `None` for an operator and before the first answer: a probe waits for nobody.
+    /// Whose turns it takes. `None` for an operator, who waits for nobody.
     sender: Mutex<Option<String>>,
+    /// Whether a request has begun in the current turn.
+    is_used: AtomicBool,
 }
 
 impl Turns {
-    pub(super) fn new(places: &Shares) -> Self {
-        Self { places: places.clone(), sender: Mutex::default() }
+    pub(super) fn new(places: &Shares, source: &str) -> Self {
+        let sender = Mutex::new(Some(format!("from {source}")));
+        Self { places: places.clone(), sender, is_used: AtomicBool::new(false) }
+    }
+
+    /// A turn is for one request, however many the client has sent ahead.
+    pub(super) async fn begin_request(&self) {
+        if self.is_used.load(Ordering::Relaxed) {
+            tokio::task::yield_now().await;
+        }
+        self.is_used.store(true, Ordering::Relaxed);
     }
 
     /// From now on the connection takes the turns of this principal, or those of strangers.
@@ -48,6 +61,7 @@ impl Turns {
                 let _place = self.places.wait(Some(&sender), 1).await;
                 tokio::task::yield_now().await;
             }
+            self.is_used.store(false, Ordering::Relaxed);
             match futures::poll!(connection.as_mut()) {
                 Poll::Ready(ended) => return ended,
                 Poll::Pending => futures::pending!(),
@@ -59,7 +73,7 @@ impl Turns {
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
-    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::sync::atomic::AtomicUsize;
 
     use inquisitor_engine::gating::Role;
 
@@ -69,7 +83,7 @@ mod tests {
     async fn a_tenant_does_not_wait_behind_every_busy_connection_of_strangers() {
         let (places, served) = (Shares::new(4), Arc::new(AtomicUsize::new(0)));
         for _ in 0..1000 {
-            let (turns, served) = (Turns::new(&places), served.clone());
+            let (turns, served) = (Turns::new(&places, "::1"), served.clone());
             turns.answered(None);
             let always_busy = std::future::poll_fn(move |context| {
                 served.fetch_add(1, Ordering::Relaxed);
@@ -78,7 +92,7 @@ mod tests {
             });
             tokio::spawn(async move { turns.drive(std::pin::pin!(always_busy)).await });
         }
-        let turns = Turns::new(&places);
+        let turns = Turns::new(&places, "::1");
         let tenant = Some("pharma".to_owned());
         turns.answered(Some(&Principal {
             key: "k".into(),
