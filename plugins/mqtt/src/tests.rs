@@ -154,3 +154,9 @@ fn it_does_not_stop_at_the_first_topic_of_a_wildcard() {
         Bench::<Mqtt>::new().parameters(json!({ "address": ADDRESS, "topics": topics, "stop_after": 1 }));
     assert!(bench.open().err().unwrap().to_string().contains("list them one by one"));
 }
+
+#[test]
+fn a_word_for_an_overload_is_passed_on_as_one() {
+    let observation = bench(level(), publish("tank/level", "Over range", false)).observe(json!({})).unwrap();
+    assert_eq!(observation.readings()[0].value.as_f64(), Some(9.9e37));
+}

@@ -75,13 +75,33 @@ impl Instrument for Scpi {
                 }
             }
         }
-        meter.check_errors()?;
+        if let Err(error) = meter.check_errors() {
+            return overloads(&observation, error, context);
+        }
         self.meter = Some(meter);
         match missing {
             Some(why) if observation.is_empty() => Err(Error::failed(why)),
             _ => Ok(observation),
         }
     }
+}
+
+/// The overloads of an observation about which the meter reports an error. Many meters report one with each overload.
+///
+/// # Errors
+/// That error, if there is no overload.
+fn overloads(observation: &Observation, error: Error, context: &Context) -> Result<Observation, Error> {
+    let mut overloads = context.observation();
+    for reading in
+        observation.readings().iter().filter(|one| one.value.as_f64().map(f64::abs) == Some(9.9e37))
+    {
+        overloads.push(reading.clone())?;
+    }
+    if overloads.is_empty() {
+        return Err(error);
+    }
+    log::warn!("only the overloads are kept: {error}");
+    Ok(overloads)
 }
 
 /// The readings in an answer: one number, or several separated by commas.

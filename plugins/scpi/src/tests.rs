@@ -220,6 +220,10 @@ fn wrong_parameters_say_what_to_write() {
 fn an_overload_is_passed_on() {
     let observation = bench(&[("MEAS:VOLT:DC?", "-9.90000000E+37\n")]).observe(json!({})).unwrap();
     assert_eq!(observation.readings()[0].value.as_f64(), Some(-9.9e37));
+    // The second line is read as the entry of the error queue.
+    let with_error = bench(&[("MEAS:VOLT:DC?", "9.9E37\n-231,\"Data questionable\"\n")]);
+    assert_eq!(with_error.observe(json!({})).unwrap().readings()[0].value.as_f64(), Some(9.9e37));
+    assert!(with_error.logs().iter().any(|line| line.message.contains("only the overloads")));
 }
 
 #[test]

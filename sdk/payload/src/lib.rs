@@ -40,11 +40,12 @@ impl Place<'_> {
     /// # Errors
     /// If there is nothing at a place, or something of the wrong type.
     pub fn read(&self, document: &Json) -> Result<Reading, String> {
-        let value = value(at(document, self.value)?).map_err(|why| format!("`{}` {why}", self.value))?;
+        let mut value = value(at(document, self.value)?).map_err(|why| format!("`{}` {why}", self.value))?;
         // Texts such as `1,83` and `1.83 m` are for people, and are not numbers in metres.
         if let (Value::Text(text), Some(unit)) = (&value, self.unit.filter(|unit| *unit != "1")) {
             let start: String = text.chars().take(100).collect();
-            return Err(format!("`{}` is `{start}`, which is no number in {unit}", self.value));
+            let no_number = || format!("`{}` is `{start}`, which is no number in {unit}", self.value);
+            value = overload(&start).ok_or_else(no_number)?.into();
         }
         let mut reading = Reading::of(self.quantity, value);
         reading.uncertainty = self
@@ -76,6 +77,15 @@ fn at<'a>(document: &'a Json, pointer: &str) -> Result<&'a Json, String> {
         Some(_) => format!("there is nothing at `{pointer}`"),
         None => format!("`{pointer}` is no JSON Pointer; write `/{pointer}`"),
     })
+}
+
+/// The number that tells a host of an overload (SCPI-1999, volume 1, 7.2.1.4), for the words that devices show then.
+fn overload(text: &str) -> Option<f64> {
+    match text.replace([' ', '_', '-'], "").to_ascii_uppercase().as_str() {
+        "OVERRANGE" | "OVERLOAD" | "OVERFLOW" | "OVER" | "OL" | "HI" => Some(9.9e37),
+        "UNDERRANGE" | "UNDERFLOW" | "UNDER" | "LO" => Some(-9.9e37),
+        _ => None,
+    }
 }
 
 /// Many devices send numbers as text, so texts are parsed.
