@@ -502,6 +502,11 @@ impl Journal for Conductor {
         let (inquiry, step) = (inquiry.to_owned(), number("step", step)?);
         Ok(self.read(move |store| read::pushed(store, &inquiry, step)).await?)
     }
+
+    async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {
+        let inquiry = inquiry.to_owned();
+        Ok(self.read(move |store| read::behind(store, &inquiry)).await?)
+    }
 }
 
 #[cfg(test)]

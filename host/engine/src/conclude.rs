@@ -3,10 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::{ReportInput, StepOutcome};
 use inquisitor_runtime::outcome::Failure;
 use tokio::sync::mpsc;
@@ -26,21 +25,6 @@ type Report = (String, Vec<u8>);
 const MAX_INLINE_REPORT_BYTES: usize = 32 << 10;
 
 impl Engine {
-    /// A sentence for the finding, if pushed rows were acknowledged and a step failed to read them. They might refute it.
-    async fn unread_rows(&self, inquiry: &Inquiry) -> Result<Option<String>, EngineError> {
-        if matches!(inquiry.plan.substrate, Some(Substrate::Push { .. })) {
-            for (position, step) in inquiry.plan.steps.iter().enumerate() {
-                if !self.journal.pushed(&inquiry.id, position).await?.is_empty() {
-                    return Ok(Some(format!(
-                        "The step `{}` could not read the last rows that were pushed.",
-                        step.name
-                    )));
-                }
-            }
-        }
-        Ok(None)
-    }
-
     /// Draw the finding from the records, write the reports, and conclude. `history` is what the driver kept of them; it is read
     /// from the journal where there is none. Returns what came between, where the inquiry did not conclude.
     pub(crate) async fn conclude(
@@ -86,25 +70,17 @@ impl Engine {
                 Box::new(self.history(&inquiry, is_continuous).await?)
             }
         };
-        let unread = self.unread_rows(&inquiry).await?;
+        let occasion = self.occasion(&inquiry, true).await?;
         let checkpoint = self.journal.checkpoint().await?;
         let outcomes = outcomes(&inquiry);
         let (id, submitted, plan) = (inquiry.id.clone(), inquiry.submitted, inquiry.plan.clone());
-        let now = self.clock.now();
         // One at a time: all reports together may be larger than the memory of this host.
         let (rendered, reports) = mpsc::channel::<Report>(1);
         let held = (room, running.clone());
         let draw = move |stop: &AtomicBool| {
             // Held until the thread is done, also where nobody waits for it any more: its memory is taken so long.
             let _held = held;
-            let mut finding = history.conclude(&plan, now, stop)?;
-            match unread {
-                Some(reason) if finding.verdict == Verdict::Verified => {
-                    finding.verdict = Verdict::Inconclusive;
-                    finding.reasons.insert(0, reason);
-                }
-                other => finding.remarks.extend(other),
-            }
+            let finding = history.conclude(&plan, occasion, stop)?;
             let input = ReportInput {
                 inquiry: &id,
                 plan: &plan,

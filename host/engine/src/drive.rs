@@ -10,6 +10,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use crate::Engine;
+use crate::data::listening_interval;
 use crate::error::EngineError;
 use crate::events::{Ending, Event, Observer};
 use crate::gating::Origin;
@@ -21,8 +22,12 @@ use crate::run::{Run, Signals, Stop};
 use crate::standing::Standing;
 use crate::suspects::Suspects;
 
-/// The longest time for the last round over pushed rows. Nothing else stops that round.
+/// The longest time for the last rounds over pushed rows or messages. Nothing else stops those rounds.
 const LAST_ROUND: Duration = Duration::from_secs(60);
+/// The same for rows that the host must ask for. Without them, the end of the record is a gap like any other.
+const LAST_LOOK: Duration = Duration::from_secs(10);
+/// Most last rounds of a step. It needs more than one if the rows that wait are too many for one.
+const LAST_ROUNDS: usize = 5;
 
 /// How an inquiry is driven, and the tokens that stop it.
 #[derive(Debug, Clone, Default)]
@@ -63,13 +68,19 @@ impl Run<'_> {
                 std::mem::take(&mut self.calls).cancel();
                 let _ends_calls = self.calls.clone().drop_guard();
                 self.signals = self.signals.while_ending();
-                match tokio::time::timeout(LAST_ROUND, self.read_last_rows(standing)).await {
+                let is_pushed = matches!(
+                    self.inquiry.plan.substrate,
+                    Some(Substrate::Push { .. } | Substrate::Stream { .. })
+                );
+                let patience = if is_pushed { LAST_ROUND } else { LAST_LOOK };
+                match tokio::time::timeout(patience, self.read_last_rows(standing)).await {
                     Ok(Ok(None)) => self.wind_up(standing).await,
                     Ok(stopped) => stopped,
+                    Err(_) if !is_pushed => self.wind_up(standing).await,
                     // A finding that has not seen all rows could confirm what they refute.
                     Err(_) => Ok(Some(Stop::NoFinding {
                         message: format!(
-                            "the instruments did not read the last pushed rows within {} s",
+                            "the instruments did not read the last rows within {} s",
                             LAST_ROUND.as_secs()
                         ),
                     })),
@@ -79,29 +90,40 @@ impl Run<'_> {
         }
     }
 
-    /// Run one more round over pushed rows. They were acknowledged, so the finding must see them.
+    /// Read the rows that came after the last round. The finding must see them.
     async fn read_last_rows(&self, standing: &mut Standing) -> Result<Option<Stop>, EngineError> {
         let plan = &self.inquiry.plan;
-        if !matches!(plan.substrate, Some(Substrate::Push { .. })) {
+        let has_rows = |step: &PlannedStep| match plan.substrate {
+            None | Some(Substrate::Brought { .. } | Substrate::Synthetic { .. }) => false,
+            Some(Substrate::Stream { .. }) => listening_interval(plan, step).is_some(),
+            Some(_) => plan.probe_interval(step).is_some(),
+        };
+        let mut readers: Vec<usize> =
+            (0..plan.steps.len()).filter(|step| has_rows(&plan.steps[*step])).collect();
+        if readers.is_empty() {
             return Ok(None);
         }
-        // From here on the journal refuses rows, also if the inquiry ends because its time is over.
-        let end = Command::Cancel { inquiry: self.inquiry.id.clone(), at: now() };
-        self.engine.accept("refusing further rows", end).await?;
+        if matches!(plan.substrate, Some(Substrate::Push { .. })) {
+            // From here on the journal refuses rows, also if the inquiry ends because its time is over.
+            let end = Command::Cancel { inquiry: self.inquiry.id.clone(), at: now() };
+            self.engine.accept("refusing further rows", end).await?;
+        }
         // From the journal: rounds that were under way may have been leased or recorded.
         *standing = Standing::new(&self.engine.load(&self.inquiry.id).await?, HistoryLocation::Stored);
-        let mut rounds = Vec::new();
-        for (position, step) in plan.steps.iter().enumerate() {
-            if plan.probe_interval(step).is_some() && standing.missing_need(step).is_none() {
-                let turn = standing.turn(position);
+        for _ in 0..LAST_ROUNDS {
+            readers.retain(|step| standing.missing_need(&plan.steps[*step]).is_none());
+            let mut rounds = Vec::new();
+            for position in readers {
+                let (step, turn) = (&plan.steps[position], standing.turn(position));
                 let round = if standing.done.contains_key(&position) { turn.round + 1 } else { 0 };
                 rounds.push(self.step(position, round, turn, standing.state(step), Some(i64::MIN)));
             }
-        }
-        let mut rounds = futures::stream::iter(rounds).buffer_unordered(self.workers());
-        while let Some(ran) = rounds.next().await {
-            let Some(mut ran) = ran? else { return Ok(Some(Stop::HandedBack)) };
-            standing.note(&plan.steps[ran.position], &mut ran);
+            let mut rounds = futures::stream::iter(rounds).buffer_unordered(self.workers());
+            while let Some(ran) = rounds.next().await {
+                let Some(mut ran) = ran? else { return Ok(Some(Stop::HandedBack)) };
+                standing.note(&plan.steps[ran.position], &mut ran);
+            }
+            readers = self.engine.journal.behind(&self.inquiry.id).await?;
         }
         Ok(None)
     }

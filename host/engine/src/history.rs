@@ -1,13 +1,14 @@
 //! What a finding is drawn from: the readings of the steps that count, of as many rounds as the inquiry keeps.
 
 use std::collections::hash_map::Entry;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::{Clock, Memory, StepFailure};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_runtime::shares::Share;
 
 use crate::Engine;
@@ -28,6 +29,8 @@ pub(crate) struct Round {
     number: u32,
     /// The readings, or why there are none.
     outcome: Result<Observed, String>,
+    /// Whether it failed in a way that another attempt does not mend.
+    is_broken: bool,
 }
 
 impl Round {
@@ -45,6 +48,17 @@ pub(crate) enum Added {
     InJournal,
 }
 
+/// The moment for which a finding is drawn.
+#[derive(Default)]
+pub(crate) struct Occasion {
+    /// Nanoseconds since the Unix epoch.
+    now: i64,
+    /// Whether it is the last finding.
+    has_ended: bool,
+    /// Positions of the steps that failed to read pushed rows, and have not caught up with them.
+    behind: Vec<usize>,
+}
+
 /// Rounds that are kept, each step's oldest first.
 pub(crate) struct History {
     /// Step and number of each round in `observed`.
@@ -52,6 +66,10 @@ pub(crate) struct History {
     /// Their readings. A list of its own, because the finding is drawn from a slice.
     observed: Vec<Observed>,
     failed: Vec<(usize, u32, String)>,
+    /// Steps that had a broken round.
+    broken: BTreeSet<usize>,
+    /// For each step, the time of the latest forgotten round that had readings.
+    forgotten: BTreeMap<usize, i64>,
     /// How many of the rounds in `observed` have each time.
     times: HashMap<i64, usize>,
     /// How many rounds of each step are kept.
@@ -80,6 +98,8 @@ impl History {
             rounds: Vec::new(),
             observed: Vec::new(),
             failed: Vec::new(),
+            broken: BTreeSet::new(),
+            forgotten: BTreeMap::new(),
             times: HashMap::new(),
             kept: BTreeMap::new(),
             depth,
@@ -94,9 +114,11 @@ impl History {
 
     /// Take over the summary of an earlier driver if it covers more time.
     fn remember(&mut self, memory: &Memory) {
+        let lost = &self.memory.lost | &memory.lost;
         if memory.settled() > self.memory.settled() {
             self.memory = memory.clone();
         }
+        self.memory.lost = lost;
     }
 
     /// The summary for the next record; `None` if the journal already has it.
@@ -105,7 +127,8 @@ impl History {
     }
 
     pub(crate) fn push(&mut self, round: Round) {
-        let Round { position, number, outcome } = round;
+        let Round { position, number, outcome, is_broken } = round;
+        self.broken.extend(is_broken.then_some(position));
         match outcome {
             Ok(observed) => {
                 // A file that did not change is read again and again: that is one observation.
@@ -185,8 +208,11 @@ impl History {
     }
 
     fn forget(&mut self, index: usize) {
-        self.rounds.remove(index);
+        let (position, _) = self.rounds.remove(index);
         let forgotten = self.observed.remove(index);
+        if !forgotten.observation.is_empty() {
+            self.forgotten.insert(position, forgotten.time);
+        }
         self.memory_of_readings -= forgotten.observation.memory();
         if let Entry::Occupied(mut of_time) = self.times.entry(forgotten.time) {
             *of_time.get_mut() -= 1;
@@ -205,11 +231,16 @@ impl History {
         &self.observed
     }
 
-    /// The finding at the time `now`, in nanoseconds since the Unix epoch; `None` if `stop` was set. Takes seconds for a million
-    /// readings, so do not call it on an async thread.
-    pub(crate) fn conclude(&mut self, plan: &Plan, now: i64, stop: &AtomicBool) -> Option<Finding> {
+    /// The finding; `None` if `stop` was set. Takes seconds for a million readings, so do not call it on an async thread.
+    pub(crate) fn conclude(
+        &mut self,
+        plan: &Plan,
+        Occasion { now, has_ended, behind }: Occasion,
+        stop: &AtomicBool,
+    ) -> Option<Finding> {
+        self.note_unjudged(plan, &behind);
         let failures = self.failures(plan);
-        let running = self.since.map(|since| (Clock { since, now }, &self.memory));
+        let running = self.since.map(|since| (Clock { since, now, has_ended }, &self.memory));
         let (finding, next) =
             inquisitor_findings::conclude_unless(stop, plan, &self.observed, &failures, running)?;
         let Some(since) = self.since else { return Some(finding) };
@@ -230,6 +261,27 @@ impl History {
             self.is_news = true;
         }
         Some(finding)
+    }
+
+    /// Tell the summary about data that reached the host and that no finding can see. Files and services are read again in the
+    /// next round. Pushed rows and messages are read only once.
+    fn note_unjudged(&mut self, plan: &Plan, behind: &[usize]) {
+        let instrument = |position: &usize| {
+            let step = plan.steps.get(*position).filter(|step| counts(step))?;
+            step.action.instrument().map(str::to_owned)
+        };
+        let settled = self.memory.settled();
+        let too_early =
+            self.forgotten.iter().filter(|(_, time)| Some(**time) > settled).map(|(step, _)| step);
+        let lost: Vec<String> = match plan.substrate {
+            Some(Substrate::Push { .. }) => too_early.filter_map(instrument).collect(),
+            Some(Substrate::Stream { .. }) => too_early.chain(&self.broken).filter_map(instrument).collect(),
+            _ => Vec::new(),
+        };
+        for instrument in lost {
+            self.is_news |= self.memory.lost.insert(instrument);
+        }
+        self.memory.behind = behind.iter().filter_map(instrument).collect();
     }
 
     /// One failure for each step with failed rounds. If the step has several rounds, the message says how many failed.
@@ -313,6 +365,15 @@ impl Engine {
         }
     }
 
+    /// The present moment, for a finding of this inquiry.
+    pub(crate) async fn occasion(&self, inquiry: &Inquiry, has_ended: bool) -> Result<Occasion, EngineError> {
+        let behind = match inquiry.plan.substrate {
+            Some(Substrate::Push { .. }) => self.journal.behind(&inquiry.id).await?,
+            _ => Vec::new(),
+        };
+        Ok(Occasion { now: self.clock.now(), has_ended, behind })
+    }
+
     /// Read the history of an inquiry from the journal.
     pub(crate) async fn history(
         &self,
@@ -377,7 +438,8 @@ impl Engine {
             time: record.data_written.map_or(record.started, |written| written.min(record.started)),
             observation,
         });
-        Ok(Round { position, number, outcome })
+        let is_broken = matches!(&record.result, StepResult::Failed(failure) if !failure.is_transient());
+        Ok(Round { position, number, outcome, is_broken })
     }
 }
 
@@ -391,20 +453,7 @@ mod tests {
     const READING: usize = 256;
 
     fn history(depth: usize) -> History {
-        History {
-            rounds: Vec::new(),
-            observed: Vec::new(),
-            failed: Vec::new(),
-            times: HashMap::new(),
-            kept: BTreeMap::new(),
-            depth,
-            memory_of_readings: 0,
-            kept_with: 0,
-            since: None,
-            memory: Memory::default(),
-            is_news: false,
-            _share: None,
-        }
+        History { depth, ..History::new(&crate::testing::plan("", ""), None) }
     }
 
     fn round(position: usize, number: u32, time: i64, readings: usize) -> Round {
@@ -419,11 +468,11 @@ mod tests {
         };
         let observation = Observation { readings: Vec::new(), series: vec![series] };
         let observed = Observed { instrument: "i".into(), step: "s".into(), time, observation };
-        Round { position, number, outcome: Ok(observed) }
+        Round { position, number, outcome: Ok(observed), is_broken: false }
     }
 
     fn failed(position: usize, number: u32) -> Round {
-        Round { position, number, outcome: Err("gone".into()) }
+        Round { position, number, outcome: Err("gone".into()), is_broken: false }
     }
 
     #[test]
@@ -478,8 +527,26 @@ mod tests {
                 history.push(round(0, number, now, 1));
                 history.push(if number < back { failed(1, number) } else { round(1, number, now, 2) });
                 assert!(history.memory.settled().unwrap_or(0) >= now - 16 * SECOND, "{back} {number}");
-                history.conclude(&plan, now, &AtomicBool::new(false)).unwrap();
+                history
+                    .conclude(&plan, Occasion { now, ..Occasion::default() }, &AtomicBool::new(false))
+                    .unwrap();
             }
         }
+    }
+
+    #[test]
+    fn pushed_rows_that_are_forgotten_before_the_summary_has_them_are_lost_for_every_later_driver() {
+        let mut plan = crate::testing::plan(", probeInterval: 1s", "");
+        let step = plan.steps.iter().position(counts).unwrap();
+        let mut history = history(100);
+        history.push(round(step, 0, 1, MAX_KEPT / READING));
+        history.push(round(step, 1, 2, 1));
+        history.note_unjudged(&plan, &[]);
+        assert_eq!(history.news(), None, "other data are read again");
+        plan.substrate = Some(Substrate::Push { parameters: Default::default() });
+        history.note_unjudged(&plan, &[]);
+        let mut later = History::new(&plan, None);
+        later.remember(&history.news().unwrap());
+        assert_eq!(later.memory.lost.len(), 1);
     }
 }

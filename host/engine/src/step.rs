@@ -7,6 +7,7 @@ use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_runtime::outcome::Failure;
 
 use crate::attempt::Attempt;
+use crate::data::listening_interval;
 use crate::error::EngineError;
 use crate::events::Event;
 use crate::history::Added;
@@ -156,7 +157,9 @@ impl Run<'_> {
     fn may_connect(&self, step: &PlannedStep) -> bool {
         let plan = &self.inquiry.plan;
         let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
-        !plan.capabilities.tcp.is_empty() || instrument.is_some_and(|own| !own.capabilities.tcp.is_empty())
+        listening_interval(plan, step).is_some()
+            || !plan.capabilities.tcp.is_empty()
+            || instrument.is_some_and(|own| !own.capabilities.tcp.is_empty())
     }
 
     fn executor<'p>(&'p self, place: &'p Place) -> &'p str {

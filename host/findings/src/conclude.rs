@@ -100,7 +100,7 @@ fn draw(
     let estimator = Estimator { table: &table, calibrations: &calibrations, arbitration: &plan.arbitration };
     let (estimated, mut undetermined) = estimate_all(plan, &estimator, &units, &judged);
     undetermined.extend(missing(plan, &table, failures));
-    let (mut believed, belief_note) = believe(plan, &estimator, &judged, &estimated, clock);
+    let (mut believed, belief_note) = believe(plan, &estimator, &judged, &estimated, clock, memory);
     let tests = analysis::run_all(plan, &table, &units, &groups, &estimated);
     let derived = derived::calculate(plan, &table, &groups, &estimated, stop);
     let evidence =
@@ -265,6 +265,7 @@ fn believe(
     judged: &Judged,
     estimated: &[Estimated],
     clock: Option<Clock>,
+    memory: &Memory,
 ) -> (Option<Believed>, Option<String>) {
     let Some(belief) = &plan.belief else { return (None, None) };
     let one = estimated.iter().find(|one| one.estimate.quantity == belief.quantity);
@@ -302,6 +303,7 @@ fn believe(
     believed.withheld = unknown_accuracy()
         .or_else(|| arbitration::too_few(&plan.arbitration, &belief.quantity, ids.len().max(seen.len())))
         .or_else(silent)
+        .or_else(|| ids.iter().filter(|_| is_asserted).find_map(|id| memory.unjudged(id)))
         .or_else(contradicted);
     if believed.withheld.is_some() {
         believed.finding.decision = None;

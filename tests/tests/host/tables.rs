@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
 use inquisitor_tests::peers::{Peer, free_port, installed, postgres, start, wait_for};
+use inquisitor_tests::server::Server;
 use inquisitor_tests::{fixture, inquisitor, run_manifest};
 use serde_json::{Value, json};
 
@@ -260,6 +261,45 @@ fn messages_of_a_nats_server_are_rows() {
     ] {
         let told = refusal(folder.path(), &stream(&url, parameters));
         assert!(told.contains(why), "{told}");
+    }
+}
+
+#[test]
+fn a_continuous_inquiry_hears_every_message_or_confirms_nothing() {
+    let Some((_broker, port)) = mosquitto() else { return };
+    let address = format!("127.0.0.1:{port}");
+    let host = Server::start();
+    host.run(["tenant", "set", "default", "--allow-tcp", &address]);
+    let ask = |method: &str, path: &str, body: &str| {
+        let answer = host.ask(method, &format!("/v1/inquiries{path}"), body.as_bytes());
+        answer.map_or(Value::Null, |body| serde_json::from_slice(&body).unwrap())
+    };
+    for (topic, message, verdict) in
+        [("a", "2", "VERIFIED"), ("b", "99", "FALSIFIED"), ("c", "OVER", "INCONCLUSIVE")]
+    {
+        let types = json!({ "received": "timestamp", "value": "number" });
+        let parameters = json!({ "topics": [topic], "window": "1ms", "types": types });
+        let mut manifest = manifest(
+            &json!({ "type": "stream", "url": format!("mqtt://{address}"), "parameters": parameters }),
+        );
+        manifest["instruments"][0]["probeInterval"] = json!("300ms");
+        manifest["instruments"][0]["parameters"] = json!({ "value": "value", "quantity": "level", "unit": "m", "time": "received", "accuracy": 0.01 });
+        manifest["requirements"] =
+            json!([{ "id": "low", "quantity": "level", "unit": "m", "max": 50, "max_gap": "1h" }]);
+        let id = ask("POST", "", &manifest.to_string())["id"].as_str().unwrap().to_owned();
+        let round = || ask("GET", &format!("/{id}"), "")["step_details"][0]["round"].as_u64().unwrap_or(0);
+        // Each message is published once, long after the window.
+        for message in ["1.01", "1.02", "1.01", message, ""] {
+            let before = round();
+            host.until("two more rounds", || (round() >= before + 2).then_some(()));
+            if !message.is_empty() {
+                publish(&address, false, topic, message);
+            }
+        }
+        ask("POST", &format!("/{id}/cancel"), "");
+        host.until("the end", || (ask("GET", &format!("/{id}"), "")["status"] != "running").then_some(()));
+        let finding = ask("GET", &format!("/{id}/findings"), "");
+        assert_eq!(finding["finding"]["verdict"], verdict, "{finding:#}");
     }
 }
 

@@ -258,11 +258,6 @@ impl Conductor {
         self.read_few(|store| read::last_entries(store, id, before, limit.min(FEW_ROWS)))
     }
 
-    /// The plan of an inquiry; `None` if there is no such inquiry.
-    pub async fn plan(&self, id: &str) -> Result<Option<Plan>> {
-        self.plan_into(id, |plan| plan).await
-    }
-
     /// Reads the plan of an inquiry and converts it with `make`, both on one blocking thread.
     pub async fn plan_into<T: Send + 'static>(
         &self,

@@ -178,7 +178,7 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
             let asked = steps::Lease { step, round, attempt, term: progress.term, at: *at };
             steps::lease(rows, inquiry, &asked, executor)
         }
-        Change::Record { .. } => steps::record(rows, change),
+        Change::Record { .. } => steps::record(rows, change, progress.format),
         Change::Update { inquiry, finding, at, .. } => ending::update(rows, inquiry, finding, *at),
         Change::CloseRounds { inquiry, .. } => close_rounds(rows, inquiry),
         Change::Cancel { inquiry, at } => ending::cancel(rows, inquiry, *at),

@@ -179,6 +179,12 @@ pub(crate) fn pushed(store: &StateStore, id: &str, step: u32) -> Result<Vec<Vec<
     Ok(rows.into_iter().map(|(_, pushed)| pushed).collect())
 }
 
+/// The steps that failed to read pushed rows, and have not caught up.
+pub(crate) fn behind(store: &StateStore, id: &str) -> Result<Vec<usize>> {
+    let row: Option<PushCursorRow> = View::new(store)?.row(Table::PushCursor, id.as_bytes())?;
+    Ok(row.into_iter().flat_map(|row| row.behind.into_keys()).map(|step| step as usize).collect())
+}
+
 /// A finding as it is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredFinding {

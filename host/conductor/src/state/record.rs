@@ -1,5 +1,7 @@
 //! The rows of the applied state that are not plain JSON: small, typed, in postcard.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use inquisitor_engine::journal::{BlobDigest, InlineReports, InquiryId};
 use serde::{Deserialize, Serialize};
@@ -155,6 +157,9 @@ pub(crate) struct PushCursorRow {
     /// For each step that reads them: its position, the first number that it has not read, and the end of what its current
     /// round reads, exclusive.
     pub(crate) steps: Vec<(u32, u64, u64)>,
+    /// For each step that failed to read rows: the number that it must reach to have caught up.
+    #[serde(deserialize_with = "last_if_there", skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) behind: BTreeMap<u32, u64>,
 }
 
 /// The gathered entries of an inquiry, and how far the ledger has them. They are numbered from 0.
@@ -259,7 +264,8 @@ mod tests {
             encode(&TenantRow { created: 1, description: "x".into(), policy: bytes(b"{}") }).unwrap(),
             encode(&step).unwrap(),
             encode(&record).unwrap(),
-            encode(&PushCursorRow { next: 3, unread: 70, steps: vec![(1, 0, 2)] }).unwrap(),
+            encode(&PushCursorRow { next: 3, unread: 70, steps: vec![(1, 0, 2)], behind: BTreeMap::new() })
+                .unwrap(),
             encode(&GatheredRow {
                 oldest: 1,
                 before: 2,

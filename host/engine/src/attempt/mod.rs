@@ -156,7 +156,7 @@ impl Engine {
         let patience = self.attempt_limit(attempt, &self.limits(inquiry));
         self.wait_for_breaker(instrument, &of, patience).await?;
         // Fetch before taking a place: an API may be slow.
-        let wanted = if call.parameters.is_some() { Wanted::Rows } else { Wanted::Access };
+        let wanted = if call.parameters.is_some() { Wanted::Rows(attempt.round) } else { Wanted::Access };
         let fetched = self.fetch(inquiry, (&attempt.step.name, attempt.deaths), wanted, patience).await?;
         let _room = match fetched {
             Some(_) => None,

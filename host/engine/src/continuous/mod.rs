@@ -329,11 +329,11 @@ impl Engine {
             Some(history) => history,
             None => Box::new(self.history(stored.as_ref().unwrap_or(inquiry), true).await?),
         };
-        let now = self.clock.now();
+        let occasion = self.occasion(inquiry, false).await?;
         let draw = move |stop: &AtomicBool| {
             // Held until the thread is done, also if nobody waits for it any more: its memory is taken so long.
             let _held = held;
-            let finding = history.conclude(&plan, now, stop);
+            let finding = history.conclude(&plan, occasion, stop);
             (history, finding)
         };
         let (history, finding) = self.draw(draw, stop.cancelled()).await?;

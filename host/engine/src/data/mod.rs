@@ -35,6 +35,7 @@ use crate::secrets::{Resolver, strike_failure};
 use crate::seed::seed;
 
 pub use self::kept::of_tenant;
+pub(crate) use self::stream::listening_interval;
 
 /// Most tables that are fetched or read at once, and how many each tenant may always have. Each may take 1 GiB of the disk for its rows,
 /// so a host with little room has fewer places.
@@ -67,7 +68,8 @@ pub(crate) struct Fetched {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wanted {
-    Rows,
+    /// The rows for this round.
+    Rows(u32),
     /// Only a check that the data can be had. It does not wait for a broker's messages.
     Access,
 }
@@ -76,6 +78,7 @@ pub(crate) enum Wanted {
 pub(crate) struct Answers {
     places: Shares,
     versions: api::Versions,
+    listeners: Arc<stream::Listeners>,
 }
 
 impl Default for Answers {
@@ -84,7 +87,11 @@ impl Default for Answers {
         let disk = tempfile::env::temp_dir().ancestors().find_map(|folder| Folder::open(folder).ok());
         let room = disk.map_or(u64::MAX, |disk| disk.room_for_large_data());
         let places = usize::try_from(room / ROOM_OF_PLACE).unwrap_or(PLACES).clamp(2 * LEAST, PLACES);
-        Self { places: Shares::with_least(places, LEAST), versions: api::Versions::default() }
+        Self {
+            places: Shares::with_least(places, LEAST),
+            versions: api::Versions::default(),
+            listeners: Arc::default(),
+        }
     }
 }
 
@@ -92,6 +99,7 @@ impl Answers {
     /// Forget the answers that are kept for an inquiry.
     pub(crate) fn forget(&self, inquiry: &str) {
         self.versions.forget(inquiry);
+        self.listeners.close(inquiry);
     }
 }
 
@@ -132,7 +140,7 @@ impl Engine {
                     }
                 }
                 Substrate::Stream { .. } => {
-                    self.listen(inquiry, (url, authority), &parameters, wanted, patience).await
+                    self.listen((inquiry, step), (url, authority), &parameters, wanted, patience).await
                 }
                 _ => self.answers(inquiry, url, authority, &parameters, &mut secrets).await,
             }

@@ -26,7 +26,7 @@ impl Rows {
         Ok(Self { file: file.into(), chunk: Vec::with_capacity(CHUNK), written: 0 })
     }
 
-    /// Append a row, which must end with a line break.
+    /// Append rows. Each ends with a line break.
     pub(super) async fn push(&mut self, row: &[u8]) -> Result<(), Failure> {
         self.chunk.extend_from_slice(row);
         if self.chunk.len() < CHUNK {

@@ -92,4 +92,10 @@ pub trait Journal: Send + Sync {
         let _ = (inquiry, step);
         Ok(Vec::new())
     }
+
+    /// Positions of the steps that failed to read pushed rows, and have not caught up with them.
+    async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {
+        let _ = inquiry;
+        Ok(Vec::new())
+    }
 }

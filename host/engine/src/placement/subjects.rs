@@ -4,7 +4,6 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use inquisitor_manifest::plan::memory_of;
 use tokio::sync::OnceCell;
 
 use super::Lost;
@@ -56,13 +55,12 @@ impl InquiryCache {
 }
 
 async fn read(journal: &dyn Journal, id: &str) -> Result<(Arc<Inquiry>, usize), Lost> {
-    match journal.inquiry(id).await {
-        Ok(Some(mut inquiry)) => {
+    match tokio::try_join!(journal.inquiry(id), journal.outline(id)) {
+        Ok((Some(mut inquiry), Some(outline))) => {
             inquiry.steps.clear();
-            let memory = serde_json::to_vec(&inquiry.plan).map_or(0, |plan| memory_of(&plan));
-            Ok((Arc::new(inquiry), memory))
+            Ok((Arc::new(inquiry), outline.plan_memory))
         }
-        Ok(None) => Err(Lost::new(format!("the inquiry {id} is not known there"))),
+        Ok(_) => Err(Lost::new(format!("the inquiry {id} is not known there"))),
         Err(error) => Err(Lost::new(error.to_string())),
     }
 }
@@ -94,6 +92,8 @@ impl State {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_manifest::plan::memory_of;
+
     use super::*;
     use crate::testing::{MemoryJournal, plan};
 

@@ -1,7 +1,8 @@
 //! What is known of one subject over time, and how it enters the summary of a period.
 
 use super::limits::Limits;
-use super::tally::{Sample, Tally};
+use super::sample::Sample;
+use super::tally::Tally;
 use crate::dissent::{self, Dissent};
 use crate::finding::BudgetLine;
 use crate::reading::is_overload;

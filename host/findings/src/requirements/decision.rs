@@ -2,7 +2,8 @@
 
 use super::course::Course;
 use super::limits::{Limits, SideLimits};
-use super::tally::{self, BETTER, MEASURED, Sample, Spell, Tally, WORSE, standardized};
+use super::sample::{BETTER, MEASURED, Sample, WORSE};
+use super::tally::{self, Spell, Tally, standardized};
 use crate::answer::{self, LIMIT_DIGITS};
 use crate::coverage::{self, factor};
 use crate::dissent;
@@ -57,6 +58,7 @@ pub(super) fn conclude(
         && tally.possibly_true == 0
         && tally.late == 0
         && tally.ahead.is_none()
+        && tally.backdated.is_none()
         && tally.ambiguous.is_none()
         && dissent::are_outvoted(&tally.dissenters, course.max_faulty)
     {
@@ -138,6 +140,12 @@ pub(super) fn conclude(
     if let Some(time) = tally.ahead {
         reasons.push(format!(
             "a reading near or beyond the limits came before its time, {}: is a clock ahead?",
+            format::time(time)
+        ));
+    }
+    if let Some(time) = tally.backdated {
+        reasons.push(format!(
+            "a new reading near or beyond the limits is dated before the inquiry, {}: was a clock set back?",
             format::time(time)
         ));
     }

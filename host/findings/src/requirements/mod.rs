@@ -21,7 +21,11 @@
 
 mod course;
 mod decision;
+mod kinetic;
 mod limits;
+mod memory;
+mod roughness;
+mod sample;
 mod tally;
 mod untimely;
 
@@ -29,16 +33,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::{Axiom, Requirement, SETTLING_ROUNDS, Subject};
-use serde::{Deserialize, Serialize};
 
 use self::course::{Course, Period, Step};
 use self::decision::{conclude, unseen};
 use self::limits::Limits;
-use self::tally::{Sample, Tally};
+pub use self::memory::{Clock, Memory};
+use self::sample::Sample;
+use self::tally::Tally;
 use self::untimely::Judging;
 use crate::arbitration::{self, Quorum};
 use crate::axioms::{Judged, refutes};
-use crate::belief::Departures;
 use crate::dissent::{self, AllowedError, Dissent, has_near};
 use crate::estimate::Estimator;
 use crate::finding::{Decision, RequirementFinding};
@@ -47,52 +51,6 @@ use crate::trace::{LONGEST_GAP, Point, SAME_MOMENT, Trace, rounded, rounding_of_
 
 /// The name under which the consensus is a subject.
 const CONSENSUS: &str = "consensus";
-
-/// The time of a running inquiry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Clock {
-    /// When it began, nanoseconds since the Unix epoch.
-    pub since: i64,
-    /// The current time, nanoseconds since the Unix epoch.
-    pub now: i64,
-}
-
-/// What a running inquiry remembers of readings that it no longer keeps.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-pub struct Memory {
-    /// The summaries cover the time up to here, nanoseconds since the Unix epoch; `None` for a new memory.
-    settled: Option<i64>,
-    /// Instrument → when its latest call began that was judged. If a later call brings a reading of settled time, that
-    /// is late.
-    #[serde(default)]
-    called: BTreeMap<String, i64>,
-    /// Requirement → subject → its course.
-    courses: BTreeMap<String, BTreeMap<String, Tally>>,
-    /// Quantity → the unit that its courses are in.
-    units: BTreeMap<String, String>,
-    /// Instrument → the time of its latest reading.
-    heard: BTreeMap<String, i64>,
-    /// When the belief was in another state than the asserted one.
-    #[serde(default)]
-    pub(crate) departures: Departures,
-}
-
-impl Memory {
-    /// The time up to which the memory covers the record, nanoseconds since the Unix epoch; `None` for a new memory.
-    pub fn settled(&self) -> Option<i64> {
-        self.settled
-    }
-
-    /// The unit in which a quantity is remembered.
-    pub(crate) fn unit(&self, quantity: &str) -> Option<&str> {
-        self.units.get(quantity).map(String::as_str)
-    }
-
-    /// When an instrument gave its latest reading; `None` if none is remembered.
-    pub(crate) fn heard(&self, instrument: &str) -> Option<i64> {
-        self.heard.get(instrument).copied()
-    }
-}
 
 pub(crate) struct Evidence<'t, 'a> {
     pub(crate) plan: &'t Plan,
@@ -105,28 +63,7 @@ pub(crate) struct Evidence<'t, 'a> {
 
 /// Judge every requirement; returns what a running inquiry should remember.
 pub(crate) fn judge(evidence: &Evidence<'_, '_>, memory: &Memory) -> (Vec<RequirementFinding>, Memory) {
-    let mut next = Memory {
-        settled: memory.settled.max(evidence.settled()),
-        called: memory.called.clone(),
-        courses: BTreeMap::new(),
-        units: memory.units.clone(),
-        heard: memory.heard.clone(),
-        departures: memory.departures.clone(),
-    };
-    let table = evidence.table;
-    for (quantity, unit) in table.quantities.iter().zip(evidence.units) {
-        let Some(unit) = unit else { continue };
-        next.units.entry((*quantity).to_owned()).or_insert_with(|| (*unit).to_owned());
-    }
-    for (instrument, latest) in table.instruments.iter().zip(table.latest()) {
-        let Some(latest) = latest.max(memory.heard(instrument)) else { continue };
-        next.heard.insert((*instrument).to_owned(), latest);
-    }
-    for (observed, instrument) in &table.sources {
-        let called =
-            next.called.entry(table.instruments[*instrument as usize].to_owned()).or_insert(i64::MIN);
-        *called = observed.time.max(*called);
-    }
+    let mut next = memory.after(evidence.plan, evidence.table, evidence.units, evidence.settled());
     let none = BTreeMap::new();
     let findings = evidence
         .plan
@@ -212,7 +149,13 @@ impl Evidence<'_, '_> {
         settled: Option<i64>,
         known: &BTreeMap<String, Tally>,
     ) -> (RequirementFinding, BTreeMap<String, Tally>) {
-        let ids = measuring(self.plan, self.table, &asked.quantity, &asked.instruments);
+        let mut ids = measuring(self.plan, self.table, &asked.quantity, &asked.instruments);
+        let earlier = memory.witnesses.get(&asked.quantity).filter(|_| asked.instruments.is_empty());
+        for id in earlier.into_iter().flatten() {
+            if !ids.contains(&self.table.witness(&asked.quantity, id)) {
+                ids.push(id);
+            }
+        }
         let number = self.table.quantity_named(&asked.quantity);
         let unit = number.and_then(|number| self.units[number as usize]);
         let unit = unit.or(memory.unit(&asked.quantity)).or(asked.unit.as_deref()).unwrap_or("1");
@@ -286,15 +229,24 @@ impl Evidence<'_, '_> {
                 course.summarize(&limits, period, before(name), &self.table.instruments);
             for trace in seen.iter().filter(is_its) {
                 let judging = Judging { plan: self.plan, table: self.table, trace, limits: &limits, period };
-                let late = judging.late(&memory.called, &memory.heard);
+                let late = judging.late(&memory.called, &memory.heard)
+                    + judging.late_excluded(self.judged, &course, &memory.called);
                 kept.late += late;
                 tally.late += late;
                 let ahead = self.clock.and_then(|_| judging.ahead(asked.until));
                 tally.ahead = tally.ahead.or(ahead);
                 // A reading that is a little ahead is judged when its time has come. Others may be forgotten before.
-                kept.ahead = kept.ahead.or(ahead.filter(|time| time.abs_diff(until) > trace.max_gap));
+                kept.ahead = kept.ahead.or(ahead.filter(|time| time.abs_diff(until) > judging.slack()));
+                kept.backdated = kept.backdated.or_else(|| judging.backdated(self.clock?.since));
+                tally.backdated = kept.backdated;
             }
-            finding.subjects.push(conclude(name, &limits, unit, &course, &tally));
+            let mut answer = conclude(name, &limits, unit, &course, &tally);
+            let witnesses = if name == CONSENSUS { ids.as_slice() } else { std::slice::from_ref(&name) };
+            if let Some(why) = witnesses.iter().find_map(|id| memory.unjudged(id)) {
+                answer.decision = answer.decision.max(Decision::Undecided);
+                answer.reasons.push(why);
+            }
+            finding.subjects.push(answer);
             courses.insert(name.to_owned(), kept);
         };
         let too_few = arbitration::too_few(&self.plan.arbitration, &asked.quantity, ids.len());
@@ -360,7 +312,7 @@ impl Evidence<'_, '_> {
         };
         let from = asked.from.or(since).unwrap_or(0);
         let until = match (asked.until, self.clock) {
-            (Some(until), Some(clock)) => until.min(clock.now),
+            (Some(until), Some(clock)) if !clock.has_ended => until.min(clock.now),
             (until, _) => until.or(now).unwrap_or(from),
         };
         (from, until.max(from))

@@ -5,45 +5,15 @@
 //! and to the better. The shift is the same for the whole record, as the error is. For permitted durations, the worse
 //! course crosses a limit as early and comes back as late as the readings allow, and the better one the other way round.
 
-use std::collections::{BTreeMap, VecDeque};
-
 use serde::{Deserialize, Serialize};
 
-use super::limits::{KineticLimit, Limits, SideLimits};
+use super::kinetic::Kinetic;
+use super::limits::{Limits, SideLimits};
+use super::roughness::Roughness;
+use super::sample::{BETTER, SHIFTS, Sample, WORSE, seconds};
 use crate::dissent::Dissenters;
 use crate::finding::{Excursion, Gap, MAX_STRETCHES};
-use crate::numeric;
 use crate::trace::rounded;
-
-/// Buckets that divide the window of a mean kinetic temperature: five minutes each for a day.
-const BUCKETS: u64 = 288;
-
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(super) struct Sample {
-    /// Nanoseconds since the Unix epoch.
-    pub(super) time: i64,
-    pub(super) value: f64,
-    pub(super) uncertainty: f64,
-    /// `None` if they are infinite.
-    pub(super) degrees_of_freedom: Option<f64>,
-}
-
-impl Sample {
-    pub(super) fn dof(&self) -> f64 {
-        self.degrees_of_freedom.unwrap_or(f64::INFINITY)
-    }
-
-    /// The value at `time` on the straight line from this sample to a later one.
-    pub(super) fn towards(&self, to: &Self, time: i64) -> Self {
-        let share = seconds(self.time.abs_diff(time)) / seconds(self.time.abs_diff(to.time));
-        Self {
-            time,
-            value: self.value + share * (to.value - self.value),
-            uncertainty: self.uncertainty.max(to.uncertainty),
-            degrees_of_freedom: self.degrees_of_freedom,
-        }
-    }
-}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Tally {
@@ -70,6 +40,9 @@ pub(super) struct Tally {
     /// The time of a sample beyond the limits that came before its time.
     #[serde(default)]
     pub(super) ahead: Option<i64>,
+    /// The time of a sample beyond the limits from a clock that was set back to before the inquiry.
+    #[serde(default)]
+    pub(super) backdated: Option<i64>,
     /// Whether one of the samples that may be true is an overload.
     #[serde(default)]
     pub(super) has_overload: bool,
@@ -107,62 +80,6 @@ const BETWEEN_STEPS: f64 = 2.2;
 const SHOWN: f64 = 0.65;
 /// The lower quartile of the magnitudes of second differences, for normal errors of standard deviation 1.
 const QUARTILE: f64 = 0.3186 * 2.449_489_742_783_178;
-
-/// A histogram of the magnitudes of second differences, in classes of a quarter of an octave. It is enough to know
-/// their quartile.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-struct Roughness(BTreeMap<i16, u64>);
-
-impl Roughness {
-    /// Classes per octave. Zero falls into the lowest class.
-    const CLASSES: f64 = 4.0;
-    const MOST: usize = 100;
-
-    fn add(&mut self, difference: f64) {
-        // Within the exponents of a double.
-        #[allow(clippy::cast_possible_truncation)]
-        let class = (Self::CLASSES * difference.abs().max(f64::MIN_POSITIVE).log2()).round() as i16;
-        *self.0.entry(class).or_default() += 1;
-        if self.0.len() > Self::MOST
-            && let Some((_, smallest)) = self.0.pop_first()
-            && let Some(mut next) = self.0.first_entry()
-        {
-            *next.get_mut() += smallest;
-        }
-    }
-
-    fn count(&self) -> u64 {
-        self.0.values().sum()
-    }
-
-    /// The lower quartile of the magnitudes. If there are fewer than `least`, the others count as zero.
-    fn quartile(&self, least: u64) -> f64 {
-        let missing = least.saturating_sub(self.count());
-        let mut left = self.count().max(least).div_ceil(4);
-        if missing >= left {
-            return 0.0;
-        }
-        left -= missing;
-        let class = self.0.iter().find(|(_, times)| {
-            let is_reached = **times >= left;
-            left = left.saturating_sub(**times);
-            is_reached
-        });
-        class.map_or(0.0, |(class, _)| Self::magnitude(*class))
-    }
-
-    /// The root of the mean square. Larger magnitudes count as `most`.
-    fn root_mean_square(&self, most: f64) -> f64 {
-        let count = |times: u64| numeric::count(usize::try_from(times).unwrap_or(usize::MAX));
-        let squares =
-            self.0.iter().map(|(class, times)| count(*times) * Self::magnitude(*class).min(most).powi(2));
-        (numeric::sum(squares) / count(self.count().max(1))).sqrt()
-    }
-
-    fn magnitude(class: i16) -> f64 {
-        (f64::from(class) / Self::CLASSES).exp2()
-    }
-}
 
 /// The worst stretches, and the number of all.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -239,31 +156,6 @@ pub(super) struct Spell {
     current: u64,
 }
 
-/// Mean of the kinetic activity over a moving window.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct Kinetic {
-    buckets: VecDeque<Bucket>,
-    /// The largest mean over a whole window: better, as measured, worse.
-    worst: [f64; 3],
-    /// Beginning of the record.
-    since: i64,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-struct Bucket {
-    number: i64,
-    /// Seconds that were seen.
-    seconds: f64,
-    /// Activity times seconds.
-    sums: [f64; 3],
-}
-
-/// Positions of the three courses.
-pub(super) const BETTER: usize = 0;
-pub(super) const MEASURED: usize = 1;
-pub(super) const WORSE: usize = 2;
-const SHIFTS: [f64; 3] = [-1.0, 0.0, 1.0];
-
 impl Tally {
     pub(super) fn new(limits: &Limits, from: i64) -> Self {
         let side = |side: &SideLimits| Side {
@@ -278,7 +170,6 @@ impl Tally {
             open: None,
             spells: vec![[Spell::default(); 3]; side.spells.len()],
         };
-        let kinetic = Kinetic { buckets: VecDeque::new(), worst: [0.0; 3], since: from };
         Self {
             until: from,
             last: None,
@@ -293,10 +184,11 @@ impl Tally {
             possibly_true: 0,
             late: 0,
             ahead: None,
+            backdated: None,
             has_overload: false,
             ambiguous: None,
             sides: limits.sides.iter().map(side).collect(),
-            kinetic: vec![kinetic; limits.kinetic.len()],
+            kinetic: vec![Kinetic::new(from); limits.kinetic.len()],
             dissenters: Dissenters::new(),
             rounding: 0.0,
             roughness: Roughness::default(),
@@ -538,79 +430,6 @@ impl Side {
     }
 }
 
-impl Kinetic {
-    fn segment(&mut self, limits: &Limits, of: KineticLimit, guard: f64, from: Sample, to: Sample) {
-        let size = i64::try_from((of.window / BUCKETS).max(1)).unwrap_or(i64::MAX);
-        let whole = seconds(from.time.abs_diff(to.time));
-        let value = |time: i64, shift: f64| {
-            let share = if whole > 0.0 { seconds(from.time.abs_diff(time)) / whole } else { 0.0 };
-            let at = |sample: Sample| sample.value + shift * guard * sample.uncertainty;
-            at(from) + share * (at(to) - at(from))
-        };
-        let mut start = from.time;
-        // On a straight line the hottest window lies at one of the ends. The middle is skipped, as it may be centuries
-        // long.
-        let ends = of.window.saturating_add_signed(size);
-        while start < to.time {
-            if start.abs_diff(from.time) > ends && start.abs_diff(to.time) > ends.saturating_add_signed(size)
-            {
-                start = to.time.saturating_sub_unsigned(ends);
-            }
-            let number = start.div_euclid(size);
-            let end = (number.saturating_add(1)).saturating_mul(size).min(to.time);
-            let length = seconds(start.abs_diff(end));
-            let middle = start.midpoint(end);
-            let mut sums = [0.0; 3];
-            for (sum, shift) in sums.iter_mut().zip(SHIFTS) {
-                // Simpson's rule.
-                let activity = |time| limits.activity(value(time, shift));
-                *sum = length * (activity(start) + 4.0 * activity(middle) + activity(end)) / 6.0;
-            }
-            self.add(number, length, sums, of.window, size);
-            start = end;
-        }
-    }
-
-    fn add(&mut self, number: i64, length: f64, sums: [f64; 3], window: u64, size: i64) {
-        if let Some(last) = self.buckets.back().filter(|last| last.number != number) {
-            let end = last.number.saturating_add(1).saturating_mul(size);
-            if self.since.abs_diff(end) >= window {
-                let mean = self.mean(window);
-                self.worst = std::array::from_fn(|i| self.worst[i].max(mean[i]));
-            }
-        }
-        match self.buckets.back_mut() {
-            Some(last) if last.number == number => {
-                last.seconds += length;
-                last.sums.iter_mut().zip(sums).for_each(|(sum, more)| *sum += more);
-            }
-            _ => self.buckets.push_back(Bucket { number, seconds: length, sums }),
-        }
-        let oldest = number.saturating_sub_unsigned(BUCKETS - 1);
-        while self.buckets.front().is_some_and(|first| first.number < oldest) {
-            self.buckets.pop_front();
-        }
-    }
-
-    /// The mean over the time that was seen. For the better course, unseen time of the window, or time before the
-    /// record, counts as infinitely cold, so that it never helps to show a violation.
-    fn mean(&self, window: u64) -> [f64; 3] {
-        let seen: f64 = self.buckets.iter().map(|bucket| bucket.seconds).sum();
-        let whole = seconds(window);
-        let sum = |course: usize| self.buckets.iter().map(|bucket| bucket.sums[course]).sum::<f64>();
-        [sum(BETTER) / seen.max(whole), sum(MEASURED) / seen, sum(WORSE) / seen]
-    }
-
-    /// The largest mean activity over a window, or over the whole record if that is shorter; `None` without samples.
-    pub(super) fn highest(&self, window: u64) -> Option<[f64; 3]> {
-        if self.buckets.is_empty() {
-            return None;
-        }
-        let mean = self.mean(window);
-        Some([0, 1, 2].map(|i| self.worst[i].max(mean[i])))
-    }
-}
-
 /// The part of a straight line from `a` to `b` that lies above zero, as shares of its length.
 fn above(a: f64, b: f64) -> Option<(f64, f64)> {
     match (a > 0.0, b > 0.0) {
@@ -628,12 +447,6 @@ pub(super) fn standardized(distance: f64, uncertainty: f64) -> f64 {
         false if distance > 0.0 => f64::INFINITY,
         false => f64::NEG_INFINITY,
     }
-}
-
-fn seconds(nanoseconds: u64) -> f64 {
-    #[allow(clippy::cast_precision_loss)]
-    let nanoseconds = nanoseconds as f64;
-    nanoseconds / 1e9
 }
 
 /// A share of a length of time, in nanoseconds.

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 
-use super::course::Period;
+use super::course::{Course, Period};
 use super::limits::Limits;
+use crate::axioms::Judged;
 use crate::table::Table;
 use crate::trace::{Point, Trace};
 
@@ -71,5 +72,52 @@ impl Judging<'_, '_> {
         later
             .find(|point| (from..=until).contains(&self.table.heard(point.row)) && is_doubtful(point))
             .map(|point| point.time)
+    }
+
+    /// As [`Self::late`], for excluded readings of the course that may be true.
+    pub(super) fn late_excluded(
+        &self,
+        judged: &Judged,
+        course: &Course,
+        called: &BTreeMap<String, i64>,
+    ) -> usize {
+        let Some(settled) = self.period.known_until.filter(|_| !course.contradicting.is_empty()) else {
+            return 0;
+        };
+        let called = called.get(self.table.instruments[self.trace.instrument as usize]).copied();
+        // Moment → whether all its excluded readings are from new calls.
+        let mut is_new = BTreeMap::new();
+        for (row, _) in
+            judged.excluded().filter(|(row, _)| self.table.instrument(*row) == self.trace.instrument)
+        {
+            *is_new.entry(self.table.time[row as usize]).or_insert(true) &=
+                Some(self.table.observed(row).time) > called;
+        }
+        let past = self.period.from..=self.period.until.min(settled);
+        let is_late = |time: &i64| past.contains(time) && is_new.get(time) == Some(&true);
+        course.contradicting.iter().filter(|(time, _, may_be_true)| *may_be_true && is_late(time)).count()
+    }
+
+    /// Nanoseconds that a reading may be ahead, and still be judged before its round is forgotten. Settling takes up to half
+    /// of the history, and the summary may lag by another third.
+    pub(super) fn slack(&self) -> u64 {
+        let planned = self.plan.instruments.get(self.table.instruments[self.trace.instrument as usize]);
+        let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(u64::MAX);
+        self.trace.max_gap.min(interval.saturating_mul(self.plan.execution.history.into()) / 8)
+    }
+
+    /// The time of a doubtful reading that is dated before the period and before `since`, and that came after readings which
+    /// are not. A device that restarts may count from 1970 again.
+    pub(super) fn backdated(&self, since: i64) -> Option<i64> {
+        let (points, is_doubtful) = (&self.trace.points, self.doubt());
+        let (before, after) =
+            points.split_at(points.partition_point(|point| point.time < since.min(self.period.from)));
+        let first_call =
+            |points: &[Point]| points.iter().map(|point| self.table.observed(point.row).time).min();
+        let later = first_call(after)?.saturating_add(1).max(self.period.from)..=self.period.until;
+        let is_backdated = |moment: &&[Point]| {
+            first_call(moment).is_some_and(|call| later.contains(&call)) && moment.iter().any(&is_doubtful)
+        };
+        before.chunk_by(|a, b| a.time == b.time).find(is_backdated).map(|moment| moment[0].time)
     }
 }

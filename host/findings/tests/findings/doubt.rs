@@ -90,7 +90,7 @@ fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec
         series.times.drain(..first);
         series.values.drain(..first);
         let now = *series.times.last().unwrap();
-        let clock = Clock { since: START, now };
+        let clock = Clock { since: START, now, has_ended: false };
         let (finding, next) = conclude_running(plan, &[of_series("a", series)], &[], clock, &memory);
         // The journal keeps it as JSON.
         memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
@@ -110,7 +110,7 @@ fn a_row_of_the_future_counts_for_nothing_and_hides_no_silence() {
         let called = *series.times.last().unwrap();
         *series.times.last_mut().unwrap() += ahead;
         let observed = [Observed { time: called, ..of_series("a", series) }];
-        let clock = Clock { since: START, now: called + HOUR / 2 };
+        let clock = Clock { since: START, now: called + HOUR / 2, has_ended: false };
         let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Memory::default());
         assert_eq!(finding.instruments[0].excluded, excluded);
         assert_eq!(finding.silent.len(), 1, "{ahead}");
@@ -266,7 +266,7 @@ fn a_doubtful_reading_that_comes_after_its_time_or_before_it_confirms_nothing() 
     plan.requirements =
         vec![Requirement { of: Some(Subject::EachInstrument), max_gap, ..strict_consensus() }];
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
-    let clock = Clock { since: START, now: steady(5.0).times[90] };
+    let clock = Clock { since: START, now: steady(5.0).times[90], has_ended: false };
     // Most of the time was judged while nothing had come.
     let (_, memory) = conclude_running(&plan, &[], &[], clock, &Memory::default());
     for (at, why) in [(10, "came after that time"), (95, "came before its time")] {

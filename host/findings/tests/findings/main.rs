@@ -13,6 +13,7 @@ mod derived;
 mod dissent;
 mod doubt;
 mod finding;
+mod forgetting;
 mod hidden;
 mod nist;
 mod reference;

@@ -106,7 +106,7 @@ fn what_a_running_inquiry_forgets_stays_in_its_summary() {
         let kept: Vec<i64> = ((round - 29).max(0)..=round).collect();
         let values: Vec<f64> = kept.iter().map(|i| if (60..120).contains(i) { 12.0 } else { 5.0 }).collect();
         let minutes: Vec<f64> = kept.iter().map(|i| *i as f64).collect();
-        let clock = Clock { since: START, now: START + round * MINUTE };
+        let clock = Clock { since: START, now: START + round * MINUTE, has_ended: false };
         let (finding, next) =
             conclude_running(&plan, &[of_series("a", at(&minutes, &values))], &[], clock, &memory);
         memory = next;
@@ -142,7 +142,7 @@ fn the_answer_does_not_change_while_a_round_is_under_way() {
             meter("b", rounds(1), 0.01, 5.0),
             meter("c", rounds(2), 0.02, 5.1),
         ];
-        let clock = Clock { since: START, now: START + 5 * MINUTE + 2 * SECOND };
+        let clock = Clock { since: START, now: START + 5 * MINUTE + 2 * SECOND, has_ended: false };
         let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Memory::default());
         assert_eq!(finding.verdict, Verdict::Verified, "{asked}: {:?}", finding.reasons);
     }
@@ -155,7 +155,7 @@ fn silence_is_news_and_leaves_a_running_requirement_undecided() {
     plan.instruments.get_mut("supply").unwrap().probe_interval = Some(10 * SECOND.unsigned_abs());
     let observed = [of_series("supply", at(&[0.0, 0.5, 1.0], &[5.0; 3]))];
     let at_second = |now: i64| {
-        let clock = Clock { since: START, now: START + now * SECOND };
+        let clock = Clock { since: START, now: START + now * SECOND, has_ended: false };
         conclude_running(&plan, &observed, &[], clock, &Memory::default()).0
     };
     assert_eq!(at_second(70).verdict, Verdict::Verified);
@@ -188,7 +188,7 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
             series.times = kept.clone().map(|round| START + round * INTERVAL).collect();
             of_series(id, series)
         });
-        let clock = Clock { since: START, now: START + round * INTERVAL };
+        let clock = Clock { since: START, now: START + round * INTERVAL, has_ended: false };
         let (finding, next) = conclude_running(&plan, &observed, &[], clock, &memory);
         memory = next;
         last = Some(finding);
@@ -259,7 +259,8 @@ fn what_comes_late_is_not_passed_over() {
                 ..of_series("a", at(&[5.5, 6.0], &[12.0, 12.0]))
             });
         }
-        let (finding, next) = conclude_running(&plan, &observed, &[], Clock { since: START, now }, &memory);
+        let (finding, next) =
+            conclude_running(&plan, &observed, &[], Clock { since: START, now, has_ended: false }, &memory);
         (memory, verdict) = (next, Some(finding.verdict));
         if round == 49 {
             assert_eq!(verdict, Some(Verdict::Verified));
@@ -290,7 +291,7 @@ fn a_permitted_excursion_that_is_read_again_in_each_round_stays_permitted() {
                 kept.push(Observed { time: now, ..of_series(id, at(&minutes, &values)) });
             }
             kept.drain(..kept.len().saturating_sub(24));
-            let clock = Clock { since: START, now };
+            let clock = Clock { since: START, now, has_ended: false };
             let (finding, next) = conclude_running(&plan, &kept, &[], clock, &memory);
             memory = next;
             assert_eq!(finding.verdict, Verdict::Verified, "{of:?} {round}: {:?}", only(&finding).subjects);
@@ -522,7 +523,8 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
             at(&seconds.iter().map(|s| *s as f64 / 60.0).collect::<Vec<_>>(), &vec![5.0; seconds.len()])
         };
         let observed = [of_series("quick", kept(10)), of_series("slow", kept(30))];
-        let (finding, next) = conclude_running(&plan, &observed, &[], Clock { since: START, now }, &memory);
+        let (finding, next) =
+            conclude_running(&plan, &observed, &[], Clock { since: START, now, has_ended: false }, &memory);
         memory = next;
         verdicts.push(finding.verdict);
     }

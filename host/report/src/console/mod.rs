@@ -35,6 +35,7 @@ pub fn console_summary(input: &Summary<'_>, width: usize, color: bool) -> String
     figures::observations(&mut page, finding);
     troubles::exclusions(&mut page, finding);
     troubles::failures(&mut page, input.steps);
+    troubles::missing_rounds(&mut page, input.steps);
     foot(&mut page, input);
     page.text
 }

@@ -23,6 +23,17 @@ pub(super) fn exclusions(page: &mut Page, finding: &Finding) {
     page.columns(&rows.collect::<Vec<_>>(), "rule", "rules");
 }
 
+/// Steps whose last round went well, and which failed or missed earlier ones.
+pub(super) fn missing_rounds(page: &mut Page, steps: &[StepOutcome]) {
+    let row =
+        |step: &StepOutcome| Some(vec![plain(name(&step.step)), plain(printable(step.message.as_ref()?))]);
+    let rows: Vec<_> = steps.iter().filter(|step| step.outcome == "completed").filter_map(row).collect();
+    if !rows.is_empty() {
+        page.section("Missing rounds", &count(rows.len(), "step", "steps"));
+        page.columns(&rows, "step", "steps");
+    }
+}
+
 pub(super) fn failures(page: &mut Page, steps: &[StepOutcome]) {
     let failed: Vec<&StepOutcome> = steps.iter().filter(|step| step.has_failed()).collect();
     if failed.is_empty() {

@@ -37,6 +37,16 @@ async fn values(host: &Host, id: &str, count: usize) -> Vec<Value> {
     tokio::time::timeout(PATIENCE, read).await.expect("the rows are read")
 }
 
+async fn first_round(host: &Host, id: &str) {
+    let first_round = async {
+        while host.get(&format!("/v1/inquiries/{id}")).await.body["step_details"][0]["outcome"] != "completed"
+        {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, first_round).await.unwrap();
+}
+
 fn rows(host: &Host, id: &str, content_type: &str, rows: &str) -> RequestBuilder {
     let request = host.admin(Method::POST, &format!("/v1/inquiries/{id}/rows"));
     request.header("content-type", content_type).body(rows.to_owned())
@@ -143,13 +153,7 @@ async fn rows_that_no_instrument_could_read_are_refused() {
 async fn rows_that_came_after_the_last_round_are_in_the_final_finding() {
     let host = Setup::new().start().await;
     let id = submit(&host, &TANK.replace("200ms", "1h")).await;
-    let first_round = async {
-        while host.get(&format!("/v1/inquiries/{id}")).await.body["step_details"][0]["outcome"] != "completed"
-        {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, first_round).await.unwrap();
+    first_round(&host, &id).await;
     assert_eq!(Answer::of(rows(&host, &id, "text/csv", "site,level\nnorth,50.5\n")).await.status, 200);
     host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
     super::inquiries::ended(&host, &id).await;
@@ -174,5 +178,30 @@ async fn rows_that_no_round_could_read_withhold_the_confirmation() {
     super::inquiries::ended(&host, &id).await;
     let finding = host.get(&format!("/v1/inquiries/{id}/findings")).await.body;
     assert_eq!(finding["finding"]["verdict"], "INCONCLUSIVE", "{finding:#}");
-    assert!(finding.to_string().contains("could not read the last rows"), "{finding:#}");
+    assert_eq!(finding["finding"]["requirements"][0]["decision"], "undecided", "{finding:#}");
+    assert!(finding.to_string().contains("could not read all rows"), "{finding:#}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_that_are_too_many_for_one_round_are_read_in_parts() {
+    let host = Setup::new().start().await;
+    let manifest = TANK.replace("200ms", "1h").replace("time: timestamp, ", "");
+    let mut limit = None;
+    // The first inquiry shows the fuel that all rows take. The second has three quarters of it.
+    for _ in 0..2 {
+        let id = submit(&host, &format!("{manifest}limits: {{ fuel: {} }}", limit.unwrap_or(1 << 40))).await;
+        first_round(&host, &id).await;
+        for _ in 0..4 {
+            let lines = format!("site,level\n{}", "north,1\n".repeat(5000));
+            assert_eq!(Answer::of(rows(&host, &id, "text/csv", &lines)).await.status, 200);
+        }
+        host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
+        super::inquiries::ended(&host, &id).await;
+        let finding = host.get(&format!("/v1/inquiries/{id}/findings")).await.body;
+        assert_eq!(finding["finding"]["instruments"][0]["readings"], 20_000, "{finding:#}");
+        assert_eq!(finding.to_string().contains("fuel"), limit.is_some(), "{finding:#}");
+        let inquiry = host.get(&format!("/v1/inquiries/{id}")).await.body;
+        let fuel = inquiry["step_details"][0]["usage"]["fuel"].as_u64();
+        limit = Some(fuel.unwrap_or_else(|| panic!("{inquiry:#}")) * 3 / 4);
+    }
 }

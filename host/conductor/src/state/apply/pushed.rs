@@ -3,11 +3,16 @@
 //! Rows are numbered in the order of their commits. The lease of a round says up to which row its step reads, so every
 //! attempt sees all rows that were acknowledged before it began. Once the round brings readings, the step has read these
 //! rows. Rows that all steps have read are removed.
+//!
+//! A round may fail because its rows are too many. So after a failed round the next one reads only the first half of them.
+
+use std::collections::BTreeMap;
 
 use inquisitor_engine::journal::Refusal;
 
 use super::{Outcome, done, inquiry_row, no_such_inquiry, refused};
 use crate::error::Result;
+use crate::raft::TRACKS_UNREAD_ROWS;
 use crate::state::keys::{inquiry_prefix, numbered_key};
 use crate::state::record::{InquiryStage, PushCursorRow};
 use crate::state::rows::{ReadRows, RowWriter};
@@ -19,7 +24,8 @@ const MAX_UNREAD: u64 = 16 << 20;
 pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u16) -> Result<Outcome> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     // After a cancellation the last round may have begun, and nobody would read these rows.
-    if row.stage != InquiryStage::Running || (row.cancel_requested.is_some() && format >= 7) {
+    if row.stage != InquiryStage::Running || (row.cancel_requested.is_some() && format >= TRACKS_UNREAD_ROWS)
+    {
         return refused(Refusal::Ended);
     }
     let mut reading = match reading(rows, inquiry)? {
@@ -28,7 +34,7 @@ pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u
         None => {
             let observes = |step: &u32| row.rounds.as_ref().is_some_and(|rounds| rounds.has(*step));
             let steps = (0..row.steps).filter(observes).map(|step| (step, 0, 0)).collect();
-            PushCursorRow { next: 0, unread: 0, steps }
+            PushCursorRow { next: 0, unread: 0, steps, behind: BTreeMap::new() }
         }
     };
     let bytes = pushed.len() as u64;
@@ -42,17 +48,28 @@ pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u
     done()
 }
 
-/// Called when a round of a step is leased: it reads all rows that are there by now.
+/// Called when a round of a step is leased: it reads all rows that are there by now, or half of those that it failed to read.
 pub(super) fn leased(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let next = reading.next;
-    let Some((_, _, until)) = reading.steps.iter_mut().find(|(known, ..)| *known == step) else {
+    let Some((_, from, until)) = reading.steps.iter_mut().find(|(known, ..)| *known == step) else {
         return Ok(());
     };
-    if *until == next {
+    match reading.behind.get_mut(&step) {
+        Some(due) if from < until => (*until, *due) = (*from + (*until - *from).div_ceil(2), next),
+        _ if *until == next => return Ok(()),
+        _ => *until = next,
+    }
+    put_reading(rows, inquiry, &reading)
+}
+
+/// Called when a round of a step has failed or was skipped.
+pub(super) fn not_read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
+    let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
+    if !reading.steps.iter().any(|(known, from, until)| *known == step && from < until) {
         return Ok(());
     }
-    *until = next;
+    reading.behind.insert(step, reading.next);
     put_reading(rows, inquiry, &reading)
 }
 
@@ -64,6 +81,7 @@ pub(super) fn read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()>
     for (known, from, until) in &mut reading.steps {
         if *known == step {
             *from = *until;
+            reading.behind.retain(|other, due| *other != step || due > from);
         }
     }
     let (prefix, end) = (inquiry_prefix(inquiry), numbered_key(&[inquiry], needed(&reading)));

@@ -7,6 +7,7 @@ use crate::command::change::Change;
 use crate::command::entry::Note;
 use crate::command::parts::RepeatedSteps;
 use crate::error::{ConductorError, Result};
+use crate::raft::TRACKS_UNREAD_ROWS;
 use crate::state::keys::{record_key, round_key, step_key};
 use crate::state::record::{InquiryRow, InquiryStage, RecordRow, StepRow};
 use crate::state::rows::{ReadRows, RowWriter};
@@ -70,7 +71,7 @@ pub(super) fn lease(rows: &mut RowWriter, inquiry: &str, asked: &Lease, executor
     Ok(Applied::Leased(Token { term: asked.term, attempt: asked.attempt }).into())
 }
 
-pub(super) fn record(rows: &mut RowWriter, change: &Change) -> Result<Outcome> {
+pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Result<Outcome> {
     let Change::Record { inquiry, step, round, term, attempt, record, facts, is_final } = change else {
         return Err(ConductorError::damaged("a command in the log", "it is no record"));
     };
@@ -113,6 +114,8 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change) -> Result<Outcome> {
     }
     if facts.readings.is_some() {
         pushed::read(rows, inquiry, step)?;
+    } else if format >= TRACKS_UNREAD_ROWS {
+        pushed::not_read(rows, inquiry, step)?;
     }
     leased.final_attempt = Some(attempt);
     leased.kept += 1;

@@ -10,6 +10,7 @@ use crate::command::change::{Change, Proposal};
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
+use crate::raft::WEIGHS_PLANS;
 use crate::state::keys::{numbered_key, plugin_use_key, prefix_end, text_key};
 use crate::state::record::{InquiryRow, InquiryStage, MadeRow, PlanRow, TenantUseRow, UnfinishedRow};
 use crate::state::rows::{ReadRows, RowWriter};
@@ -82,7 +83,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         rounds: facts.rounds.clone(),
         cancel_requested: None,
         stage: InquiryStage::Running,
-        plan_memory: (progress.format >= 7).then(|| memory_of(plan)),
+        plan_memory: (progress.format >= WEIGHS_PLANS).then(|| memory_of(plan)),
     };
     progress.next_sequence += 1;
     let sequence = row.sequence.to_be_bytes();

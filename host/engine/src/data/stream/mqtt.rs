@@ -11,7 +11,7 @@ use rumqttc::mqttbytes::v4::{
 use tokio_util::codec::Framed;
 use uuid::Uuid;
 
-use super::{MAX_EARLY, MAX_MESSAGE, Message, PATIENCE, failed, unavailable};
+use super::{MAX_EARLY, MAX_MESSAGE, Message, PING_SECONDS, failed, unavailable};
 
 /// A broker that passes on messages.
 pub(super) struct Mqtt(Framed<Box<dyn client::Stream>, Codec>);
@@ -26,9 +26,7 @@ impl Mqtt {
         let codec = Codec { max_incoming_size: MAX_MESSAGE, max_outgoing_size: MAX_MESSAGE };
         let mut broker = Self(Framed::new(connected, codec));
         let mut connect = Connect::new(format!("inquisitor-{}", Uuid::new_v4().simple()));
-        // Longer than the window, so that no ping is needed.
-        let listens = asked.window.max(PATIENCE).as_secs() + PATIENCE.as_secs();
-        connect.keep_alive = u16::try_from(listens).unwrap_or(0);
+        connect.keep_alive = 3 * PING_SECONDS;
         if let Some((user, password)) = &asked.user {
             connect.set_login(user, password);
         }
@@ -61,6 +59,11 @@ impl Mqtt {
         let Packet::Publish(message) = self.packet(url).await? else { return Ok(None) };
         // Nobody knows how old a retained message is.
         Ok((!message.retain).then_some((message.topic, message.payload)))
+    }
+
+    /// Ask for a sign of life, and give one.
+    pub(super) async fn ping(&mut self, url: &str) -> Result<(), Failure> {
+        self.0.send(Packet::PingReq).await.map_err(|error| unavailable(format!("{url}: {error}")))
     }
 
     async fn packet(&mut self, url: &str) -> Result<Packet, Failure> {

@@ -94,6 +94,11 @@ impl Nats {
         Ok(None)
     }
 
+    /// Ask for a sign of life.
+    pub(super) async fn ping(&mut self, url: &str) -> Result<(), Failure> {
+        self.send(url, "PING\r\n".to_owned()).await
+    }
+
     async fn frame(&mut self, url: &str) -> Result<Frame, Failure> {
         let frame = self.0.next().await.ok_or_else(|| unavailable(format!("{url} closed the connection")))?;
         frame.map_err(|error| unavailable(format!("{url}: {error}")))

@@ -371,7 +371,7 @@ pub(crate) fn silent() -> Case {
         planned.probe_interval = Some(INTERVAL.unsigned_abs());
     }
     case.plan.instruments.retain(|id, _| id < &"logger-c".to_owned());
-    let clock = Clock { since: START, now: START + 60 * INTERVAL };
+    let clock = Clock { since: START, now: START + 60 * INTERVAL, has_ended: false };
     case.observed.truncate(2);
     case.steps.truncate(2);
     case.finding = conclude_running(&case.plan, &case.observed, &[], clock, &Memory::default()).0;

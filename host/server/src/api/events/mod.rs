@@ -34,6 +34,7 @@ use super::extract::{Path, Query};
 use super::inquiries::{self, InquiryStatus, InquirySummary, summary_view};
 use super::problems::OfSomething;
 use super::readings::json;
+use super::shared::from_plan;
 use crate::app::App;
 use crate::gate::{Action, Caller, Principal};
 use crate::hub::{LiveEvent, Watcher};
@@ -193,13 +194,14 @@ pub(crate) struct StepNames(Mutex<HashMap<String, Weak<Names>>>);
 
 impl StepNames {
     async fn of(&self, app: &App, id: &str) -> Result<Arc<Names>> {
-        // Plans may be large: one is read at a time.
-        let mut known = self.0.lock().await;
-        if let Some(names) = known.get(id).and_then(Weak::upgrade) {
+        if let Some(names) = self.0.lock().await.get(id).and_then(Weak::upgrade) {
             return Ok(names);
         }
+        let read = from_plan(app, id, |plan| names(&plan)).await?.unwrap_or_default();
+        let mut known = self.0.lock().await;
         known.retain(|_, names| names.strong_count() > 0);
-        let names: Arc<Names> = app.conductor.plan(id).await?.as_ref().map(names).unwrap_or_default().into();
+        // Another follower may have read them meanwhile.
+        let names: Arc<Names> = known.get(id).and_then(Weak::upgrade).unwrap_or_else(|| read.into());
         known.insert(id.to_owned(), Arc::downgrade(&names));
         Ok(names)
     }

@@ -21,7 +21,7 @@ use utoipa_axum::routes;
 
 use super::extract::Query;
 use super::problems::OfSomething;
-use super::shared::{off_thread, tenant_of};
+use super::shared::{from_plan, off_thread, tenant_of};
 use crate::app::App;
 use crate::gate::{Action, Caller};
 use crate::problem::{Problem, Result};
@@ -115,9 +115,12 @@ async fn write(app: &App, tenant: &str) -> Result<Bytes> {
     let mut sheet = Sheet::new(tenant);
     for shown in choose(app.conductor.recent(tenant, LOOKED_AT).await?) {
         let finding = app.conductor.finding(&shown.inquiry.id).await?;
-        let plan = if shown.is_observed() { app.conductor.plan(&shown.inquiry.id).await? } else { None };
+        let intervals = match shown.is_observed() {
+            true => from_plan(app, &shown.inquiry.id, sheet::intervals).await?.unwrap_or_default(),
+            false => Vec::new(),
+        };
         // Findings may be large.
-        sheet = off_thread(move || sheet.add(&shown, finding.as_ref(), plan.as_ref()).map(|()| sheet))
+        sheet = off_thread(move || sheet.add(&shown, finding.as_ref(), &intervals).map(|()| sheet))
             .await?
             .map_err(|error| Problem::internal(&error))?;
     }

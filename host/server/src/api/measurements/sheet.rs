@@ -80,6 +80,11 @@ pub(super) enum SheetError {
     Family(#[from] prometheus::Error),
 }
 
+/// The probe interval of each instrument that has one, in nanoseconds.
+pub(super) fn intervals(plan: Plan) -> Vec<(String, u64)> {
+    plan.instruments.into_iter().filter_map(|(id, planned)| Some((id, planned.probe_interval?))).collect()
+}
+
 impl Sheet {
     pub(super) fn new(tenant: &str) -> Self {
         Self { tenant: tenant.to_owned(), registry: Registry::new(), families: BTreeMap::new(), series: 0 }
@@ -89,18 +94,16 @@ impl Sheet {
         &mut self,
         shown: &Shown,
         stored: Option<&StoredFinding>,
-        plan: Option<&Plan>,
+        intervals: &[(String, u64)],
     ) -> Result<(), SheetError> {
         let inquiry = &shown.inquiry;
         let mut of = ManifestSeries { sheet: self, inquiry: &inquiry.manifest_id };
         of.set(&INFO, &[&inquiry.name, inquiry.kind.as_deref().unwrap_or_default(), &inquiry.id], 1.0)?;
         of.set(&RUNNING, &[], flag(shown.is_running))?;
-        for (id, planned) in plan.iter().flat_map(|plan| &plan.instruments) {
-            if let Some(interval) = planned.probe_interval {
-                of.set(&INTERVAL, &[id], seconds(i64::try_from(interval).unwrap_or(i64::MAX)))?;
-                // The finding replaces this once there is a reading.
-                of.set(&READING_TIME, &[id], seconds(inquiry.submitted))?;
-            }
+        for &(ref id, interval) in intervals {
+            of.set(&INTERVAL, &[id], seconds(i64::try_from(interval).unwrap_or(i64::MAX)))?;
+            // The finding replaces this once there is a reading.
+            of.set(&READING_TIME, &[id], seconds(inquiry.submitted))?;
         }
         if matches!(inquiry.stage, SummaryStage::Aborted { .. }) {
             return of.states(&VERDICT, &[], &VERDICTS, "aborted");

@@ -1,0 +1,114 @@
+//! The mean kinetic temperature over a moving window (USP <1079.2>), in bounded memory.
+
+use std::collections::VecDeque;
+
+use serde::{Deserialize, Serialize};
+
+use super::limits::{KineticLimit, Limits};
+use super::sample::{BETTER, MEASURED, SHIFTS, Sample, WORSE, seconds};
+
+/// Buckets that divide the window of a mean kinetic temperature: five minutes each for a day.
+const BUCKETS: u64 = 288;
+
+/// Mean of the kinetic activity over a moving window.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Kinetic {
+    buckets: VecDeque<Bucket>,
+    /// The largest mean over a whole window: better, as measured, worse.
+    worst: [f64; 3],
+    /// Beginning of the record.
+    since: i64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+struct Bucket {
+    number: i64,
+    /// Seconds that were seen.
+    seconds: f64,
+    /// Activity times seconds.
+    sums: [f64; 3],
+}
+
+impl Kinetic {
+    pub(super) fn new(since: i64) -> Self {
+        Self { buckets: VecDeque::new(), worst: [0.0; 3], since }
+    }
+
+    pub(super) fn segment(
+        &mut self,
+        limits: &Limits,
+        of: KineticLimit,
+        guard: f64,
+        from: Sample,
+        to: Sample,
+    ) {
+        let size = i64::try_from((of.window / BUCKETS).max(1)).unwrap_or(i64::MAX);
+        let whole = seconds(from.time.abs_diff(to.time));
+        let value = |time: i64, shift: f64| {
+            let share = if whole > 0.0 { seconds(from.time.abs_diff(time)) / whole } else { 0.0 };
+            let at = |sample: Sample| sample.value + shift * guard * sample.uncertainty;
+            at(from) + share * (at(to) - at(from))
+        };
+        let mut start = from.time;
+        // On a straight line the hottest window lies at one of the ends. The middle is skipped, as it may be centuries
+        // long.
+        let ends = of.window.saturating_add_signed(size);
+        while start < to.time {
+            if start.abs_diff(from.time) > ends && start.abs_diff(to.time) > ends.saturating_add_signed(size)
+            {
+                start = to.time.saturating_sub_unsigned(ends);
+            }
+            let number = start.div_euclid(size);
+            let end = (number.saturating_add(1)).saturating_mul(size).min(to.time);
+            let length = seconds(start.abs_diff(end));
+            let middle = start.midpoint(end);
+            let mut sums = [0.0; 3];
+            for (sum, shift) in sums.iter_mut().zip(SHIFTS) {
+                // Simpson's rule.
+                let activity = |time| limits.activity(value(time, shift));
+                *sum = length * (activity(start) + 4.0 * activity(middle) + activity(end)) / 6.0;
+            }
+            self.add(number, length, sums, of.window, size);
+            start = end;
+        }
+    }
+
+    fn add(&mut self, number: i64, length: f64, sums: [f64; 3], window: u64, size: i64) {
+        if let Some(last) = self.buckets.back().filter(|last| last.number != number) {
+            let end = last.number.saturating_add(1).saturating_mul(size);
+            if self.since.abs_diff(end) >= window {
+                let mean = self.mean(window);
+                self.worst = std::array::from_fn(|i| self.worst[i].max(mean[i]));
+            }
+        }
+        match self.buckets.back_mut() {
+            Some(last) if last.number == number => {
+                last.seconds += length;
+                last.sums.iter_mut().zip(sums).for_each(|(sum, more)| *sum += more);
+            }
+            _ => self.buckets.push_back(Bucket { number, seconds: length, sums }),
+        }
+        let oldest = number.saturating_sub_unsigned(BUCKETS - 1);
+        while self.buckets.front().is_some_and(|first| first.number < oldest) {
+            self.buckets.pop_front();
+        }
+    }
+
+    /// The mean over the time that was seen. For the better course, unseen time of the window, or time before the
+    /// record, counts as infinitely cold, so that it never helps to show a violation.
+    fn mean(&self, window: u64) -> [f64; 3] {
+        let seen: f64 = self.buckets.iter().map(|bucket| bucket.seconds).sum();
+        let whole = seconds(window);
+        let sum = |course: usize| self.buckets.iter().map(|bucket| bucket.sums[course]).sum::<f64>();
+        [sum(BETTER) / seen.max(whole), sum(MEASURED) / seen, sum(WORSE) / seen]
+    }
+
+    /// The largest mean activity over a window, or over the whole record if that is shorter; `None` without samples.
+    pub(super) fn highest(&self, window: u64) -> Option<[f64; 3]> {
+        if self.buckets.is_empty() {
+            return None;
+        }
+        let mean = self.mean(window);
+        Some([0, 1, 2].map(|i| self.worst[i].max(mean[i])))
+    }
+}

@@ -1,0 +1,114 @@
+//! What a running inquiry knows beside its latest readings: the time, and a summary of the readings that it has forgotten.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use inquisitor_manifest::plan::Plan;
+use serde::{Deserialize, Serialize};
+
+use super::tally::Tally;
+use crate::belief::Departures;
+use crate::table::Table;
+
+/// The time of a running inquiry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Clock {
+    /// When it began, nanoseconds since the Unix epoch.
+    pub since: i64,
+    /// The current time, nanoseconds since the Unix epoch.
+    pub now: i64,
+    /// Whether this is the last finding. The rest of a period will then never be seen.
+    pub has_ended: bool,
+}
+
+/// What a running inquiry remembers of readings that it no longer keeps.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+pub struct Memory {
+    /// The summaries cover the time up to here, nanoseconds since the Unix epoch; `None` for a new memory.
+    pub(super) settled: Option<i64>,
+    /// Instrument → when its latest call began that was judged. If a later call brings a reading of settled time, that
+    /// is late.
+    #[serde(default)]
+    pub(super) called: BTreeMap<String, i64>,
+    /// Requirement → subject → its course.
+    pub(super) courses: BTreeMap<String, BTreeMap<String, Tally>>,
+    /// Quantity → the instruments that gave a reading of it. They must answer for it also when they give no more.
+    #[serde(default)]
+    pub(super) witnesses: BTreeMap<String, BTreeSet<String>>,
+    /// Quantity → the unit that its courses are in.
+    units: BTreeMap<String, String>,
+    /// Instrument → the time of its latest reading.
+    pub(super) heard: BTreeMap<String, i64>,
+    /// When the belief was in another state than the asserted one.
+    #[serde(default)]
+    pub(crate) departures: Departures,
+    /// Instruments with data that reached the host and were dropped before they were judged.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub lost: BTreeSet<String>,
+    /// Instruments with pushed rows that a round failed to read, and that still wait. Set anew for each finding.
+    #[serde(skip)]
+    pub behind: BTreeSet<String>,
+}
+
+impl Memory {
+    /// The time up to which the memory covers the record, nanoseconds since the Unix epoch; `None` for a new memory.
+    pub fn settled(&self) -> Option<i64> {
+        self.settled
+    }
+
+    /// This memory with what the table adds to it, apart from the courses. `units` are those of the table's quantities.
+    pub(super) fn after(
+        &self,
+        plan: &Plan,
+        table: &Table<'_>,
+        units: &[Option<&str>],
+        settled: Option<i64>,
+    ) -> Self {
+        let mut next = Self { settled: self.settled.max(settled), ..self.clone() };
+        for (quantity, unit) in table.quantities.iter().zip(units) {
+            let Some(unit) = unit else { continue };
+            next.units.entry((*quantity).to_owned()).or_insert_with(|| (*unit).to_owned());
+        }
+        for (instrument, latest) in table.instruments.iter().zip(table.latest()) {
+            let Some(latest) = latest.max(self.heard(instrument)) else { continue };
+            next.heard.insert((*instrument).to_owned(), latest);
+        }
+        for (observed, instrument) in &table.sources {
+            let called =
+                next.called.entry(table.instruments[*instrument as usize].to_owned()).or_insert(i64::MIN);
+            *called = observed.time.max(*called);
+        }
+        for asked in
+            plan.requirements.iter().filter(|asked| settled.is_some() && asked.instruments.is_empty())
+        {
+            let quantity = table.quantity_named(&asked.quantity);
+            let rows = table.rows().filter(|row| Some(table.quantity[*row as usize]) == quantity);
+            let gave: BTreeSet<u32> = rows.map(|row| table.instrument(row)).collect();
+            let ids = gave.into_iter().map(|rank| table.instruments[rank as usize].to_owned());
+            next.witnesses.entry(asked.quantity.clone()).or_default().extend(ids);
+        }
+        next
+    }
+
+    /// A sentence about data of an instrument that were not judged. They might refute whatever the others confirm.
+    pub(crate) fn unjudged(&self, instrument: &str) -> Option<String> {
+        if self.lost.contains(instrument) {
+            return Some(format!(
+                "data for {instrument} were dropped before they were judged: a round failed on them, or they came faster than \
+                 a history can hold them"
+            ));
+        }
+        self.behind
+            .contains(instrument)
+            .then(|| format!("{instrument} could not read all rows that were pushed"))
+    }
+
+    /// The unit in which a quantity is remembered.
+    pub(crate) fn unit(&self, quantity: &str) -> Option<&str> {
+        self.units.get(quantity).map(String::as_str)
+    }
+
+    /// When an instrument gave its latest reading; `None` if none is remembered.
+    pub(crate) fn heard(&self, instrument: &str) -> Option<i64> {
+        self.heard.get(instrument).copied()
+    }
+}

@@ -1,0 +1,95 @@
+//! A running inquiry forgets its rounds. That must never turn doubt or a violation into a confirmation.
+
+use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::reading::{Observed, Series};
+use inquisitor_findings::{Clock, Memory, conclude_running};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{Requirement, Subject};
+
+use crate::common::{SECOND, START, bounds, of_series, plan, strict_consensus, temperatures};
+
+const HISTORY: usize = 20;
+const ROUNDS: i64 = 80;
+
+/// Two instruments that are read each second, and must each stay between 2 and 8 °C.
+fn two_places() -> Plan {
+    let mut plan = plan(&["a", "b"]);
+    let max_gap = Some(100 * SECOND.unsigned_abs());
+    plan.requirements =
+        vec![Requirement { of: Some(Subject::EachInstrument), max_gap, ..strict_consensus() }];
+    plan.execution.history = HISTORY as u32;
+    for instrument in plan.instruments.values_mut() {
+        instrument.probe_interval = Some(SECOND.unsigned_abs());
+        instrument.quantities.clear();
+    }
+    plan
+}
+
+/// One reading near this value, dated so many seconds after the start.
+fn reading(second: i64, value: f64) -> Series {
+    Series {
+        times: vec![START + second * SECOND],
+        ..temperatures(&[value + 0.03 * (second as f64 + value).sin()], 0.1)
+    }
+}
+
+/// The last finding. All is well, except in the rounds for which `of_b` has a reading.
+fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Finding {
+    let (mut memory, mut kept, mut last) = (Memory::default(), Vec::new(), None);
+    for round in 0..=ROUNDS {
+        let now = START + round * SECOND;
+        for (id, series) in [("a", reading(round, 5.0)), ("b", of_b(round).unwrap_or(reading(round, 5.1)))] {
+            kept.push(Observed { time: now, ..of_series(id, series) });
+        }
+        kept.drain(..kept.len().saturating_sub(2 * HISTORY));
+        let clock = Clock { since: START, now, has_ended: round == ROUNDS };
+        let (finding, next) = conclude_running(plan, &kept, &[], clock, &memory);
+        memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
+        last = Some(finding);
+    }
+    last.unwrap()
+}
+
+#[track_caller]
+fn is_withheld(finding: &Finding, why: &str) {
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
+    assert!(finding.reasons.iter().any(|reason| reason.contains(why)), "{:?}", finding.reasons);
+}
+
+#[test]
+fn a_good_record_is_confirmed_whatever_was_before_the_inquiry() {
+    let finding = run(&two_places(), |round| (round == 0).then(|| reading(-50, 20.0)));
+    assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+}
+
+#[test]
+fn a_violation_stays_when_its_instrument_goes_on_with_another_quantity() {
+    let other = |round| Series { quantity: "dew_point".to_owned(), ..reading(round, 1.0) };
+    let finding =
+        run(&two_places(), |round| Some(if round < 15 { reading(round, 20.0) } else { other(round) }));
+    assert_eq!(finding.verdict, Verdict::Falsified, "{:?}", finding.reasons);
+}
+
+#[test]
+fn a_reading_that_is_forgotten_before_its_time_comes_withholds_the_confirmation() {
+    is_withheld(&run(&two_places(), |round| (round == 3).then(|| reading(33, 20.0))), "before its time");
+}
+
+#[test]
+fn a_clock_that_is_set_back_hides_no_violation() {
+    is_withheld(&run(&two_places(), |round| (round == 30).then(|| reading(-1000, 20.0))), "clock set back");
+}
+
+#[test]
+fn a_late_reading_that_an_axiom_excludes_may_still_be_true() {
+    let mut plan = two_places();
+    plan.falsification.axioms = vec![bounds("temperature", "Cel", 0.0, 10.0)];
+    is_withheld(&run(&plan, |round| (round == 30).then(|| reading(3, 11.0))), "came after that time");
+}
+
+#[test]
+fn an_inquiry_that_ends_before_the_period_does_not_confirm_it() {
+    let mut plan = two_places();
+    plan.requirements[0].until = Some(START + 86_400 * SECOND);
+    is_withheld(&run(&plan, |_| None), "were not seen");
+}
