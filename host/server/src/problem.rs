@@ -132,6 +132,11 @@ impl Kind {
     }
 }
 
+/// A problem that a layer found while the body came in. Whoever reads the body gets it as the body's error.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", .0.detail)]
+pub(crate) struct BodyProblem(pub(crate) Problem);
+
 impl Problem {
     /// Whether the host will answer as soon as it has loaded its plugins.
     pub fn is_loading(&self) -> bool {

@@ -11,13 +11,13 @@ use tokio::sync::OwnedSemaphorePermit;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::extract::{BodyProblem, NoQuery};
+use super::extract::NoQuery;
 use super::problems::Usual;
 use super::raft;
 use crate::api::shared::Binary;
 use crate::app::{App, now};
 use crate::gate::{Action, Caller, Principal};
-use crate::problem::{Kind, Problem, Result};
+use crate::problem::{BodyProblem, Kind, Problem, Result};
 
 /// Seconds after which a client may ask again if another backup is being made.
 const RETRY_SECONDS: u64 = 30;

@@ -7,7 +7,7 @@ use http::{HeaderMap, header};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 
-use crate::problem::{Kind, Problem, Result};
+use crate::problem::{BodyProblem, Kind, Problem, Result};
 
 /// Parameters of the query. Types deny unknown fields, so that a misspelt parameter is a 400 that names it.
 pub(crate) struct Query<T>(pub(crate) T);
@@ -98,11 +98,6 @@ pub(crate) fn unread(error: &(dyn std::error::Error + 'static), limit: u64) -> P
     }
     Problem::bad_request("the body ended before it was whole")
 }
-
-/// A problem that a layer found while the body came in. Whoever reads the body gets it as the body's error.
-#[derive(Debug, thiserror::Error)]
-#[error("{}", .0.detail)]
-pub(crate) struct BodyProblem(pub(crate) Problem);
 
 pub(crate) fn too_large(limit: u64) -> Problem {
     Problem::new(

@@ -15,14 +15,14 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::extract::{BodyProblem, NoQuery, Query, prefers};
+use super::extract::{NoQuery, Query, prefers};
 use super::inquiries::LedgerCheckpoint;
 use super::page::{self, Page};
 use super::problems::{OfSomething, Usual};
 use super::{events, large};
 use crate::app::App;
 use crate::gate::{Action, Caller, Principal};
-use crate::problem::{Problem, Result};
+use crate::problem::{BodyProblem, Problem, Result};
 use crate::violation::Obstacles;
 
 /// Entries that an export reads at once.

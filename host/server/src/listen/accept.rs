@@ -16,6 +16,7 @@ use super::activity::Activity;
 use super::connection;
 use super::slots::{Slot, Slots};
 use super::tls::Tls;
+use super::turns::ReadInTurns;
 use crate::config::ServerConfig;
 use crate::error::ServerError;
 
@@ -79,7 +80,7 @@ pub(crate) async fn run(listening: Listening, router: Router, mut stop: watch::R
         tasks.spawn(async move {
             let slot = slots.slot(from).await;
             tokio::select! {
-                () = serve(stream, tls.as_deref(), &slot, stop) => {}
+                () = slot.bounds.holder.turns.drive(Box::pin(serve(stream, tls.as_deref(), &slot, stop))) => {}
                 () = slot.bounds.holder.taken_away.cancelled() => {}
                 () = ended.cancelled() => {}
             }
@@ -121,6 +122,8 @@ async fn serve(stream: TcpStream, tls: Option<&Tls>, slot: &Slot, stop: watch::R
         tracing::debug!(%error, "TCP_NODELAY cannot be set");
     }
     let activity = Arc::new(Activity::default());
+    let (reading, writing) = stream.into_split();
+    let stream = tokio::io::join(ReadInTurns(reading, bounds.holder.turns.clone()), writing);
     let stream = watched(stream, activity.clone());
     let Some(tls) = tls else { return connection::serve(stream, activity, router, bounds, stop).await };
     match tokio::time::timeout(bounds.header_timeout, tls.accept(stream)).await {

@@ -11,8 +11,7 @@ use hyper::body::{Body as HttpBody, Frame, SizeHint};
 use inquisitor_runtime::shares::{Share, Shares, share};
 use tokio::time::{Instant, Sleep, sleep_until};
 
-use crate::api::extract::BodyProblem;
-use crate::problem::{Kind, Problem, Result};
+use crate::problem::{BodyProblem, Kind, Problem, Result};
 
 /// A complete body reserves this many times its size, because parsing a manifest takes much more than its text. An
 /// incomplete one reserves only what has arrived, so that a body that never ends keeps nobody else out.

@@ -14,13 +14,13 @@ use http::{Request, StatusCode};
 use hyper::body::{Body as HttpBody, Frame, Incoming, SizeHint};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
-use inquisitor_runtime::shares::{Share, Shares};
+use inquisitor_runtime::shares::Share;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tower::ServiceExt as _;
 
 use super::activity::{Activity, UnderWay, Watch};
-use super::slots::OpenConnection;
+use super::slots::{Bounds, OpenConnection};
 
 /// Bytes of the headers of a request.
 const MAX_HEADER_BYTES: usize = 64 << 10;
@@ -36,22 +36,6 @@ const MAX_SEND_BUFFER: usize = 256 << 10;
 /// Bytes of an answer that are handed to the socket at once. After that we cannot tell whether the client reads them.
 const PART: usize = 64 << 10;
 
-pub(super) struct Bounds {
-    /// How long a client may take to send the headers of a request; up to twice that after the first one.
-    pub(super) header_timeout: Duration,
-    /// All connections, and the source of this one. `None` for a reserved one, which always counts as crowded.
-    pub(super) others: Option<(Shares, String)>,
-    /// Attached to each request, so that the gate can note a good key.
-    pub(super) holder: Arc<OpenConnection>,
-}
-
-impl Bounds {
-    /// Whether others need this connection if it is idle.
-    fn is_crowded(&self) -> bool {
-        self.others.as_ref().is_none_or(|(connections, source)| !connections.has_room(Some(source), 1))
-    }
-}
-
 /// Serve the connection until it ends, or until `stop` becomes true and what is under way is done.
 pub(super) async fn serve<I>(
     io: I,
@@ -66,7 +50,8 @@ pub(super) async fn serve<I>(
     let holder = Arc::clone(&bounds.holder);
     let service = hyper::service::service_fn(move |request: Request<Incoming>| {
         let under_way = activity.begin(request.version());
-        answer(router.clone(), request, Arc::clone(&holder), under_way)
+        let turn = holder.turns.begin_request(request.version() == http::Version::HTTP_2);
+        answer(router.clone(), request, Arc::clone(&holder), turn, under_way)
     });
     let builder = builder();
     let connection = builder.serve_connection(TokioIo::new(io), service);
@@ -79,7 +64,7 @@ pub(super) async fn serve<I>(
     }
     loop {
         tokio::select! {
-            ended = bounds.holder.turns.drive(connection.as_mut()) => {
+            ended = connection.as_mut() => {
                 if let Err(error) = ended {
                     tracing::debug!(error, "a connection ended");
                 }
@@ -123,9 +108,10 @@ async fn answer(
     router: Router,
     mut request: Request<Incoming>,
     holder: Arc<OpenConnection>,
+    turn: impl Future<Output = ()>,
     under_way: UnderWay,
 ) -> Result<Response, Infallible> {
-    holder.turns.begin_request().await;
+    turn.await;
     if holder.taken_away.is_cancelled() {
         // On HTTP/2, a hundred more requests may have been read already.
         return Ok(StatusCode::SERVICE_UNAVAILABLE.into_response());

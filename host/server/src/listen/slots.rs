@@ -20,8 +20,7 @@ use inquisitor_runtime::shares::{Share, Shares};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::connection::Bounds;
-use super::turns::{self, Turns};
+use super::turns::{Queues, Turns};
 use crate::problem::{Kind, Problem};
 
 /// Reserved connections for probes, beyond the others.
@@ -44,11 +43,11 @@ pub(crate) struct OpenConnection {
     has_good_key: AtomicBool,
     /// Cancelled when another one needs the slot.
     pub(super) taken_away: CancellationToken,
-    pub(super) turns: Turns,
+    pub(super) turns: Arc<Turns>,
 }
 
 impl OpenConnection {
-    fn new(source: String, turns: Turns) -> Arc<Self> {
+    fn new(source: String, turns: Arc<Turns>) -> Arc<Self> {
         let (has_good_key, taken_away) = (AtomicBool::new(false), CancellationToken::new());
         Arc::new(Self { source, since: Instant::now(), has_good_key, taken_away, turns })
     }
@@ -68,6 +67,22 @@ impl OpenConnection {
     }
 }
 
+pub(super) struct Bounds {
+    /// How long a client may take to send the headers of a request; up to twice that after the first one.
+    pub(super) header_timeout: Duration,
+    /// All connections, and the source of this one. `None` for a reserved one, which always counts as crowded.
+    pub(super) others: Option<(Shares, String)>,
+    /// Attached to each request, so that the gate can note a good key.
+    pub(super) holder: Arc<OpenConnection>,
+}
+
+impl Bounds {
+    /// Whether others need this connection if it is idle.
+    pub(super) fn is_crowded(&self) -> bool {
+        self.others.as_ref().is_none_or(|(connections, source)| !connections.has_room(Some(source), 1))
+    }
+}
+
 pub(super) struct Slots {
     usual: Shares,
     /// Connections in the usual slots, the oldest first. Some have ended.
@@ -77,7 +92,7 @@ pub(super) struct Slots {
     /// Connections in the reserved slots, the oldest first.
     kept: Mutex<VecDeque<Arc<OpenConnection>>>,
     probes: Router,
-    turns: Shares,
+    queues: Arc<Queues>,
 }
 
 /// The slot of a connection, until this is dropped.
@@ -97,7 +112,7 @@ impl Slots {
             router,
             kept: Mutex::default(),
             probes,
-            turns: turns::places(),
+            queues: Arc::default(),
         }
     }
 
@@ -130,7 +145,7 @@ impl Slots {
     /// A slot for a connection from this address: a usual one, or else a reserved one.
     pub(super) async fn slot(&self, from: IpAddr) -> Slot {
         let source = source(from);
-        let holder = OpenConnection::new(source.clone(), Turns::new(&self.turns, &source));
+        let holder = OpenConnection::new(source.clone(), Turns::new(&self.queues, &source));
         if let Some(share) = self.usual(&source).await {
             self.note(&holder);
             let others = Some((self.usual.clone(), source));

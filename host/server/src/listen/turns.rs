@@ -1,107 +1,215 @@
-//! Shares the async threads among those who send requests: each tenant has its turn, and all strangers together have one.
-//! Until a connection has its first answer, nobody knows whose it is. It then takes the turns of the address that it comes from.
+//! Shares the async threads among those who send requests: a connection is read only when it is its sender's turn.
 //!
 //! Without turns, every connection that has work stands in the scheduler's queue. A client with a thousand busy connections
 //! has a thousand places there, and each step of another tenant's inquiry waits behind them all. With turns, only a few
-//! connections stand in that queue. The others are not read meanwhile, so waiting takes no memory.
+//! connections stand in that queue. Requests of the others wait in the kernel. Answers are written at once, to free their memory.
+//!
+//! A connection takes the turns of the tenant that got its last answer. All strangers together count as one. A new
+//! connection takes the turns of its address. Strangers and unknown addresses have a queue of their own: they may be thousands.
 
-use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
-use std::task::Poll;
+use std::collections::HashSet;
+use std::future::poll_fn;
+use std::io;
+use std::pin::{Pin, pin};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, ready};
 
-use inquisitor_runtime::shares::Shares;
+use futures::FutureExt as _;
+use futures::future::{Fuse, FusedFuture as _};
+use inquisitor_runtime::shares::{Share, Shares};
+use tokio::io::{AsyncRead, ReadBuf};
+use tokio::net::tcp::OwnedReadHalf;
 
 use crate::gate::Principal;
 
-/// Connections that may stand in the scheduler's queue, for each processor.
-const QUEUED: usize = 4;
-/// Stands for all who show no good key. No tenant has this name.
-const STRANGERS: &str = "";
+/// Connections of tenants that may stand in the scheduler's queue, for each processor. Strangers have one.
+const QUEUED: usize = 8;
+/// Most addresses that are known. When there are more, all are forgotten.
+const MAX_KNOWN: usize = 10_000;
 
 /// The places in the scheduler's queue, for all connections of a listener.
-pub(super) fn places() -> Shares {
-    Shares::new(QUEUED * std::thread::available_parallelism().map_or(1, std::num::NonZero::get))
+pub(super) struct Queues {
+    tenants: Shares,
+    strangers: Shares,
+    /// Addresses from which a good key came. Their new connections do not wait behind strangers.
+    known: Mutex<HashSet<String>>,
+}
+
+impl Default for Queues {
+    fn default() -> Self {
+        let processors = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+        Self {
+            tenants: Shares::new(QUEUED * processors),
+            strangers: Shares::new(processors),
+            known: Mutex::default(),
+        }
+    }
 }
 
 /// The turns of one connection.
 pub(super) struct Turns {
-    places: Shares,
-    /// Whose turns it takes. `None` for an operator, who waits for nobody.
-    sender: Mutex<Option<String>>,
-    /// Whether a request has begun in the current turn.
-    is_used: AtomicBool,
+    queues: Arc<Queues>,
+    source: String,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    sender: Sender,
+    wants_turn: bool,
+    /// A turn allows one read, and one request of HTTP/1.1.
+    may_read: bool,
+    may_begin: bool,
+    /// `Some` during a turn.
+    place: Option<Arc<Share>>,
+}
+
+#[derive(Clone, Default, PartialEq, Eq)]
+enum Sender {
+    #[default]
+    New,
+    Stranger,
+    Tenant(String),
+    /// A key above tenants, which waits for nobody.
+    Operator,
 }
 
 impl Turns {
-    pub(super) fn new(places: &Shares, source: &str) -> Self {
-        let sender = Mutex::new(Some(format!("from {source}")));
-        Self { places: places.clone(), sender, is_used: AtomicBool::new(false) }
+    pub(super) fn new(queues: &Arc<Queues>, source: &str) -> Arc<Self> {
+        Arc::new(Self { queues: queues.clone(), source: source.to_owned(), state: Mutex::default() })
     }
 
-    /// A turn is for one request, however many the client has sent ahead.
-    pub(super) async fn begin_request(&self) {
-        if self.is_used.load(Ordering::Relaxed) {
-            tokio::task::yield_now().await;
+    /// Drive the connection, and get it a turn whenever it asks for one. The connection does not wait by itself: it might stop
+    /// reading meanwhile, and then hold its place for ever.
+    pub(super) async fn drive<C: Future>(&self, connection: C) -> C::Output {
+        let (mut connection, mut turn) = (pin!(connection), pin!(Fuse::terminated()));
+        poll_fn(|context| {
+            if let Poll::Ready(place) = turn.as_mut().poll(context) {
+                let mut state = lock(&self.state);
+                (state.place, state.may_read, state.may_begin) = (Some(Arc::new(place)), true, true);
+            }
+            let polled = connection.as_mut().poll(context);
+            let mut state = lock(&self.state);
+            (state.place, state.may_read) = (None, false);
+            if std::mem::take(&mut state.wants_turn) && turn.is_terminated() {
+                turn.set(self.turn(state.sender.clone()).fuse());
+                // Never ready at once, because it yields.
+                let _ = turn.as_mut().poll(context);
+            }
+            polled
+        })
+        .await
+    }
+
+    async fn turn(&self, sender: Sender) -> Share {
+        let Queues { tenants, strangers, known } = &*self.queues;
+        let (queue, name) = match sender {
+            Sender::Tenant(name) => (tenants, name),
+            Sender::New | Sender::Operator if lock(known).contains(&self.source) => {
+                (tenants, format!("from {}", self.source))
+            }
+            Sender::New | Sender::Operator => (strangers, format!("from {}", self.source)),
+            Sender::Stranger => (strangers, "strangers".to_owned()),
+        };
+        let place = queue.wait(Some(&name), 1).await;
+        tokio::task::yield_now().await;
+        place
+    }
+
+    /// Use up a permission of the current turn, or ask for another turn. [`Self::drive`] polls again when that has come.
+    fn spend(&self, permission: fn(&mut State) -> &mut bool) -> Poll<()> {
+        let mut state = lock(&self.state);
+        if std::mem::take(permission(&mut state)) || state.sender == Sender::Operator {
+            return Poll::Ready(());
         }
-        self.is_used.store(true, Ordering::Relaxed);
+        state.wants_turn = true;
+        Poll::Pending
+    }
+
+    /// To be awaited first by a request that was just read. With HTTP/1.1 it waits for a turn of its own, however many the client
+    /// has sent ahead. With HTTP/2 each request is a task, and the turn lasts until all of them have begun.
+    pub(super) fn begin_request(self: &Arc<Self>, is_http2: bool) -> impl Future<Output = ()> + use<> {
+        let (turns, place) = (self.clone(), lock(&self.state).place.clone().filter(|_| is_http2));
+        async move {
+            drop(place);
+            if !is_http2 {
+                poll_fn(|_| turns.spend(|state| &mut state.may_begin)).await;
+            }
+        }
     }
 
     /// From now on the connection takes the turns of this principal, or those of strangers.
     pub(super) fn answered(&self, principal: Option<&Principal>) {
-        let sender = principal.map_or(Some(STRANGERS), Principal::sees);
-        *self.sender.lock().unwrap_or_else(PoisonError::into_inner) = sender.map(str::to_owned);
-    }
-
-    /// Drive the connection. Whenever it has work, it waits for its turn first.
-    pub(super) async fn drive<C: Future>(&self, mut connection: Pin<&mut C>) -> C::Output {
-        loop {
-            let sender = self.sender.lock().unwrap_or_else(PoisonError::into_inner).clone();
-            if let Some(sender) = sender {
-                let _place = self.places.wait(Some(&sender), 1).await;
-                tokio::task::yield_now().await;
+        let sender = principal
+            .map_or(Sender::Stranger, |who| who.tenant.clone().map_or(Sender::Operator, Sender::Tenant));
+        let before = std::mem::replace(&mut lock(&self.state).sender, sender);
+        if principal.is_some() && matches!(before, Sender::New | Sender::Stranger) {
+            let mut known = lock(&self.queues.known);
+            if known.len() >= MAX_KNOWN {
+                known.clear();
             }
-            self.is_used.store(false, Ordering::Relaxed);
-            match futures::poll!(connection.as_mut()) {
-                Poll::Ready(ended) => return ended,
-                Poll::Pending => futures::pending!(),
-            }
+            known.insert(self.source.clone());
         }
     }
 }
 
+/// A socket that is read in turns. It works only within [`Turns::drive`].
+pub(super) struct ReadInTurns(pub(super) OwnedReadHalf, pub(super) Arc<Turns>);
+
+impl AsyncRead for ReadInTurns {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        ready!(self.0.as_ref().poll_read_ready(context))?;
+        ready!(self.1.spend(|state| &mut state.may_read));
+        Pin::new(&mut self.0).poll_read(context, buffer)
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-    use std::sync::atomic::AtomicUsize;
+    use std::sync::atomic::{AtomicUsize, Ordering};
 
     use inquisitor_engine::gating::Role;
 
     use super::*;
 
+    fn of(tenant: &str) -> Principal {
+        Principal { key: "k".into(), role: Role::Submitter, tenant: Some(tenant.into()), request: "r".into() }
+    }
+
     #[tokio::test]
-    async fn a_tenant_does_not_wait_behind_every_busy_connection_of_strangers() {
-        let (places, served) = (Shares::new(4), Arc::new(AtomicUsize::new(0)));
-        for _ in 0..1000 {
-            let (turns, served) = (Turns::new(&places, "::1"), served.clone());
-            turns.answered(None);
-            let always_busy = std::future::poll_fn(move |context| {
-                served.fetch_add(1, Ordering::Relaxed);
-                context.waker().wake_by_ref();
-                Poll::<()>::Pending
+    async fn a_client_does_not_wait_behind_every_busy_connection_of_strangers_or_of_another_tenant() {
+        for flooder in [None, Some(of("acme"))] {
+            let queues = Arc::new(Queues {
+                tenants: Shares::new(4),
+                strangers: Shares::new(1),
+                known: Mutex::default(),
             });
-            tokio::spawn(async move { turns.drive(std::pin::pin!(always_busy)).await });
+            let served = Arc::new(AtomicUsize::new(0));
+            for address in 0..1000 {
+                let (turns, served) = (Turns::new(&queues, &address.to_string()), served.clone());
+                turns.answered(flooder.as_ref());
+                tokio::spawn(async move {
+                    let flood = async {
+                        for _ in 0..10 {
+                            turns.begin_request(false).await;
+                            served.fetch_add(1, Ordering::Relaxed);
+                        }
+                    };
+                    turns.drive(flood).await;
+                });
+            }
+            Turns::new(&queues, "::1").answered(Some(&of("pharma")));
+            let turns = Turns::new(&queues, "::1");
+            tokio::spawn(async move { turns.drive(turns.begin_request(false)).await }).await.unwrap();
+            assert!(served.load(Ordering::Relaxed) < 100, "{served:?} requests of others came first");
         }
-        let turns = Turns::new(&places, "::1");
-        let tenant = Some("pharma".to_owned());
-        turns.answered(Some(&Principal {
-            key: "k".into(),
-            role: Role::Submitter,
-            tenant,
-            request: "r".into(),
-        }));
-        let request = async move { served.load(Ordering::Relaxed) };
-        let before = tokio::spawn(async move { turns.drive(std::pin::pin!(request)).await }).await.unwrap();
-        assert!(before < 100, "{before} requests of strangers came first");
     }
 }

@@ -8,10 +8,9 @@ use inquisitor_runtime::shares::Share;
 
 use super::types::ReadingItem;
 use super::walk::{Judgement, Parts, Selection, Walk};
-use crate::api::extract::BodyProblem;
 use crate::app::App;
 use crate::gate::Principal;
-use crate::problem::{Problem, Result};
+use crate::problem::{BodyProblem, Problem, Result};
 
 /// Lines of CSV that are made at once.
 const LINES: usize = 1000;
