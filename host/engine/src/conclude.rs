@@ -14,7 +14,7 @@ use crate::Engine;
 use crate::deaths::Running;
 use crate::deliver::KeptReports;
 use crate::error::EngineError;
-use crate::history::HistoryLocation;
+use crate::history::{HistoryLocation, Occasion};
 use crate::journal::{Command, Inquiry, JournalError, StepRecord, StepResult, StepState};
 use crate::run::{Signals, Stop};
 
@@ -70,7 +70,8 @@ impl Engine {
                 Box::new(self.history(&inquiry, is_continuous).await?)
             }
         };
-        let occasion = self.occasion(&inquiry, true).await?;
+        let behind = self.behind(&inquiry, true).await?;
+        let occasion = Occasion { now: self.clock.now(), has_ended: true, behind };
         let checkpoint = self.journal.checkpoint().await?;
         let outcomes = outcomes(&inquiry);
         let (id, submitted, plan) = (inquiry.id.clone(), inquiry.submitted, inquiry.plan.clone());

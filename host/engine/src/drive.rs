@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use crate::Engine;
-use crate::data::listening_interval;
+use crate::data::keeps_listening;
 use crate::error::EngineError;
 use crate::events::{Ending, Event, Observer};
 use crate::gating::Origin;
@@ -23,11 +23,14 @@ use crate::standing::Standing;
 use crate::suspects::Suspects;
 
 /// The longest time for the last rounds over pushed rows or messages. Nothing else stops those rounds.
-const LAST_ROUND: Duration = Duration::from_secs(60);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// The same for rows that the host must ask for. Without them, the end of the record is a gap like any other.
-const LAST_LOOK: Duration = Duration::from_secs(10);
+const LAST_FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// Most last rounds of a step. It needs more than one if the rows that wait are too many for one.
-const LAST_ROUNDS: usize = 5;
+const MAX_DRAIN_ROUNDS: usize = 5;
+
+/// Why a step is skipped at the end.
+const STOPPED: &str = "the inquiry was stopped before it ended";
 
 /// How an inquiry is driven, and the tokens that stop it.
 #[derive(Debug, Clone, Default)]
@@ -68,20 +71,17 @@ impl Run<'_> {
                 std::mem::take(&mut self.calls).cancel();
                 let _ends_calls = self.calls.clone().drop_guard();
                 self.signals = self.signals.while_ending();
-                let is_pushed = matches!(
-                    self.inquiry.plan.substrate,
-                    Some(Substrate::Push { .. } | Substrate::Stream { .. })
-                );
-                let patience = if is_pushed { LAST_ROUND } else { LAST_LOOK };
+                let is_read_once = self.inquiry.plan.reads_rows_once();
+                let patience = if is_read_once { DRAIN_TIMEOUT } else { LAST_FETCH_TIMEOUT };
                 match tokio::time::timeout(patience, self.read_last_rows(standing)).await {
                     Ok(Ok(None)) => self.wind_up(standing).await,
                     Ok(stopped) => stopped,
-                    Err(_) if !is_pushed => self.wind_up(standing).await,
+                    Err(_) if !is_read_once => self.wind_up(standing).await,
                     // A finding that has not seen all rows could confirm what they refute.
                     Err(_) => Ok(Some(Stop::NoFinding {
                         message: format!(
                             "the instruments did not read the last rows within {} s",
-                            LAST_ROUND.as_secs()
+                            DRAIN_TIMEOUT.as_secs()
                         ),
                     })),
                 }
@@ -95,7 +95,7 @@ impl Run<'_> {
         let plan = &self.inquiry.plan;
         let has_rows = |step: &PlannedStep| match plan.substrate {
             None | Some(Substrate::Brought { .. } | Substrate::Synthetic { .. }) => false,
-            Some(Substrate::Stream { .. }) => listening_interval(plan, step).is_some(),
+            Some(Substrate::Stream { .. }) => keeps_listening(plan, step),
             Some(_) => plan.probe_interval(step).is_some(),
         };
         let mut readers: Vec<usize> =
@@ -110,20 +110,30 @@ impl Run<'_> {
         }
         // From the journal: rounds that were under way may have been leased or recorded.
         *standing = Standing::new(&self.engine.load(&self.inquiry.id).await?, HistoryLocation::Stored);
-        for _ in 0..LAST_ROUNDS {
-            readers.retain(|step| standing.missing_need(&plan.steps[*step]).is_none());
+        // A step that lacks a result which is never tried again has read nothing so far.
+        let is_blocked = |step| {
+            standing.missing_need(step).is_some_and(|need| plan.probe_interval(&plan.steps[need]).is_none())
+        };
+        readers.retain(|position| !is_blocked(&plan.steps[*position]));
+        for _ in 0..MAX_DRAIN_ROUNDS {
             let mut rounds = Vec::new();
-            for position in readers {
-                let (step, turn) = (&plan.steps[position], standing.turn(position));
-                let round = if standing.done.contains_key(&position) { turn.round + 1 } else { 0 };
-                rounds.push(self.step(position, round, turn, standing.state(step), Some(i64::MIN)));
+            for &position in &readers {
+                let step = &plan.steps[position];
+                if !standing.done.contains_key(&position) {
+                    // A first round could wait for a whole window.
+                    let mut ran = self.skip(position, 0, standing.turn(position), STOPPED.to_owned()).await?;
+                    standing.note(step, &mut ran);
+                }
+                let turn = standing.turn(position);
+                rounds.push(self.step(position, turn.round + 1, turn, standing.state(step), Some(i64::MIN)));
             }
             let mut rounds = futures::stream::iter(rounds).buffer_unordered(self.workers());
             while let Some(ran) = rounds.next().await {
                 let Some(mut ran) = ran? else { return Ok(Some(Stop::HandedBack)) };
                 standing.note(&plan.steps[ran.position], &mut ran);
             }
-            readers = self.engine.journal.behind(&self.inquiry.id).await?;
+            let behind = self.engine.behind(self.inquiry, true).await?;
+            readers.retain(|position| behind.contains(position));
         }
         Ok(None)
     }
@@ -135,9 +145,7 @@ impl Run<'_> {
         for (position, step) in self.inquiry.plan.steps.iter().enumerate() {
             if !is_of_the_end(step) && !standing.done.contains_key(&position) {
                 let turn = stored.turn(position);
-                let mut ran = self
-                    .skip(position, 0, turn, "the inquiry was stopped before it ended".to_owned())
-                    .await?;
+                let mut ran = self.skip(position, 0, turn, STOPPED.to_owned()).await?;
                 standing.note(step, &mut ran);
             }
         }
@@ -324,6 +332,7 @@ struct ForgetsAtEnd<'a> {
 impl Drop for ForgetsAtEnd<'_> {
     fn drop(&mut self) {
         self.engine.idle.close(self.inquiry);
+        self.engine.listeners.close(self.inquiry);
         self.engine.fetched.forget(self.inquiry);
     }
 }

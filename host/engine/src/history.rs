@@ -1,7 +1,7 @@
 //! What a finding is drawn from: the readings of the steps that count, of as many rounds as the inquiry keeps.
 
 use std::collections::hash_map::Entry;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::finding::Finding;
@@ -31,6 +31,8 @@ pub(crate) struct Round {
     outcome: Result<Observed, String>,
     /// Whether it failed in a way that another attempt does not mend.
     is_broken: bool,
+    /// Whether the data were at hand and the instrument ran.
+    was_called: bool,
 }
 
 impl Round {
@@ -48,15 +50,24 @@ pub(crate) enum Added {
     InJournal,
 }
 
+/// What is known of the broken rounds of a step.
+#[derive(Default)]
+struct Broken {
+    /// Whether the instrument ran in one of them.
+    was_called: bool,
+    /// Whether a round has brought readings since.
+    has_recovered: bool,
+}
+
 /// The moment for which a finding is drawn.
 #[derive(Default)]
 pub(crate) struct Occasion {
     /// Nanoseconds since the Unix epoch.
-    now: i64,
+    pub(crate) now: i64,
     /// Whether it is the last finding.
-    has_ended: bool,
-    /// Positions of the steps that failed to read pushed rows, and have not caught up with them.
-    behind: Vec<usize>,
+    pub(crate) has_ended: bool,
+    /// From [`Engine::behind`].
+    pub(crate) behind: Vec<usize>,
 }
 
 /// Rounds that are kept, each step's oldest first.
@@ -67,7 +78,7 @@ pub(crate) struct History {
     observed: Vec<Observed>,
     failed: Vec<(usize, u32, String)>,
     /// Steps that had a broken round.
-    broken: BTreeSet<usize>,
+    broken: BTreeMap<usize, Broken>,
     /// For each step, the time of the latest forgotten round that had readings.
     forgotten: BTreeMap<usize, i64>,
     /// How many of the rounds in `observed` have each time.
@@ -98,7 +109,7 @@ impl History {
             rounds: Vec::new(),
             observed: Vec::new(),
             failed: Vec::new(),
-            broken: BTreeSet::new(),
+            broken: BTreeMap::new(),
             forgotten: BTreeMap::new(),
             times: HashMap::new(),
             kept: BTreeMap::new(),
@@ -127,8 +138,13 @@ impl History {
     }
 
     pub(crate) fn push(&mut self, round: Round) {
-        let Round { position, number, outcome, is_broken } = round;
-        self.broken.extend(is_broken.then_some(position));
+        let Round { position, number, outcome, is_broken, was_called } = round;
+        if is_broken {
+            let broken = self.broken.entry(position).or_default();
+            *broken = Broken { was_called: broken.was_called || was_called, has_recovered: false };
+        } else if let Some(broken) = self.broken.get_mut(&position) {
+            broken.has_recovered |= outcome.is_ok();
+        }
         match outcome {
             Ok(observed) => {
                 // A file that did not change is read again and again: that is one observation.
@@ -263,8 +279,7 @@ impl History {
         Some(finding)
     }
 
-    /// Tell the summary about data that reached the host and that no finding can see. Files and services are read again in the
-    /// next round. Pushed rows and messages are read only once.
+    /// Tell the summary about data that reached the host and that no finding can see.
     fn note_unjudged(&mut self, plan: &Plan, behind: &[usize]) {
         let instrument = |position: &usize| {
             let step = plan.steps.get(*position).filter(|step| counts(step))?;
@@ -273,15 +288,25 @@ impl History {
         let settled = self.memory.settled();
         let too_early =
             self.forgotten.iter().filter(|(_, time)| Some(**time) > settled).map(|(step, _)| step);
-        let lost: Vec<String> = match plan.substrate {
-            Some(Substrate::Push { .. }) => too_early.filter_map(instrument).collect(),
-            Some(Substrate::Stream { .. }) => too_early.chain(&self.broken).filter_map(instrument).collect(),
-            _ => Vec::new(),
+        let broken = |which: fn(&Broken) -> bool| {
+            self.broken.iter().filter(move |(_, one)| which(one)).map(|(step, _)| step)
         };
-        for instrument in lost {
+        let (lost, unread): (Vec<_>, Vec<_>) = match plan.substrate {
+            _ if self.since.is_none() => return,
+            Some(Substrate::Push { .. }) => (too_early.collect(), Vec::new()),
+            Some(Substrate::Stream { .. }) => (too_early.chain(broken(|_| true)).collect(), Vec::new()),
+            // The next answer may no longer have the row that could not be read.
+            Some(Substrate::Api { .. } | Substrate::Database { .. }) => {
+                (broken(|one| one.was_called).collect(), Vec::new())
+            }
+            // Somebody may mend the file.
+            Some(Substrate::File { .. }) => (Vec::new(), broken(|one| !one.has_recovered).collect()),
+            Some(Substrate::Brought { .. } | Substrate::Synthetic { .. }) | None => return,
+        };
+        for instrument in lost.into_iter().filter_map(instrument) {
             self.is_news |= self.memory.lost.insert(instrument);
         }
-        self.memory.behind = behind.iter().filter_map(instrument).collect();
+        self.memory.behind = behind.iter().chain(unread).filter_map(instrument).collect();
     }
 
     /// One failure for each step with failed rounds. If the step has several rounds, the message says how many failed.
@@ -365,13 +390,14 @@ impl Engine {
         }
     }
 
-    /// The present moment, for a finding of this inquiry.
-    pub(crate) async fn occasion(&self, inquiry: &Inquiry, has_ended: bool) -> Result<Occasion, EngineError> {
-        let behind = match inquiry.plan.substrate {
+    /// Positions of the steps that failed to read rows which have reached the host. Messages of a round that is under way look
+    /// the same, so they count only once the inquiry `has_ended`.
+    pub(crate) async fn behind(&self, inquiry: &Inquiry, has_ended: bool) -> Result<Vec<usize>, EngineError> {
+        Ok(match inquiry.plan.substrate {
             Some(Substrate::Push { .. }) => self.journal.behind(&inquiry.id).await?,
+            Some(Substrate::Stream { .. }) if has_ended => self.listeners.behind(&inquiry.id),
             _ => Vec::new(),
-        };
-        Ok(Occasion { now: self.clock.now(), has_ended, behind })
+        })
     }
 
     /// Read the history of an inquiry from the journal.
@@ -438,8 +464,9 @@ impl Engine {
             time: record.data_written.map_or(record.started, |written| written.min(record.started)),
             observation,
         });
+        let was_called = record.usage.peak_memory > 0;
         let is_broken = matches!(&record.result, StepResult::Failed(failure) if !failure.is_transient());
-        Ok(Round { position, number, outcome, is_broken })
+        Ok(Round { position, number, outcome, is_broken, was_called })
     }
 }
 
@@ -468,11 +495,11 @@ mod tests {
         };
         let observation = Observation { readings: Vec::new(), series: vec![series] };
         let observed = Observed { instrument: "i".into(), step: "s".into(), time, observation };
-        Round { position, number, outcome: Ok(observed), is_broken: false }
+        Round { position, number, outcome: Ok(observed), is_broken: false, was_called: true }
     }
 
     fn failed(position: usize, number: u32) -> Round {
-        Round { position, number, outcome: Err("gone".into()), is_broken: false }
+        Round { position, number, outcome: Err("gone".into()), is_broken: false, was_called: true }
     }
 
     #[test]
@@ -538,7 +565,7 @@ mod tests {
     fn pushed_rows_that_are_forgotten_before_the_summary_has_them_are_lost_for_every_later_driver() {
         let mut plan = crate::testing::plan(", probeInterval: 1s", "");
         let step = plan.steps.iter().position(counts).unwrap();
-        let mut history = history(100);
+        let mut history = History::new(&plan, Some(0));
         history.push(round(step, 0, 1, MAX_KEPT / READING));
         history.push(round(step, 1, 2, 1));
         history.note_unjudged(&plan, &[]);

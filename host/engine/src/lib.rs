@@ -64,7 +64,7 @@ use inquisitor_runtime::shares::Shares;
 use crate::breaker::{BreakerPolicy, Breakers, Use};
 use crate::catalogue::Catalogue;
 use crate::clock::Clock;
-use crate::data::Answers;
+use crate::data::{Answers, Listeners};
 use crate::deaths::Deaths;
 use crate::first_run_memory::FirstRunMemory;
 use crate::idle::Idle;
@@ -173,6 +173,7 @@ pub struct Engine {
     between_rounds: Shares,
     idle: Arc<Idle>,
     fetched: Answers,
+    listeners: Listeners,
     notices: Shares,
     stored: RecentDigests<String>,
     /// Locked while a component is put into the journal.
@@ -208,6 +209,7 @@ impl Engine {
             calls: Shares::with_least(calls, LEAST_CALLS),
             idle: Idle::new(slots - calls),
             fetched: Answers::default(),
+            listeners: Listeners::new((runtime.memory().whole() << 10) / BETWEEN_ROUNDS),
             notices: Shares::with_least(notify::MOST.min(runtime.files().whole() / 4), notify::LEAST),
             deaths: Deaths::new(config.running_dir.clone()),
             first_run_memory: FirstRunMemory::default(),

@@ -7,10 +7,10 @@ use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_runtime::outcome::Failure;
 
 use crate::attempt::Attempt;
-use crate::data::listening_interval;
+use crate::data::keeps_listening;
 use crate::error::EngineError;
 use crate::events::Event;
-use crate::history::Added;
+use crate::history::{Added, counts};
 use crate::journal::{Applied, Command, JournalError, StepRecord, StepResult, StepState, Token};
 use crate::now;
 use crate::placement::{Assignment, Lost, OnMessage, Own, Place};
@@ -110,6 +110,11 @@ impl Run<'_> {
                 wait.is_none(),
             )
             .await?;
+            let may_work_later =
+                matches!(&record.result, StepResult::Failed(failure) if failure.is_transient());
+            if keeps_listening(&self.inquiry.plan, step) && !may_work_later {
+                self.engine.listeners.acknowledge(&self.inquiry.id, position);
+            }
             let (Some(wait), StepResult::Failed(failure)) = (wait, &record.result) else {
                 return self.ran(position, round, number, record).await.map(Some);
             };
@@ -136,6 +141,10 @@ impl Run<'_> {
             return engine.pool.here(tenant);
         }
         engine.wait_for_disk().await;
+        if keeps_listening(&self.inquiry.plan, &self.inquiry.plan.steps[position]) {
+            // Its messages wait here.
+            return engine.pool.here(tenant);
+        }
         if let Some((executor, until)) = self.suspects.get(position).executor {
             if executor == engine.config.executor {
                 return engine.pool.here(tenant);
@@ -157,9 +166,7 @@ impl Run<'_> {
     fn may_connect(&self, step: &PlannedStep) -> bool {
         let plan = &self.inquiry.plan;
         let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
-        listening_interval(plan, step).is_some()
-            || !plan.capabilities.tcp.is_empty()
-            || instrument.is_some_and(|own| !own.capabilities.tcp.is_empty())
+        !plan.capabilities.tcp.is_empty() || instrument.is_some_and(|own| !own.capabilities.tcp.is_empty())
     }
 
     fn executor<'p>(&'p self, place: &'p Place) -> &'p str {
@@ -316,7 +323,8 @@ impl Run<'_> {
         mut record: StepRecord,
         is_final: bool,
     ) -> Result<(), EngineError> {
-        if is_final {
+        // A history is read from the steps that count.
+        if is_final && counts(&self.inquiry.plan.steps[step]) {
             record.memory = self.memory.lock().unwrap_or_else(PoisonError::into_inner).take();
         }
         let inquiry = self.inquiry.id.clone();

@@ -2,7 +2,9 @@
 
 use crate::finding::{Decision, Finding, RequirementFinding, SubjectFinding};
 use crate::format::{plain, significant, time, with_unit};
-use crate::reasons::MAX_LISTED;
+
+/// Sentences of one kind that are given one by one; the rest are counted.
+pub(crate) const MAX_LISTED: usize = 20;
 
 /// Subjects that a sentence names; the others are counted.
 const MAX_NAMED: usize = 5;

@@ -26,11 +26,10 @@ use statrs::distribution::{ContinuousCDF, Normal};
 
 pub(crate) use self::departures::{Covered, Departures};
 use crate::coverage;
-use crate::dissent::MOST_SCATTER;
 use crate::estimate::thin;
 use crate::finding::{BeliefFinding, Departure, Moment};
 use crate::numeric::{self, Sum, count, sum};
-use crate::series;
+use crate::series::{self, MOST_SCATTER};
 use crate::units::Converter;
 
 /// Smallest probability of an observation in a state.

@@ -7,36 +7,24 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Axiom;
 
 use crate::analysis;
-use crate::arbitration::{self, Quorum, Refusal};
+use crate::arbitration::Refusal;
 use crate::axioms::{self, Judged};
-use crate::belief::{self, Believed};
+use crate::belief;
+use crate::believing::believe;
 use crate::calibration::{self, Calibrations};
 use crate::categorical;
 use crate::derived;
-use crate::dissent::{self, AllowedError, Dissenters};
 use crate::estimate::{Estimated, Estimator, MAX_COURSE, thin};
 use crate::finding::{
-    Decision, Finding, InstrumentSummary, LatestReading, Moment, Silence, Spot, Undetermined, Verdict,
+    Decision, Finding, InstrumentSummary, LatestReading, Silence, Spot, Undetermined, Verdict,
 };
-use crate::format;
 use crate::groups::group;
 use crate::quantity_units;
 use crate::reading::Observed;
-use crate::reasons::{self, ReasonInput};
-use crate::requirements::{self, Clock, Evidence, Memory, measuring};
+use crate::reasons::{self, ReasonInput, StepFailure};
+use crate::requirements::{self, Clock, Evidence, Memory, listed};
 use crate::table::{MAX_READINGS, Table};
-use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP, Trace, traces};
-
-/// A measuring step that ended without readings. Its readings would have counted.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StepFailure {
-    /// Id of the instrument in the manifest.
-    pub instrument: String,
-    /// Name of the step.
-    pub step: String,
-    /// How it ended.
-    pub message: String,
-}
+use crate::trace::{INTERVALS_SEEN, traces};
 
 /// Draw the finding from what was observed.
 ///
@@ -92,7 +80,7 @@ fn draw(
         return (too_many(total), memory.clone());
     }
     let mut table = Table::new(plan, observed);
-    let units = quantity_units::choose(plan, &table, memory);
+    let units = quantity_units::choose(plan, &table, |quantity| memory.unit(quantity));
     let calibrations = Calibrations::new(plan, &table, &units);
     let mut judged = axioms::judge(plan, &mut table, &units, &calibrations, stop);
     judged.notes.extend(calibrations.notes.iter().cloned());
@@ -221,14 +209,6 @@ fn estimate_all(
     (estimated, undetermined)
 }
 
-/// The instruments that should have measured a quantity: those that requirements list, or else all that measure it.
-fn listed<'p>(plan: &'p Plan, table: &Table<'p>, quantity: &'p str) -> BTreeSet<&'p str> {
-    let asked = plan.requirements.iter().filter(|asked| asked.quantity == quantity);
-    let listed: BTreeSet<&str> =
-        asked.flat_map(|asked| &asked.instruments).map(|id| table.witness(quantity, id)).collect();
-    if listed.is_empty() { measuring(plan, table, quantity, &[]).into_iter().collect() } else { listed }
-}
-
 /// Quantities without a reading that the manifest names in a requirement or the belief. If steps failed, which may have
 /// measured them, also those of axioms.
 fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Undetermined> {
@@ -256,185 +236,6 @@ fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Unde
         }
     }
     missing
-}
-
-/// The belief, or why it could not be formed.
-fn believe(
-    plan: &Plan,
-    estimator: &Estimator<'_, '_>,
-    judged: &Judged,
-    estimated: &[Estimated],
-    clock: Option<Clock>,
-    memory: &Memory,
-) -> (Option<Believed>, Option<String>) {
-    let Some(belief) = &plan.belief else { return (None, None) };
-    let one = estimated.iter().find(|one| one.estimate.quantity == belief.quantity);
-    let number = estimator.table.quantity_named(&belief.quantity);
-    let (Some(one), Some(number)) = (one, number) else {
-        let finding = belief::nothing_known(belief);
-        return (Some(Believed { finding, withheld: None, unlisted_departures: 0 }), None);
-    };
-    let unit = &one.estimate.unit;
-    let seen = traces(estimator.table, judged, number, |_| None);
-    let ids = listed(plan, estimator.table, &belief.quantity);
-    let quorum = Quorum::new(ids.len().max(seen.len()), plan.arbitration.max_faulty);
-    let moments = estimator.consensus(number, &seen, quorum, quorum.needed());
-    let course = believed_course(one, trace::rounding_of_all(estimator.table, &seen));
-    let mut believed = match belief::believe(belief, unit, &course, unassessed(&moments, &seen, clock)) {
-        Ok(believed) => believed,
-        Err(error) => return (None, Some(error)),
-    };
-    let decision = believed.finding.decision.as_ref();
-    let is_asserted = decision == belief.states.first();
-    let range = belief::asserted_range(belief, unit).filter(|_| is_asserted);
-    let unknown_accuracy = || {
-        let quantity = &belief.quantity;
-        let why = "give its instruments an accuracy, or a `calibration`";
-        (!one.estimate.accuracy_is_known).then(|| format!("nothing bounds how wrong {quantity} is: {why}"))
-    };
-    let silent = || {
-        silent_witnesses(estimator.table, &ids, &seen, quorum).filter(|_| is_asserted || decision.is_none())
-    };
-    let contradicted = || {
-        let range = range?;
-        dissent(plan, estimator, number, &seen, range, unit)
-            .or_else(|| possibly_true(plan, estimator.table, judged, &seen, number, range, unit))
-    };
-    believed.withheld = unknown_accuracy()
-        .or_else(|| arbitration::too_few(&plan.arbitration, &belief.quantity, ids.len().max(seen.len())))
-        .or_else(silent)
-        .or_else(|| ids.iter().filter(|_| is_asserted).find_map(|id| memory.unjudged(id)))
-        .or_else(contradicted);
-    if believed.withheld.is_some() {
-        believed.finding.decision = None;
-    }
-    (Some(believed), None)
-}
-
-/// The course of an estimate, or its single value. It is known no better than its displays show it.
-fn believed_course(one: &Estimated, rounding: f64) -> Vec<Moment> {
-    let estimate = &one.estimate;
-    let mut course = match one.uncertainty.filter(|_| one.course.is_empty()) {
-        Some(uncertainty) => vec![Moment {
-            time: estimate.latest.time,
-            value: estimate.value,
-            standard_uncertainty: uncertainty.standard,
-            degrees_of_freedom: Some(uncertainty.degrees_of_freedom).filter(|dof| dof.is_finite()),
-            instruments: estimate.contributions.len(),
-        }],
-        None => one.course.clone(),
-    };
-    for moment in &mut course {
-        moment.standard_uncertainty = trace::rounded(moment.standard_uncertainty, rounding);
-    }
-    course
-}
-
-/// Names the instruments without a usable reading, if they are more than may be faulty.
-fn silent_witnesses(
-    table: &Table<'_>,
-    ids: &BTreeSet<&str>,
-    seen: &[Trace],
-    quorum: Quorum,
-) -> Option<String> {
-    let has_readings = |id: &&&str| {
-        seen.iter().any(|one| table.instruments[one.instrument as usize] == **id && !one.points.is_empty())
-    };
-    let silent: Vec<String> = ids.iter().filter(|id| !has_readings(id)).map(|id| (*id).to_owned()).collect();
-    (silent.len() > quorum.max_faulty as usize).then(|| dissent::silent_in_words(&silent))
-}
-
-/// A sentence about an excluded reading outside of the asserted state's range that may be true: it is near the accepted
-/// ones, and no other instrument was read at that time.
-fn possibly_true(
-    plan: &Plan,
-    table: &Table<'_>,
-    judged: &Judged,
-    seen: &[Trace],
-    quantity: u32,
-    (least, greatest): (f64, f64),
-    unit: &str,
-) -> Option<String> {
-    let values = || seen.iter().flat_map(|trace| trace.points.iter().map(|point| point.value));
-    let accepted = (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max));
-    // The belief already rests on other instruments that were read near that time.
-    let is_alone = |row: u32| {
-        let time = table.time[row as usize];
-        !seen.iter().any(|trace| {
-            let reach = trace.sampling_interval.map_or(u64::MAX, |between| between / 2);
-            trace.instrument != table.instrument(row)
-                && dissent::has_near(&trace.points, |point| point.time, time, reach)
-        })
-    };
-    let may_be_true = |(row, axiom): &(u32, Option<usize>)| {
-        let value = table.value[*row as usize];
-        table.quantity[*row as usize] == quantity
-            && !(least..=greatest).contains(&value)
-            && !axioms::refutes(plan, *axiom, true)
-            && dissent::may_be_true(value, accepted, unit, (least, greatest))
-            && is_alone(*row)
-    };
-    let row = judged.excluded().find(may_be_true)?.0 as usize;
-    let value = format::with_unit(&format::significant(table.value[row], 4), unit);
-    let time = format::time(table.time[row]);
-    Some(format!(
-        "an axiom excluded {value} at {time}, but it may be true: no second instrument contradicts it"
-    ))
-}
-
-/// A sentence about readings outside of the asserted state's range that were not outvoted.
-fn dissent(
-    plan: &Plan,
-    estimator: &Estimator<'_, '_>,
-    quantity: u32,
-    seen: &[Trace],
-    (least, greatest): (f64, f64),
-    unit: &str,
-) -> Option<String> {
-    let listed = listed(plan, estimator.table, estimator.table.quantities[quantity as usize]);
-    let quorum = Quorum::new(listed.len(), plan.arbitration.max_faulty);
-    let found = dissent::find(
-        estimator,
-        quantity,
-        seen,
-        quorum,
-        // Scatter is no excuse: the quantity itself may change that much between two readings.
-        AllowedError::Accuracy,
-        |_, value, margin| (least - margin..=greatest + margin).contains(&value),
-        // Readings count even if the consensus leaves the range at the same time.
-        |_, _| true,
-    );
-    let mut dissenters = Dissenters::new();
-    for one in &found {
-        dissent::remember(&mut dissenters, estimator.table.instruments[one.instrument as usize], *one);
-    }
-    let max_faulty = quorum.max_faulty as usize;
-    dissent::in_words(&dissenters, max_faulty, unit)
-        .filter(|_| !dissent::are_outvoted(&dissenters, max_faulty))
-}
-
-/// Nanoseconds that the course does not cover, from the first to the last reading of any instrument, excluded ones too.
-/// A running inquiry counts from its beginning until now; time whose readings are no longer kept is not covered.
-fn unassessed(moments: &[(i64, Option<Moment>)], seen: &[Trace], clock: Option<Clock>) -> u64 {
-    let max_gap = seen.iter().map(|trace| trace.max_gap).min().unwrap_or(LONGEST_GAP);
-    let began = clock.map(|clock| clock.since);
-    let Some(first) = seen.iter().map(|trace| trace.span.0).chain(began).min() else { return 0 };
-    let ended = clock.map(|clock| clock.now);
-    let last = seen.iter().map(|trace| trace.span.1).chain(ended).max().unwrap_or(first);
-    let (mut known, mut was_lost, mut unseen) = (first, false, 0);
-    for (time, moment) in moments {
-        if moment.is_none() {
-            was_lost = true;
-            continue;
-        }
-        let gap = known.abs_diff(*time);
-        if was_lost || gap > max_gap {
-            unseen += gap;
-        }
-        (known, was_lost) = (*time, false);
-    }
-    let gap = known.abs_diff(last);
-    unseen + if was_lost || gap > max_gap { gap } else { 0 }
 }
 
 fn duplicates(table: &Table<'_>) -> impl Iterator<Item = String> {

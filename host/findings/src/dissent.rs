@@ -12,15 +12,12 @@ use crate::estimate::Estimator;
 use crate::format;
 use crate::numeric::{self, count};
 use crate::series;
+use crate::series::MOST_SCATTER;
 use crate::trace::{Point, SAME_MOMENT, Trace};
 use crate::units::Converter;
 
 /// Largest probability that scatter alone makes one of an instrument's readings look like dissent.
 const RISK: f64 = 0.05;
-
-/// Most scatter of readings of one thing, in standard uncertainties of the instrument. If they vary more, the thing
-/// itself changes.
-pub(crate) const MOST_SCATTER: f64 = 2.0;
 
 /// A reading outside of the asserted range at a time when the consensus lies within it.
 #[derive(Debug, Clone, Copy, PartialEq)]

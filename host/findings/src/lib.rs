@@ -33,6 +33,7 @@ pub mod answer;
 pub mod arbitration;
 pub mod axioms;
 pub mod belief;
+mod believing;
 mod calibration;
 mod categorical;
 mod conclude;
@@ -59,8 +60,9 @@ mod trace;
 pub mod units;
 
 pub use axioms::language::check_expression;
-pub use conclude::{StepFailure, conclude, conclude_running, conclude_unless};
+pub use conclude::{conclude, conclude_running, conclude_unless};
 pub use derived::check_formula;
+pub use reasons::StepFailure;
 pub use requirements::{Clock, Memory};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use units::{check_conversion, check_unit};

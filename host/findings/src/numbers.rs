@@ -1,7 +1,6 @@
 //! The numeric readings of an inquiry as its finding uses them. Charts show these, not the raw readings.
 
 use std::cell::OnceCell;
-use std::sync::LazyLock;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
@@ -10,7 +9,6 @@ use crate::axioms::{self, Judged};
 use crate::calibration::Calibrations;
 use crate::quantity_units;
 use crate::reading::Observed;
-use crate::requirements::Memory;
 use crate::table::{MAX_MAGNITUDE, Table};
 
 /// One numeric reading.
@@ -77,10 +75,9 @@ impl<'a> Numbers<'a> {
     }
 
     fn taken(&self) -> &Taken<'a> {
-        static FRESH: LazyLock<Memory> = LazyLock::new(Memory::default);
         self.taken.get_or_init(|| {
             let mut table = Table::new(self.plan, self.observed);
-            let units = quantity_units::choose(self.plan, &table, &FRESH);
+            let units = quantity_units::choose(self.plan, &table, |_| None);
             let calibrations = Calibrations::new(self.plan, &table, &units);
             let judged = axioms::judge(self.plan, &mut table, &units, &calibrations, self.stop);
             Taken { table, units, judged }

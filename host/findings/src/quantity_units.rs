@@ -13,7 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Axiom;
 
-use crate::requirements::Memory;
 use crate::table::Table;
 use crate::units::{is_comparable, validate};
 
@@ -22,7 +21,11 @@ use crate::units::{is_comparable, validate};
 const MAX_CANDIDATES: usize = 32;
 
 /// The unit of each quantity, in the table's order; `None` if no reading has a unit that fits.
-pub(crate) fn choose<'a>(plan: &Plan, table: &Table<'a>, memory: &'a Memory) -> Vec<Option<&'a str>> {
+pub(crate) fn choose<'a>(
+    plan: &Plan,
+    table: &Table<'a>,
+    earlier: impl Fn(&str) -> Option<&'a str>,
+) -> Vec<Option<&'a str>> {
     // For each quantity its units in the order of appearance, each with the instruments that use it.
     let mut candidates: Vec<Vec<(u32, BTreeSet<u32>)>> = vec![Vec::new(); table.quantities.len()];
     // Readings come in runs of one source, quantity and unit; only the first of a run is looked at.
@@ -52,8 +55,7 @@ pub(crate) fn choose<'a>(plan: &Plan, table: &Table<'a>, memory: &'a Memory) -> 
             let named: Vec<(&'a str, BTreeSet<u32>)> =
                 units.into_iter().map(|(unit, by)| (table.units[unit as usize], by)).collect();
             let chosen = choose_one(&named, declared.get(quantity).copied());
-            memory
-                .unit(quantity)
+            earlier(quantity)
                 .filter(|known| chosen.is_some_and(|chosen| is_comparable(known, chosen)))
                 .or(chosen)
         })

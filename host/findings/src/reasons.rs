@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Subject;
 
-use crate::StepFailure;
-use crate::answer;
+use crate::answer::{self, MAX_LISTED};
 use crate::axioms::Judged;
 use crate::belief::Believed;
 use crate::estimate::Estimated;
@@ -14,10 +13,19 @@ use crate::finding::{Departure, Estimate, Finding, Verdict};
 use crate::format;
 use crate::table::Table;
 
-/// Sentences of one kind that are given one by one; the rest are counted.
-pub(crate) const MAX_LISTED: usize = 20;
 /// Characters of an instrument's message that are quoted.
 const MAX_MESSAGE_CHARS: usize = 300;
+
+/// A measuring step that ended without readings. Its readings would have counted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StepFailure {
+    /// Id of the instrument in the manifest.
+    pub instrument: String,
+    /// Name of the step.
+    pub step: String,
+    /// How it ended.
+    pub message: String,
+}
 
 pub(crate) struct ReasonInput<'t, 'a> {
     pub(crate) plan: &'t Plan,

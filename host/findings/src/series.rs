@@ -18,6 +18,10 @@ use statrs::distribution::{ContinuousCDF, FisherSnedecor};
 use crate::coverage::Uncertainty;
 use crate::numeric::{self, Spread, count};
 
+/// Most scatter of readings of one thing, in standard uncertainties of the instrument. If they vary more, the thing
+/// itself changes.
+pub(crate) const MOST_SCATTER: f64 = 2.0;
+
 /// Fewest effectively independent readings of a correlated record.
 pub const MIN_INDEPENDENT: f64 = 8.0;
 /// Fewest readings that tell the lowest frequencies from the rest.

@@ -10,9 +10,8 @@
 
 use crate::axioms::Judged;
 use crate::display;
-use crate::dissent::MOST_SCATTER;
 use crate::numeric::{Spread, count, mean};
-use crate::series;
+use crate::series::{self, MOST_SCATTER};
 use crate::staggered;
 use crate::table::{Row, Table};
 

@@ -22,6 +22,7 @@ mod problem;
 mod render;
 mod rules;
 mod schema;
+mod schema_guard;
 mod script;
 pub mod secret;
 mod shape;
@@ -36,7 +37,7 @@ pub use catalogue::{
     Catalogue, ParameterOwner, PluginInfo, PluginReference, Quantity, ReferenceError, ResolveError, Selector,
     WantedCapability, resolve_among,
 };
-pub use compile::{MAX_EDGES, MAX_INSTRUMENTS, MAX_STEPS, Validated, compile, validate};
+pub use compile::{MAX_EDGES, Validated, compile, validate};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};
 pub use format::{API_VERSION, MIN_PROBE_INTERVAL, RESOURCE_KIND};
 pub use parameters_schema::ParametersSchema;
@@ -48,5 +49,6 @@ pub use schema::schema;
 pub use script::{Script, line_and_rest};
 pub use shape::Spelling;
 pub use source::{Position, Span};
+pub use spec::{MAX_INSTRUMENTS, MAX_STEPS};
 pub use units::{duration, show_duration, show_size, size};
 pub use yaml::{MAX_DEPTH, MAX_MANIFEST_BYTES, MAX_NODES};

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use crate::compile::schema_guard::{Guarded, guard};
+use crate::schema_guard::{Guarded, guard};
 
 /// Values of all schemas whose validators are kept; referenced values count each time. A plugin's schemas have some
 /// hundreds. Beyond the limit, validators are made for each manifest anew, so that many large uploads take no more memory.

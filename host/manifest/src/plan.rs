@@ -75,6 +75,11 @@ pub fn memory_of(json: &[u8]) -> usize {
 }
 
 impl Plan {
+    /// Whether each row of the substrate comes only once. A file, an API or a database can be asked again.
+    pub fn reads_rows_once(&self) -> bool {
+        matches!(self.substrate, Some(Substrate::Push { .. } | Substrate::Stream { .. }))
+    }
+
     /// SHA-256 of each blob that must be there to run the plan, ascending: its components, and the file that came
     /// with the manifest.
     pub fn blobs(&self) -> BTreeSet<&String> {

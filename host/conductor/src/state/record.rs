@@ -157,9 +157,18 @@ pub(crate) struct PushCursorRow {
     /// For each step that reads them: its position, the first number that it has not read, and the end of what its current
     /// round reads, exclusive.
     pub(crate) steps: Vec<(u32, u64, u64)>,
-    /// For each step that failed to read rows: the number that it must reach to have caught up.
+    /// The steps that failed to read rows.
     #[serde(deserialize_with = "last_if_there", skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) behind: BTreeMap<u32, u64>,
+    pub(crate) behind: BTreeMap<u32, Backlog>,
+}
+
+/// The pushes that a step failed to read.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub(crate) struct Backlog {
+    /// The number that it must reach to have caught up.
+    pub(crate) due: u64,
+    /// Whether it gave up a push. Then it stays behind.
+    pub(crate) has_skipped: bool,
 }
 
 /// The gathered entries of an inquiry, and how far the ledger has them. They are numbered from 0.

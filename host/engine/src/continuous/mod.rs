@@ -17,7 +17,7 @@ use crate::Engine;
 use crate::conclude::recorded;
 use crate::error::EngineError;
 use crate::events::Event;
-use crate::history::{Added, History, HistoryLocation};
+use crate::history::{Added, History, HistoryLocation, Occasion};
 use crate::journal::{Command, Inquiry, JournalError};
 use crate::notify::News;
 use crate::rounds::{Due, Rounds, missed};
@@ -306,6 +306,8 @@ impl Engine {
         stop: CancellationToken,
     ) -> Result<Result<Drawn, Stop>, EngineError> {
         let tenant = &inquiry.bounds.tenant;
+        // Before the wait: a step may catch up meanwhile, and this history would lack that round.
+        let behind = self.behind(inquiry, false).await?;
         let waits = async {
             // Before the readings are loaded, where they are not here.
             let place = self.drawings.wait(Some(tenant), 1).await;
@@ -329,7 +331,7 @@ impl Engine {
             Some(history) => history,
             None => Box::new(self.history(stored.as_ref().unwrap_or(inquiry), true).await?),
         };
-        let occasion = self.occasion(inquiry, false).await?;
+        let occasion = Occasion { now: self.clock.now(), has_ended: false, behind };
         let draw = move |stop: &AtomicBool| {
             // Held until the thread is done, also if nobody waits for it any more: its memory is taken so long.
             let _held = held;

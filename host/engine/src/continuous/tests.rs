@@ -131,7 +131,7 @@ async fn no_round_is_forgotten_before_a_finding_has_seen_it() {
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 1s", "execution: { history: 8 }");
     // The first finding waits for others, so that it takes long.
-    let others = engine.drawings.take(None, engine.drawings.whole(), "").unwrap();
+    let others = engine.drawings.take(Some("default"), engine.drawings.whole(), "").unwrap();
     let release = async {
         tokio::time::sleep(Duration::from_secs(20)).await;
         drop(others);

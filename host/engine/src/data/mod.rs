@@ -35,7 +35,7 @@ use crate::secrets::{Resolver, strike_failure};
 use crate::seed::seed;
 
 pub use self::kept::of_tenant;
-pub(crate) use self::stream::listening_interval;
+pub(crate) use self::stream::{Listeners, keeps_listening};
 
 /// Most tables that are fetched or read at once, and how many each tenant may always have. Each may take 1 GiB of the disk for its rows,
 /// so a host with little room has fewer places.
@@ -78,7 +78,6 @@ pub(crate) enum Wanted {
 pub(crate) struct Answers {
     places: Shares,
     versions: api::Versions,
-    listeners: Arc<stream::Listeners>,
 }
 
 impl Default for Answers {
@@ -87,11 +86,7 @@ impl Default for Answers {
         let disk = tempfile::env::temp_dir().ancestors().find_map(|folder| Folder::open(folder).ok());
         let room = disk.map_or(u64::MAX, |disk| disk.room_for_large_data());
         let places = usize::try_from(room / ROOM_OF_PLACE).unwrap_or(PLACES).clamp(2 * LEAST, PLACES);
-        Self {
-            places: Shares::with_least(places, LEAST),
-            versions: api::Versions::default(),
-            listeners: Arc::default(),
-        }
+        Self { places: Shares::with_least(places, LEAST), versions: api::Versions::default() }
     }
 }
 
@@ -99,7 +94,6 @@ impl Answers {
     /// Forget the answers that are kept for an inquiry.
     pub(crate) fn forget(&self, inquiry: &str) {
         self.versions.forget(inquiry);
-        self.listeners.close(inquiry);
     }
 }
 

@@ -29,11 +29,14 @@ pub struct Memory {
     /// is late.
     #[serde(default)]
     pub(super) called: BTreeMap<String, i64>,
+    /// When the first call began that gave an observation.
+    #[serde(default)]
+    first_call: Option<i64>,
     /// Requirement → subject → its course.
     pub(super) courses: BTreeMap<String, BTreeMap<String, Tally>>,
     /// Quantity → the instruments that gave a reading of it. They must answer for it also when they give no more.
     #[serde(default)]
-    pub(super) witnesses: BTreeMap<String, BTreeSet<String>>,
+    witnesses: BTreeMap<String, BTreeSet<String>>,
     /// Quantity → the unit that its courses are in.
     units: BTreeMap<String, String>,
     /// Instrument → the time of its latest reading.
@@ -44,7 +47,7 @@ pub struct Memory {
     /// Instruments with data that reached the host and were dropped before they were judged.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub lost: BTreeSet<String>,
-    /// Instruments with pushed rows that a round failed to read, and that still wait. Set anew for each finding.
+    /// Instruments with rows that a round failed to read, and that still wait. Set anew for each finding.
     #[serde(skip)]
     pub behind: BTreeSet<String>,
 }
@@ -77,16 +80,30 @@ impl Memory {
                 next.called.entry(table.instruments[*instrument as usize].to_owned()).or_insert(i64::MIN);
             *called = observed.time.max(*called);
         }
-        for asked in
-            plan.requirements.iter().filter(|asked| settled.is_some() && asked.instruments.is_empty())
-        {
-            let quantity = table.quantity_named(&asked.quantity);
+        next.first_call = self.first_call.or(first_call(table));
+        let asked = plan
+            .requirements
+            .iter()
+            .map(|asked| &asked.quantity)
+            .chain(plan.belief.iter().map(|belief| &belief.quantity));
+        for name in asked.filter(|_| settled.is_some()) {
+            let quantity = table.quantity_named(name);
             let rows = table.rows().filter(|row| Some(table.quantity[*row as usize]) == quantity);
             let gave: BTreeSet<u32> = rows.map(|row| table.instrument(row)).collect();
             let ids = gave.into_iter().map(|rank| table.instruments[rank as usize].to_owned());
-            next.witnesses.entry(asked.quantity.clone()).or_default().extend(ids);
+            next.witnesses.entry(name.clone()).or_default().extend(ids);
         }
         next
+    }
+
+    /// Whether the table no longer has the first observation.
+    pub(crate) fn has_forgotten(&self, table: &Table<'_>) -> bool {
+        self.first_call.is_some() && first_call(table) > self.first_call
+    }
+
+    /// The instruments that ever gave a reading of a quantity that is asked about.
+    pub(crate) fn witnesses(&self, quantity: &str) -> impl Iterator<Item = &str> {
+        self.witnesses.get(quantity).into_iter().flatten().map(String::as_str)
     }
 
     /// A sentence about data of an instrument that were not judged. They might refute whatever the others confirm.
@@ -99,7 +116,7 @@ impl Memory {
         }
         self.behind
             .contains(instrument)
-            .then(|| format!("{instrument} could not read all rows that were pushed"))
+            .then(|| format!("{instrument} could not read all rows that came for it"))
     }
 
     /// The unit in which a quantity is remembered.
@@ -111,4 +128,8 @@ impl Memory {
     pub(crate) fn heard(&self, instrument: &str) -> Option<i64> {
         self.heard.get(instrument).copied()
     }
+}
+
+fn first_call(table: &Table<'_>) -> Option<i64> {
+    table.sources.iter().map(|(observed, _)| observed.time).min()
 }

@@ -128,6 +128,14 @@ pub(crate) fn measuring<'p>(
         .collect()
 }
 
+/// The instruments that should have measured a quantity: those that requirements list, or else all that measure it.
+pub(crate) fn listed<'p>(plan: &'p Plan, table: &Table<'p>, quantity: &'p str) -> BTreeSet<&'p str> {
+    let asked = plan.requirements.iter().filter(|asked| asked.quantity == quantity);
+    let listed: BTreeSet<&str> =
+        asked.flat_map(|asked| &asked.instruments).map(|id| table.witness(quantity, id)).collect();
+    if listed.is_empty() { measuring(plan, table, quantity, &[]).into_iter().collect() } else { listed }
+}
+
 impl Evidence<'_, '_> {
     /// The time before which no axiom can exclude a reading any more; `None` if the inquiry is not running.
     fn settled(&self) -> Option<i64> {
@@ -150,8 +158,7 @@ impl Evidence<'_, '_> {
         known: &BTreeMap<String, Tally>,
     ) -> (RequirementFinding, BTreeMap<String, Tally>) {
         let mut ids = measuring(self.plan, self.table, &asked.quantity, &asked.instruments);
-        let earlier = memory.witnesses.get(&asked.quantity).filter(|_| asked.instruments.is_empty());
-        for id in earlier.into_iter().flatten() {
+        for id in memory.witnesses(&asked.quantity).filter(|_| asked.instruments.is_empty()) {
             if !ids.contains(&self.table.witness(&asked.quantity, id)) {
                 ids.push(id);
             }
@@ -220,7 +227,11 @@ impl Evidence<'_, '_> {
             }
         }
         let mut copies = Vec::new();
-        let mut subject = |name: &str, course: Course| {
+        let mut subject = |name: &str, mut course: Course| {
+            if course.steps.is_empty() {
+                // Readings may be so rare that the kept rounds have none.
+                course.end_gap = asked.max_gap.unwrap_or(0);
+            }
             let is_its = |trace: &&Trace| {
                 let id = self.table.instruments[trace.instrument as usize];
                 name == CONSENSUS || id == self.table.witness(&asked.quantity, name)

@@ -6,7 +6,7 @@ use inquisitor_findings::{Clock, Memory, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
-use crate::common::{SECOND, START, bounds, of_series, plan, strict_consensus, temperatures};
+use crate::common::{SECOND, START, bounds, cold_chain, of_series, plan, strict_consensus, temperatures};
 
 const HISTORY: usize = 20;
 const ROUNDS: i64 = 80;
@@ -92,4 +92,29 @@ fn an_inquiry_that_ends_before_the_period_does_not_confirm_it() {
     let mut plan = two_places();
     plan.requirements[0].until = Some(START + 86_400 * SECOND);
     is_withheld(&run(&plan, |_| None), "were not seen");
+}
+
+#[test]
+fn readings_may_be_rarer_than_the_history_is_long() {
+    let finding = run(&two_places(), |round| (round % 45 != 0).then(|| temperatures(&[], 0.1)));
+    assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+}
+
+#[test]
+fn a_belief_outlasts_the_history_and_so_does_every_doubt() {
+    let plan = Plan { requirements: Vec::new(), belief: Some(cold_chain()), ..two_places() };
+    let finding = run(&plan, |_| None);
+    assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+    for second in [3, 30, 60] {
+        assert_ne!(
+            run(&plan, |round| (round == 30).then(|| reading(second, 20.0))).verdict,
+            Verdict::Verified,
+            "{second}"
+        );
+    }
+    assert_ne!(run(&plan, |round| (round == 0).then(|| reading(0, 20.0))).verdict, Verdict::Verified);
+    for silent in [1..=ROUNDS, 30..=36, 30..=ROUNDS] {
+        let finding = run(&plan, |round| silent.contains(&round).then(|| temperatures(&[], 0.1)));
+        assert_eq!(finding.verdict, Verdict::Inconclusive, "{silent:?}");
+    }
 }

@@ -3,8 +3,8 @@
 
 use std::collections::HashMap;
 
-use super::Compiler;
 use super::parameters::path_of;
+use super::{Compiler, UNITS};
 use crate::catalogue::{Catalogue, ParameterOwner};
 use crate::diagnostic::Code;
 use crate::problem::ParameterProblem;
@@ -15,9 +15,6 @@ use crate::tree::At;
 const MAX_EXPRESSIONS_BYTES: usize = 64 << 10;
 /// Extra bytes that each pattern (`matches`) counts for, because it is compiled to an automaton.
 const PATTERN_BYTES: usize = 1 << 10;
-
-/// Help for a wrong unit.
-pub(super) const UNITS: &str = "units are UCUM codes and case-sensitive, as `Cel`, `K`, `%`, `m/s`";
 
 impl<'a> Compiler<'a> {
     /// Have every unit and every expression judged.

@@ -8,7 +8,6 @@ mod instruments;
 mod order;
 mod parameters;
 mod questions;
-pub(crate) mod schema_guard;
 mod steps;
 
 use crate::catalogue::Catalogue;
@@ -18,11 +17,8 @@ use crate::plan::Plan;
 use crate::spec::Manifest;
 use crate::tree::At;
 
-/// Steps of a plan. A step that runs on every instrument counts once for each.
-pub const MAX_STEPS: usize = 20_000;
-
-/// Instruments of a manifest.
-pub const MAX_INSTRUMENTS: usize = 1000;
+/// Help for a wrong unit.
+const UNITS: &str = "units are UCUM codes and case-sensitive, as `Cel`, `K`, `%`, `m/s`";
 
 /// Dependencies between steps of a plan. Two phases of a thousand parallel steps each have a million: every step of the
 /// second waits for all of the first.

@@ -7,13 +7,12 @@ use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind};
 use serde_json::Value;
 
-use super::Compiler;
-use super::hooks::UNITS;
 use super::instruments::Resolved;
-use super::schema_guard::Guarded;
 use super::steps::Work;
+use super::{Compiler, UNITS};
 use crate::catalogue::PluginInfo;
 use crate::diagnostic::{Code, Diagnostic, list, nearest, quote};
+use crate::schema_guard::Guarded;
 use crate::secret;
 use crate::spec::Parameters;
 use crate::tree::At;

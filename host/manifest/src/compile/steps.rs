@@ -3,10 +3,10 @@
 use std::collections::{HashMap, HashSet};
 
 use super::order::{Cycle, Disorder, Rank, Unit, arrange};
-use super::{Compiler, MAX_EDGES, MAX_PARAMETERS_MIB, MAX_STEPS};
+use super::{Compiler, MAX_EDGES, MAX_PARAMETERS_MIB};
 use crate::diagnostic::{Code, quote};
 use crate::plan::{Action, PlannedStep, memory_of};
-use crate::spec::{Phase, ProtocolKind, Step};
+use crate::spec::{MAX_STEPS, Phase, ProtocolKind, Step};
 use crate::tree::At;
 
 /// The work of a step or a plain phase, before it is expanded to instruments.

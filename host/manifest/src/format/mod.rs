@@ -9,9 +9,8 @@ use self::access::{CAPABILITIES, LIMITS, NETWORK};
 use self::questions::{ARBITRATION, BELIEF, DERIVED_ITEM, FALSIFICATION, REQUIREMENT_ITEM};
 use self::reports::{ANALYSIS, REPORTING};
 use self::sources::{NOTICE_ITEM, SUBSTRATE};
-use crate::compile::{MAX_INSTRUMENTS, MAX_STEPS};
 use crate::shape::{Field, Need, Object, Others, Shape, TextRule, Words};
-use crate::spec::{MAX_HISTORY, MAX_WORKERS};
+use crate::spec::{MAX_HISTORY, MAX_INSTRUMENTS, MAX_STEPS, MAX_WORKERS};
 
 /// `apiVersion` of the Kubernetes spelling.
 pub const API_VERSION: &str = "apparatus.wadelabs.io/v1";

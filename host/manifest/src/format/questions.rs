@@ -4,8 +4,8 @@ use super::{
     ANY_NUMBER, MAX_DECLARATIONS, MAX_REQUIREMENTS, MAX_STATES, NAME, NAME_ITEM, POSITIVE, PROBABILITY,
     PROBABILITY_ITEM, closed, list_of, object, optional, required,
 };
-use crate::compile::MAX_INSTRUMENTS;
 use crate::shape::{Field, Form, Forms, Object, Shape, TextRule, Words};
+use crate::spec::MAX_INSTRUMENTS;
 
 pub(super) static FALSIFICATION: Object = object(
     "falsification",

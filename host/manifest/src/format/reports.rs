@@ -2,8 +2,8 @@
 
 use super::sources::FILE;
 use super::{MAX_DECLARATIONS, NAME_ITEM, closed, list_of, object, optional, required};
-use crate::compile::MAX_INSTRUMENTS;
 use crate::shape::{Object, Others, Shape, Tagged, TextRule, Words};
+use crate::spec::MAX_INSTRUMENTS;
 
 pub(super) static ANALYSIS: Object = object(
     "analysis",

@@ -17,6 +17,12 @@ pub use self::questions::*;
 pub use self::reports::*;
 pub use self::sources::*;
 
+/// Steps of a plan. A step that runs on every instrument counts once for each.
+pub const MAX_STEPS: usize = 20_000;
+
+/// Instruments of a manifest.
+pub const MAX_INSTRUMENTS: usize = 1000;
+
 /// Parameters of an instrument, a step, a source: a JSON object whose schema belongs to its consumer.
 pub type Parameters = Map<String, Value>;
 

@@ -205,3 +205,17 @@ async fn rows_that_are_too_many_for_one_round_are_read_in_parts() {
         limit = Some(fuel.unwrap_or_else(|| panic!("{inquiry:#}")) * 3 / 4);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_that_the_instrument_rejects_hide_no_later_ones() {
+    let host = Setup::new().start().await;
+    let manifest = TANK.replace("time: timestamp, ", "") + "limits: { fuel: 1000000 }";
+    let id = submit(&host, &manifest).await;
+    for lines in ["north,1\n".repeat(30_000), "north,99\n".to_owned()] {
+        assert_eq!(
+            Answer::of(rows(&host, &id, "text/csv", &format!("site,level\n{lines}"))).await.status,
+            200
+        );
+    }
+    assert_eq!(values(&host, &id, 1).await[0]["value"], 99.0);
+}

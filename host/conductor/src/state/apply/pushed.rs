@@ -5,6 +5,8 @@
 //! rows. Rows that all steps have read are removed.
 //!
 //! A round may fail because its rows are too many. So after a failed round the next one reads only the first half of them.
+//! Each part that works is followed by one that is half as large again, until the step has caught up. A single push
+//! that the instrument rejects is then skipped, so that it hides no violation in later rows.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +16,7 @@ use super::{Outcome, done, inquiry_row, no_such_inquiry, refused};
 use crate::error::Result;
 use crate::raft::TRACKS_UNREAD_ROWS;
 use crate::state::keys::{inquiry_prefix, numbered_key};
-use crate::state::record::{InquiryStage, PushCursorRow};
+use crate::state::record::{Backlog, InquiryStage, PushCursorRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
@@ -56,21 +58,25 @@ pub(super) fn leased(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<(
         return Ok(());
     };
     match reading.behind.get_mut(&step) {
-        Some(due) if from < until => (*until, *due) = (*from + (*until - *from).div_ceil(2), next),
+        Some(Backlog { due, .. }) if *from < *until && *from < *due => {
+            (*until, *due) = (next.min(*from + (*until - *from).div_ceil(2)), next);
+        }
         _ if *until == next => return Ok(()),
         _ => *until = next,
     }
     put_reading(rows, inquiry, &reading)
 }
 
-/// Called when a round of a step has failed or was skipped.
-pub(super) fn not_read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
+/// Called when a round of a step has failed or was skipped. `is_rejected`: another attempt would end in the same way.
+pub(super) fn not_read(rows: &mut RowWriter, inquiry: &str, step: u32, is_rejected: bool) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
-    if !reading.steps.iter().any(|(known, from, until)| *known == step && from < until) {
-        return Ok(());
-    }
-    reading.behind.insert(step, reading.next);
-    put_reading(rows, inquiry, &reading)
+    let unread = reading.steps.iter().find(|(known, from, until)| *known == step && from < until);
+    let Some(&(_, from, until)) = unread else { return Ok(()) };
+    let backlog = reading.behind.entry(step).or_default();
+    let skips = is_rejected && from < backlog.due && until - from == 1;
+    *backlog = Backlog { due: reading.next, has_skipped: backlog.has_skipped || skips };
+    put_reading(rows, inquiry, &reading)?;
+    if skips { read(rows, inquiry, step) } else { Ok(()) }
 }
 
 /// Called when a round of a step has brought readings. Removes rows that all steps have read.
@@ -80,8 +86,14 @@ pub(super) fn read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()>
     let before = needed(&reading);
     for (known, from, until) in &mut reading.steps {
         if *known == step {
-            *from = *until;
-            reading.behind.retain(|other, due| *other != step || due > from);
+            let part = *until - std::mem::replace(from, *until);
+            reading
+                .behind
+                .retain(|other, backlog| *other != step || backlog.has_skipped || backlog.due > *from);
+            if reading.behind.get(&step).is_some_and(|backlog| backlog.due > *from) {
+                // The next lease halves this.
+                *until += 3 * part;
+            }
         }
     }
     let (prefix, end) = (inquiry_prefix(inquiry), numbered_key(&[inquiry], needed(&reading)));

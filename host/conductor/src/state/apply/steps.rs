@@ -115,7 +115,9 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
     if facts.readings.is_some() {
         pushed::read(rows, inquiry, step)?;
     } else if format >= TRACKS_UNREAD_ROWS {
-        pushed::not_read(rows, inquiry, step)?;
+        let is_rejected =
+            !["unavailable", "wall-limit", "host", "cancelled", "skipped"].contains(&facts.outcome.as_str());
+        pushed::not_read(rows, inquiry, step, is_rejected)?;
     }
     leased.final_attempt = Some(attempt);
     leased.kept += 1;

@@ -1,44 +1,47 @@
 //! Listens to a broker between the rounds of a continuous inquiry. Each round reads what came since the round before.
+//!
+//! The host that drives the inquiry listens, and runs these rounds itself. So it knows when a round is recorded.
 
 use std::collections::HashMap;
 use std::fs::File;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::shares::{Share, Shares};
-use tokio::sync::Notify;
-use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::subscription::Subscription;
 use super::{MAX_MESSAGE, failed, unavailable};
 use crate::Engine;
 use crate::data::rows::{CHUNK, Rows};
-use crate::idle::Owner;
 use crate::turns::InTurns;
 
+/// KiB that each tenant can always have for its messages.
+const LEAST: usize = 4 << 10;
+/// KiB for the rows of a round that a listener has from its start, whatever others take later.
+const RESERVED: usize = 128;
+
 /// The listeners of this host.
-#[derive(Default)]
-pub(crate) struct Listeners(Mutex<HashMap<Owner, Arc<Listener>>>);
+pub(crate) struct Listeners {
+    /// By inquiry and position of the step.
+    all: Mutex<HashMap<(String, usize), Listener>>,
+    /// In KiB.
+    memory: Shares,
+}
 
 /// What came for one step.
-#[derive(Default)]
-pub(super) struct Listener {
-    inbox: Mutex<Inbox>,
-    /// Notified whenever a round asks for rows.
-    asked: Notify,
-    closed: CancellationToken,
-}
+#[derive(Clone, Default)]
+pub(super) struct Listener(Arc<Mutex<Inbox>>);
 
 #[derive(Default)]
 struct Inbox {
     /// Rows that no round has asked for.
     fresh: Batch,
-    /// The rows of `round`. They stay until the next round asks, because an attempt may be repeated.
+    /// Rows that a round has asked for. They stay until one is done with them.
     given: Vec<Arc<Batch>>,
-    round: u32,
-    /// Why nothing more comes.
-    ended: Option<Failure>,
+    /// Why messages were dropped. The round after the rows that came before fails with it.
+    dropped: Option<Failure>,
+    collecting: Option<AbortOnDropHandle<()>>,
 }
 
 /// Lines of JSON, and the host's memory that they occupy.
@@ -48,41 +51,65 @@ struct Batch {
     memory: Vec<Share>,
 }
 
-impl Batch {
+impl Inbox {
     /// `memory` counts in KiB.
     fn push(&mut self, row: &[u8], memory: &Shares, tenant: &str) -> Result<(), Failure> {
-        if self.rows.len() + row.len() > self.rows.capacity() {
-            let more = row.len().max(self.rows.len() / 2).div_ceil(1024);
-            self.memory.push(memory.take(Some(tenant), more, "KiB").map_err(|_| {
-                failed("more messages came between two rounds than this host can keep; shorten `probeInterval`, or name fewer topics")
-            })?);
-            self.rows.reserve_exact(more * 1024);
+        let Batch { rows, memory: taken } = &mut self.fresh;
+        if rows.len() + row.len() > rows.capacity() {
+            let more = row.len().max(rows.len() / 2).div_ceil(1024);
+            if self.given.len() > 1 || rows.len() / 1024 + more > RESERVED {
+                taken.push(memory.take(Some(tenant), more, "KiB").map_err(|_| {
+                    failed("this host has no room for all messages between two rounds; shorten `probeInterval`, or name fewer topics")
+                })?);
+            }
+            rows.reserve_exact(more * 1024);
         }
-        self.rows.extend_from_slice(row);
+        rows.extend_from_slice(row);
         Ok(())
     }
 }
 
 impl Listeners {
-    pub(super) fn get(&self, owner: &Owner) -> Option<Arc<Listener>> {
-        lock(&self.0).get(owner).filter(|listener| !listener.closed.is_cancelled()).cloned()
+    pub(crate) fn new(kibibytes: usize) -> Self {
+        Self { all: Mutex::default(), memory: Shares::with_least(kibibytes.max(LEAST), LEAST) }
+    }
+
+    pub(super) fn of(&self, inquiry: &str, step: usize) -> Listener {
+        lock(&self.all).entry((inquiry.to_owned(), step)).or_default().clone()
+    }
+
+    /// Forget the rows of a round whose record makes another attempt pointless.
+    pub(crate) fn acknowledge(&self, inquiry: &str, step: usize) {
+        lock(&self.of(inquiry, step).0).given.clear();
+    }
+
+    /// The steps of an inquiry with rows that a round failed to read, or with a loss that no round has recorded.
+    pub(crate) fn behind(&self, inquiry: &str) -> Vec<usize> {
+        let is_behind = |inbox: &Inbox| !inbox.given.is_empty() || inbox.dropped.is_some();
+        let all = lock(&self.all);
+        let behind = all.iter().filter(|((of, _), listener)| of == inquiry && is_behind(&lock(&listener.0)));
+        behind.map(|((_, step), _)| *step).collect()
     }
 
     /// Stop listening for an inquiry.
     pub(crate) fn close(&self, inquiry: &str) {
-        let listeners = lock(&self.0);
-        listeners.iter().filter(|((of, _), _)| of == inquiry).for_each(|(_, one)| one.closed.cancel());
+        lock(&self.all).retain(|(of, _), _| of != inquiry);
     }
 }
 
 impl Listener {
-    /// The rows that came since the round before `round`; `None` if there are none.
+    /// Whether it is time to subscribe. After a loss that waits until a round has failed for it.
+    pub(super) fn needs_subscription(&self) -> bool {
+        let inbox = lock(&self.0);
+        inbox.dropped.is_none() && inbox.collecting.as_ref().is_none_or(AbortOnDropHandle::is_finished)
+    }
+
+    /// The rows that are not acknowledged; `None` if there are none.
     ///
     /// # Errors
-    /// Why the subscription has ended. If only the connection broke, the rows that came before are returned first.
-    pub(super) async fn rows(&self, round: u32) -> Result<Option<File>, Failure> {
-        self.asked.notify_one();
-        let batches = self.take(round).inspect_err(|_| self.closed.cancel())?;
+    /// Why messages were dropped, once all rows before them are read.
+    pub(super) async fn rows(&self) -> Result<Option<File>, Failure> {
+        let batches = self.take()?;
         if batches.is_empty() {
             return Ok(None);
         }
@@ -95,59 +122,44 @@ impl Listener {
         rows.finish().await.map(Some)
     }
 
-    fn take(&self, round: u32) -> Result<Vec<Arc<Batch>>, Failure> {
-        let mut inbox = lock(&self.inbox);
-        if std::mem::replace(&mut inbox.round, round) != round {
-            inbox.given.clear();
-        }
-        let fresh = std::mem::take(&mut inbox.fresh);
-        inbox.given.extend((!fresh.rows.is_empty()).then(|| Arc::new(fresh)));
-        match &inbox.ended {
-            Some(failure) if inbox.given.is_empty() || !failure.is_transient() => Err(failure.clone()),
-            _ => Ok(inbox.given.clone()),
-        }
-    }
-
-    /// Collect rows until the subscription ends, and note why it did.
-    async fn collect(&self, mut subscription: Subscription, memory: &Shares, tenant: &str) {
-        let failure = loop {
-            let row = subscription.row().await;
-            if let Err(failure) = row.and_then(|row| lock(&self.inbox).fresh.push(&row, memory, tenant)) {
-                break failure;
-            }
-        };
-        lock(&self.inbox).ended = Some(failure);
+    fn take(&self) -> Result<Vec<Arc<Batch>>, Failure> {
+        let Inbox { fresh, given, dropped, .. } = &mut *lock(&self.0);
+        given.extend((!fresh.rows.is_empty()).then(|| Arc::new(std::mem::take(fresh))));
+        dropped.take_if(|_| given.is_empty()).map_or_else(|| Ok(given.clone()), Err)
     }
 }
 
 impl Engine {
-    /// Listen until the inquiry ends, or until no round has asked for `patience`. The step then runs on another host.
+    /// Collect the rows of a subscription until it ends, or until the listener is dropped.
     pub(super) fn keep_listening(
         &self,
         tenant: &str,
-        owner: Owner,
-        subscription: Subscription,
-        patience: Duration,
-    ) -> Result<Arc<Listener>, Failure> {
-        let buffer = self.between_rounds.take(Some(tenant), MAX_MESSAGE >> 10, "KiB kept between rounds");
+        listener: &Listener,
+        mut subscription: Subscription,
+    ) -> Result<(), Failure> {
+        let (inbox, memory, whose) =
+            (Arc::downgrade(&listener.0), self.listeners.memory.clone(), tenant.to_owned());
+        let buffer =
+            memory.take(Some(tenant), (MAX_MESSAGE >> 10) + 2 * RESERVED, "KiB for messages of brokers");
         let connection = self.runtime.files().take(Some(tenant), 1, "connections");
         let held = [buffer.map_err(unavailable)?, connection.map_err(unavailable)?];
-        let (listeners, listener) = (self.fetched.listeners.clone(), Arc::<Listener>::default());
-        lock(&listeners.0).insert(owner, listener.clone());
-        let (own, memory, whose) = (listener.clone(), self.between_rounds.clone(), tenant.to_owned());
-        let listens = async move {
+        let collect = async move {
             let _held = held;
-            let expires = async {
-                while tokio::time::timeout(patience, own.asked.notified()).await.is_ok() {}
-                own.closed.cancel();
-            };
-            let both = futures::future::join(own.collect(subscription, &memory, &whose), expires);
-            own.closed.run_until_cancelled(both).await;
-            lock(&listeners.0).retain(|_, other| !Arc::ptr_eq(other, &own));
+            loop {
+                let row = subscription.row().await;
+                let Some(inbox) = inbox.upgrade() else { return };
+                let mut inbox = lock(&inbox);
+                if let Err(failure) = row.and_then(|row| inbox.push(&row, &memory, &whose)) {
+                    // A broken connection drops nothing that has come. The next round connects again.
+                    inbox.dropped = Some(failure).filter(|failure| !failure.is_transient());
+                    return;
+                }
+            }
         };
         let threads = self.config.yielding.clone().unwrap_or_else(tokio::runtime::Handle::current);
-        threads.spawn(InTurns::new(&self.processors, tenant, listens));
-        Ok(listener)
+        let collecting = threads.spawn(InTurns::new(&self.processors, tenant, collect));
+        lock(&listener.0).collecting = Some(AbortOnDropHandle::new(collecting));
+        Ok(())
     }
 }
 
@@ -160,23 +172,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_are_kept_until_the_next_round_asks_and_come_before_a_broken_connection() {
-        let (listener, memory) = (Listener::default(), Shares::new(100));
-        let hear = |row: &str| lock(&listener.inbox).fresh.push(row.as_bytes(), &memory, "acme");
-        let read = |round| {
-            listener
-                .take(round)
-                .map(|all| all.iter().flat_map(|batch| batch.rows.clone()).collect::<Vec<_>>())
-        };
+    fn rows_stay_until_they_are_acknowledged_and_come_before_the_news_of_a_loss() {
+        let listeners = Listeners::new(LEAST);
+        let listener = listeners.of("q", 7);
+        let hear = |row: &str| lock(&listener.0).push(row.as_bytes(), &listeners.memory, "acme");
+        let read =
+            || listener.take().map(|all| all.iter().flat_map(|batch| batch.rows.clone()).collect::<Vec<_>>());
         hear("a").unwrap();
-        assert_eq!(read(0).unwrap(), b"a");
+        assert_eq!(read().unwrap(), b"a");
+        assert_eq!(listeners.behind("q"), [7]);
         hear("b").unwrap();
-        assert_eq!(read(0).unwrap(), b"ab", "the attempt is repeated");
+        assert_eq!(read().unwrap(), b"ab", "the round before has failed");
+        listeners.acknowledge("q", 7);
         hear("c").unwrap();
-        assert!(!hear(&"x".repeat(100 << 10)).unwrap_err().is_transient(), "more than the tenant's share");
-        lock(&listener.inbox).ended = Some(unavailable("closed"));
-        assert_eq!(read(1).unwrap(), b"c");
-        assert!(read(2).unwrap_err().is_transient());
-        assert_eq!(memory.taken(), 0);
+        let others = listeners.memory.take(Some("acme"), LEAST, "KiB").unwrap();
+        let too_much = hear(&"x".repeat(RESERVED << 11)).unwrap_err();
+        drop(others);
+        lock(&listener.0).dropped = Some(too_much);
+        assert_eq!(read().unwrap(), b"c");
+        listeners.acknowledge("q", 7);
+        assert_eq!(listeners.behind("q"), [7]);
+        assert!(!read().unwrap_err().is_transient());
+        assert_eq!((listeners.behind("q").len(), listeners.memory.taken()), (0, 0));
     }
 }

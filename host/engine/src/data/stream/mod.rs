@@ -17,7 +17,7 @@ use inquisitor_runtime::outcome::Failure;
 use inquisitor_substrate::stream::Stream;
 use tokio::time::Instant;
 
-pub(super) use self::listener::Listeners;
+pub(crate) use self::listener::Listeners;
 use self::subscription::Subscription;
 use super::rows::Rows;
 use super::{PATIENCE, Wanted, failed, invalid, unavailable};
@@ -30,19 +30,14 @@ const MAX_MESSAGE: usize = 1 << 20;
 const MAX_EARLY: usize = 10_000;
 /// How often a broker is asked for a sign of life, and how long it may take to give one.
 const PING_SECONDS: u16 = 20;
-/// The longest interval between two rounds during which the host keeps listening.
-const LONGEST_INTERVAL: Duration = Duration::from_secs(3600);
-/// How much later than its time a round may ask for the messages.
-const LATE: Duration = Duration::from_secs(60);
 
 /// A topic and what was published there.
 type Message = (String, Bytes);
 
-/// The time between two rounds of a step, if the host listens for it meanwhile. With `rows`, a manifest asks for samples.
-pub(crate) fn listening_interval(plan: &Plan, step: &PlannedStep) -> Option<Duration> {
-    let Some(Substrate::Stream { parameters, .. }) = &plan.substrate else { return None };
-    let interval = Duration::from_nanos(plan.probe_interval(step)?);
-    (interval <= LONGEST_INTERVAL && !parameters.contains_key("rows")).then_some(interval)
+/// Whether the host listens for a step between its rounds. With `rows`, a manifest asks for samples.
+pub(crate) fn keeps_listening(plan: &Plan, step: &PlannedStep) -> bool {
+    matches!(&plan.substrate, Some(Substrate::Stream { parameters, .. }) if !parameters.contains_key("rows"))
+        && plan.probe_interval(step).is_some()
 }
 
 impl Engine {
@@ -67,26 +62,29 @@ impl Engine {
                 patience.as_secs()
             )));
         }
-        let planned = inquiry.plan.steps.iter().find(|planned| planned.name == step);
-        let owner = (inquiry.id.clone(), step.to_owned());
-        let rows = match planned.and_then(|step| listening_interval(&inquiry.plan, step)) {
+        let plan = &inquiry.plan;
+        let rows = match plan
+            .steps
+            .iter()
+            .position(|planned| planned.name == step && keeps_listening(plan, planned))
+        {
             None => {
                 let rows = one_window(subscribe.await?, asked.window, asked.rows);
                 self.yielding(rows).await.map_err(unavailable)??
             }
-            Some(interval) => {
-                let (tenant, unasked) = (&inquiry.bounds.tenant, asked.window + interval + LATE);
-                let listener = match self.fetched.listeners.get(&owner) {
-                    Some(listener) => listener,
-                    None => {
-                        let listener = self.keep_listening(tenant, owner, subscribe.await?, unasked)?;
-                        if round == 0 {
-                            tokio::time::sleep(asked.window).await;
-                        }
-                        listener
-                    }
-                };
-                match listener.rows(round).await? {
+            Some(position) => {
+                let (tenant, listener) = (&inquiry.bounds.tenant, self.listeners.of(&inquiry.id, position));
+                if listener.needs_subscription()
+                    && let Err(failure) =
+                        subscribe.await.and_then(|new| self.keep_listening(tenant, &listener, new))
+                {
+                    // What came before the connection broke still counts.
+                    return listener.rows().await?.ok_or(failure);
+                }
+                if round == 0 {
+                    tokio::time::sleep(asked.window).await;
+                }
+                match listener.rows().await? {
                     // Messages may be rarer than rounds. The finding says how long an instrument has been silent.
                     None if round > 0 => Some(Rows::new()?.finish().await?),
                     rows => rows,

@@ -13,11 +13,14 @@ use super::nats::Nats;
 use super::{Message, PATIENCE, PING_SECONDS, failed, unavailable};
 
 const PING_EVERY: Duration = Duration::from_secs(PING_SECONDS as u64);
+/// How long messages are read before others get the processor.
+const TURN: Duration = Duration::from_millis(1);
 
 /// A broker that passes on messages from now on.
 pub(super) struct Subscription {
     broker: Broker,
     url: String,
+    yielded: Instant,
     next_ping: Instant,
     /// Whether the broker has said nothing since the last ping.
     is_silent: bool,
@@ -44,21 +47,30 @@ impl Subscription {
         };
         let broker = tokio::time::timeout(PATIENCE, subscribed).await;
         let broker = broker.map_err(|_| unavailable(format!("{url} does not answer")))??;
-        Ok(Self { broker, url, next_ping: Instant::now() + PING_EVERY, is_silent: false })
+        Ok(Self {
+            broker,
+            url,
+            yielded: Instant::now(),
+            next_ping: Instant::now() + PING_EVERY,
+            is_silent: false,
+        })
     }
 
     /// The next message, as a line of JSON.
     pub(super) async fn row(&mut self) -> Result<Vec<u8>, Failure> {
         loop {
             // A broker may always have one more packet.
-            tokio::task::consume_budget().await;
+            if self.yielded.elapsed() >= TURN {
+                tokio::task::yield_now().await;
+                self.yielded = Instant::now();
+            }
             if Instant::now() >= self.next_ping {
                 self.ping().await?;
             }
             let Ok(packet) = tokio::time::timeout_at(self.next_ping, self.packet()).await else { continue };
             self.is_silent = false;
             if let Some((topic, message)) = packet? {
-                return row(&topic, &message, &format!("{:.3}", Timestamp::now())).map_err(failed);
+                return row(&topic, &message, &format!("{:.9}", Timestamp::now())).map_err(failed);
             }
         }
     }
