@@ -119,17 +119,23 @@ impl Slots {
     /// One of the usual slots, if the source may have one and one is free or can be freed.
     async fn usual(&self, source: &str) -> Option<Share> {
         if self.usual.is_taken_by_others(Some(source), 1) {
-            self.take_away_oldest_stranger()?;
-            return tokio::time::timeout(MAKES_ROOM, self.usual.wait(Some(source), 1)).await.ok();
+            // Strangers may reconnect faster than they are given up. So a known address takes over any slot of theirs.
+            let is_known = self.queues.knows(source);
+            self.take_away_oldest(|other| {
+                other.is_strange()
+                    || (is_known && !other.has_shown_key() && !self.queues.knows(&other.source))
+            })?;
+            let freed = self.usual.wait((!is_known).then_some(source), 1);
+            return tokio::time::timeout(MAKES_ROOM, freed).await.ok();
         }
         self.usual.take(Some(source), 1, "connections").ok()
     }
 
-    fn take_away_oldest_stranger(&self) -> Option<()> {
+    fn take_away_oldest(&self, may_go: impl Fn(&OpenConnection) -> bool) -> Option<()> {
         let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
         holders.retain(|holder| holder.strong_count() > 0);
         let position =
-            holders.iter().position(|holder| holder.upgrade().is_some_and(|holder| holder.is_strange()))?;
+            holders.iter().position(|holder| holder.upgrade().is_some_and(|holder| may_go(&holder)))?;
         holders.remove(position)?.upgrade()?.taken_away.cancel();
         Some(())
     }

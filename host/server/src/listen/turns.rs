@@ -46,6 +46,13 @@ impl Default for Queues {
     }
 }
 
+impl Queues {
+    /// Whether a good key came from this address.
+    pub(super) fn knows(&self, source: &str) -> bool {
+        lock(&self.known).contains(source)
+    }
+}
+
 /// The turns of one connection.
 pub(super) struct Turns {
     queues: Arc<Queues>,
@@ -102,10 +109,10 @@ impl Turns {
     }
 
     async fn turn(&self, sender: Sender) -> Share {
-        let Queues { tenants, strangers, known } = &*self.queues;
+        let Queues { tenants, strangers, .. } = &*self.queues;
         let (queue, name) = match sender {
             Sender::Tenant(name) => (tenants, name),
-            Sender::New | Sender::Operator if lock(known).contains(&self.source) => {
+            Sender::New | Sender::Operator if self.queues.knows(&self.source) => {
                 (tenants, format!("from {}", self.source))
             }
             Sender::New | Sender::Operator => (strangers, format!("from {}", self.source)),
