@@ -9,9 +9,11 @@ use inquisitor_findings::reading::Observed;
 use inquisitor_findings::{Clock, Memory, StepFailure};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::shares::Share;
 
 use crate::Engine;
+use crate::data::UNREADABLE_ROW;
 use crate::error::EngineError;
 use crate::journal::{Inquiry, StepRecord, StepResult};
 
@@ -29,10 +31,8 @@ pub(crate) struct Round {
     number: u32,
     /// The readings, or why there are none.
     outcome: Result<Observed, String>,
-    /// Whether it failed in a way that another attempt does not mend.
+    /// Whether it failed on rows that had reached the host, and would do so again.
     is_broken: bool,
-    /// Whether the data were at hand and the instrument ran.
-    was_called: bool,
 }
 
 impl Round {
@@ -48,15 +48,6 @@ pub(crate) enum Added {
     Round(Box<Round>),
     /// A round with more readings than are held in memory.
     InJournal,
-}
-
-/// What is known of the broken rounds of a step.
-#[derive(Default)]
-struct Broken {
-    /// Whether the instrument ran in one of them.
-    was_called: bool,
-    /// Whether a round has brought readings since.
-    has_recovered: bool,
 }
 
 /// The moment for which a finding is drawn.
@@ -77,8 +68,10 @@ pub(crate) struct History {
     /// Their readings. A list of its own, because the finding is drawn from a slice.
     observed: Vec<Observed>,
     failed: Vec<(usize, u32, String)>,
-    /// Steps that had a broken round.
-    broken: BTreeMap<usize, Broken>,
+    /// Steps that had a broken round, each with the number of its readings in the round before.
+    broken: BTreeMap<usize, usize>,
+    /// For those with a good round since: whether it had at least that many. A file was then mended, and not begun anew.
+    mended: BTreeMap<usize, bool>,
     /// For each step, the time of the latest forgotten round that had readings.
     forgotten: BTreeMap<usize, i64>,
     /// How many of the rounds in `observed` have each time.
@@ -110,6 +103,7 @@ impl History {
             observed: Vec::new(),
             failed: Vec::new(),
             broken: BTreeMap::new(),
+            mended: BTreeMap::new(),
             forgotten: BTreeMap::new(),
             times: HashMap::new(),
             kept: BTreeMap::new(),
@@ -138,12 +132,14 @@ impl History {
     }
 
     pub(crate) fn push(&mut self, round: Round) {
-        let Round { position, number, outcome, is_broken, was_called } = round;
+        let Round { position, number, outcome, is_broken } = round;
         if is_broken {
-            let broken = self.broken.entry(position).or_default();
-            *broken = Broken { was_called: broken.was_called || was_called, has_recovered: false };
-        } else if let Some(broken) = self.broken.get_mut(&position) {
-            broken.has_recovered |= outcome.is_ok();
+            let before = self.rounds.iter().rposition(|(step, _)| *step == position);
+            let readings = self.broken.entry(position).or_default();
+            *readings = before.map_or(*readings, |index| self.observed[index].observation.len());
+            self.mended.retain(|step, is_mended| *step != position || !*is_mended);
+        } else if let (Some(before), Ok(observed)) = (self.broken.get(&position), &outcome) {
+            self.mended.entry(position).or_insert(observed.observation.len() >= *before);
         }
         match outcome {
             Ok(observed) => {
@@ -288,19 +284,16 @@ impl History {
         let settled = self.memory.settled();
         let too_early =
             self.forgotten.iter().filter(|(_, time)| Some(**time) > settled).map(|(step, _)| step);
-        let broken = |which: fn(&Broken) -> bool| {
-            self.broken.iter().filter(move |(_, one)| which(one)).map(|(step, _)| step)
-        };
+        let broken = self.broken.keys();
         let (lost, unread): (Vec<_>, Vec<_>) = match plan.substrate {
             _ if self.since.is_none() => return,
             Some(Substrate::Push { .. }) => (too_early.collect(), Vec::new()),
-            Some(Substrate::Stream { .. }) => (too_early.chain(broken(|_| true)).collect(), Vec::new()),
+            Some(Substrate::Stream { .. }) => (too_early.chain(broken).collect(), Vec::new()),
             // The next answer may no longer have the row that could not be read.
-            Some(Substrate::Api { .. } | Substrate::Database { .. }) => {
-                (broken(|one| one.was_called).collect(), Vec::new())
-            }
-            // Somebody may mend the file.
-            Some(Substrate::File { .. }) => (Vec::new(), broken(|one| !one.has_recovered).collect()),
+            Some(Substrate::Api { .. } | Substrate::Database { .. }) => (broken.collect(), Vec::new()),
+            Some(Substrate::File { .. }) => broken
+                .filter(|step| self.mended.get(step) != Some(&true))
+                .partition(|step| self.mended.contains_key(step)),
             Some(Substrate::Brought { .. } | Substrate::Synthetic { .. }) | None => return,
         };
         for instrument in lost.into_iter().filter_map(instrument) {
@@ -371,6 +364,18 @@ pub(crate) fn counts(step: &PlannedStep) -> bool {
     matches!(step.action, Action::Observe { counts: true, .. })
 }
 
+/// See [`Round::is_broken`].
+fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
+    let StepResult::Failed(failure) = &record.result else { return false };
+    let rows_came = record.usage.peak_memory > 0
+        || plan.reads_rows_once()
+        || matches!(failure, Failure::Failed { message } if message.starts_with(UNREADABLE_ROW));
+    // An instrument with grants of its own probably failed at its device, unless it has taken rows.
+    let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
+    let is_reader = record.usage.rows > 0 || instrument.is_some_and(|own| own.capabilities.is_empty());
+    !failure.is_transient() && rows_came && is_reader
+}
+
 impl Engine {
     /// Keep a history in memory until the next finding if there is room. Otherwise it is read from the journal again.
     pub(crate) fn keep_history(&self, tenant: &str, mut history: Box<History>) -> HistoryLocation {
@@ -407,7 +412,7 @@ impl Engine {
         is_continuous: bool,
     ) -> Result<History, EngineError> {
         let mut history = History::new(&inquiry.plan, is_continuous.then_some(inquiry.submitted));
-        for (position, step) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
+        for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
             let Some(state) = inquiry.steps.get(&position) else { continue };
             let earlier = state.history.iter().map(|(number, record)| (*number, record));
             let last = state.record.iter().map(|record| (state.round, record));
@@ -415,7 +420,7 @@ impl Engine {
                 if let Some(memory) = &record.memory {
                     history.remember(memory);
                 }
-                history.push(self.round(position, step, number, record).await?);
+                history.push(self.round(&inquiry.plan, position, number, record).await?);
             }
         }
         Ok(history)
@@ -424,27 +429,28 @@ impl Engine {
     /// What the record of a round adds to the history of a continuous inquiry.
     pub(crate) async fn added(
         &self,
+        plan: &Plan,
         position: usize,
-        step: &PlannedStep,
         number: u32,
         record: &StepRecord,
     ) -> Result<Added, EngineError> {
-        if !counts(step) {
+        if !counts(&plan.steps[position]) {
             return Ok(Added::Nothing);
         }
         if record.result.memory() > MAX_HELD {
             return Ok(Added::InJournal);
         }
-        Ok(Added::Round(Box::new(self.round(position, step, number, record).await?)))
+        Ok(Added::Round(Box::new(self.round(plan, position, number, record).await?)))
     }
 
     async fn round(
         &self,
+        plan: &Plan,
         position: usize,
-        step: &PlannedStep,
         number: u32,
         record: &StepRecord,
     ) -> Result<Round, EngineError> {
+        let step = &plan.steps[position];
         let outcome = match &record.result {
             StepResult::Failed(failure) => Err(failure.to_string()),
             StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
@@ -464,9 +470,7 @@ impl Engine {
             time: record.data_written.map_or(record.started, |written| written.min(record.started)),
             observation,
         });
-        let was_called = record.usage.peak_memory > 0;
-        let is_broken = matches!(&record.result, StepResult::Failed(failure) if !failure.is_transient());
-        Ok(Round { position, number, outcome, is_broken, was_called })
+        Ok(Round { position, number, outcome, is_broken: failed_on_rows(plan, step, record) })
     }
 }
 
@@ -495,11 +499,11 @@ mod tests {
         };
         let observation = Observation { readings: Vec::new(), series: vec![series] };
         let observed = Observed { instrument: "i".into(), step: "s".into(), time, observation };
-        Round { position, number, outcome: Ok(observed), is_broken: false, was_called: true }
+        Round { position, number, outcome: Ok(observed), is_broken: false }
     }
 
     fn failed(position: usize, number: u32) -> Round {
-        Round { position, number, outcome: Err("gone".into()), is_broken: false, was_called: true }
+        Round { position, number, outcome: Err("gone".into()), is_broken: false }
     }
 
     #[test]
@@ -575,5 +579,23 @@ mod tests {
         let mut later = History::new(&plan, None);
         later.remember(&history.news().unwrap());
         assert_eq!(later.memory.lost.len(), 1);
+    }
+
+    #[test]
+    fn a_file_with_an_unreadable_row_can_be_mended_but_not_begun_anew() {
+        let mut plan = crate::testing::plan(", probeInterval: 1s", "");
+        plan.substrate = Some(Substrate::File { path: "log.csv".into(), parameters: Default::default() });
+        let step = plan.steps.iter().position(counts).unwrap();
+        for (readings, lost) in [(12, 0), (2, 1)] {
+            let mut history = History::new(&plan, Some(0));
+            let mut after = |round| {
+                history.push(round);
+                history.note_unjudged(&plan, &[]);
+                (history.memory.behind.len(), history.memory.lost.len())
+            };
+            assert_eq!(after(round(step, 0, 0, 10)), (0, 0));
+            assert_eq!(after(Round { is_broken: true, ..failed(step, 1) }), (1, 0));
+            assert_eq!(after(round(step, 2, 2, readings)), (0, lost));
+        }
     }
 }

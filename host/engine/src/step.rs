@@ -294,7 +294,7 @@ impl Run<'_> {
             self.engine.log_lines.failed(self.inquiry, step, failure, true);
         }
         let added = match self.continuous {
-            true => self.engine.added(position, step, round, &record).await?,
+            true => self.engine.added(&self.inquiry.plan, position, round, &record).await?,
             false => Added::Nothing,
         };
         Ok(Ran { position, round, attempt, record, added })

@@ -11,19 +11,18 @@ use crate::dissent::{self, AllowedError, Dissenters};
 use crate::estimate::{Estimated, Estimator};
 use crate::finding::Moment;
 use crate::format;
-use crate::requirements::{Clock, Memory, listed};
+use crate::requirements::{Clock, Evidence, Memory, listed};
 use crate::table::Table;
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP, Trace, traces};
 
-/// The belief, or why it could not be formed.
+/// The belief, or why it could not be formed. Notes in `next` how long the asserted state has held.
 pub(crate) fn believe(
-    plan: &Plan,
-    estimator: &Estimator<'_, '_>,
-    judged: &Judged,
+    evidence: &Evidence<'_, '_>,
     estimated: &[Estimated],
-    clock: Option<Clock>,
     memory: &Memory,
+    next: &mut Memory,
 ) -> (Option<Believed>, Option<String>) {
+    let Evidence { plan, estimator, judged, clock, .. } = *evidence;
     let Some(belief) = &plan.belief else { return (None, None) };
     let one = estimated.iter().find(|one| one.estimate.quantity == belief.quantity);
     let number = estimator.table.quantity_named(&belief.quantity);
@@ -48,12 +47,8 @@ pub(crate) fn believe(
     let quorum = Quorum::new(ids.len().max(seen.len()), plan.arbitration.max_faulty);
     let moments = estimator.consensus(number, &seen, quorum, quorum.needed());
     let course = believed_course(one, trace::rounding_of_all(estimator.table, &seen));
-    let mut believed = match belief::believe(
-        belief,
-        unit,
-        &course,
-        unassessed(estimator.table, &moments, &seen, clock, memory),
-    ) {
+    let (unseen, unseen_end) = unassessed(estimator.table, &moments, &seen, clock, memory);
+    let mut believed = match belief::believe(belief, unit, &course, unseen) {
         Ok(believed) => believed,
         Err(error) => return (None, Some(error)),
     };
@@ -68,18 +63,32 @@ pub(crate) fn believe(
     let silent = || {
         silent_witnesses(estimator.table, &ids, &seen, quorum).filter(|_| is_asserted || decision.is_none())
     };
+    let mut dissenters = memory.outvoted.clone();
     let contradicted = || {
         let range = range?;
-        dissent(plan, estimator, number, &seen, range, unit)
+        dissent(plan, estimator, number, &seen, range, unit, &mut dissenters)
             .or_else(|| possibly_true(plan, estimator.table, judged, &seen, number, range, unit))
     };
     believed.withheld = unknown_accuracy()
         .or_else(|| arbitration::too_few(&plan.arbitration, &belief.quantity, ids.len().max(seen.len())))
         .or_else(silent)
         .or_else(|| ids.iter().filter(|_| is_asserted).find_map(|id| memory.unjudged(id)))
+        .or_else(|| {
+            evidence.failed_step(|id| ids.contains(id), quorum.max_faulty as usize).filter(|_| is_asserted)
+        })
         .or_else(contradicted);
-    if believed.withheld.is_some() {
-        believed.finding.decision = None;
+    let finding = &mut believed.finding;
+    // The systematic error is one for the whole record, so the worst stretch decides.
+    finding.held_throughout = memory.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
+    if is_asserted && believed.withheld.is_none() {
+        // Readings of the time since the last moment may still come.
+        let last = moments.iter().rfind(|(_, moment)| moment.is_some()).map(|(time, _)| *time);
+        next.held = last.min(next.settled()).map(|until| (until, finding.held_throughout));
+        next.outvoted = dissenters;
+    }
+    finding.unassessed += unseen_end;
+    if believed.withheld.is_some() || (is_asserted && unseen_end > 0) {
+        finding.decision = None;
     }
     (Some(believed), None)
 }
@@ -163,6 +172,7 @@ fn dissent(
     seen: &[Trace],
     (least, greatest): (f64, f64),
     unit: &str,
+    dissenters: &mut Dissenters,
 ) -> Option<String> {
     let listed = listed(plan, estimator.table, estimator.table.quantities[quantity as usize]);
     let quorum = Quorum::new(listed.len(), plan.arbitration.max_faulty);
@@ -177,32 +187,30 @@ fn dissent(
         // Readings count even if the consensus leaves the range at the same time.
         |_, _| true,
     );
-    let mut dissenters = Dissenters::new();
     for one in &found {
-        dissent::remember(&mut dissenters, estimator.table.instruments[one.instrument as usize], *one);
+        dissent::remember(dissenters, estimator.table.instruments[one.instrument as usize], *one);
     }
     let max_faulty = quorum.max_faulty as usize;
-    dissent::in_words(&dissenters, max_faulty, unit)
-        .filter(|_| !dissent::are_outvoted(&dissenters, max_faulty))
+    dissent::in_words(dissenters, max_faulty, unit).filter(|_| !dissent::are_outvoted(dissenters, max_faulty))
 }
 
 /// Nanoseconds that the course does not cover, from the first to the last reading of any instrument, excluded ones too.
 /// A running inquiry counts from its beginning until now; time whose readings are no longer kept is covered only if the
-/// asserted state was decided of it.
+/// asserted state was decided of it. Returns those before the last known moment, and those after it.
 fn unassessed(
     table: &Table<'_>,
     moments: &[(i64, Option<Moment>)],
     seen: &[Trace],
     clock: Option<Clock>,
     memory: &Memory,
-) -> u64 {
+) -> (u64, u64) {
     let max_gap = seen.iter().map(|trace| trace.max_gap).min().unwrap_or(LONGEST_GAP);
     let began = clock.map(|clock| clock.since);
-    let Some(first) = seen.iter().map(|trace| trace.span.0).chain(began).min() else { return 0 };
+    let Some(first) = seen.iter().map(|trace| trace.span.0).chain(began).min() else { return (0, 0) };
     let ended = clock.map(|clock| clock.now);
     let last = seen.iter().map(|trace| trace.span.1).chain(ended).max().unwrap_or(first);
     // The kept readings must reach back into the decided time. Otherwise some were forgotten while they were in doubt.
-    let held_until = memory.departures.held_until();
+    let held_until = memory.held.map(|(until, _)| until);
     let overlap = moments.iter().rposition(|(time, moment)| moment.is_some() && Some(*time) <= held_until);
     let (first, moments) = overlap.map_or((first, moments), |at| (moments[at].0, &moments[at..]));
     let (mut known, mut was_lost, mut unseen) = (first, overlap.is_none() && memory.has_forgotten(table), 0);
@@ -218,5 +226,5 @@ fn unassessed(
         (known, was_lost) = (*time, false);
     }
     let gap = known.abs_diff(last);
-    unseen + if was_lost || gap > max_gap { gap } else { 0 }
+    (unseen, if was_lost || gap > max_gap { gap } else { 0 })
 }

@@ -20,8 +20,8 @@ use crate::finding::{
 };
 use crate::groups::group;
 use crate::quantity_units;
-use crate::reading::Observed;
-use crate::reasons::{self, ReasonInput, StepFailure};
+use crate::reading::{Observed, StepFailure};
+use crate::reasons::{self, ReasonInput};
 use crate::requirements::{self, Clock, Evidence, Memory, listed};
 use crate::table::{MAX_READINGS, Table};
 use crate::trace::{INTERVALS_SEEN, traces};
@@ -88,12 +88,19 @@ fn draw(
     let estimator = Estimator { table: &table, calibrations: &calibrations, arbitration: &plan.arbitration };
     let (estimated, mut undetermined) = estimate_all(plan, &estimator, &units, &judged);
     undetermined.extend(missing(plan, &table, failures));
-    let (mut believed, belief_note) = believe(plan, &estimator, &judged, &estimated, clock, memory);
     let tests = analysis::run_all(plan, &table, &units, &groups, &estimated);
     let derived = derived::calculate(plan, &table, &groups, &estimated, stop);
-    let evidence =
-        Evidence { plan, table: &table, judged: &judged, units: &units, estimator: &estimator, clock };
+    let evidence = Evidence {
+        plan,
+        table: &table,
+        judged: &judged,
+        units: &units,
+        estimator: &estimator,
+        clock,
+        failures,
+    };
     let (requirements, mut next) = requirements::judge(&evidence, memory);
+    let (mut believed, belief_note) = believe(&evidence, &estimated, memory, &mut next);
     if let Some((belief, believed)) = plan.belief.as_ref().zip(believed.as_mut()) {
         let unit = next.unit(&belief.quantity).unwrap_or("1");
         let covered = belief::Covered {

@@ -62,7 +62,7 @@ pub mod units;
 pub use axioms::language::check_expression;
 pub use conclude::{conclude, conclude_running, conclude_unless};
 pub use derived::check_formula;
-pub use reasons::StepFailure;
+pub use reading::StepFailure;
 pub use requirements::{Clock, Memory};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use units::{check_conversion, check_unit};

@@ -133,3 +133,14 @@ pub struct Observed {
     /// The readings.
     pub observation: Observation,
 }
+
+/// A measuring step that ended without readings. Its readings would have counted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StepFailure {
+    /// Id of the instrument in the manifest.
+    pub instrument: String,
+    /// Name of the step.
+    pub step: String,
+    /// How it ended.
+    pub message: String,
+}

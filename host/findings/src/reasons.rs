@@ -11,21 +11,11 @@ use crate::belief::Believed;
 use crate::estimate::Estimated;
 use crate::finding::{Departure, Estimate, Finding, Verdict};
 use crate::format;
+use crate::reading::StepFailure;
 use crate::table::Table;
 
 /// Characters of an instrument's message that are quoted.
 const MAX_MESSAGE_CHARS: usize = 300;
-
-/// A measuring step that ended without readings. Its readings would have counted.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StepFailure {
-    /// Id of the instrument in the manifest.
-    pub instrument: String,
-    /// Name of the step.
-    pub step: String,
-    /// How it ended.
-    pub message: String,
-}
 
 pub(crate) struct ReasonInput<'t, 'a> {
     pub(crate) plan: &'t Plan,
@@ -46,7 +36,11 @@ pub(crate) fn all(told: &ReasonInput<'_, '_>) -> Vec<String> {
     let mut reasons = Vec::new();
     silence(told, &mut reasons);
     if told.table.len() == 0 {
-        reasons.push("there is no reading".to_owned());
+        let had_some =
+            told.finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
+        reasons.push(
+            if had_some { "the kept rounds have no reading" } else { "there is no reading" }.to_owned(),
+        );
     }
     reasons.extend(told.finding.requirements.iter().map(answer::sentence));
     belief(told, &mut reasons);

@@ -48,6 +48,9 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// A file that was written so long ago, in nanoseconds, grows no more.
 const GROWS: i64 = 24 * 3600 * 1_000_000_000;
 
+/// How the failure of a round begins if its rows came, and the host could not read one of them.
+pub(crate) const UNREADABLE_ROW: &str = "substrate: a row cannot be read: ";
+
 /// Open data. Dropping this stops whatever still reads them.
 pub(crate) struct OpenData {
     pub(crate) source: Arc<dyn Source>,
@@ -259,6 +262,14 @@ impl Engine {
         let source = source
             .await
             .map_err(|error| Failure::Host { message: format!("opening the substrate: {error}") })?;
+        let not_open = |error| match &error {
+            OpenError::Malformed { message, .. }
+                if inquiry.plan.is_continuous() && message.starts_with("line ") =>
+            {
+                Failure::Failed { message: format!("{UNREADABLE_ROW}{error}") }
+            }
+            _ => not_open(error),
+        };
         Ok((source.map_err(not_open)?, stops, written))
     }
 

@@ -1,5 +1,5 @@
 //! What a running inquiry remembers of its belief: once another state than the asserted one was decided of settled time,
-//! it stays decided, also when its readings are no longer kept. It also remembers until when the asserted state held.
+//! it stays decided, also when its readings are no longer kept.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,9 +14,6 @@ pub(crate) struct Departures {
     kept: Vec<Departure>,
     /// Number of the others.
     more: usize,
-    /// Until when the asserted state was decided, and the least probability with which it was.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    held: Option<(i64, f64)>,
 }
 
 /// The old memory covers the time up to `known_until`, the next one that up to `settled`. `asserted` is the range of the
@@ -29,20 +26,10 @@ pub(crate) struct Covered {
 }
 
 impl Departures {
-    /// The end of the time of which the asserted state was decided, in nanoseconds since the Unix epoch.
-    pub(crate) fn held_until(&self) -> Option<i64> {
-        self.held.map(|(until, _)| until)
-    }
-
     /// Adds what is remembered to the belief. Returns what to remember from now on.
     pub(crate) fn recall(&self, believed: &mut Believed, covered: Covered) -> Self {
         let finding = &mut believed.finding;
         let mut next = self.clone();
-        // The systematic error is one for the whole record, so the worst stretch decides.
-        finding.held_throughout = self.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
-        if finding.decision.as_ref() == Some(&finding.asserted) {
-            next.held = covered.settled.map(|settled| (settled, finding.held_throughout));
-        }
         if has_departed(finding) {
             let settled = covered.settled.unwrap_or(i64::MIN);
             for one in finding.departures.iter().filter(|one| one.from <= settled) {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::tally::Tally;
 use crate::belief::Departures;
+use crate::dissent::Dissenters;
 use crate::table::Table;
 
 /// The time of a running inquiry.
@@ -44,6 +45,12 @@ pub struct Memory {
     /// When the belief was in another state than the asserted one.
     #[serde(default)]
     pub(crate) departures: Departures,
+    /// Until when the asserted state was decided, and the least probability with which it was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) held: Option<(i64, f64)>,
+    /// Instruments that were outvoted during that time.
+    #[serde(default, skip_serializing_if = "Dissenters::is_empty")]
+    pub(crate) outvoted: Dissenters,
     /// Instruments with data that reached the host and were dropped before they were judged.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub lost: BTreeSet<String>,

@@ -46,6 +46,7 @@ use crate::axioms::{Judged, refutes};
 use crate::dissent::{self, AllowedError, Dissent, has_near};
 use crate::estimate::Estimator;
 use crate::finding::{Decision, RequirementFinding};
+use crate::reading::StepFailure;
 use crate::table::Table;
 use crate::trace::{LONGEST_GAP, Point, SAME_MOMENT, Trace, rounded, rounding_of_all, traces};
 
@@ -59,6 +60,7 @@ pub(crate) struct Evidence<'t, 'a> {
     pub(crate) units: &'t [Option<&'a str>],
     pub(crate) estimator: &'t Estimator<'t, 'a>,
     pub(crate) clock: Option<Clock>,
+    pub(crate) failures: &'t [StepFailure],
 }
 
 /// Judge every requirement; returns what a running inquiry should remember.
@@ -137,6 +139,16 @@ pub(crate) fn listed<'p>(plan: &'p Plan, table: &Table<'p>, quantity: &'p str) -
 }
 
 impl Evidence<'_, '_> {
+    /// A sentence about a failed step, if more than `tolerated` of these instruments have one. A running inquiry has gaps
+    /// instead.
+    pub(crate) fn failed_step(&self, is_witness: impl Fn(&str) -> bool, tolerated: usize) -> Option<String> {
+        let failed =
+            || self.failures.iter().filter(|one| self.clock.is_none() && is_witness(&one.instrument));
+        let instruments: BTreeSet<&String> = failed().map(|one| &one.instrument).collect();
+        let step = failed().map(|one| &one.step).min().filter(|_| instruments.len() > tolerated)?;
+        Some(format!("the step {step} failed, so nobody knows what it would have read"))
+    }
+
     /// The time before which no axiom can exclude a reading any more; `None` if the inquiry is not running.
     fn settled(&self) -> Option<i64> {
         let clock = self.clock?;
@@ -253,7 +265,12 @@ impl Evidence<'_, '_> {
             }
             let mut answer = conclude(name, &limits, unit, &course, &tally);
             let witnesses = if name == CONSENSUS { ids.as_slice() } else { std::slice::from_ref(&name) };
-            if let Some(why) = witnesses.iter().find_map(|id| memory.unjudged(id)) {
+            let failed = || {
+                let tolerated = if name == CONSENSUS { course.max_faulty } else { 0 };
+                self.failed_step(|id| witnesses.contains(&id), tolerated)
+                    .filter(|_| answer.decision == Decision::Conforms)
+            };
+            if let Some(why) = witnesses.iter().find_map(|id| memory.unjudged(id)).or_else(failed) {
                 answer.decision = answer.decision.max(Decision::Undecided);
                 answer.reasons.push(why);
             }

@@ -3,7 +3,7 @@
 use crate::common::{SECOND, START, cold_chain, normal, of_series, plan, strict_consensus, temperatures};
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Clock, Memory, conclude, conclude_running};
+use inquisitor_findings::{Clock, Memory, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
@@ -295,4 +295,19 @@ fn a_spike_does_not_make_the_mean_of_a_coarse_display_finer() {
     values[500] = 30.0;
     let finding = decide(&["a"], &[of_series("a", temperatures(&values, 0.05))], false, 0);
     assert!(finding.estimates[0].expanded_uncertainty > Some(0.37), "{:?}", finding.estimates[0].budget);
+}
+
+#[test]
+fn a_failed_step_withholds_the_confirmation_unless_its_instrument_may_be_faulty() {
+    let observed = [of_series("a", steady(5.0)), of_series("b", steady(5.01)), of_series("c", steady(5.02))];
+    let failed = [StepFailure { instrument: "b".into(), step: "again".into(), message: "no number".into() }];
+    for by_belief in [false, true] {
+        for (max_faulty, verdict) in [(0, Verdict::Inconclusive), (1, Verdict::Verified)] {
+            let mut plan = plan(&["a", "b", "c"]);
+            plan.arbitration.max_faulty = max_faulty;
+            plan.belief = by_belief.then(cold_chain);
+            plan.requirements.extend((!by_belief).then(strict_consensus));
+            assert_eq!(conclude(&plan, &observed, &failed).verdict, verdict, "{by_belief}");
+        }
+    }
 }
