@@ -167,6 +167,8 @@ pub(crate) struct PushCursorRow {
 pub(crate) struct Backlog {
     /// The number that it must reach to have caught up.
     pub(crate) due: u64,
+    /// How many pushes its next round reads; at least 1.
+    pub(crate) part: u64,
     /// Whether it gave up a push. Then it stays behind.
     pub(crate) has_skipped: bool,
 }

@@ -2,8 +2,11 @@
 
 use crate::support::*;
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::journal::{Abort, Applied, Command, Interim, Journal, Refusal, Status, Token};
+use inquisitor_engine::journal::{
+    Abort, Applied, Command, Interim, Journal, Refusal, Status, StepRecord, StepResult, Token,
+};
 use inquisitor_ledger::{Entry, Frontier};
+use inquisitor_runtime::outcome::Failure;
 
 async fn watching(dir: &std::path::Path, history: u32) -> Conductor {
     let conductor = open(&dir.join("data")).await;
@@ -228,6 +231,38 @@ async fn push(conductor: &Conductor, rows: &str) -> Applied {
     conductor.propose(command).await.unwrap()
 }
 
+/// Run a round that ends with `record`. Returns the rows that it got, and whether the step is behind afterwards.
+async fn read_round(conductor: &Conductor, round: u32, record: StepRecord) -> (String, bool) {
+    let token = begun(conductor, round, round + 1).await;
+    let rows = pushed(conductor).await;
+    done(conductor, record_round("q", 0, round, token, record, true)).await;
+    (rows, conductor.behind("q").await.unwrap() == [0])
+}
+
+#[tokio::test]
+async fn a_backlog_is_read_in_parts_and_only_a_rejected_push_is_given_up() {
+    let (works, silent) = (readings(1.0), failed("silent"));
+    let rejects = StepRecord {
+        result: StepResult::Failed(Failure::Failed { message: "no number".into() }),
+        ..failed("")
+    };
+    let catches_up =
+        [(&silent, "abcd"), (&silent, "ab"), (&silent, "a"), (&works, "a"), (&works, "bc"), (&works, "d")];
+    let gives_up =
+        [(&rejects, "abcd"), (&rejects, "ab"), (&rejects, "a"), (&works, "bc"), (&works, "d"), (&works, "")];
+    for (rounds, stays_behind) in [(catches_up, false), (gives_up, true)] {
+        let dir = tempfile::tempdir().unwrap();
+        let conductor = watching(dir.path(), 10).await;
+        for rows in ["a", "b", "c", "d"] {
+            assert_eq!(push(&conductor, rows).await, Applied::Done);
+        }
+        for (round, (record, rows)) in (0..).zip(rounds) {
+            let expected = (rows.to_owned(), round < 5 || stays_behind);
+            assert_eq!(read_round(&conductor, round, record.clone()).await, expected, "round {round}");
+        }
+    }
+}
+
 #[tokio::test]
 async fn no_rows_are_taken_once_the_end_was_asked_for() {
     let dir = tempfile::tempdir().unwrap();
@@ -251,9 +286,14 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
     conductor.shutdown().await;
     let conductor = open(&dir.path().join("data")).await;
     let second = begun(&conductor, 1, 2).await;
-    assert_eq!(pushed(&conductor).await, "early\nlate\n");
+    assert_eq!(
+        pushed(&conductor).await,
+        "early\n",
+        "a round after a failure reads no more than the failed one"
+    );
     done(&conductor, record_round("q", 0, 1, second, readings(1.0), true)).await;
-    let third = begun(&conductor, 2, 3).await;
+    assert_eq!(read_round(&conductor, 2, readings(1.0)).await, ("late\n".into(), false));
+    let empty = begun(&conductor, 3, 4).await;
     assert_eq!(pushed(&conductor).await, "");
     let entry =
         rounds(&conductor, 0, 9).await.into_iter().rfind(|entry| entry.kind == "rows-pushed").unwrap();
@@ -265,10 +305,9 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
         assert_eq!(push(&conductor, &large).await, Applied::Done);
     }
     assert_eq!(push(&conductor, "x").await, Applied::Refused(Refusal::RowsUnread { limit: 16 << 20 }));
-    done(&conductor, record_round("q", 0, 2, third, readings(2.0), true)).await;
+    done(&conductor, record_round("q", 0, 3, empty, readings(2.0), true)).await;
     assert_eq!(push(&conductor, "x").await, Applied::Refused(Refusal::RowsUnread { limit: 16 << 20 }));
-    let fourth = begun(&conductor, 3, 4).await;
-    done(&conductor, record_round("q", 0, 3, fourth, readings(3.0), true)).await;
+    read_round(&conductor, 4, readings(3.0)).await;
     assert_eq!(push(&conductor, "x").await, Applied::Done);
 
     let reason = Abort::Cancelled;

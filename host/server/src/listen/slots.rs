@@ -196,7 +196,10 @@ async fn probes_alone(request: Request, next: Next) -> Response {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_engine::gating::Role;
+
     use super::*;
+    use crate::gate::Principal;
 
     fn is_usual(slot: &Slot) -> bool {
         slot.bounds.others.is_some()
@@ -241,6 +244,24 @@ mod tests {
         assert!(is_usual(&connect("10.0.0.3").await));
         served.await.unwrap();
         assert!(!is_taken_away(&known) && !held.iter().any(is_taken_away));
+    }
+
+    #[tokio::test]
+    async fn a_known_address_does_not_wait_until_strangers_had_time_to_show_a_key() {
+        tokio::time::pause();
+        let slots = Slots::new(4, Duration::from_secs(10), Router::new());
+        let connect = |from: &str| slots.slot(from.parse().unwrap());
+        let client = Principal { key: "k".into(), role: Role::Submitter, tenant: None, request: "r".into() };
+        connect("10.0.0.9").await.bounds.holder.turns.answered(Some(&client));
+        for stranger in ["10.0.0.1", "10.0.0.1", "10.0.0.2", "10.0.0.2"] {
+            let slot = connect(stranger).await;
+            tokio::spawn(async move {
+                slot.bounds.holder.taken_away.cancelled().await;
+                drop(slot);
+            });
+        }
+        assert!(!is_usual(&connect("10.0.0.3").await));
+        assert!(is_usual(&connect("10.0.0.9").await));
     }
 
     #[test]

@@ -5,8 +5,8 @@
 //! rows. Rows that all steps have read are removed.
 //!
 //! A round may fail because its rows are too many. So after a failed round the next one reads only the first half of them.
-//! Each part that works is followed by one that is half as large again, until the step has caught up. A single push
-//! that the instrument rejects is then skipped, so that it hides no violation in later rows.
+//! Each part that works is followed by one that is half as large again, until the step has caught up. If a part is a single
+//! push and the instrument rejects it, the step gives it up. Otherwise that push would hide every violation in later rows.
 
 use std::collections::BTreeMap;
 
@@ -50,7 +50,7 @@ pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u
     done()
 }
 
-/// Called when a round of a step is leased: it reads all rows that are there by now, or half of those that it failed to read.
+/// Called when a round of a step is leased: it reads all rows that are there by now, or the next part of its backlog.
 pub(super) fn leased(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()> {
     let Some(mut reading) = reading(rows, inquiry)? else { return Ok(()) };
     let next = reading.next;
@@ -58,9 +58,7 @@ pub(super) fn leased(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<(
         return Ok(());
     };
     match reading.behind.get_mut(&step) {
-        Some(Backlog { due, .. }) if *from < *until && *from < *due => {
-            (*until, *due) = (next.min(*from + (*until - *from).div_ceil(2)), next);
-        }
+        Some(Backlog { due, part, .. }) if *from < *due => (*until, *due) = (next.min(*from + *part), next),
         _ if *until == next => return Ok(()),
         _ => *until = next,
     }
@@ -74,7 +72,11 @@ pub(super) fn not_read(rows: &mut RowWriter, inquiry: &str, step: u32, is_reject
     let Some(&(_, from, until)) = unread else { return Ok(()) };
     let backlog = reading.behind.entry(step).or_default();
     let skips = is_rejected && from < backlog.due && until - from == 1;
-    *backlog = Backlog { due: reading.next, has_skipped: backlog.has_skipped || skips };
+    *backlog = Backlog {
+        due: reading.next,
+        part: (until - from).div_ceil(2),
+        has_skipped: backlog.has_skipped || skips,
+    };
     put_reading(rows, inquiry, &reading)?;
     if skips { read(rows, inquiry, step) } else { Ok(()) }
 }
@@ -86,13 +88,11 @@ pub(super) fn read(rows: &mut RowWriter, inquiry: &str, step: u32) -> Result<()>
     let before = needed(&reading);
     for (known, from, until) in &mut reading.steps {
         if *known == step {
-            let part = *until - std::mem::replace(from, *until);
-            reading
-                .behind
-                .retain(|other, backlog| *other != step || backlog.has_skipped || backlog.due > *from);
-            if reading.behind.get(&step).is_some_and(|backlog| backlog.due > *from) {
-                // The next lease halves this.
-                *until += 3 * part;
+            *from = *until;
+            match reading.behind.get_mut(&step) {
+                Some(Backlog { due, part, .. }) if *from < *due => *part += part.div_ceil(2),
+                Some(Backlog { has_skipped: false, .. }) => drop(reading.behind.remove(&step)),
+                _ => {}
             }
         }
     }
