@@ -1,5 +1,7 @@
 //! What a finding is drawn from: the readings of the steps that count, of as many rounds as the inquiry keeps.
 
+mod load;
+
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::AtomicBool;
@@ -9,13 +11,7 @@ use inquisitor_findings::reading::Observed;
 use inquisitor_findings::{Clock, Memory, StepFailure};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::shares::Share;
-
-use crate::Engine;
-use crate::data::UNREADABLE_ROW;
-use crate::error::EngineError;
-use crate::journal::{Inquiry, StepRecord, StepResult};
 
 /// Most memory, in bytes, of the readings that a finding is drawn from: a million readings. Beyond that the oldest rounds are
 /// forgotten, but never the last one of a step. So an inquiry that runs once keeps all its readings.
@@ -362,116 +358,6 @@ impl HistoryLocation {
 /// Whether the readings of a step enter the finding.
 pub(crate) fn counts(step: &PlannedStep) -> bool {
     matches!(step.action, Action::Observe { counts: true, .. })
-}
-
-/// See [`Round::is_broken`].
-fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
-    let StepResult::Failed(failure) = &record.result else { return false };
-    let rows_came = record.usage.peak_memory > 0
-        || plan.reads_rows_once()
-        || matches!(failure, Failure::Failed { message } if message.starts_with(UNREADABLE_ROW));
-    // An instrument with grants of its own probably failed at its device, unless it has taken rows.
-    let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
-    let is_reader = record.usage.rows > 0 || instrument.is_some_and(|own| own.capabilities.is_empty());
-    !failure.is_transient() && rows_came && is_reader
-}
-
-impl Engine {
-    /// Keep a history in memory until the next finding if there is room. Otherwise it is read from the journal again.
-    pub(crate) fn keep_history(&self, tenant: &str, mut history: Box<History>) -> HistoryLocation {
-        // Free the old share first: it was for fewer readings.
-        history._share = None;
-        history.kept_with = history.memory_of_readings;
-        let size = history.memory_of_readings >> 10;
-        if size > self.between_rounds.whole() {
-            return HistoryLocation::Stored;
-        }
-        match self.between_rounds.take(Some(tenant), size, "histories") {
-            Ok(share) => {
-                history._share = Some(share);
-                HistoryLocation::Here(history)
-            }
-            Err(_) => HistoryLocation::Stored,
-        }
-    }
-
-    /// Positions of the steps that failed to read rows which have reached the host. Messages of a round that is under way look
-    /// the same, so they count only once the inquiry `has_ended`.
-    pub(crate) async fn behind(&self, inquiry: &Inquiry, has_ended: bool) -> Result<Vec<usize>, EngineError> {
-        Ok(match inquiry.plan.substrate {
-            Some(Substrate::Push { .. }) => self.journal.behind(&inquiry.id).await?,
-            Some(Substrate::Stream { .. }) if has_ended => self.listeners.behind(&inquiry.id),
-            _ => Vec::new(),
-        })
-    }
-
-    /// Read the history of an inquiry from the journal.
-    pub(crate) async fn history(
-        &self,
-        inquiry: &Inquiry,
-        is_continuous: bool,
-    ) -> Result<History, EngineError> {
-        let mut history = History::new(&inquiry.plan, is_continuous.then_some(inquiry.submitted));
-        for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
-            let Some(state) = inquiry.steps.get(&position) else { continue };
-            let earlier = state.history.iter().map(|(number, record)| (*number, record));
-            let last = state.record.iter().map(|record| (state.round, record));
-            for (number, record) in earlier.chain(last) {
-                if let Some(memory) = &record.memory {
-                    history.remember(memory);
-                }
-                history.push(self.round(&inquiry.plan, position, number, record).await?);
-            }
-        }
-        Ok(history)
-    }
-
-    /// What the record of a round adds to the history of a continuous inquiry.
-    pub(crate) async fn added(
-        &self,
-        plan: &Plan,
-        position: usize,
-        number: u32,
-        record: &StepRecord,
-    ) -> Result<Added, EngineError> {
-        if !counts(&plan.steps[position]) {
-            return Ok(Added::Nothing);
-        }
-        if record.result.memory() > MAX_HELD {
-            return Ok(Added::InJournal);
-        }
-        Ok(Added::Round(Box::new(self.round(plan, position, number, record).await?)))
-    }
-
-    async fn round(
-        &self,
-        plan: &Plan,
-        position: usize,
-        number: u32,
-        record: &StepRecord,
-    ) -> Result<Round, EngineError> {
-        let step = &plan.steps[position];
-        let outcome = match &record.result {
-            StepResult::Failed(failure) => Err(failure.to_string()),
-            StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
-            StepResult::Inline(observation) => Ok(observation.clone()),
-            StepResult::Blob { digest, .. } => {
-                let bytes = self.journal.blob(digest).await?;
-                Ok(serde_json::from_slice(&bytes).map_err(|error| EngineError::Corrupt {
-                    digest: digest.clone(),
-                    step: step.name.clone(),
-                    message: error.to_string(),
-                })?)
-            }
-        };
-        let outcome = outcome.map(|observation| Observed {
-            instrument: step.action.instrument().unwrap_or_default().to_owned(),
-            step: step.name.clone(),
-            time: record.data_written.map_or(record.started, |written| written.min(record.started)),
-            observation,
-        });
-        Ok(Round { position, number, outcome, is_broken: failed_on_rows(plan, step, record) })
-    }
 }
 
 #[cfg(test)]
