@@ -31,11 +31,13 @@ pub mod tenants;
 mod tests;
 pub mod uploads;
 
+use std::io::Write as _;
 use std::sync::{Arc, LazyLock};
 
 use axum::Router;
 use axum::middleware::{from_fn, from_fn_with_state};
 use bytes::Bytes;
+use flate2::write::GzEncoder;
 use sha2::{Digest as _, Sha256};
 use tower::ServiceBuilder;
 use tower_http::CompressionLevel;
@@ -92,6 +94,7 @@ pub(crate) fn service(app: Arc<App>) -> Router {
         .and(NotForContentType::const_new("application/x-tar"));
     let around_all = ServiceBuilder::new()
         .option_layer(listen::cross_origin(&app.config.origins))
+        .map_request(listen::gzip_or_plain)
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest).compress_when(is_text))
         .layer(from_fn(listen::outermost))
         .layer(from_fn(listen::linger))
@@ -104,6 +107,8 @@ pub(crate) fn service(app: Arc<App>) -> Router {
 /// The description of the API as it is served.
 pub(crate) struct Document {
     pub(crate) bytes: Bytes,
+    /// The bytes as gzip. Anybody may ask for them, so they are not compressed for each request.
+    pub(crate) gzip: Option<Bytes>,
     /// SHA-256 of the bytes.
     pub(crate) tag: String,
 }
@@ -113,7 +118,9 @@ pub(crate) fn document() -> &'static Document {
     static DOCUMENT: LazyLock<Document> = LazyLock::new(|| {
         // utoipa's document can always be written as JSON; a test checks that.
         let text = describe().to_json().unwrap_or_default();
-        Document { tag: hex::encode(Sha256::digest(&text)), bytes: Bytes::from(text) }
+        let mut encoder = GzEncoder::new(Vec::new(), flate2::Compression::default());
+        let gzip = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish()).ok().map(Bytes::from);
+        Document { gzip, tag: hex::encode(Sha256::digest(&text)), bytes: Bytes::from(text) }
     });
     &DOCUMENT
 }

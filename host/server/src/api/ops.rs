@@ -17,6 +17,7 @@ use super::problems::Usual;
 use super::raft::{self, Raft};
 use crate::app::App;
 use crate::gate::{Action, Caller};
+use crate::listen::accepts_gzip;
 use crate::problem::{Problem, Result};
 
 /// Routes that take no key.
@@ -198,8 +199,12 @@ async fn openapi(headers: HeaderMap) -> Response {
     if has_already(&headers, &document.tag) {
         return (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response();
     }
-    let headers = [(header::CONTENT_TYPE, "application/json".to_owned()), (header::ETAG, tag)];
-    (headers, document.bytes.clone()).into_response()
+    let about = [(header::CONTENT_TYPE, "application/json".to_owned()), (header::ETAG, tag)];
+    match document.gzip.clone().filter(|_| accepts_gzip(&headers)) {
+        Some(gzip) => (about, [(header::CONTENT_ENCODING, "gzip"), (header::VARY, "accept-encoding")], gzip)
+            .into_response(),
+        None => (about, document.bytes.clone()).into_response(),
+    }
 }
 
 /// Describe the API.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
-use http::{HeaderValue, StatusCode, Version, header};
+use http::{HeaderMap, HeaderValue, StatusCode, Version, header};
 use hyper::body::Body as _;
 use inquisitor_runtime::shares::Shares;
 
@@ -40,12 +40,29 @@ impl Answers {
     }
 }
 
+/// Whether the client takes an answer as gzip (RFC 9110, section 12.5.3).
+pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
+    let lists = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|list| list.to_str().ok());
+    lists.flat_map(|list| list.split(',')).any(|coding| {
+        let (name, weight) = coding.split_once(';').unwrap_or((coding, "q=1"));
+        let is_gzip = ["gzip", "x-gzip"].iter().any(|gzip| name.trim().eq_ignore_ascii_case(gzip));
+        is_gzip && weight.contains(|digit| ('1'..='9').contains(&digit))
+    })
+}
+
+/// Compress only for clients that name gzip. The library would also do it for `*`, and [`weighed`] would not count that.
+pub(crate) fn gzip_or_plain(mut request: Request) -> Request {
+    if !accepts_gzip(request.headers()) {
+        request.headers_mut().remove(header::ACCEPT_ENCODING);
+    }
+    request
+}
+
 /// Reserve memory for an answer until its last byte is taken. If there is none, the client gets only a status and headers,
 /// which need no memory.
 pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let holder = request.extensions().get::<Arc<OpenConnection>>().cloned();
-    let accepts = request.headers().get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
-    let is_packed = accepts.is_some_and(|codings| codings.contains("gzip"));
+    let is_packed = accepts_gzip(request.headers());
     let is_probe = PROBES.contains(&request.uri().path());
     let source = holder.as_ref().map(|holder| holder.source.as_str());
     // A request without a key is handled only if there is room for its answer. Probes are always answered.

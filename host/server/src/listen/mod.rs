@@ -22,7 +22,7 @@ mod tls;
 mod turns;
 
 pub(crate) use accept::{bind, run};
-pub(crate) use answers::{Answers, COMPRESSED_FROM, weighed};
+pub(crate) use answers::{Answers, COMPRESSED_FROM, accepts_gzip, gzip_or_plain, weighed};
 pub(crate) use body::{largest_body, reserve};
 pub(crate) use layers::{RequestId, bounded, outermost, panics};
 pub(crate) use linger::linger;

@@ -137,5 +137,19 @@ async fn pages_of_named_origins_may_ask_and_text_is_compressed() {
         host.request(Method::GET, "/openapi.json").header("accept-encoding", "gzip").send().await.unwrap();
     assert_eq!(packed.headers()["content-encoding"], "gzip");
     let plain = host.get("/openapi.json").await;
-    assert!(packed.bytes().await.unwrap().len() * 4 < plain.body.to_string().len());
+    let packed = packed.bytes().await.unwrap();
+    assert!(packed.len() * 4 < plain.body.to_string().len());
+    let unpacked: serde_json::Value =
+        serde_json::from_reader(flate2::read::GzDecoder::new(&packed[..])).unwrap();
+    assert_eq!(unpacked, plain.body);
+    // The first is compressed once, the second for each request.
+    for path in ["/openapi.json", "/metrics"] {
+        for (accepted, is_gzip) in
+            [("br, GZIP;q=0.5", true), ("x-gzip", true), ("gzip;q=0.0", false), ("*", false)]
+        {
+            let answer =
+                host.request(Method::GET, path).header("accept-encoding", accepted).send().await.unwrap();
+            assert_eq!(answer.headers().contains_key("content-encoding"), is_gzip, "{path} {accepted}");
+        }
+    }
 }
