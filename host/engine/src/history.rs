@@ -1,6 +1,7 @@
 //! What a finding is drawn from: the readings of the steps that count, of as many rounds as the inquiry keeps.
 
 mod load;
+mod reread;
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
@@ -12,6 +13,8 @@ use inquisitor_findings::{Clock, Memory, StepFailure};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_runtime::shares::Share;
+
+use reread::{Beginning, is_read_again};
 
 /// Most memory, in bytes, of the readings that a finding is drawn from: a million readings. Beyond that the oldest rounds are
 /// forgotten, but never the last one of a step. So an inquiry that runs once keeps all its readings.
@@ -64,9 +67,9 @@ pub(crate) struct History {
     /// Their readings. A list of its own, because the finding is drawn from a slice.
     observed: Vec<Observed>,
     failed: Vec<(usize, u32, String)>,
-    /// Steps that had a broken round, each with the number of its readings in the round before.
-    broken: BTreeMap<usize, usize>,
-    /// For those with a good round since: whether it had at least that many. A file was then mended, and not begun anew.
+    /// Steps that had a broken round, each with what the round before it read.
+    broken: BTreeMap<usize, Beginning>,
+    /// For those with a good round since: whether the file was mended, and not begun anew.
     mended: BTreeMap<usize, bool>,
     /// For each step, the time of the latest forgotten round that had readings.
     forgotten: BTreeMap<usize, i64>,
@@ -74,6 +77,8 @@ pub(crate) struct History {
     times: HashMap<i64, usize>,
     /// How many rounds of each step are kept.
     kept: BTreeMap<usize, usize>,
+    /// Whether each round reads the whole source.
+    rereads: bool,
     /// Most rounds that are kept of one step.
     depth: usize,
     /// Memory in bytes that the readings take.
@@ -103,6 +108,10 @@ impl History {
             forgotten: BTreeMap::new(),
             times: HashMap::new(),
             kept: BTreeMap::new(),
+            rereads: matches!(
+                plan.substrate,
+                Some(Substrate::File { .. } | Substrate::Api { .. } | Substrate::Database { .. })
+            ),
             depth,
             memory_of_readings: 0,
             kept_with: 0,
@@ -129,16 +138,24 @@ impl History {
 
     pub(crate) fn push(&mut self, round: Round) {
         let Round { position, number, outcome, is_broken } = round;
+        let before = self.rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
+        let before = before.flatten().map(|index| &self.observed[index]);
         if is_broken {
-            let before = self.rounds.iter().rposition(|(step, _)| *step == position);
-            let readings = self.broken.entry(position).or_default();
-            *readings = before.map_or(*readings, |index| self.observed[index].observation.len());
+            let beginning = self.broken.entry(position).or_default();
+            if let Some(before) = before {
+                *beginning = Beginning::of(&before.observation);
+            }
             self.mended.retain(|step, is_mended| *step != position || !*is_mended);
-        } else if let (Some(before), Ok(observed)) = (self.broken.get(&position), &outcome) {
-            self.mended.entry(position).or_insert(observed.observation.len() >= *before);
+        } else if let (Some(beginning), Ok(observed)) = (self.broken.get(&position), &outcome) {
+            self.mended.entry(position).or_insert(beginning.goes_on_in(&observed.observation));
         }
         match outcome {
-            Ok(observed) => {
+            Ok(mut observed) => {
+                if let Some(before) =
+                    before.filter(|before| is_read_again(&before.observation, &observed.observation))
+                {
+                    observed.time = before.time;
+                }
                 // A file that did not change is read again and again: that is one observation.
                 let is_same = |known: &Observed| {
                     known.time == observed.time
@@ -388,6 +405,13 @@ mod tests {
         Round { position, number, outcome: Ok(observed), is_broken: false }
     }
 
+    /// The round with values that count up from `first`.
+    fn counting(mut round: Round, first: u32) -> Round {
+        let values = &mut round.outcome.as_mut().unwrap().observation.series[0].values;
+        *values = (first..).map(f64::from).take(values.len()).collect();
+        round
+    }
+
     fn failed(position: usize, number: u32) -> Round {
         Round { position, number, outcome: Err("gone".into()), is_broken: false }
     }
@@ -472,7 +496,7 @@ mod tests {
         let mut plan = crate::testing::plan(", probeInterval: 1s", "");
         plan.substrate = Some(Substrate::File { path: "log.csv".into(), parameters: Default::default() });
         let step = plan.steps.iter().position(counts).unwrap();
-        for (readings, lost) in [(12, 0), (2, 1)] {
+        for (readings, first, lost) in [(12, 0, 0), (2, 0, 1), (12, 1, 1), (10, 0, 1)] {
             let mut history = History::new(&plan, Some(0));
             let mut after = |round| {
                 history.push(round);
@@ -481,7 +505,17 @@ mod tests {
             };
             assert_eq!(after(round(step, 0, 0, 10)), (0, 0));
             assert_eq!(after(Round { is_broken: true, ..failed(step, 1) }), (1, 0));
-            assert_eq!(after(round(step, 2, 2, readings)), (0, lost));
+            assert_eq!(after(counting(round(step, 2, 2, readings), first)), (0, lost));
+        }
+    }
+
+    #[test]
+    fn rows_without_times_that_come_again_are_no_new_measurements() {
+        for (readings, times) in [(40, &[1][..]), (2, &[1, 2])] {
+            let mut history = History { rereads: true, ..history(9) };
+            history.push(counting(round(0, 0, 1, readings), 0));
+            history.push(counting(round(0, 1, 2, readings), 0));
+            assert_eq!(history.observed.iter().map(|one| one.time).collect::<Vec<_>>(), times);
         }
     }
 }

@@ -104,7 +104,8 @@ impl Api {
     /// # Errors
     /// What is wrong with the answer, or why it cannot be written.
     pub fn page(&self, answer: &[u8], into: &mut dyn Write) -> Result<Option<String>, String> {
-        let text = std::str::from_utf8(answer).map_err(|_| "the answer is no text".to_owned())?;
+        let answer = inquisitor_loose_json::strict(answer);
+        let text = std::str::from_utf8(&answer).map_err(|_| "the answer is no text".to_owned())?;
         let rows = find(text, &self.rows)?.ok_or_else(|| match self.rows.is_empty() {
             true => "the answer is empty".to_owned(),
             false => format!("the answer has nothing at `/{}`", self.rows.join("/")),

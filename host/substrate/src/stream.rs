@@ -92,12 +92,17 @@ impl Stream {
 /// The row of a message, as one line of JSON. `received` is a time of RFC 3339.
 ///
 /// # Errors
-/// When the message is no text.
+/// When the message is no text, or only begins as a JSON object.
 pub fn row(topic: &str, message: &[u8], received: &str) -> Result<Vec<u8>, String> {
-    let text = std::str::from_utf8(message).map_err(|_| format!("a message of `{topic}` is no text"))?;
+    let message = inquisitor_loose_json::strict(message);
+    let text = std::str::from_utf8(&message).map_err(|_| format!("a message of `{topic}` is no text"))?;
     // Values stay as written, so that numbers keep all their digits.
     let mut members = match serde_json::from_str::<BTreeMap<String, Box<RawValue>>>(text) {
         Ok(members) => members,
+        // As the column `value`, it would pass for a message without a reading.
+        Err(error) if text.trim_start().starts_with('{') => {
+            return Err(format!("a message of `{topic}` is broken JSON: {error}"));
+        }
         Err(_) => {
             let value = serde_json::from_str(text).or_else(|_| to_raw_value(text));
             BTreeMap::from([("value".to_owned(), value.map_err(|error| error.to_string())?)])
@@ -160,6 +165,8 @@ mod tests {
             row(b"on \"\n").unwrap(),
             "{\"received\":\"T\",\"topic\":\"a/b\",\"value\":\"on \\\"\\n\"}\n"
         );
+        assert!(row(br#"{"a":25.3,"b":NaN}"#).unwrap().starts_with(r#"{"a":25.3,"b":null,"#));
+        assert!(row(br#"{"a":25.3,"b":}"#).unwrap_err().contains("`a/b` is broken JSON"));
         row(&[0xff]).unwrap_err();
     }
 

@@ -103,7 +103,8 @@ impl Instrument for Document {
         let url = &self.parameters.url;
         let kept = context.load_state().and_then(|state| serde_json::from_slice::<Last>(&state).ok());
         let mut last = kept.filter(|last| last.url == *url).unwrap_or_default();
-        let response = self.ask(&last, context)?;
+        let mut response = self.ask(&last, context)?;
+        response.body = inquisitor_loose_json::strict(&response.body).into_owned();
         if response.status != 304 {
             let header = |name| response.header(name).map(str::to_owned);
             last = Last {

@@ -185,7 +185,7 @@ fn check_window(window: Duration, context: &Context) -> Result<(), Error> {
 }
 
 fn reading(topic: &Topic, message: &Message, now: i64) -> Result<Reading, String> {
-    let document = serde_json::from_slice(&message.payload)
+    let document = serde_json::from_slice(&inquisitor_loose_json::strict(&message.payload))
         .unwrap_or_else(|_| Json::String(String::from_utf8_lossy(&message.payload).into_owned()));
     let mut reading =
         topic.place().read(&document).map_err(|why| format!("the message on `{}`: {why}", message.topic))?;

@@ -10,7 +10,8 @@ mod parameters;
 mod read;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, ColumnInfo, Context, Error, Instrument, NoParameters, Observation,
+    ANY_QUANTITY, About, ColumnInfo, ColumnType, Context, Error, Instrument, NoParameters, Observation,
+    Selection,
 };
 
 use crate::parameters::{Parameters, Plan};
@@ -37,8 +38,31 @@ impl Instrument for Table {
 
     fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
         let columns: Vec<ColumnInfo> = context.substrate().columns()?;
-        let plan = Plan::new(&self.parameters, &columns)?;
-        read::read(&plan, context)
+        match Plan::new(&self.parameters, &columns) {
+            Ok(plan) => read::read(&plan, context),
+            Err(_) if self.lacks_values(&columns, context)? => {
+                Err(Error::unavailable("no row has a value in the columns that `value` names"))
+            }
+            Err(error) => Err(error),
+        }
+    }
+}
+
+impl Table {
+    /// Whether the columns to read pass for text only because they are empty, as in a log that was just begun.
+    fn lacks_values(&self, columns: &[ColumnInfo], context: &Context) -> Result<bool, Error> {
+        for (name, _) in self.parameters.value.with_pointers("/value") {
+            if !columns.iter().any(|column| column.name == name && column.kind == ColumnType::Text) {
+                return Ok(false);
+            }
+            for batch in context.substrate().rows(&Selection::columns([name]))? {
+                let batch = batch?;
+                if !(0..batch.rows()).all(|row| matches!(batch.value(name, row), Ok(None))) {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
     }
 }
 

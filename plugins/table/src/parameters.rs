@@ -21,7 +21,7 @@ pub(crate) enum Names {
 
 impl Names {
     /// Each name with its JSON Pointer below `pointer`.
-    fn with_pointers(&self, pointer: &str) -> Vec<(&str, String)> {
+    pub(crate) fn with_pointers(&self, pointer: &str) -> Vec<(&str, String)> {
         match self {
             Self::One(name) => vec![(name.as_str(), pointer.to_owned())],
             Self::Many(names) => names

@@ -187,3 +187,13 @@ fn what_could_hide_an_excursion_is_refused() {
         assert!(error.contains(message), "{csv}: {error}");
     }
 }
+
+#[test]
+fn a_column_without_values_is_no_mistake_of_the_manifest() {
+    let error = |texts: &[&'static str]| {
+        let bench = Bench::<Table>::new().parameters(json!({ "value": "v", "uncertainty": 0.1 }));
+        bench.substrate(Columns::new().texts("v", texts.iter().copied())).observe(json!({})).unwrap_err()
+    };
+    assert!(error(&[]).to_string().contains("no row has a value"));
+    assert!(error(&["OVERRANGE"]).to_string().contains("/uncertainty"));
+}

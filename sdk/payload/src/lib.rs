@@ -79,11 +79,14 @@ fn at<'a>(document: &'a Json, pointer: &str) -> Result<&'a Json, String> {
     })
 }
 
-/// The number that tells a host of an overload (SCPI-1999, volume 1, 7.2.1.4), for the words that devices show then.
+/// The number that tells a host of an overload (SCPI-1999, volume 1, 7.2.1.4).
+const OVERLOAD: f64 = 9.9e37;
+
+/// [`OVERLOAD`] with its sign, for the words that devices show then.
 fn overload(text: &str) -> Option<f64> {
     match text.replace([' ', '_', '-'], "").to_ascii_uppercase().as_str() {
-        "OVERRANGE" | "OVERLOAD" | "OVERFLOW" | "OVER" | "OL" | "HI" => Some(9.9e37),
-        "UNDERRANGE" | "UNDERFLOW" | "UNDER" | "LO" => Some(-9.9e37),
+        "OVERRANGE" | "OVERLOAD" | "OVERFLOW" | "OVER" | "OL" | "HI" => Some(OVERLOAD),
+        "UNDERRANGE" | "UNDERFLOW" | "UNDER" | "LO" => Some(-OVERLOAD),
         _ => None,
     }
 }
@@ -95,6 +98,7 @@ fn value(json: &Json) -> Result<Value, &'static str> {
         Json::Number(number) => number.as_f64().map(Value::Number).ok_or("is too large"),
         Json::String(text) => match text.trim().parse::<f64>() {
             Ok(number) if number.is_finite() => Ok(number.into()),
+            Ok(number) if number.is_infinite() => Ok(OVERLOAD.copysign(number).into()),
             Ok(_) => Err("is no finite number"),
             Err(_) => Ok(text.as_str().into()),
         },

@@ -219,3 +219,13 @@ async fn rows_that_the_instrument_rejects_hide_no_later_ones() {
     }
     assert_eq!(values(&host, &id, 1).await[0]["value"], 99.0);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_point_of_the_wrong_type_does_not_take_its_batch_along() {
+    let host = Setup::new().start().await;
+    let id = submit(&host, TANK).await;
+    let points = "tank,site=north level=99.5\ndoor,site=south level=\"open\"";
+    let answer = Answer::of(rows(&host, &id, "text/plain", points)).await;
+    assert!(answer.status == 400 && answer.detail().starts_with("partial write"), "{answer:?}");
+    assert_eq!(values(&host, &id, 1).await[0]["value"], 99.5);
+}

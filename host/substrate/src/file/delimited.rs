@@ -17,6 +17,8 @@ struct Splitter {
     /// Columns of the file, once they are known.
     columns: Option<usize>,
     join: Option<[usize; 2]>,
+    /// The header, unless a row could look like it. A logger that restarts writes it again.
+    header: Option<ByteRecord>,
 }
 
 enum Form {
@@ -33,12 +35,15 @@ enum Form {
 
 impl Splitter {
     fn new(input: Input, options: &Options) -> Result<Self, SourceError> {
-        Ok(Self { form: Form::new(input, options)?, columns: None, join: None })
+        Ok(Self { form: Form::new(input, options)?, columns: None, join: None, header: None })
     }
 
     /// Reads the next record; false at the end.
     fn read(&mut self, record: &mut ByteRecord) -> Result<bool, SourceError> {
-        let is_there = self.form.read(record)?;
+        let mut is_there = self.form.read(record)?;
+        while is_there && self.header.as_ref().is_some_and(|header| header.as_slice() == record.as_slice()) {
+            is_there = self.form.read(record)?;
+        }
         // Many programs end each line with a delimiter.
         if let Some(columns) = self.columns
             && record.len() == columns + 1
@@ -230,6 +235,9 @@ fn header(splitter: &mut Splitter, record: &mut ByteRecord) -> Result<Vec<String
             return Err(malformed(line, format_args!("the header names {} twice", shown(name))));
         }
         names.push(name.to_owned());
+    }
+    if names.len() > 1 && names.iter().all(|name| name.parse::<f64>().is_err()) {
+        splitter.header = Some(record.clone());
     }
     Ok(names)
 }

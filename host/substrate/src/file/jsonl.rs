@@ -38,13 +38,12 @@ impl Member {
         }
     }
 
-    /// Values of different sorts in one column are an error unless its type is declared. Null has no sort.
-    fn sort(&self) -> Option<&'static str> {
+    /// In a column with mixed values, those of the highest rank give the type. The others are an error only if they are read.
+    fn rank(&self) -> u8 {
         match self {
-            Self::Null | Self::Nested => None,
-            Self::Boolean(_) => Some("a truth value"),
-            Self::Integer(_) | Self::Number(_) => Some("a number"),
-            Self::Text(_) => Some("text"),
+            Self::Null | Self::Nested | Self::Text(_) => 0,
+            Self::Boolean(_) => 1,
+            Self::Integer(_) | Self::Number(_) => 2,
         }
     }
 }
@@ -143,7 +142,9 @@ fn next_object(lines: &mut Lines) -> Result<Option<Object>, SourceError> {
     while lines.advance()? {
         let line = lines.line();
         if !line.trim_ascii().is_empty() {
-            return serde_json::from_slice(line).map(Some).map_err(|error| {
+            let object = serde_json::from_slice(line)
+                .or_else(|_| serde_json::from_slice(&inquisitor_loose_json::strict(line)));
+            return object.map(Some).map_err(|error| {
                 // serde's own line number is always 1; the file's stands before it.
                 let message = error.to_string();
                 let what = message.rsplit_once(" at line ").map_or(message.as_str(), |(what, _)| what);
@@ -162,7 +163,7 @@ pub(super) fn schema(
 ) -> Result<Vec<SchemaColumn>, SourceError> {
     let mut lines = Lines::after(input, options.skip_rows)?;
     let mut names: Vec<String> = options.columns.clone().unwrap_or_default();
-    let mut seen: Vec<(Inference, Option<(&'static str, u64)>)> = vec![(Inference::NEW, None); names.len()];
+    let mut seen = vec![(Inference::NEW, 0); names.len()];
     let mut positions: HashMap<String, usize> =
         names.iter().enumerate().map(|(position, name)| (name.clone(), position)).collect();
     for _ in 0..SAMPLE_ROWS {
@@ -182,26 +183,17 @@ pub(super) fn schema(
                 None => {
                     positions.insert(name.clone(), names.len());
                     names.push(name.clone());
-                    seen.push((Inference::NEW, None));
+                    seen.push((Inference::NEW, 0));
                     names.len() - 1
                 }
             };
-            let (inference, first) = &mut seen[position];
-            let is_declared = options.types.iter().any(|(declared, _)| *declared == name);
+            let (inference, rank) = &mut seen[position];
             let text = member.text();
-            match (member.sort().filter(|_| !fields.is_absent(text.as_bytes())), *first) {
-                (None, _) => continue,
-                (Some(sort), None) => *first = Some((sort, lines.number())),
-                (Some(sort), Some((before, line))) if sort != before && !is_declared => {
-                    let name = shown(&name);
-                    return Err(malformed(
-                        lines.number(),
-                        format_args!(
-                            "column {name} holds {sort} where line {line} has {before}; declare it in `types`"
-                        ),
-                    ));
-                }
-                (Some(_), Some(_)) => {}
+            if fields.is_absent(text.as_bytes()) || member.rank() < *rank {
+                continue;
+            }
+            if member.rank() > *rank {
+                (*inference, *rank) = (Inference::NEW, member.rank());
             }
             match member {
                 // What is quoted is meant as text, and only times are recognized in it.

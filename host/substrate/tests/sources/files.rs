@@ -46,6 +46,22 @@ fn a_csv_is_read_with_inferred_and_declared_types() {
 }
 
 #[test]
+fn a_header_that_a_logger_writes_again_is_no_row() {
+    let read = |text| text_of("a.csv", text, &json!({}));
+    assert_eq!(read("a,b\n1,2.5\na,b\n3,4.5\na,b\n"), read("a,b\n1,2.5\n3,4.5\n"));
+    assert_ne!(read("open\nshut\nopen\n"), read("open\nshut\n"));
+}
+
+#[test]
+fn odd_values_in_a_column_that_nobody_reads_do_no_harm() {
+    let text = "{\"a\": 1, \"b\": \"n/a\"}\n{\"a\": 2, \"b\": -60}\n{\"a\": 3, \"b\": NaN}\n{\"a\": 4, \"b\": Infinity}\n";
+    let (_folder, source) = open_text("a.jsonl", text, &json!({}));
+    let only_a = Selection { columns: vec!["a".into()], ..Selection::default() };
+    assert_eq!(batches(&*source.unwrap(), &only_a, 1000).unwrap()[0].rows, 4);
+    assert!(read_error("a.jsonl", text, &json!({})).contains("line 1: column \"b\" holds \"n/a\""));
+}
+
+#[test]
 fn other_delimiters_comments_and_names() {
     let text = "made by hand\n# a comment\n1;2.5\n3;4.5\n";
     let parameters = json!({"delimiter": ";", "comment": "#", "skip_rows": 1, "columns": ["a", "b"], "types": {"a": "text"}});

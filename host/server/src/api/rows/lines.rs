@@ -110,7 +110,10 @@ pub(super) fn read(
     match form {
         Form::JsonLines => {
             for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()) {
-                take(serde_json::from_str(line).map_err(|error| wrong(number, error))?)?;
+                take(
+                    serde_json::from_slice(&inquisitor_loose_json::strict(line.as_bytes()))
+                        .map_err(|error| wrong(number, error))?,
+                )?;
             }
         }
         Form::Csv => {

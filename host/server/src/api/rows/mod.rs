@@ -81,6 +81,7 @@ pub struct Pushed {
 ///
 /// When this is answered, the rows are durable. Every instrument with a `probeInterval` reads them in its next round. A row
 /// without `time` or `timestamp` gets the time of its arrival. Either all rows are taken or none.
+/// Points of the line protocol are taken also if a value has the wrong type; the answer is then 400, `partial write`.
 #[utoipa::path(
     post,
     path = "/v1/inquiries/{id}/rows",
@@ -119,7 +120,8 @@ async fn push(
     keep(&app, &principal, permit, id, form, query.precision.unwrap_or_default(), bytes).await.map(Json)
 }
 
-/// Parse and check the rows, then commit them.
+/// Parse and check the rows, then commit them. Points of the line protocol are committed also if a value has the wrong type. Their
+/// senders drop what is refused, so a finding would never know of that value, nor of the others in its batch.
 async fn keep(
     app: &App,
     principal: &Principal,
@@ -138,14 +140,20 @@ async fn keep(
         let no_types = Map::new();
         let types = parameters.get("types").and_then(Value::as_object).unwrap_or(&no_types);
         let lines = lines::read(form, precision, &bytes, types, at)?;
-        check(&lines, &parameters)?;
-        Ok::<_, Problem>(lines)
+        match check(&lines, &parameters) {
+            Err(problem) if form != Form::LineProtocol || problem.status != 400 => Err(problem),
+            checked => Ok((lines, checked)),
+        }
     };
-    let Lines { text, rows, ignored } = in_turn(app, principal, read).await??;
+    let (Lines { text, rows, ignored }, checked) = in_turn(app, principal, read).await??;
     if rows > 0 {
         app.change(permit, Command::Push { inquiry, rows: text, at }).await?;
     }
-    Ok(Pushed { rows, ignored })
+    checked.map(|()| Pushed { rows, ignored }).map_err(|Problem { detail, .. }| {
+        Problem::bad_request(format!(
+            "partial write: all points are kept, so do not send them again; {detail}"
+        ))
+    })
 }
 
 /// Read all rows as an instrument would.

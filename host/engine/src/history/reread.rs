@@ -1,0 +1,45 @@
+//! Compares what two rounds read from a file, an API or a database.
+
+use inquisitor_findings::reading::{Observation, Series};
+
+/// So many different values do not come again in the same order by chance.
+const MIN_DISTINCT: usize = 8;
+
+/// Enough of a round's readings to recognize its file after more rows were added.
+#[derive(Default)]
+pub(super) struct Beginning {
+    readings: usize,
+    /// Time and value of the first reading.
+    time: Option<i64>,
+    value: Option<f64>,
+}
+
+impl Beginning {
+    pub(super) fn of(observation: &Observation) -> Self {
+        let (time, value) = match (observation.series.first(), observation.readings.first()) {
+            (Some(series), _) => (series.times.first().copied(), series.values.first().copied()),
+            (None, Some(reading)) => (reading.time, reading.value.as_f64()),
+            (None, None) => (None, None),
+        };
+        Self { readings: observation.len(), time, value }
+    }
+
+    /// Whether a later observation is of the same file, and not of one that was begun anew.
+    pub(super) fn goes_on_in(&self, later: &Observation) -> bool {
+        let later = Self::of(later);
+        // A file with only the current value may show the same one again.
+        let least = self.readings + usize::from(self.time.is_none());
+        self.readings == 0
+            || (later.readings >= least && (later.time, later.value) == (self.time, self.value))
+    }
+}
+
+/// Whether rows without times are those of the round before. As new measurements they would narrow the interval without end.
+pub(super) fn is_read_again(before: &Observation, now: &Observation) -> bool {
+    let is_unmistakable = |series: &Series| {
+        let mut seen = std::collections::HashSet::new();
+        series.times.is_empty()
+            && series.values.iter().any(|value| seen.insert(value.to_bits()) && seen.len() >= MIN_DISTINCT)
+    };
+    now.series.iter().any(is_unmistakable) && before == now
+}
