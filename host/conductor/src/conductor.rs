@@ -50,6 +50,7 @@ use crate::state::sweep::{self, Swept};
 use crate::state::usage::{Meter, Usage};
 use crate::storage::blobs::{Blobs, sync_dir};
 use crate::storage::blocking::blocking;
+use crate::storage::database::LITTLE;
 use crate::storage::volume::Volume;
 
 /// How long opening waits for a single member to lead and to apply its log. At most a few thousand batches are applied
@@ -277,7 +278,11 @@ impl Conductor {
     /// Returns the reason once consensus has ended by itself: a file could not be written, or is damaged. The member then
     /// does nothing more. Opened again, it goes on if the disk allows it.
     pub async fn failed(&self) -> String {
-        self.node.started().await.failed().await
+        tokio::select! {
+            reason = async { self.node.started().await.failed().await } => reason,
+            // A backup or a sweep may meet the error long before consensus does.
+            reason = self.node.state.file().failed() => reason,
+        }
     }
 
     /// Makes a snapshot now. With the next command, the log is purged up to the snapshot before.
@@ -313,7 +318,9 @@ async fn relieve_volume(state: Arc<StateStore>) {
         tokio::time::sleep(Duration::from_secs(10)).await;
         let state = state.clone();
         let relieve = move || {
-            if Volume::of(state.file().path())?.obstacle().is_some() {
+            let volume = Volume::of(state.file().path())?;
+            // A write that does not fit would stop this member.
+            if volume.obstacle().is_some() && volume.free >= LITTLE + state.unflushed_bytes() as u64 {
                 state.flush()?;
                 if state.row_bytes()?.all <= MOVED_ONLINE {
                     state.compact_if_wasteful()?;

@@ -72,13 +72,16 @@ impl Run<'_> {
                 let _ends_calls = self.calls.clone().drop_guard();
                 self.signals = self.signals.while_ending();
                 let is_read_once = self.inquiry.plan.reads_rows_once();
-                let patience = if is_read_once { DRAIN_TIMEOUT } else { LAST_FETCH_TIMEOUT };
-                match tokio::time::timeout(patience, self.read_last_rows(standing)).await {
-                    Ok(Ok(None)) => self.wind_up(standing).await,
-                    Ok(stopped) => stopped,
-                    Err(_) if !is_read_once => self.wind_up(standing).await,
+                let read = tokio::select! {
+                    read = self.read_last_rows(standing) => Some(read),
+                    () = self.drain_deadline(), if is_read_once => None,
+                    () = tokio::time::sleep(LAST_FETCH_TIMEOUT), if !is_read_once => Some(Ok(None)),
+                };
+                match read {
+                    Some(Ok(None)) => self.wind_up(standing).await,
+                    Some(stopped) => stopped,
                     // A finding that has not seen all rows could confirm what they refute.
-                    Err(_) => Ok(Some(Stop::NoFinding {
+                    None => Ok(Some(Stop::NoFinding {
                         message: format!(
                             "the instruments did not read the last rows within {} s",
                             DRAIN_TIMEOUT.as_secs()
@@ -87,6 +90,13 @@ impl Run<'_> {
                 }
             }
             stop => Ok(Some(stop)),
+        }
+    }
+
+    /// Returns after [`DRAIN_TIMEOUT`] with room on the disk. Without room, the host itself holds the instruments back.
+    async fn drain_deadline(&self) {
+        while tokio::time::timeout(DRAIN_TIMEOUT, self.engine.disk_is_full()).await.is_ok() {
+            self.engine.wait_for_disk().await;
         }
     }
 

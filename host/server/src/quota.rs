@@ -42,6 +42,13 @@ impl Stored {
         stored.inquiries += inquiries;
         stored.bytes += bytes;
     }
+
+    /// Note that an inquiry was removed. Its bytes count until the next measurement.
+    pub(crate) fn remove_inquiry(&self, tenant: &str) {
+        if let Some(stored) = self.usage.write().unwrap_or_else(PoisonError::into_inner).get_mut(tenant) {
+            stored.inquiries = stored.inquiries.saturating_sub(1);
+        }
+    }
 }
 
 /// Room for what instruments bring: within the tenant's quota, and on the disk.

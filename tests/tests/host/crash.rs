@@ -183,6 +183,26 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
 }
 
 #[test]
+fn a_backup_that_meets_a_full_volume_leaves_no_broken_state_behind() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(volume) = Volume::at(folder.path().join("data")) else {
+        eprintln!("left out: only root can mount a volume");
+        return;
+    };
+    let archive = folder.path().join("backup.tar");
+    let server = Server::on(folder, &[]);
+    // Unmount the volume before the host's folder is removed.
+    let volume = volume;
+    assert!((0..20).all(|number| server.ask("POST", "/v1/inquiries", manifest(number).as_bytes()).is_some()));
+    server.until("their end", || (server.metric("inquisitor_inquiries_unfinished") == 0.0).then_some(()));
+    let backup = || server.run(["backup", "create", archive.to_str().unwrap(), "--retry-for", "0s"]).code;
+    volume.fill();
+    assert_ne!(backup(), 0);
+    volume.enlarge();
+    server.until("a backup", || (backup() == 0).then_some(()));
+}
+
+#[test]
 fn a_host_whose_volume_was_full_goes_on_when_inquiries_are_removed() {
     let folder = tempfile::tempdir().unwrap();
     let Some(volume) = Volume::at(folder.path().join("data")) else {

@@ -233,7 +233,15 @@ async fn cancel(global: &Global, client: &Client, id: &str) -> anyhow::Result<()
 
 async fn remove(global: &Global, client: &Client, args: &InquiryRemoval) -> anyhow::Result<()> {
     let ids = if args.ids.is_empty() { chosen(client, args).await? } else { args.ids.clone() };
-    if !args.dry_run {
+    if args.dry_run {
+        for id in &args.ids {
+            let details: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
+            anyhow::ensure!(
+                details.inquiry.ended.is_some(),
+                "inquiry {id} has not ended; `inquisitor inquiry cancel {id}` ends it"
+            );
+        }
+    } else {
         for id in &ids {
             let request = client.request(Method::DELETE, &["v1", "inquiries", id], &[])?;
             client.answer(&request).await.with_context(|| format!("cannot remove inquiry {id}"))?;

@@ -229,6 +229,13 @@ impl Conductor {
         self.read(move |store| list::recent(store, &tenant, limit)).await
     }
 
+    /// The inquiry that an idempotency key of a tenant has made of the manifest with this digest, as far as this member knows.
+    pub fn made_by(&self, tenant: &str, key: &str, manifest_digest: &str) -> Result<Option<InquiryId>> {
+        let key = crate::command::facts::idempotency(tenant, key)?;
+        let made = self.read_few(|store| read::made_by(store, &key))?;
+        Ok(made.filter(|made| made.manifest_digest == manifest_digest).map(|made| made.inquiry))
+    }
+
     /// The newest unfinished inquiry of a tenant's manifest, if there is one.
     pub fn running_of(&self, tenant: &str, manifest: &str) -> Result<Option<InquiryId>> {
         self.read_few(|store| list::running(store, tenant, manifest))

@@ -21,7 +21,7 @@ use crate::state::keys::{
     LOWEST_STORED_LEVEL, inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key, round_key,
 };
 use crate::state::record::{
-    EndRow, InquiryRow, InquiryStage, PlanRow, PushCursorRow, RecordRow, Removed, StepRow,
+    EndRow, InquiryRow, InquiryStage, MadeRow, PlanRow, PushCursorRow, RecordRow, Removed, StepRow,
 };
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
@@ -177,6 +177,11 @@ pub(crate) fn pushed(store: &StateStore, id: &str, step: u32) -> Result<Vec<Vec<
     let (from, until) = (numbered_key(&[id], from), numbered_key(&[id], until));
     let rows = view.range(Table::Pushed, &from, &until, usize::MAX, false)?;
     Ok(rows.into_iter().map(|(_, pushed)| pushed).collect())
+}
+
+/// What the idempotency key with this hash has made.
+pub(crate) fn made_by(store: &StateStore, key: &[u8]) -> Result<Option<MadeRow>> {
+    View::new(store)?.row(Table::Idempotency, key)
 }
 
 /// The steps that failed to read pushed rows, and have not caught up.

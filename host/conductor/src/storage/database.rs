@@ -9,12 +9,13 @@ use redb::{
     CompactionError, Database, DatabaseError, ReadOnlyTable, ReadableDatabase as _, TableDefinition,
     TableError, WriteTransaction,
 };
+use tokio::sync::SetOnce;
 
 use crate::error::{ConductorError, Result};
 use crate::storage::volume::Volume;
 
 /// Less waste than this is left alone, and a compaction itself may write about as much.
-const LITTLE: u64 = 2 << 20;
+pub(crate) const LITTLE: u64 = 2 << 20;
 /// Files below this size are compacted only on a full volume.
 pub(crate) const LARGE: u64 = 64 << 20;
 
@@ -23,6 +24,8 @@ pub(crate) struct Store {
     path: PathBuf,
     // openraft's tasks may keep this after a shutdown, when the file's lock must be free. So closing takes the database out.
     database: RwLock<Option<Database>>,
+    /// The first I/O error. After it, redb refuses all work until the file is opened again.
+    failure: SetOnce<String>,
 }
 
 impl Store {
@@ -44,7 +47,7 @@ impl Store {
             ),
             other => ConductorError::Database { path: path.to_owned(), source: Box::new(other.into()) },
         })?;
-        Ok(Self { path: path.to_owned(), database: RwLock::new(Some(database)) })
+        Ok(Self { path: path.to_owned(), database: RwLock::new(Some(database)), failure: SetOnce::new() })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -53,7 +56,18 @@ impl Store {
 
     /// Turns an error of redb into ours.
     pub(crate) fn error<E: Into<redb::Error>>(&self) -> impl Fn(E) -> ConductorError {
-        move |error| ConductorError::Database { path: self.path.clone(), source: Box::new(error.into()) }
+        move |error| {
+            let error = error.into();
+            if matches!(error, redb::Error::Io(_) | redb::Error::PreviousIo) {
+                let _ = self.failure.set(format!("{}: {error}", self.path.display()));
+            }
+            ConductorError::Database { path: self.path.clone(), source: Box::new(error) }
+        }
+    }
+
+    /// Returns the reason once the file must be opened again.
+    pub(crate) async fn failed(&self) -> String {
+        self.failure.wait().await.clone()
     }
 
     pub(crate) fn with<T>(&self, work: impl FnOnce(&Database) -> Result<T>) -> Result<T> {

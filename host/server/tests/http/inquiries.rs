@@ -514,3 +514,21 @@ async fn an_inquiry_that_has_ended_is_removed_and_its_proofs_verify() {
         host.get(&format!("/v1/ledger/proofs/inclusion?index={}&size={size}", removal["index"])).await;
     assert_eq!(proof.status, 200, "{proof:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_full_quota_allows_a_retry_and_has_room_at_once_after_a_removal() {
+    let host = Setup::new().start().await;
+    host.tenant("acme", json!({ "quota": { "inquiries": 1 } })).await;
+    let key = host.key("submitter", Some("acme")).await;
+    let send = |once: &str| {
+        let request = host.with_key(&key, Method::POST, "/v1/inquiries").header("idempotency-key", once);
+        Answer::of(submission(request, &echoing("only", 1, 0)))
+    };
+    let (first, again, other) = (send("a").await, send("a").await, send("b").await);
+    assert_eq!((first.status, again.status, other.status), (201, 200, 403));
+    let id = first.body["id"].as_str().unwrap();
+    assert_eq!(again.body["id"], id);
+    ended(&host, id).await;
+    assert_eq!(Answer::of(host.admin(Method::DELETE, &format!("/v1/inquiries/{id}"))).await.status, 204);
+    assert_eq!(send("b").await.status, 201);
+}

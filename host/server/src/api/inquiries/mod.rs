@@ -13,7 +13,7 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use http::{StatusCode, header};
 use inquisitor_conductor::{Attempted, InquiryFilter, Removed, Summary, SummaryStage};
-use inquisitor_engine::journal::{Attached, Command, Journal as _};
+use inquisitor_engine::journal::{Applied, Attached, Command, Journal as _};
 use inquisitor_findings::finding::Verdict;
 use inquisitor_ledger::{Hash, rfc3339};
 use inquisitor_runtime::request::LogLine;
@@ -258,9 +258,11 @@ async fn cancel(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQue
     )
 )]
 async fn remove(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    let (_, permit) = look_up(&app, &principal, Action::InquiryRemove, &id).await?;
+    let (found, permit) = look_up(&app, &principal, Action::InquiryRemove, &id).await?;
     let command = Command::RemoveInquiry { inquiry: id, rule: "by request".to_owned(), at: now() };
-    app.change(permit, command).await?;
+    if app.change(permit, command).await? == Applied::Done {
+        app.stored.remove_inquiry(&found.tenant);
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -107,15 +107,24 @@ pub(super) async fn submit(
     }
     let (base_dir, bytes) = (app.config.base_dir(), checked.bytes());
     let Some(plan) = checked.plan else { return Err(invalid(&checked.diagnostics)) };
+    let (kept, file) = checked.brought.unzip();
+    let warnings =
+        checked.diagnostics.iter().filter(|one| one.severity == Severity::Warning).cloned().collect();
+    // Before the quota is asked: the first request may have used it up.
+    if let Some(key) = &idempotency_key
+        && let Some(earlier) = app.conductor.made_by(&checked.tenant, key, &plan.manifest_digest)?
+    {
+        principal
+            .permit(&app, Action::InquirySubmit, &plan.manifest_id, Some(&checked.tenant))
+            .await
+            .map(drop)?;
+        return replay(&app, &earlier, warnings, file).await;
+    }
     let (permit, bounds) = admit(&app, &principal, &checked.tenant, &plan, base_dir, bytes).await?;
     let mut inquiry = view::new_inquiry(&plan, &checked.tenant, &principal.key);
-    let file = match checked.brought {
-        Some((kept, file)) => {
-            app.conductor.put_blob(kept).await?;
-            Some(file)
-        }
-        None => None,
-    };
+    if let Some(kept) = kept {
+        app.conductor.put_blob(kept).await?;
+    }
     let submission = Submission {
         plan,
         manifest: checked.text,
@@ -126,30 +135,35 @@ pub(super) async fn submit(
         access: Some(permit.into_access()),
     };
     let submitted = app.engine.submit(submission).await?;
+    if submitted.earlier {
+        return replay(&app, &submitted.inquiry, warnings, file).await;
+    }
     app.dispatcher.wake(&submitted.inquiry);
-    if submitted.earlier {
-        // Another member may know more about the earlier inquiry, so catch up first.
-        app.conductor.linearize().await?;
-        let earlier = from_plan(&app, &submitted.inquiry, |plan| plan.substrate).await?.flatten();
-        if data_of(earlier.as_ref()) != file.as_ref().map(|file| file.sha256.as_str()) {
-            let detail = format!("the idempotency key made inquiry {} of other data", submitted.inquiry);
-            return Err(Problem::new(Kind::IdempotencyKeyReused, detail));
-        }
-        let summary = app.conductor.summary(&submitted.inquiry).await?;
-        let missing = || Problem::not_found(format!("there is no inquiry {}", submitted.inquiry));
-        inquiry = view::summary(summary.ok_or_else(missing)?);
-    } else {
-        (inquiry.id, inquiry.submitted) = (submitted.inquiry.clone(), rfc3339(submitted.at));
-    }
     let location = [(header::LOCATION, format!("/v1/inquiries/{}", submitted.inquiry))];
-    let warnings =
-        checked.diagnostics.iter().filter(|one| one.severity == Severity::Warning).cloned().collect();
-    let body = Json(SubmittedInquiry { inquiry, warnings, file });
-    if submitted.earlier {
-        let replayed = [(HeaderName::from_static("idempotent-replayed"), "true")];
-        return Ok((StatusCode::OK, location, replayed, body).into_response());
+    (inquiry.id, inquiry.submitted) = (submitted.inquiry, rfc3339(submitted.at));
+    Ok((StatusCode::CREATED, location, Json(SubmittedInquiry { inquiry, warnings, file })).into_response())
+}
+
+/// The answer to a submission that has made the inquiry `id` before.
+async fn replay(
+    app: &App,
+    id: &str,
+    warnings: Vec<Diagnostic>,
+    file: Option<BroughtFile>,
+) -> Result<Response> {
+    app.dispatcher.wake(id);
+    // Another member may know more about the earlier inquiry, so catch up first.
+    app.conductor.linearize().await?;
+    let earlier = from_plan(app, id, |plan| plan.substrate).await?.flatten();
+    if data_of(earlier.as_ref()) != file.as_ref().map(|file| file.sha256.as_str()) {
+        let detail = format!("the idempotency key made inquiry {id} of other data");
+        return Err(Problem::new(Kind::IdempotencyKeyReused, detail));
     }
-    Ok((StatusCode::CREATED, location, body).into_response())
+    let missing = || Problem::not_found(format!("there is no inquiry {id}"));
+    let inquiry = view::summary(app.conductor.summary(id).await?.ok_or_else(missing)?);
+    let location = [(header::LOCATION, format!("/v1/inquiries/{id}"))];
+    let replayed = [(HeaderName::from_static("idempotent-replayed"), "true")];
+    Ok((location, replayed, Json(SubmittedInquiry { inquiry, warnings, file })).into_response())
 }
 
 /// Validate a manifest.

@@ -86,7 +86,7 @@ pub(super) fn details(
         inquiry.interim.map(|interim| InterimFinding { finding: interim.finding, at: rfc3339(interim.at) });
     let mut details = InquiryDetails {
         inquiry: summary.clone(),
-        message: None,
+        message: full_disk.map(str::to_owned),
         queued_before: None,
         finding: None,
         interim,
