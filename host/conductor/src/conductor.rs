@@ -540,4 +540,14 @@ mod tests {
         assert!(text.contains("this member has stopped") && text.contains(&newer), "{text}");
         conductor.shutdown().await;
     }
+
+    #[tokio::test]
+    async fn an_io_error_of_the_state_stops_a_member_also_if_consensus_did_not_meet_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let conductor = Conductor::open(ConductorConfig::new(dir.path().join("data"), "a")).await.unwrap();
+        conductor.node.state.file().error()(std::io::Error::other("no space"));
+        let reason = tokio::time::timeout(Duration::from_secs(30), conductor.failed()).await.unwrap();
+        assert!(reason.contains("no space"), "{reason}");
+        conductor.shutdown().await;
+    }
 }

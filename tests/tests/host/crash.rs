@@ -195,11 +195,11 @@ fn a_backup_that_meets_a_full_volume_leaves_no_broken_state_behind() {
     let volume = volume;
     assert!((0..20).all(|number| server.ask("POST", "/v1/inquiries", manifest(number).as_bytes()).is_some()));
     server.until("their end", || (server.metric("inquisitor_inquiries_unfinished") == 0.0).then_some(()));
-    let backup = || server.run(["backup", "create", archive.to_str().unwrap(), "--retry-for", "0s"]).code;
+    let backup = || server.run(["backup", "create", archive.to_str().unwrap(), "--retry-for", "0s"]);
     volume.fill();
-    assert_ne!(backup(), 0);
+    assert!(backup().stderr.contains("the disk of this member is full"));
     volume.enlarge();
-    server.until("a backup", || (backup() == 0).then_some(()));
+    server.until("a backup", || (backup().code == 0).then_some(()));
 }
 
 #[test]

@@ -7,6 +7,7 @@ use axum::response::{IntoResponse as _, Response};
 use futures::stream;
 use http::{HeaderValue, header};
 use inquisitor_conductor::Backup;
+use inquisitor_conductor::Volume;
 use tokio::sync::OwnedSemaphorePermit;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -21,6 +22,9 @@ use crate::problem::{BodyProblem, Kind, Problem, Result};
 
 /// Seconds after which a client may ask again if another backup is being made.
 const RETRY_SECONDS: u64 = 30;
+
+/// A backup first writes to the log and the state. If that fails, the member stops.
+const MIN_FREE_BYTES: u64 = 8 << 20;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(backup))
@@ -46,6 +50,10 @@ async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
         let detail = "this member is making a backup already; ask again later, or another member";
         Problem::new(Kind::TooManyRequests, detail).retry_after(RETRY_SECONDS)
     })?;
+    if Volume::of(&app.incoming)?.free < MIN_FREE_BYTES {
+        let detail = "the disk of this member is full; enlarge it, or ask another member for the backup";
+        return Err(Problem::new(Kind::Unavailable, detail).retry_after(RETRY_SECONDS));
+    }
     raft::record(&app, permit).await?;
     let backup = app.conductor.backup(now()).await?;
     let manifest = backup.manifest();
