@@ -2,6 +2,8 @@
 
 mod load;
 mod reread;
+#[cfg(test)]
+mod tests;
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
@@ -30,8 +32,8 @@ pub(crate) struct Round {
     number: u32,
     /// The readings, or why there are none.
     outcome: Result<Observed, String>,
-    /// Whether it failed on rows that had reached the host, and would do so again.
-    is_broken: bool,
+    /// When it failed on rows that had reached the host, if it would do so again.
+    broken_at: Option<i64>,
 }
 
 impl Round {
@@ -67,8 +69,8 @@ pub(crate) struct History {
     /// Their readings. A list of its own, because the finding is drawn from a slice.
     observed: Vec<Observed>,
     failed: Vec<(usize, u32, String)>,
-    /// Steps that had a broken round, each with what the round before it read.
-    broken: BTreeMap<usize, Beginning>,
+    /// Steps that had a broken round, each with the time of the first, and what the round before read.
+    broken: BTreeMap<usize, (i64, Beginning)>,
     /// For those with a good round since: whether the file was mended, and not begun anew.
     mended: BTreeMap<usize, bool>,
     /// For each step, the time of the latest forgotten round that had readings.
@@ -137,17 +139,17 @@ impl History {
     }
 
     pub(crate) fn push(&mut self, round: Round) {
-        let Round { position, number, outcome, is_broken } = round;
+        let Round { position, number, outcome, broken_at } = round;
         let before = self.rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
         let before = before.flatten().map(|index| &self.observed[index]);
-        if is_broken {
-            let beginning = self.broken.entry(position).or_default();
+        if let Some(time) = broken_at {
+            let (_, beginning) = self.broken.entry(position).or_insert((time, Beginning::default()));
             if let Some(before) = before {
                 *beginning = Beginning::of(&before.observation);
             }
             self.mended.retain(|step, is_mended| *step != position || !*is_mended);
-        } else if let (Some(beginning), Ok(observed)) = (self.broken.get(&position), &outcome) {
-            self.mended.entry(position).or_insert(beginning.goes_on_in(&observed.observation));
+        } else if let (Some((time, beginning)), Ok(observed)) = (self.broken.get(&position), &outcome) {
+            self.mended.entry(position).or_insert(beginning.goes_on_in(&observed.observation, *time));
         }
         match outcome {
             Ok(mut observed) => {
@@ -375,147 +377,4 @@ impl HistoryLocation {
 /// Whether the readings of a step enter the finding.
 pub(crate) fn counts(step: &PlannedStep) -> bool {
     matches!(step.action, Action::Observe { counts: true, .. })
-}
-
-#[cfg(test)]
-mod tests {
-    use inquisitor_findings::reading::{Observation, Series};
-
-    use super::*;
-
-    /// Memory that a reading counts for.
-    const READING: usize = 256;
-
-    fn history(depth: usize) -> History {
-        History { depth, ..History::new(&crate::testing::plan("", ""), None) }
-    }
-
-    fn round(position: usize, number: u32, time: i64, readings: usize) -> Round {
-        let series = Series {
-            quantity: "t".into(),
-            unit: "K".into(),
-            times: Vec::new(),
-            values: vec![0.0; readings],
-            uncertainties: Vec::new(),
-            confidence: 1.0,
-            attributes: BTreeMap::new(),
-        };
-        let observation = Observation { readings: Vec::new(), series: vec![series] };
-        let observed = Observed { instrument: "i".into(), step: "s".into(), time, observation };
-        Round { position, number, outcome: Ok(observed), is_broken: false }
-    }
-
-    /// The round with values that count up from `first`.
-    fn counting(mut round: Round, first: u32) -> Round {
-        let values = &mut round.outcome.as_mut().unwrap().observation.series[0].values;
-        *values = (first..).map(f64::from).take(values.len()).collect();
-        round
-    }
-
-    fn failed(position: usize, number: u32) -> Round {
-        Round { position, number, outcome: Err("gone".into()), is_broken: false }
-    }
-
-    #[test]
-    fn each_step_keeps_its_last_rounds_failed_ones_included() {
-        let mut history = history(3);
-        history.push(round(7, 0, 0, 1));
-        for number in 0..5 {
-            history.push(if number == 3 { failed(0, 3) } else { round(0, number, i64::from(number), 2) });
-        }
-        assert_eq!(history.rounds, [(7, 0), (0, 2), (0, 4)]);
-        assert_eq!(history.failed, [(0, 3, "gone".to_owned())]);
-        assert_eq!((history.memory_of_readings, history.observed.len()), (5 * READING, 3));
-    }
-
-    #[test]
-    fn data_that_did_not_change_are_observed_once() {
-        let mut history = history(3);
-        for (position, number) in [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4), (1, 0)] {
-            history.push(round(position, number, 7, 2));
-        }
-        assert_eq!(
-            (history.rounds.as_slice(), history.memory_of_readings),
-            ([(1, 0)].as_slice(), 2 * READING)
-        );
-        history.push(round(1, 1, 8, 2));
-        assert_eq!(history.rounds, [(1, 0), (1, 1)], "written anew");
-    }
-
-    #[test]
-    fn past_the_bound_the_oldest_rounds_of_all_steps_go_first_and_the_last_of_each_stays() {
-        let mut history = history(100);
-        let half = MAX_KEPT / READING / 2;
-        history.push(round(0, 0, 10, half));
-        history.push(round(1, 0, 5, 1));
-        history.push(round(1, 1, 20, half - 1));
-        assert_eq!(history.memory_of_readings, MAX_KEPT);
-        history.push(round(1, 2, 30, 1));
-        assert_eq!(history.rounds, [(0, 0), (1, 1), (1, 2)], "round 0 of the second step is the oldest");
-        history.push(round(1, 3, 40, MAX_KEPT / READING));
-        assert_eq!(history.rounds, [(0, 0), (1, 3)]);
-    }
-
-    #[test]
-    fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_comes_back() {
-        const SECOND: i64 = 1_000_000_000;
-        let more = "execution: { history: 16 }\nrequirements: [{ id: r, quantity: t, unit: K, max: 1 }]";
-        let plan = crate::testing::plan(", probeInterval: 1s", more);
-        for back in 20..36 {
-            let mut history = History::new(&plan, Some(0));
-            for number in 0..60 {
-                let now = i64::from(number) * SECOND;
-                history.push(round(0, number, now, 1));
-                history.push(if number < back { failed(1, number) } else { round(1, number, now, 2) });
-                assert!(history.memory.settled().unwrap_or(0) >= now - 16 * SECOND, "{back} {number}");
-                history
-                    .conclude(&plan, Occasion { now, ..Occasion::default() }, &AtomicBool::new(false))
-                    .unwrap();
-            }
-        }
-    }
-
-    #[test]
-    fn pushed_rows_that_are_forgotten_before_the_summary_has_them_are_lost_for_every_later_driver() {
-        let mut plan = crate::testing::plan(", probeInterval: 1s", "");
-        let step = plan.steps.iter().position(counts).unwrap();
-        let mut history = History::new(&plan, Some(0));
-        history.push(round(step, 0, 1, MAX_KEPT / READING));
-        history.push(round(step, 1, 2, 1));
-        history.note_unjudged(&plan, &[]);
-        assert_eq!(history.news(), None, "other data are read again");
-        plan.substrate = Some(Substrate::Push { parameters: Default::default() });
-        history.note_unjudged(&plan, &[]);
-        let mut later = History::new(&plan, None);
-        later.remember(&history.news().unwrap());
-        assert_eq!(later.memory.lost.len(), 1);
-    }
-
-    #[test]
-    fn a_file_with_an_unreadable_row_can_be_mended_but_not_begun_anew() {
-        let mut plan = crate::testing::plan(", probeInterval: 1s", "");
-        plan.substrate = Some(Substrate::File { path: "log.csv".into(), parameters: Default::default() });
-        let step = plan.steps.iter().position(counts).unwrap();
-        for (readings, first, lost) in [(12, 0, 0), (2, 0, 1), (12, 1, 1), (10, 0, 1)] {
-            let mut history = History::new(&plan, Some(0));
-            let mut after = |round| {
-                history.push(round);
-                history.note_unjudged(&plan, &[]);
-                (history.memory.behind.len(), history.memory.lost.len())
-            };
-            assert_eq!(after(round(step, 0, 0, 10)), (0, 0));
-            assert_eq!(after(Round { is_broken: true, ..failed(step, 1) }), (1, 0));
-            assert_eq!(after(counting(round(step, 2, 2, readings), first)), (0, lost));
-        }
-    }
-
-    #[test]
-    fn rows_without_times_that_come_again_are_no_new_measurements() {
-        for (readings, times) in [(40, &[1][..]), (2, &[1, 2])] {
-            let mut history = History { rereads: true, ..history(9) };
-            history.push(counting(round(0, 0, 1, readings), 0));
-            history.push(counting(round(0, 1, 2, readings), 0));
-            assert_eq!(history.observed.iter().map(|one| one.time).collect::<Vec<_>>(), times);
-        }
-    }
 }

@@ -74,7 +74,9 @@ pub(crate) fn believe(
         .or_else(silent)
         .or_else(|| ids.iter().filter(|_| is_asserted).find_map(|id| memory.unjudged(id)))
         .or_else(|| {
-            evidence.failed_step(|id| ids.contains(id), quorum.max_faulty as usize).filter(|_| is_asserted)
+            evidence
+                .unknown_value(memory, &belief.quantity, |id| ids.contains(id), quorum.max_faulty as usize)
+                .filter(|_| is_asserted)
         })
         .or_else(contradicted);
     let finding = &mut believed.finding;

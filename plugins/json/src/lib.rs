@@ -117,7 +117,7 @@ impl Instrument for Document {
         }
         let age = measured(&last, &response, context.now());
         let mut observation = context.observation();
-        let mut missing = None;
+        let mut missing = Vec::new();
         for field in &self.parameters.values {
             match field.place().read(&last.document) {
                 Ok(mut reading) => {
@@ -130,11 +130,14 @@ impl Instrument for Document {
                 }
                 Err(why) => {
                     log::warn!("no reading of {}: {why}", field.quantity);
-                    missing.get_or_insert(why);
+                    missing.push((&field.quantity, why));
                 }
             }
         }
-        if let Some(why) = missing.filter(|_| observation.is_empty()) {
+        for (quantity, why) in &missing {
+            observation.note_unread(quantity, why)?;
+        }
+        if let Some((_, why)) = missing.first().filter(|_| observation.is_empty()) {
             // A device often has no value while it measures.
             let value = |field: &Field| last.document.pointer(&field.value);
             let is_absent =

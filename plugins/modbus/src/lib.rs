@@ -50,18 +50,13 @@ impl Instrument for Modbus {
             None => Device::connect(&self.parameters, context)?,
         };
         let mut observation = context.observation();
-        let mut missing = None;
-        let mut leave_out = |what: &str, why: Error| {
-            log::warn!("no reading of {what}: {why}");
-            missing.get_or_insert(why);
-        };
+        let mut missing = Vec::new();
         for block in &self.blocks {
             let registers = || block.registers.iter().map(|&index| &self.parameters.registers[index]);
             let data = match device.read(block)? {
                 Ok(data) => data,
                 Err(exception) => {
-                    let names: Vec<&str> = registers().map(|register| register.quantity.as_str()).collect();
-                    leave_out(&names.join(", "), exception);
+                    missing.extend(registers().map(|register| (&register.quantity, exception.clone())));
                     continue;
                 }
             };
@@ -71,20 +66,24 @@ impl Instrument for Modbus {
                     Some(reading) => observation.push(reading.at(time))?,
                     None => {
                         let message = format!("register {} holds no value", register.at);
-                        leave_out(&register.quantity, Error::failed(message));
+                        missing.push((&register.quantity, Error::failed(message)));
                     }
                 }
             }
         }
         self.device = Some(device);
-        match missing {
-            Some(why) if observation.is_empty() => Err(why),
+        for (quantity, why) in &missing {
+            log::warn!("no reading of {quantity}: {why}");
+            observation.note_unread(quantity, &why.to_string())?;
+        }
+        match missing.into_iter().next() {
+            Some((_, why)) if observation.is_empty() => Err(why),
             _ => Ok(observation),
         }
     }
 }
 
-/// The value of a register. `None` if it is not finite, or if the device marks it as invalid.
+/// The value of a register. Infinity is an overload. `None` if it is NaN, or if the device marks it as invalid.
 fn reading(register: &Register, block: &Block, data: &[u8]) -> Option<Reading> {
     let at = usize::from(register.at - block.first);
     if register.table.is_of_bits() {
@@ -97,7 +96,8 @@ fn reading(register: &Register, block: &Block, data: &[u8]) -> Option<Reading> {
     // 32 bits cannot hold -999.9 as exactly as the manifest writes it.
     let is_held =
         |mark: &f64| if register.kind == Kind::Float32 { *mark as f32 == held as f32 } else { *mark == held };
-    if !value.is_finite() || register.invalid.iter().any(is_held) {
+    let value = if value.is_infinite() { inquisitor_payload::OVERLOAD.copysign(value) } else { value };
+    if value.is_nan() || register.invalid.iter().any(is_held) {
         return None;
     }
     let mut reading = Reading::of(register.quantity.as_str(), value).unit(register.unit.as_str());

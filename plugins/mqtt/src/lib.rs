@@ -37,6 +37,8 @@ struct Heard {
     readings: u32,
     /// Why the last message gave no reading.
     problem: Option<String>,
+    /// The same for one that may have had a number.
+    unread: Option<String>,
     /// The same for a retained message. It matters only if nothing else came.
     retained: Option<String>,
 }
@@ -79,7 +81,12 @@ impl Instrument for Mqtt {
                         }
                     }
                     Err(why) if message.retained => heard.retained = Some(why),
-                    Err(why) => heard.problem = Some(why),
+                    Err(why) => {
+                        if topic.place().may_hide_number(&document(message)) {
+                            heard.unread = Some(why.clone());
+                        }
+                        heard.problem = Some(why);
+                    }
                 }
             }
             Ok::<_, Error>(())
@@ -96,7 +103,9 @@ impl Instrument for Mqtt {
                 let Some(message) = next else { return Ok(Some(broker)) };
                 take(&mut heard, &message, context.now())?;
             }
-            log::warn!("stopped listening after {MAX_MESSAGES} messages; ask for fewer topics");
+            let why = format!("stopped listening after {MAX_MESSAGES} messages; ask for fewer topics");
+            log::warn!("{why}");
+            heard.iter_mut().for_each(|heard| heard.unread = Some(why.clone()));
             Ok::<_, Error>(None)
         };
         match listen() {
@@ -113,6 +122,11 @@ impl Instrument for Mqtt {
             && !only_waits
         {
             return Err(silence);
+        }
+        for (topic, heard) in self.parameters.topics.iter().zip(&heard) {
+            if let Some(why) = &heard.unread {
+                observation.note_unread(&topic.quantity, why)?;
+            }
         }
         context.store_state(&serde_json::to_vec(&seen)?)?;
         Ok(observation)
@@ -184,11 +198,17 @@ fn check_window(window: Duration, context: &Context) -> Result<(), Error> {
     Err(Error::invalid("/window", message))
 }
 
+/// A message as JSON, or else as text.
+fn document(message: &Message) -> Json {
+    serde_json::from_slice(&inquisitor_loose_json::strict(&message.payload))
+        .unwrap_or_else(|_| Json::String(String::from_utf8_lossy(&message.payload).into_owned()))
+}
+
 fn reading(topic: &Topic, message: &Message, now: i64) -> Result<Reading, String> {
-    let document = serde_json::from_slice(&inquisitor_loose_json::strict(&message.payload))
-        .unwrap_or_else(|_| Json::String(String::from_utf8_lossy(&message.payload).into_owned()));
-    let mut reading =
-        topic.place().read(&document).map_err(|why| format!("the message on `{}`: {why}", message.topic))?;
+    let mut reading = topic
+        .place()
+        .read(&document(message))
+        .map_err(|why| format!("the message on `{}`: {why}", message.topic))?;
     if reading.time.is_none() {
         if message.retained && !topic.retained_is_current {
             return Err(format!(

@@ -157,6 +157,16 @@ fn it_does_not_stop_at_the_first_topic_of_a_wildcard() {
 
 #[test]
 fn a_word_for_an_overload_is_passed_on_as_one() {
-    let observation = bench(level(), publish("tank/level", "Over range", false)).observe(json!({})).unwrap();
+    let observation =
+        bench(level(), publish("tank/level", "Over range\n", false)).observe(json!({})).unwrap();
     assert_eq!(observation.readings()[0].value.as_f64(), Some(9.9e37));
+}
+
+#[test]
+fn the_host_is_told_of_a_number_that_cannot_be_read() {
+    for (message, texts) in [("50,3", 1), ("{\"v\":50,", 1), ("offline", 0)] {
+        let sent = ["5", message].map(|message| publish("tank/level", message, false)).concat();
+        let observation = bench(level(), sent).observe(json!({})).unwrap();
+        assert_eq!(observation.readings().iter().filter(|one| one.value.as_f64().is_none()).count(), texts);
+    }
 }

@@ -10,6 +10,9 @@ mod parameters;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
+
+use inquisitor_payload::{OVERLOAD, overload};
 use inquisitor_sdk::{
     ANY_QUANTITY, About, Calibration, Capability, Context, Error, Instrument, Observation, Reading, log,
 };
@@ -59,7 +62,7 @@ impl Instrument for Scpi {
         let mut meter = Meter::ready(self.meter.take(), &self.parameters, context)?;
         meter.command(&step.commands)?;
         let mut observation = context.observation();
-        let mut missing = None;
+        let mut missing = BTreeMap::new();
         for query in queries {
             let answer = meter.ask(&query.ask)?;
             for reading in readings(query, &answer, context.now())? {
@@ -70,7 +73,7 @@ impl Instrument for Scpi {
                     }
                     Err(why) => {
                         log::warn!("no reading of {}: {why}", query.quantity);
-                        missing.get_or_insert(why);
+                        missing.entry(&query.quantity).or_insert(why);
                     }
                 }
             }
@@ -79,7 +82,10 @@ impl Instrument for Scpi {
             return overloads(&observation, error, context);
         }
         self.meter = Some(meter);
-        match missing {
+        for (quantity, why) in &missing {
+            observation.note_unread(quantity, why)?;
+        }
+        match missing.into_values().next() {
             Some(why) if observation.is_empty() => Err(Error::failed(why)),
             _ => Ok(observation),
         }
@@ -93,7 +99,7 @@ impl Instrument for Scpi {
 fn overloads(observation: &Observation, error: Error, context: &Context) -> Result<Observation, Error> {
     let mut overloads = context.observation();
     for reading in
-        observation.readings().iter().filter(|one| one.value.as_f64().map(f64::abs) == Some(9.9e37))
+        observation.readings().iter().filter(|one| one.value.as_f64().map(f64::abs) == Some(OVERLOAD))
     {
         overloads.push(reading.clone())?;
     }
@@ -150,9 +156,10 @@ fn number(text: &str) -> Result<f64, String> {
     let text = text.trim();
     match text.parse::<f64>() {
         Ok(value) if value.abs() == 9.91e37 || value.is_nan() => Err(format!("`{text}`, which is no number")),
-        Ok(value) if value.abs() >= 9.9e37 => Ok(9.9e37_f64.copysign(value)),
+        Ok(value) if value.abs() >= OVERLOAD => Ok(OVERLOAD.copysign(value)),
         Ok(value) => Ok(value),
-        Err(_) => Err(format!("`{}`, which is no number", text.chars().take(100).collect::<String>())),
+        Err(_) => overload(text)
+            .ok_or_else(|| format!("`{}`, which is no number", text.chars().take(100).collect::<String>())),
     }
 }
 

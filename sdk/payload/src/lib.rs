@@ -35,6 +35,16 @@ pub struct Place<'a> {
 }
 
 impl Place<'_> {
+    /// Whether a document that gave no reading may have a number all the same: at the place of the value, or as broken JSON.
+    /// `null` and words such as `offline` only say that there is none.
+    pub fn may_hide_number(&self, document: &Json) -> bool {
+        match document.pointer(self.value) {
+            Some(Json::String(text)) => text.contains(|one: char| one.is_ascii_digit()),
+            Some(value) => value.is_number(),
+            None => document.as_str().is_some_and(|text| text.trim_start().starts_with(['{', '['])),
+        }
+    }
+
     /// The reading in a document.
     ///
     /// # Errors
@@ -42,7 +52,8 @@ impl Place<'_> {
     pub fn read(&self, document: &Json) -> Result<Reading, String> {
         let mut value = value(at(document, self.value)?).map_err(|why| format!("`{}` {why}", self.value))?;
         // Texts such as `1,83` and `1.83 m` are for people, and are not numbers in metres.
-        if let (Value::Text(text), Some(unit)) = (&value, self.unit.filter(|unit| *unit != "1")) {
+        let unit = self.unit.or_else(|| document.pointer(self.unit_at?)?.as_str());
+        if let (Value::Text(text), Some(unit)) = (&value, unit.filter(|unit| !matches!(*unit, "" | "1"))) {
             let start: String = text.chars().take(100).collect();
             let no_number = || format!("`{}` is `{start}`, which is no number in {unit}", self.value);
             value = overload(&start).ok_or_else(no_number)?.into();
@@ -80,11 +91,11 @@ fn at<'a>(document: &'a Json, pointer: &str) -> Result<&'a Json, String> {
 }
 
 /// The number that tells a host of an overload (SCPI-1999, volume 1, 7.2.1.4).
-const OVERLOAD: f64 = 9.9e37;
+pub const OVERLOAD: f64 = 9.9e37;
 
 /// [`OVERLOAD`] with its sign, for the words that devices show then.
-fn overload(text: &str) -> Option<f64> {
-    match text.replace([' ', '_', '-'], "").to_ascii_uppercase().as_str() {
+pub fn overload(text: &str) -> Option<f64> {
+    match text.trim().replace([' ', '_', '-'], "").to_ascii_uppercase().as_str() {
         "OVERRANGE" | "OVERLOAD" | "OVERFLOW" | "OVER" | "OL" | "HI" => Some(OVERLOAD),
         "UNDERRANGE" | "UNDERFLOW" | "UNDER" | "LO" => Some(-OVERLOAD),
         _ => None,

@@ -11,6 +11,8 @@ from typing import Any, TypeAlias
 from ._errors import WrongReading
 
 NOT_A_NUMBER = 9.905e37
+# The number that tells a host of an overload.
+OVERLOAD = 9.9e37
 """Between the overload of SCPI devices, 9.9E37, which goes to the host, and their "no number", 9.91E37
 (SCPI-1999, volume 1, 7.2.1)."""
 
@@ -106,7 +108,9 @@ def number(quantity: str, value: Any) -> int | float:
     if not is_number(value):
         raise TypeError(f"{quantity} is {value!r}; a value is a number, a text, a truth value or bytes")
     finite: int | float = int(value) if isinstance(value, numbers.Integral) else float(value)
-    if not math.isfinite(finite):
+    if math.isinf(finite):
+        return math.copysign(OVERLOAD, finite)
+    if math.isnan(finite):
         raise ValueError(f"{quantity} is {value}; leave a reading out where there is no number")
     if abs(finite) >= NOT_A_NUMBER:
         raise ValueError(f"{quantity} is {value}, by which SCPI devices mean that there is no number")

@@ -287,6 +287,17 @@ impl Observation {
         Ok(())
     }
 
+    /// Say why a value of a quantity could not be read, after all others were added. Otherwise these others would confirm a
+    /// requirement alone. The reason becomes a reading of text. Without others it is left out: the host sees that gap by itself.
+    ///
+    /// # Errors
+    /// As for [`Observation::push`].
+    pub fn note_unread(&mut self, quantity: &str, why: &str) -> Result<(), InvalidReading> {
+        let has_others = self.readings.iter().any(|other| other.quantity == quantity)
+            || self.series.iter().any(|other| other.quantity == quantity);
+        if has_others { self.push(Reading::of(quantity, why)) } else { Ok(()) }
+    }
+
     /// Add a series. If it has no unit, it gets the one declared for its quantity. An empty series is dropped.
     ///
     /// # Errors

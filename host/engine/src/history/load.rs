@@ -11,7 +11,7 @@ use crate::data::UNREADABLE_ROW;
 use crate::error::EngineError;
 use crate::journal::{Inquiry, StepRecord, StepResult};
 
-/// See [`Round::is_broken`].
+/// See [`Round::broken_at`].
 fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
     let StepResult::Failed(failure) = &record.result else { return false };
     let rows_came = record.usage.peak_memory > 0
@@ -117,6 +117,11 @@ impl Engine {
             time: record.data_written.map_or(record.started, |written| written.min(record.started)),
             observation,
         });
-        Ok(Round { position, number, outcome, is_broken: failed_on_rows(plan, step, record) })
+        Ok(Round {
+            position,
+            number,
+            outcome,
+            broken_at: failed_on_rows(plan, step, record).then_some(record.started),
+        })
     }
 }

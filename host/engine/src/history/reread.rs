@@ -24,13 +24,15 @@ impl Beginning {
         Self { readings: observation.len(), time, value }
     }
 
-    /// Whether a later observation is of the same file, and not of one that was begun anew.
-    pub(super) fn goes_on_in(&self, later: &Observation) -> bool {
+    /// Whether a later observation is of the file that could not be read at `broken_at`, and not of one that was begun anew.
+    pub(super) fn goes_on_in(&self, later: &Observation, broken_at: i64) -> bool {
         let later = Self::of(later);
+        if self.readings == 0 {
+            return later.time.is_some_and(|first| first < broken_at);
+        }
         // A file with only the current value may show the same one again.
         let least = self.readings + usize::from(self.time.is_none());
-        self.readings == 0
-            || (later.readings >= least && (later.time, later.value) == (self.time, self.value))
+        later.readings >= least && (later.time, later.value) == (self.time, self.value)
     }
 }
 

@@ -23,7 +23,7 @@ pub mod metered;
 mod nature;
 pub mod rate;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
@@ -75,6 +75,8 @@ pub(crate) struct Judged {
     details: Vec<String>,
     /// Sentences about axioms that could not be applied as written.
     pub(crate) notes: Vec<String>,
+    /// Quantity and instrument of readings that no limit can be applied to: they are no numbers, or their unit does not convert.
+    incomparable: BTreeSet<(u32, u32)>,
 }
 
 impl Judged {
@@ -86,11 +88,19 @@ impl Judged {
             rule_numbers: BTreeMap::new(),
             details: Vec::new(),
             notes: Vec::new(),
+            incomparable: BTreeSet::new(),
         }
     }
 
     pub(crate) fn survives(&self, row: Row) -> bool {
         !self.excluded[row as usize]
+    }
+
+    /// The instruments with a reading of this quantity that is no number in its unit.
+    pub(crate) fn incomparable<'a>(&self, table: &Table<'a>, quantity: &str) -> Vec<&'a str> {
+        let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
+        let found = self.incomparable.range((quantity, 0)..=(quantity, u32::MAX));
+        found.map(|(_, instrument)| table.instruments[*instrument as usize]).collect()
     }
 
     /// The excluded readings, each with the position of the axiom that excluded it; `None` for a rule of the host.
@@ -340,6 +350,7 @@ fn intake<'a>(
             judged.exclude(row, confidence, None);
         }
         if !table.numeric[i] {
+            judged.incomparable.insert((table.quantity[i], table.instrument(row)));
             continue;
         }
         if table.raw[i].is_nan() || table.raw[i].abs() > MAX_MAGNITUDE {
@@ -416,6 +427,7 @@ fn intake<'a>(
                 }
             }
             Err(_) => {
+                judged.incomparable.insert((table.quantity[i], table.instrument(row)));
                 let rule = judged.rule(None, format!("{quantity} has a unit that converts to {to}"));
                 judged.exclude(row, rule, None);
             }

@@ -6,6 +6,7 @@ use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 
 use super::tally::Tally;
+use crate::axioms::Judged;
 use crate::belief::Departures;
 use crate::dissent::Dissenters;
 use crate::table::Table;
@@ -38,6 +39,9 @@ pub struct Memory {
     /// Quantity → the instruments that gave a reading of it. They must answer for it also when they give no more.
     #[serde(default)]
     witnesses: BTreeMap<String, BTreeSet<String>>,
+    /// Quantity → the instruments with a reading of it that is no number in its unit.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) incomparable: BTreeMap<String, BTreeSet<String>>,
     /// Quantity → the unit that its courses are in.
     units: BTreeMap<String, String>,
     /// Instrument → the time of its latest reading.
@@ -70,6 +74,7 @@ impl Memory {
         &self,
         plan: &Plan,
         table: &Table<'_>,
+        judged: &Judged,
         units: &[Option<&str>],
         settled: Option<i64>,
     ) -> Self {
@@ -95,6 +100,9 @@ impl Memory {
             .chain(plan.belief.iter().map(|belief| &belief.quantity));
         for name in asked.filter(|_| settled.is_some()) {
             let quantity = table.quantity_named(name);
+            for id in judged.incomparable(table, name) {
+                next.incomparable.entry(name.clone()).or_default().insert(id.to_owned());
+            }
             let rows = table.rows().filter(|row| Some(table.quantity[*row as usize]) == quantity);
             let gave: BTreeSet<u32> = rows.map(|row| table.instrument(row)).collect();
             let ids = gave.into_iter().map(|rank| table.instruments[rank as usize].to_owned());

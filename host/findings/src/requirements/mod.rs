@@ -65,7 +65,8 @@ pub(crate) struct Evidence<'t, 'a> {
 
 /// Judge every requirement; returns what a running inquiry should remember.
 pub(crate) fn judge(evidence: &Evidence<'_, '_>, memory: &Memory) -> (Vec<RequirementFinding>, Memory) {
-    let mut next = memory.after(evidence.plan, evidence.table, evidence.units, evidence.settled());
+    let mut next =
+        memory.after(evidence.plan, evidence.table, evidence.judged, evidence.units, evidence.settled());
     let none = BTreeMap::new();
     let findings = evidence
         .plan
@@ -139,14 +140,29 @@ pub(crate) fn listed<'p>(plan: &'p Plan, table: &Table<'p>, quantity: &'p str) -
 }
 
 impl Evidence<'_, '_> {
-    /// A sentence about a failed step, if more than `tolerated` of these instruments have one. A running inquiry has gaps
-    /// instead.
-    pub(crate) fn failed_step(&self, is_witness: impl Fn(&str) -> bool, tolerated: usize) -> Option<String> {
+    /// A sentence about a value that nobody knows, if more than `tolerated` of these instruments have one: a step failed, or a
+    /// reading is no number in the quantity's unit. In a running inquiry, a failed step is a gap instead.
+    pub(crate) fn unknown_value(
+        &self,
+        memory: &Memory,
+        quantity: &str,
+        is_witness: impl Fn(&str) -> bool,
+        tolerated: usize,
+    ) -> Option<String> {
         let failed =
             || self.failures.iter().filter(|one| self.clock.is_none() && is_witness(&one.instrument));
-        let instruments: BTreeSet<&String> = failed().map(|one| &one.instrument).collect();
-        let step = failed().map(|one| &one.step).min().filter(|_| instruments.len() > tolerated)?;
-        Some(format!("the step {step} failed, so nobody knows what it would have read"))
+        let remembered = memory.incomparable.get(quantity).into_iter().flatten().map(String::as_str);
+        let incomparable =
+            remembered.chain(self.judged.incomparable(self.table, quantity)).filter(|id| is_witness(id));
+        let instruments: BTreeSet<&str> =
+            failed().map(|one| one.instrument.as_str()).chain(incomparable).collect();
+        let first = instruments.first().filter(|_| instruments.len() > tolerated)?;
+        Some(match failed().map(|one| &one.step).min() {
+            Some(step) => format!("the step {step} failed, so nobody knows what it would have read"),
+            None => format!(
+                "{first} gave a reading of {quantity} that is no number, or whose unit does not convert"
+            ),
+        })
     }
 
     /// The time before which no axiom can exclude a reading any more; `None` if the inquiry is not running.
@@ -267,7 +283,7 @@ impl Evidence<'_, '_> {
             let witnesses = if name == CONSENSUS { ids.as_slice() } else { std::slice::from_ref(&name) };
             let failed = || {
                 let tolerated = if name == CONSENSUS { course.max_faulty } else { 0 };
-                self.failed_step(|id| witnesses.contains(&id), tolerated)
+                self.unknown_value(memory, &asked.quantity, |id| witnesses.contains(&id), tolerated)
                     .filter(|_| answer.decision == Decision::Conforms)
             };
             if let Some(why) = witnesses.iter().find_map(|id| memory.unjudged(id)).or_else(failed) {

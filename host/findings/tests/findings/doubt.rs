@@ -1,8 +1,10 @@
 //! Records that say less than they seem to: too few witnesses, forgotten readings, coarse displays, no confidence.
 
-use crate::common::{SECOND, START, cold_chain, normal, of_series, plan, strict_consensus, temperatures};
+use crate::common::{
+    SECOND, START, cold_chain, normal, of_series, plan, reading, strict_consensus, temperatures,
+};
 use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_findings::reading::{Observed, Series};
+use inquisitor_findings::reading::{Observed, Series, Value};
 use inquisitor_findings::{Clock, Memory, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
@@ -308,6 +310,21 @@ fn a_failed_step_withholds_the_confirmation_unless_its_instrument_may_be_faulty(
             plan.belief = by_belief.then(cold_chain);
             plan.requirements.extend((!by_belief).then(strict_consensus));
             assert_eq!(conclude(&plan, &observed, &failed).verdict, verdict, "{by_belief}");
+        }
+    }
+}
+
+#[test]
+fn a_reading_that_no_limit_applies_to_withholds_the_confirmation_unless_its_instrument_may_be_faulty() {
+    for (value, unit) in [(Value::Text("OL".into()), "Cel"), (Value::Number(50.0), "V")] {
+        let mut observed =
+            [of_series("a", steady(5.0)), of_series("b", steady(5.01)), of_series("c", steady(5.02))];
+        observed[1].observation.readings.push(reading("temperature", value, unit));
+        for (max_faulty, verdict) in [(0, Verdict::Inconclusive), (1, Verdict::Verified)] {
+            let mut plan = plan(&["a", "b", "c"]);
+            plan.arbitration.max_faulty = max_faulty;
+            plan.requirements.push(strict_consensus());
+            assert_eq!(conclude(&plan, &observed, &[]).verdict, verdict, "{unit}");
         }
     }
 }
