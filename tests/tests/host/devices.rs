@@ -286,9 +286,10 @@ fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
         ("json-stalls", json_of(&silent()), "http://ADDRESS/tank.json did not answer within 3 s"),
         (
             "json-lies",
-            json_of(&hangs_up(b"HTTP/1.1 200 OK\r\n\r\n{\"level\": NaN}")),
+            json_of(&hangs_up(b"HTTP/1.1 200 OK\r\n\r\n{\"level\": 1,5}")),
             "did not answer with the expected JSON",
         ),
+        ("json-nan", json_of(&hangs_up(b"HTTP/1.1 200 OK\r\n\r\n{\"level\": NaN}")), "`/level` is null"),
         (
             "json-hangs-up",
             json_of(&hangs_up(b"HTTP/1.1 200 OK\r\ncontent-length: 99\r\n\r\n{")),
