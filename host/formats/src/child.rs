@@ -24,6 +24,9 @@ const OPEN_FILES_OF_CLIENT: u64 = 16;
 const CHUNK: usize = 1 << 20;
 /// Bytes of address space that the program itself takes: its code, and what its allocator sets aside.
 const OF_PROGRAM: u64 = 256 << 20;
+/// Bytes of writable memory for the allocator's own tables. Its first arena alone has 64 MiB. At some addresses the tables
+/// must grow before that arena can be used.
+const OF_ALLOCATOR: u64 = 4 << 20;
 
 /// What the child has to do, and its limits.
 pub(crate) struct Task {
@@ -104,7 +107,8 @@ fn limit(task: &Task) -> rustix::io::Result<()> {
     let open_files = if task.table.is_some() { OPEN_FILES } else { OPEN_FILES_OF_CLIENT };
     limit_child(task.cpu_seconds, task.memory_bytes + OF_PROGRAM, open_files)?;
     // This limit counts only writable memory, which is all that the child can fill.
-    setrlimit(Resource::Data, Rlimit { current: Some(task.memory_bytes), maximum: Some(task.memory_bytes) })?;
+    let writable = Some(task.memory_bytes + OF_ALLOCATOR);
+    setrlimit(Resource::Data, Rlimit { current: writable, maximum: writable })?;
     setrlimit(Resource::Fsize, Rlimit { current: Some(task.output_bytes), maximum: Some(task.output_bytes) })
 }
 
