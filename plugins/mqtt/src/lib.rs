@@ -11,6 +11,7 @@ mod parameters;
 #[cfg(test)]
 mod tests;
 
+use std::cell::LazyCell;
 use std::time::Duration;
 
 use inquisitor_payload::LastMeasured;
@@ -68,9 +69,10 @@ impl Instrument for Mqtt {
         let (waiting, time, broker) = self.resume(context);
         let was_kept = broker.is_some();
         let mut take = |heard: &mut [Heard], message: &Message, time: i64| {
+            let document = LazyCell::new(|| document(message));
             let topics = self.parameters.topics.iter().zip(heard);
             for (topic, heard) in topics.filter(|(topic, _)| topic.matches(&message.topic)) {
-                match reading(topic, message, time) {
+                match reading(topic, message, &document, time) {
                     Ok(reading) => {
                         heard.readings += 1;
                         // A retained message is sent again with each subscription, also one that was heard when it was new.
@@ -82,7 +84,7 @@ impl Instrument for Mqtt {
                     }
                     Err(why) if message.retained => heard.retained = Some(why),
                     Err(why) => {
-                        if topic.place().may_hide_number(&document(message)) {
+                        if topic.place().may_hide_number(&document) {
                             heard.unread = Some(why.clone());
                         }
                         heard.problem = Some(why);
@@ -204,11 +206,9 @@ fn document(message: &Message) -> Json {
         .unwrap_or_else(|_| Json::String(String::from_utf8_lossy(&message.payload).into_owned()))
 }
 
-fn reading(topic: &Topic, message: &Message, now: i64) -> Result<Reading, String> {
-    let mut reading = topic
-        .place()
-        .read(&document(message))
-        .map_err(|why| format!("the message on `{}`: {why}", message.topic))?;
+fn reading(topic: &Topic, message: &Message, document: &Json, now: i64) -> Result<Reading, String> {
+    let mut reading =
+        topic.place().read(document).map_err(|why| format!("the message on `{}`: {why}", message.topic))?;
     if reading.time.is_none() {
         if message.retained && !topic.retained_is_current {
             return Err(format!(

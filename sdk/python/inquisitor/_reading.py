@@ -10,9 +10,10 @@ from typing import Any, TypeAlias
 
 from ._errors import WrongReading
 
-NOT_A_NUMBER = 9.905e37
-# The number that tells a host of an overload.
 OVERLOAD = 9.9e37
+"""The number that tells a host of an overload."""
+
+NOT_A_NUMBER = 9.905e37
 """Between the overload of SCPI devices, 9.9E37, which goes to the host, and their "no number", 9.91E37
 (SCPI-1999, volume 1, 7.2.1)."""
 
