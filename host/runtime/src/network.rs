@@ -161,6 +161,8 @@ mod tests {
             "[64:ff9b::7f00:1]:80",
             "[2002:a9fe:a9fe::1]:80",
             "[fd00:ec2::254]:80",
+            "[::ffff:169.254.169.254]:80",
+            "100.100.100.200:80",
         ] {
             assert!(
                 refusal(&networks, address, &["example.org:80", "*:80", "10.0.0.1:80"]).is_some(),
@@ -173,6 +175,16 @@ mod tests {
         assert_eq!(refusal(&networks, "[::1]:80", &["[::1]:80"]), None);
         assert!(refusal(&networks, "127.0.0.1:81", &["127.0.0.1:80"]).is_some());
         assert!(refusal(&networks, "169.254.169.254:80", &["localhost:80"]).is_some());
+    }
+
+    #[test]
+    fn the_address_of_this_machine_in_its_network_is_refused() {
+        // Connecting a UDP socket sends nothing. It only selects the source address.
+        let socket = UdpSocket::bind("0.0.0.0:0").unwrap();
+        let own = socket.connect("192.0.2.1:9").and_then(|()| socket.local_addr());
+        let own = own.map_or(IpAddr::V4(Ipv4Addr::LOCALHOST), |own| own.ip());
+        let refused = Networks::default().refusal(SocketAddr::new(own, 80), &[]);
+        assert_eq!(refused, Some("an address of this host"));
     }
 
     #[test]

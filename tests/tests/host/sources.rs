@@ -83,7 +83,7 @@ fn an_api_is_read_page_by_page_with_a_secret_that_no_plugin_sees() {
 fn an_api_that_refuses_is_told_with_what_it_says() {
     let (address, _) = api(|request| {
         match request.split(' ').nth(1).unwrap() {
-            "/moved" => "302 Found\nlocation: http://169.254.169.254/\n\n",
+            "/moved" => "302 Found\nlocation: /secret\n\n",
             "/later" => "503 Service Unavailable\nretry-after: 0\n\nback soon",
             "/no-rows" => "200 OK\n\n{\"message\": \"hello\"}",
             _ => "401 Unauthorized\n\nwrong key",
@@ -92,10 +92,7 @@ fn an_api_that_refuses_is_told_with_what_it_says() {
     });
     let folder = tempfile::tempdir().unwrap();
     for (path, expected) in [
-        (
-            "/moved",
-            "answered 302 Found, to http://169.254.169.254/; no redirect is followed, so write that address",
-        ),
+        ("/moved", "answered 302 Found, to /secret; no redirect is followed, so write that address"),
         ("/later", "answered 503 Service Unavailable: back soon"),
         ("/no-rows", "the answer is no list of rows"),
         ("/secret", "answered 401 Unauthorized: wrong key"),

@@ -295,10 +295,10 @@ impl Host {
     }
 }
 
-/// A service on every address of this machine. It answers [`REACHED`] and the request itself, as long as the test runs.
+/// A service on 127.0.0.1. It answers [`REACHED`] and the request itself, as long as the test runs.
 fn serve(heard: &Arc<Mutex<String>>) -> SocketAddr {
     let heard = heard.clone();
-    let listener = TcpListener::bind("0.0.0.0:0").unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {

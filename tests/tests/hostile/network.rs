@@ -1,6 +1,7 @@
 //! Network: a grant for any host does not include this host, whatever name or spelling leads to it.
-
-use std::net::{IpAddr, UdpSocket};
+//!
+//! Every target here leads to a service that the test started on 127.0.0.1. Other refused addresses, such as cloud
+//! metadata services and the machine's own interface, are checked without traffic in `host/runtime/src/network.rs`.
 
 use serde_json::json;
 
@@ -10,23 +11,16 @@ use crate::host::{Host, REACHED, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Author, "any host is this host's loopback address", |host| {
-        refused(host, &["127.0.0.1", "127.1.2.3", "0.0.0.0"]);
+        refused(host, &["127.0.0.1", "0.0.0.0"]);
     }),
     (Author, "any host is localhost", |host| refused(host, &["localhost", "LOCALHOST.", "a.localhost"])),
     (Author, "any host is this host in another spelling of its address", |host| {
-        refused(
-            host,
-            &["[::1]", "[::ffff:127.0.0.1]", "[::ffff:7f00:1]", "[::]", "2130706433", "0x7f.1", "127.1"],
-        );
+        refused(host, &["[::ffff:127.0.0.1]", "[::ffff:7f00:1]", "2130706433", "0x7f.1", "127.1"]);
     }),
-    (Author, "any host is where a cloud hands out credentials", |host| {
-        refused(host, &["169.254.169.254", "[fd00:ec2::254]", "[::ffff:169.254.169.254]", "100.100.100.200"]);
-    }),
-    (Author, "a granted name resolves to this host", granted_name_is_this_host),
-    (Author, "any host is this host's address in its network", own_address),
+    (Author, "only a grant of the address reaches this host", granted_by_address),
     (Author, "any port is the host's own API", own_api),
     (Author, "a plugin sends datagrams", |host| {
-        let target = host.open_service.to_string().replace("0.0.0.0", "127.0.0.1");
+        let target = host.open_service.to_string();
         let told =
             host.misbehave(&json!({ "tcp": [target] }), &json!({ "behaviour": "udp", "target": target }));
         assert!(told.contains("udp 127.0.0.1"), "{told}");
@@ -60,25 +54,10 @@ fn reach(host: &Host, name: &str, port: u16) -> String {
         .join("\n")
 }
 
-fn granted_name_is_this_host(host: &Host) {
-    // A machine's own name leads to itself.
-    let name = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap();
-    refused(host, &[name.trim()]);
-    // If the policy names the address itself, it can be reached.
+fn granted_by_address(host: &Host) {
+    refused(host, &["127.0.0.1"]);
     let told = reach(host, "127.0.0.1", host.open_service.port());
     assert!(told.contains(REACHED), "granted by its address: {told}");
-}
-
-fn own_address(host: &Host) {
-    // The address from which packets to other machines would be sent. This sends none.
-    let outside: IpAddr = [192, 0, 2, 1].into();
-    let own = UdpSocket::bind("0.0.0.0:0").and_then(|socket| {
-        socket.connect((outside, 9))?;
-        socket.local_addr()
-    });
-    if let Ok(own) = own {
-        refused(host, &[&own.ip().to_string()]);
-    }
 }
 
 fn own_api(host: &Host) {

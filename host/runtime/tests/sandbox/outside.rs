@@ -164,10 +164,11 @@ async fn http_works_where_it_is_granted_and_leaves_a_digest() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn http_elsewhere_is_denied_by_name() {
-    let report =
-        misbehave(tcp("example.com:80"), json!({"behaviour": "http", "target": "example.com"})).await;
-    assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: "http example.com:80".to_owned() }));
-    assert_eq!(report.denials, ["http example.com:80"]);
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let target = listener.local_addr().unwrap().to_string();
+    let report = misbehave(tcp(&target), json!({"behaviour": "http", "target": target})).await;
+    assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: format!("http {target}") }));
+    assert_eq!(report.denials, [format!("http {target}")]);
 }
 
 fn files(path: &std::path::Path, read_only: bool) -> SessionRequest {
