@@ -16,7 +16,7 @@ pub use queries::{RaftStatus, StoreSizes};
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_engine::journal::{
-    Applied, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError, Outline,
+    Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal, JournalError, Outline,
 };
 use inquisitor_engine::placement::{Pool, Worker};
 use openraft::ServerState;
@@ -449,7 +449,7 @@ fn is_large(command: &Command) -> bool {
 #[async_trait]
 impl Journal for Conductor {
     async fn propose(&self, mut command: Command) -> Result<Applied, JournalError> {
-        let large = is_large(&command);
+        let (large, format) = (is_large(&command), command.format());
         let (needs_request_id, waits_until_applied) =
             (logged::needs_request_id(&command), logged::waits_until_applied(&command));
         for digest in change::blobs(&command) {
@@ -469,11 +469,16 @@ impl Journal for Conductor {
         if is_new_work && let Some(obstacle) = Volume::of(&self.files.log)?.obstacle() {
             return Err(JournalError::Unavailable(obstacle));
         }
+        self.node.use_format(format).await?;
         let committed = self.node.commit(change, needs_request_id).await?;
         if waits_until_applied {
             self.node.applied(&committed).await?;
         }
         Ok(committed.applied)
+    }
+
+    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
+        self.node.use_format(format).await
     }
 
     async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
@@ -521,7 +526,8 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::raft::{Batch, COMMAND_FORMAT};
+    use crate::raft::Batch;
+    use crate::storage::format::LOG_ENTRY;
 
     #[tokio::test]
     async fn a_member_that_meets_a_newer_format_stops_and_says_so() {
@@ -529,14 +535,15 @@ mod tests {
         let conductor = Conductor::open(ConductorConfig::new(dir.path().join("data"), "a")).await.unwrap();
         assert_eq!(conductor.obstacles(), Vec::<String>::new());
         let raft = &conductor.node.running().unwrap().raft;
-        let newer = Batch { format: COMMAND_FORMAT + 1, changes: vec![Bytes::from_static(b"?")] };
+        let format = LOG_ENTRY.number(DataFormat::NEWEST) + 1;
+        let newer = Batch { format, changes: vec![Bytes::from_static(b"?")] };
         raft.client_write(newer).await.unwrap_err();
         let mut metrics = raft.metrics();
         metrics.wait_for(|metrics| metrics.running_state.is_err()).await.unwrap();
         let status = conductor.status().await.unwrap();
         assert_eq!((status.role.as_str(), status.has_leader), ("shutdown", false));
         let text = status.obstacles.join(" ");
-        let newer = format!("has format {}", COMMAND_FORMAT + 1);
+        let newer = format!("has format {format}");
         assert!(text.contains("this member has stopped") && text.contains(&newer), "{text}");
         conductor.shutdown().await;
     }

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::Applied;
+use inquisitor_engine::journal::{Applied, DataFormat};
 use serde::{Deserialize, Serialize};
 
-/// Newest format of the commands in the log. This program writes it, and reads all earlier ones. Format 2 added the texts of
-/// manifests ([`crate::command::logged`]), 3 pushed rows, 4 the removal of inquiries, 5 small attachments inside records and
-/// the removal of readings. Since 5, inquiries are counted by manifest. 6 added one ledger entry for many rounds, 7 small
-/// reports inside the conclusion, and the two rules below.
-pub(crate) const COMMAND_FORMAT: u16 = 7;
+use crate::storage::format::LOG_ENTRY;
+
+/// Format of the log entries that carry commands, in every data format. An entry with a later number switches the cluster to
+/// a later data format ([`crate::cluster::switch`]).
+pub(crate) const COMMAND_FORMAT: u16 = LOG_ENTRY.number(DataFormat::V2);
 /// From this format on, a submission notes the memory that its plan takes.
 pub(crate) const WEIGHS_PLANS: u16 = 7;
 /// From this format on, every pushed row is read or reported: none is taken after a cancellation, and failed rounds are noted.

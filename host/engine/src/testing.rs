@@ -16,8 +16,8 @@ use crate::clock::Clock;
 use crate::events::{Event, Observer};
 use crate::gating::{Bounds, Origin};
 use crate::journal::{
-    Applied, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Interim, Journal, JournalError, Refusal,
-    Status, StepState, Token,
+    Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Interim, Journal, JournalError,
+    Refusal, Status, StepState, Token,
 };
 use crate::{Engine, EngineConfig};
 
@@ -32,6 +32,8 @@ pub(crate) struct MemoryJournal {
     pub(crate) log: Mutex<Vec<String>>,
     /// How many of the next proposals fail with "no leader".
     pub(crate) unavailable: AtomicUsize,
+    /// The name of a member that reads only format 2, if there is one.
+    pub(crate) old_member: Mutex<Option<String>>,
 }
 
 impl MemoryJournal {
@@ -174,7 +176,17 @@ impl Journal for MemoryJournal {
         if down.is_ok() {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }
+        self.use_format(command.format()).await?;
         Ok(self.apply(command).unwrap_or_else(Applied::Refused))
+    }
+
+    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
+        match &*self.old_member.lock().unwrap() {
+            Some(name) if format > DataFormat::V2 => {
+                Err(JournalError::TooEarly(format!("member `{name}` reads formats up to 2")))
+            }
+            _ => Ok(()),
+        }
     }
 
     async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {

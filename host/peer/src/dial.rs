@@ -88,7 +88,7 @@ impl Dialer {
         let name = ServerName::from(address.ip());
         let connected = self.within(end, "the handshake of TLS", connector.connect(name, stream)).await?;
         let mut stream = connected.map_err(|error| self.error(ErrorKind::Tls(error.to_string())))?;
-        let ours = self.endpoint.member.introduction();
+        let ours = self.endpoint.member.introduction_as_client();
         let asked = Asked { host: self.address.host(), member: self.member.as_ref() };
         let proof = handshake::as_client(&mut stream, &tls, &ours, &asked, address);
         let peer = self

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::str::FromStr;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU16, Ordering};
 
 use uuid::Uuid;
 
@@ -80,13 +81,28 @@ pub struct LocalMember {
     node_id: u64,
     incarnation: Uuid,
     protocol: Protocol,
+    /// The oldest version that a peer must speak for this member to connect to it.
+    oldest_dialed: AtomicU16,
     cluster: OnceLock<Uuid>,
 }
 
 impl LocalMember {
     /// A member that belongs to no cluster yet. `incarnation` stands for the disk, `node_id` for the member in Raft.
     pub fn new(name: MemberName, node_id: u64, incarnation: Uuid, protocol: Protocol) -> Self {
-        Self { name, node_id, incarnation, protocol, cluster: OnceLock::new() }
+        Self {
+            name,
+            node_id,
+            incarnation,
+            protocol,
+            oldest_dialed: AtomicU16::new(0),
+            cluster: OnceLock::new(),
+        }
+    }
+
+    /// From now on, this member makes no new connections to peers that speak only versions before this one. Such peers can
+    /// still connect to this member, so that its handler can tell them why it refuses them.
+    pub fn dial_from_version(&self, version: u16) {
+        self.oldest_dialed.fetch_max(version, Ordering::Relaxed);
     }
 
     /// Joins a cluster. From now on new connections are only for its members, and for those of no cluster yet.
@@ -109,6 +125,13 @@ impl LocalMember {
     /// The member's name.
     pub fn name(&self) -> &MemberName {
         &self.name
+    }
+
+    /// How this member introduces itself when it connects to a peer.
+    pub(crate) fn introduction_as_client(&self) -> Introduction {
+        let Protocol { oldest, newest } = self.protocol;
+        let oldest = self.oldest_dialed.load(Ordering::Relaxed).clamp(oldest, newest);
+        Introduction { protocol: Protocol { oldest, newest }, ..self.introduction() }
     }
 
     /// How this member introduces itself at this moment.
@@ -136,6 +159,8 @@ pub struct PeerIdentity {
     pub cluster: Option<Uuid>,
     /// The newest version of the protocol that both members speak.
     pub protocol: u16,
+    /// The newest version that the peer speaks, which this member may not know.
+    pub newest_protocol: u16,
     /// Where this connection comes from or leads to.
     pub address: SocketAddr,
 }
@@ -200,8 +225,16 @@ impl Introduction {
     }
 
     pub(crate) fn into_identity(self, protocol: u16, address: SocketAddr) -> PeerIdentity {
-        let Self { name, node_id, incarnation, cluster, .. } = self;
-        PeerIdentity { name, node_id, incarnation, cluster, protocol, address }
+        let Self { name, node_id, incarnation, cluster, protocol: spoken } = self;
+        PeerIdentity {
+            name,
+            node_id,
+            incarnation,
+            cluster,
+            protocol,
+            newest_protocol: spoken.newest,
+            address,
+        }
     }
 }
 

@@ -74,6 +74,8 @@ pub(crate) enum Kind {
     Timeout,
     /// 409: conflicts with something that exists.
     Conflict,
+    /// 409: needs a data format that some member of the cluster is not known to read.
+    UpgradeIncomplete,
     /// 413: too large.
     TooLarge,
     /// 415: not a content type that is read.
@@ -115,6 +117,7 @@ impl Kind {
             }
             Self::Timeout => (StatusCode::REQUEST_TIMEOUT, "The request did not come in time"),
             Self::Conflict => (StatusCode::CONFLICT, "It is against something that is there"),
+            Self::UpgradeIncomplete => (StatusCode::CONFLICT, "Not all members of the cluster are upgraded"),
             Self::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "The request is too large"),
             Self::UnsupportedMediaType => {
                 (StatusCode::UNSUPPORTED_MEDIA_TYPE, "This content type is not read here")
@@ -289,6 +292,7 @@ impl From<JournalError> for Problem {
         match &error {
             JournalError::Unavailable(_) => Self::new(Kind::Unavailable, error.to_string()).retry_after(1),
             JournalError::Invalid(_) => Self::new(Kind::TooLarge, error.to_string()),
+            JournalError::TooEarly(_) => Self::new(Kind::UpgradeIncomplete, error.to_string()),
             JournalError::Storage(_) | JournalError::Blob { .. } => Self::internal(&error),
         }
     }
@@ -359,5 +363,15 @@ mod tests {
         assert_eq!(Problem::from(Refusal::Ended).status, 409);
         let unavailable = Problem::from(JournalError::Unavailable("no leader".into()));
         assert_eq!((unavailable.status, unavailable.retry_after), (503, Some(1)));
+    }
+
+    #[test]
+    fn a_request_that_comes_before_the_upgrade_is_a_conflict_and_not_to_be_retried() {
+        let early = Problem::from(EngineError::from(JournalError::TooEarly("member `c` is old".into())));
+        assert_eq!(&*early.kind, "urn:inquisitor:problem:upgrade-incomplete");
+        assert_eq!(
+            (early.status, early.retry_after, early.detail.as_str()),
+            (409, None, "member `c` is old")
+        );
     }
 }

@@ -156,7 +156,10 @@ fn led_by(raft: &Raft) -> String {
 fn members(raft: &Raft) -> String {
     let number = |number: Option<u64>| number.map(|number| number.to_string()).unwrap_or_default();
     let mut table =
-        Table::new(&["NAME", "ROLE", "ADDRESS", "LAG", "HEARD MS AGO", "PROBLEM"]).right(3).right(4);
+        Table::new(&["NAME", "ROLE", "ADDRESS", "LAG", "HEARD MS AGO", "READS FORMAT", "PROBLEM"])
+            .right(3)
+            .right(4)
+            .right(5);
     for member in &raft.members {
         let role = match (member.leader, member.voter) {
             (true, _) => "leader",
@@ -165,7 +168,8 @@ fn members(raft: &Raft) -> String {
         };
         let (lag, heard) = (number(member.lag), number(member.last_contact_ms));
         let problem = member.problem.as_deref().unwrap_or_default();
-        table.row([&member.name, role, &member.address, &lag, &heard, problem]);
+        let format = number(member.newest_format.map(u64::from));
+        table.row([&member.name, role, &member.address, &lag, &heard, &format, problem]);
     }
     table.text("no members are known yet")
 }
@@ -185,6 +189,7 @@ fn of_member(raft: &Raft) -> String {
         ("purged", index(raft.purged_index)),
         ("members", raft.members.len().to_string()),
         ("state hash", raft.state_hash.clone()),
+        ("data format", format!("{} (this member reads up to {})", raft.data_format, raft.newest_format)),
     ])
 }
 
@@ -205,6 +210,7 @@ mod tests {
             lag: Some(7),
             last_contact_ms: None,
             problem: None,
+            newest_format: None,
         }
     }
 
@@ -223,6 +229,8 @@ mod tests {
             snapshot_index: None,
             purged_index: None,
             state_hash: String::new(),
+            data_format: 2,
+            newest_format: 3,
             members,
             obstacles: Vec::new(),
         }

@@ -13,25 +13,26 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use inquisitor_engine::journal::DataFormat;
 use inquisitor_ledger::{Hash, rfc3339};
 use sha2::{Digest as _, Sha256};
 use tokio::runtime::Handle;
 
 use super::archive::{END_BYTES, entry_bytes, header};
 use super::{
-    AppliedId, BackupManifest, BlobPart, FORMAT, MANIFEST, STATE, SUMS, StatePart, blob_name, sum_line,
-    sums_bytes,
+    AppliedId, BackupManifest, BlobPart, MANIFEST, STATE, SUMS, StatePart, blob_name, sum_line, sums_bytes,
 };
 use crate::cluster::node::Node;
 use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result, chain};
-use crate::state::head::{Head, read_cluster};
+use crate::state::head::{Head, read_cluster, read_format};
 use crate::state::rows::{ReadRows, View};
 use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::blobs::Blobs;
 use crate::storage::blocking::blocking;
+use crate::storage::format::BACKUP;
 use crate::storage::pieces::{PIECE_BYTES, Pieces};
 
 /// How many times the state is copied at most. It is copied again if a blob that it names cannot be fetched.
@@ -72,6 +73,7 @@ struct Copied {
     part: StatePart,
     named: Vec<Digest>,
     cluster: uuid::Uuid,
+    format: DataFormat,
     head: Head,
     applied: AppliedId,
     unfinished: u64,
@@ -123,7 +125,7 @@ impl Backup {
             bytes += size;
         }
         let manifest = BackupManifest {
-            format: FORMAT,
+            format: BACKUP.number(copied.format).into(),
             program: env!("CARGO_PKG_VERSION").to_owned(),
             created: rfc3339(at),
             cluster: copied.cluster,
@@ -215,6 +217,7 @@ fn copy(store: &StateStore, scratch: &Path) -> Result<Copied> {
         part: StatePart { bytes, sha256 },
         named,
         cluster,
+        format: read_format(&view)?,
         applied: AppliedId { term: id.leader_id.term, index: id.index },
         head,
         unfinished,

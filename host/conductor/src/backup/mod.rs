@@ -30,9 +30,8 @@ use uuid::Uuid;
 
 use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result};
+use crate::storage::format::BACKUP;
 
-/// Format of a backup. The state in it has a format number of its own.
-const FORMAT: u32 = 1;
 const MANIFEST: &str = "inquisitor-backup.json";
 const STATE: &str = "state.snap";
 const SUMS: &str = "SHA256SUMS";
@@ -43,7 +42,7 @@ const MAX_MANIFEST_BYTES: u64 = 64 << 10;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BackupManifest {
-    /// Format of the file.
+    /// Format of the file: 1 up to data format 2, and one more with each later data format.
     pub format: u32,
     /// Version of the program that made it.
     pub program: String,
@@ -118,13 +117,7 @@ impl BackupManifest {
         }
         let wrong = |error: serde_json::Error| ConductorError::backup(MANIFEST, error);
         let Format { format } = serde_json::from_slice(bytes).map_err(wrong)?;
-        if format != FORMAT {
-            return Err(ConductorError::NewerFormat {
-                what: "the backup".into(),
-                found: format,
-                supported: FORMAT,
-            });
-        }
+        BACKUP.readable(format, || "the backup".into())?;
         serde_json::from_slice(bytes).map_err(wrong)
     }
 }

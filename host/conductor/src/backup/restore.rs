@@ -19,7 +19,8 @@ use crate::cluster::identity::{Identity, Layout, show_id};
 use crate::error::{ConductorError, Result};
 use crate::log::RaftLog;
 use crate::raft::{LogId, Member, Membership, StoredMembership};
-use crate::state::head::{CLUSTER, MEMBERSHIP};
+use crate::state::head::{CLUSTER, MEMBERSHIP, read_format};
+use crate::state::rows::View;
 use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::blobs::{Blobs, sync_dir};
@@ -69,12 +70,13 @@ fn write<R: Read>(mut reading: Reading<'_, R>, dir: &Path, layout: &Layout) -> R
         Ok(applied)
     })?;
     identity.write(store.file())?;
+    let format = read_format(&View::new(&store)?)?;
     store.close()?;
     RaftLog::begin_after(&layout.log, applied, identity.node_id)?;
     reading.blobs(Some(&Blobs::open(layout.blobs.clone())?))?;
     let Verified { manifest, .. } = reading.end()?;
     sync(&layout.blobs)?;
-    Layout::finish(dir)?;
+    Layout::finish(dir, format)?;
     Ok(Restored { manifest, cluster: identity.cluster, node_id: show_id(identity.node_id) })
 }
 

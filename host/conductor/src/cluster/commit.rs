@@ -28,7 +28,7 @@ pub const COMMIT_TIMEOUT: Duration = Duration::from_secs(15);
 /// How often a waiting leader checks that it still has a majority.
 const LOOK: Duration = Duration::from_millis(500);
 /// Between two attempts.
-const PAUSE: Duration = Duration::from_millis(30);
+pub(crate) const PAUSE: Duration = Duration::from_millis(30);
 
 /// Why an attempt failed.
 enum Failure {

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_engine::journal::DataFormat;
 use inquisitor_peer::{Credentials, MemberName, Resolver, SystemResolver};
 use openraft::SnapshotPolicy;
 
@@ -48,6 +49,8 @@ pub struct ClusterConfig {
     pub forming_grace: Duration,
     /// Resolves the host names in the list.
     pub resolver: Arc<dyn Resolver>,
+    /// The newest data format that this member announces. Tests lower it, so that the member stands in for an older release.
+    pub newest_format: DataFormat,
 }
 
 impl ClusterConfig {
@@ -62,6 +65,7 @@ impl ClusterConfig {
             election_timeout: Duration::from_millis(500),
             forming_grace: Duration::from_secs(15),
             resolver: Arc::new(SystemResolver),
+            newest_format: DataFormat::NEWEST,
         }
     }
 }

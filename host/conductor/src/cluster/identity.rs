@@ -10,28 +10,23 @@
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+use inquisitor_engine::journal::DataFormat;
 use redb::TableDefinition;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use crate::error::{ConductorError, Result};
-use crate::storage::blobs::{none_if_missing, sync_dir};
+use crate::storage::blobs::sync_dir;
 use crate::storage::database::{Commit, Store};
 use crate::storage::encoding::{decode, encode};
+use crate::storage::format::{MARKER, MARKER_DRAFT, mark, marked};
 use crate::storage::volume::Volume;
 
 const IDENTITY: TableDefinition<'static, &'static str, &'static [u8]> = TableDefinition::new("identity");
 const MEMBER: &str = "member";
 /// Format of the identity.
 const FORMAT: u32 = 1;
-/// Format of the data directory. Since 2, rows are compressed and references to blobs are counted.
-const DIRECTORY_FORMAT: u32 = 2;
-/// The file that marks a data directory. A first start writes it first, so that it can be repeated after an interruption.
-const MARKER: &str = "inquisitor-data";
-/// Prefix of the marker's temporary file, which may stay behind after an interrupted start.
-const MARKER_DRAFT: &str = ".inquisitor-data-";
-const MARKER_PREFIX: &str = "inquisitor data directory, format ";
 
 /// The member that a data directory belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -157,20 +152,21 @@ impl Layout {
     pub(crate) fn prepare(dir: &Path) -> Result<Self> {
         let new = !dir.exists();
         directories().create(dir).map_err(ConductorError::io("create the data directory", dir))?;
-        if format_of(dir)?.is_none() {
+        if marked(dir)?.is_none() {
             if !new {
                 check_empty(dir)?;
             }
-            write_marker(dir)?;
+            mark(dir, DataFormat::V2)?;
         }
         let layout = Self::of(dir);
         layout.create_folders(dir)?;
         Ok(layout)
     }
 
-    /// Marks a directory of an earlier version as one of this version. The earlier version refuses it from then on.
+    /// Marks a directory of format 1 as one of format 2, in which rows are compressed and references to blobs are counted. The
+    /// earlier version refuses it from then on.
     pub(crate) fn upgrade(&self, dir: &Path) -> Result<()> {
-        if format_of(dir)? == Some(DIRECTORY_FORMAT) {
+        if marked(dir)? >= Some(DataFormat::V2) {
             return Ok(());
         }
         // The rows are written anew beside the old ones. Without room for that, neither version could start.
@@ -182,13 +178,13 @@ impl Layout {
             );
             return Err(ConductorError::NotOurs { dir: dir.to_owned(), problem });
         }
-        Self::finish(dir)
+        Self::finish(dir, DataFormat::V2)
     }
 
     /// The layout of a directory on which a host of this version has run.
     pub(crate) fn existing(dir: &Path) -> Result<Self> {
-        let problem = match format_of(dir)? {
-            Some(DIRECTORY_FORMAT) => return Ok(Self::of(dir)),
+        let problem = match marked(dir)? {
+            Some(format) if format >= DataFormat::V2 => return Ok(Self::of(dir)),
             Some(_) => {
                 "it is of an earlier version; use that one, or let `inquisitor serve` upgrade it, which cannot be undone"
                     .to_owned()
@@ -214,10 +210,9 @@ impl Layout {
     }
 
     /// Writes the marker, which makes it a data directory.
-    pub(crate) fn finish(dir: &Path) -> Result<()> {
+    pub(crate) fn finish(dir: &Path, format: DataFormat) -> Result<()> {
         sync_dir(dir).map_err(ConductorError::io("sync", dir))?;
-        write_marker(dir)?;
-        sync_dir(dir).map_err(ConductorError::io("sync", dir))
+        mark(dir, format)
     }
 
     fn of(dir: &Path) -> Self {
@@ -248,27 +243,6 @@ fn directories() -> std::fs::DirBuilder {
     builder
 }
 
-/// The format that the marker names; `None` if there is no marker.
-fn format_of(dir: &Path) -> Result<Option<u32>> {
-    let marker = dir.join(MARKER);
-    let text =
-        none_if_missing(std::fs::read_to_string(&marker)).map_err(ConductorError::io("read", &marker))?;
-    let Some(text) = text else { return Ok(None) };
-    let format = text.trim_end().strip_prefix(MARKER_PREFIX).and_then(|format| format.parse::<u32>().ok());
-    match format {
-        Some(..=DIRECTORY_FORMAT) => Ok(format),
-        Some(found) => Err(ConductorError::NewerFormat {
-            what: format!("the data directory {}", dir.display()),
-            found,
-            supported: DIRECTORY_FORMAT,
-        }),
-        None => Err(ConductorError::NotOurs {
-            dir: dir.to_owned(),
-            problem: format!("its file `{MARKER}` is not what this program writes"),
-        }),
-    }
-}
-
 /// Refuses a directory without the marker unless it is empty; a volume's own `lost+found` does not count.
 fn check_empty(dir: &Path) -> Result<()> {
     for entry in std::fs::read_dir(dir).map_err(ConductorError::io("read", dir))? {
@@ -283,16 +257,5 @@ fn check_empty(dir: &Path) -> Result<()> {
             });
         }
     }
-    Ok(())
-}
-
-fn write_marker(dir: &Path) -> Result<()> {
-    use std::io::Write as _;
-    let marker = &dir.join(MARKER);
-    let failed = || ConductorError::io("write", marker);
-    let mut file = tempfile::Builder::new().prefix(MARKER_DRAFT).tempfile_in(dir).map_err(failed())?;
-    file.write_all(format!("{MARKER_PREFIX}{DIRECTORY_FORMAT}\n").as_bytes()).map_err(failed())?;
-    file.as_file().sync_all().map_err(failed())?;
-    file.persist(marker).map_err(|error| failed()(error.error))?;
     Ok(())
 }

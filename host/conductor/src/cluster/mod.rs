@@ -5,6 +5,7 @@
 //! - `network`: requests to other members; `service`, `receiving`: answers to theirs.
 //! - `election`: when a member stands for election; `duties`: what the leader must do; `transfer`: handing leadership over.
 //! - `commit`, `forward`, `propose`: commands, on any member and in batches; `reads`, `read_index`: linearizable reads.
+//! - `switch`: going over to a later data format once all members read it.
 //! - `fetch`, `transfers`: blobs between members.
 //! - `steps`, `worker`: attempts at steps that the leader leases to others.
 
@@ -27,6 +28,7 @@ pub(crate) mod reads;
 pub(crate) mod receiving;
 pub(crate) mod service;
 pub(crate) mod steps;
+pub(crate) mod switch;
 pub(crate) mod transfer;
 pub(crate) mod transfers;
 pub(crate) mod worker;

@@ -125,7 +125,8 @@ async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<(
     }
 }
 
-async fn commit(raft: &Raft, batch: Batch) -> Result<ClientWriteResponse<TypeConfig>, NotNow> {
+/// Commits one log entry.
+pub(crate) async fn commit(raft: &Raft, batch: Batch) -> Result<ClientWriteResponse<TypeConfig>, NotNow> {
     let mut office = raft.server_metrics();
     let vote = office.borrow_and_update().vote;
     let written = raft.client_write_ff(batch).await;

@@ -15,7 +15,7 @@ use crate::cluster::network::links::Links;
 use crate::cluster::network::wire::{self, ProposeReply, SnapshotPiece, SnapshotReply};
 use crate::cluster::node::{Node, Running};
 use crate::cluster::receiving::Receiver;
-use crate::cluster::steps;
+use crate::cluster::{steps, switch};
 use crate::command::logged::Logged;
 use crate::raft::TypeConfig;
 
@@ -36,6 +36,12 @@ impl Service {
 
     async fn answer(&self, peer: &PeerIdentity, request: Request) -> Answer {
         let path = request.path;
+        // A new disk reports why it may not join, but not why a hello failed.
+        if path != wire::HELLO
+            && let Some(problem) = switch::refusal(&self.node, peer)
+        {
+            return Err(invalid(&problem));
+        }
         if let Some((what, rest)) = fetch::split(&path) {
             return self.node.answer_blob(peer, what, rest, request.body).await.map(Payload::from);
         }
@@ -94,6 +100,7 @@ impl Service {
                 let (node, change): (_, wire::MemberChange) = (self.node.clone(), message(rest)?);
                 whole(async move { crate::cluster::members::change_here(&node, &change).await }).await
             }
+            wire::SWITCH_FORMAT => encode(&switch::switch(&self.node, running, message(rest)?).await),
             wire::STEP_OFFER => encode(&steps::answer::offer(&self.node, running, from)),
             wire::STEP_RUN => steps::answer::begin(&self.node, running, from, message(rest)?),
             _ => Err(Response::refuse(Refusal::UnknownPath, format!("nothing answers to {path} here"))),

@@ -7,7 +7,7 @@
 //! members need to apply a command is beside the JSON, in typed fields, as postcard. Readings that are not finite have no
 //! JSON; such a command is refused before it is proposed.
 //!
-//! [`crate::raft::COMMAND_FORMAT`] counts up with every change of these types.
+//! A change of these types needs a new data format, and an arm in [`Command::format`] for the commands that use it.
 
 use bytes::Bytes;
 use inquisitor_engine::gating::{Access, KeyRecord, PluginRecord};
@@ -502,7 +502,7 @@ mod tests {
         proposals
     }
 
-    /// Logs contain these bytes. If they change, `COMMAND_FORMAT` must change too, and existing logs must stay readable.
+    /// Logs contain these bytes. They must not change: a later data format may only add to them.
     #[test]
     fn the_encoding_is_that_of_format_1() {
         let encoded: Vec<String> = proposals().iter().map(|one| hex::encode(one.encode().unwrap())).collect();

@@ -21,7 +21,7 @@ use crate::cluster::network::wire;
 use crate::cluster::node::{MemberStage, Node, Running};
 use crate::cluster::receiving::Receiver;
 use crate::cluster::service::Service;
-use crate::cluster::{duties, election, members, transfer};
+use crate::cluster::{duties, election, members, switch, transfer};
 use crate::error::{ConductorError, Result, chain};
 use crate::raft::Member;
 use crate::state::store::StateStore;
@@ -47,7 +47,8 @@ pub(super) async fn links(
 ) -> Result<Arc<Links>> {
     let store = state.clone();
     let claims = blocking(move || Claims::open(store)).await?;
-    let member = LocalMember::new(name, identity.node_id, identity.incarnation, wire::protocol());
+    let protocol = wire::protocol(config.newest_format);
+    let member = LocalMember::new(name, identity.node_id, identity.incarnation, protocol);
     let endpoint = Endpoint { member: Arc::new(member), credentials: config.credentials.clone() };
     Ok(Arc::new(Links::new(config, &endpoint, claims)))
 }
@@ -114,6 +115,7 @@ async fn take_part(node: &Arc<Node>, links: &Arc<Links>, parts: Option<Parts>) -
     };
     tokio::join!(
         learns_cluster,
+        switch::shun_older(node.clone(), links.clone()),
         election::run(node.clone(), links.clone()),
         members::settle(node.clone(), links.clone()),
         duties::run(node.clone(), links.clone()),

@@ -11,6 +11,7 @@ use crate::cluster::identity::show_id;
 use crate::cluster::network::contacts::{Contact, Contacts};
 use crate::cluster::network::wire::MemberChange;
 use crate::cluster::node::{MemberStage, Running};
+use crate::cluster::switch;
 use crate::error::Result;
 
 /// A member of the cluster as another one sees it.
@@ -35,6 +36,8 @@ pub struct MemberStatus {
     pub last_contact_ms: Option<u64>,
     /// Why it has not answered since.
     pub problem: Option<String>,
+    /// The newest data format that it reads, if the member that was asked is connected to it. The leader connects to all.
+    pub newest_format: Option<u16>,
 }
 
 /// How old a read of this member's own state may be.
@@ -140,6 +143,13 @@ impl Conductor {
                 let next = |index: Option<u64>| index.map_or(0, |index| index + 1);
                 next(metrics.last_log_index).saturating_sub(next(matched_index))
             });
+            let newest_format = match &self.node.links {
+                Some(links) if id != running.id => {
+                    let peer = links.channel(member).ok().and_then(|channel| channel.peer());
+                    peer.map(|peer| switch::announced(&peer))
+                }
+                _ => Some(self.node.newest_format()),
+            };
             MemberStatus {
                 name: member.name.clone(),
                 node_id: show_id(id),
@@ -150,6 +160,7 @@ impl Conductor {
                 lag,
                 last_contact_ms: contact.heard.map(|heard| millis(heard.elapsed())),
                 problem: contact.problem,
+                newest_format: newest_format.map(|format| format.0),
             }
         };
         let mut members: Vec<_> = membership.nodes().map(|(id, member)| status(*id, member)).collect();

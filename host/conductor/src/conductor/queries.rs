@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_engine::journal::{BlobDigest, Inquiry, InquiryId, JournalError, StepRecord};
+use inquisitor_engine::journal::{BlobDigest, DataFormat, Inquiry, InquiryId, JournalError, StepRecord};
 use inquisitor_ledger::{Checkpoint, Hash};
 use inquisitor_manifest::plan::Plan;
 use openraft::ServerState;
@@ -71,6 +71,17 @@ pub struct RaftStatus {
     /// Hash over everything that was ever written to the state up to `applied_index`: two members with equal indexes and
     /// different hashes have drifted apart.
     pub state_hash: String,
+    /// The cluster's data format. A member can be rolled back to any release that reads it.
+    #[serde(default = "unannounced_format")]
+    pub data_format: u16,
+    /// The newest data format that this member reads.
+    #[serde(default = "unannounced_format")]
+    pub newest_format: u16,
+}
+
+/// The format of a host whose status names none.
+fn unannounced_format() -> u16 {
+    DataFormat::V2.0
 }
 
 /// How much is stored on this member.
@@ -133,6 +144,8 @@ impl Conductor {
             snapshot_index: metrics.snapshot.map(|id| id.index),
             purged_index: metrics.purged.map(|id| id.index),
             state_hash: head.state_hash.to_string(),
+            data_format: self.node.format().0,
+            newest_format: self.node.newest_format().0,
         })
     }
 

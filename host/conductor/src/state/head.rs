@@ -1,5 +1,6 @@
 //! The position of the state, and the membership: rows that every member writes as it applies the log.
 
+use inquisitor_engine::journal::DataFormat;
 use inquisitor_ledger::{Frontier, Hash};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -16,6 +17,8 @@ pub(crate) const HEAD: &[u8] = b"head";
 /// The row of the cluster's id, as 16 bytes.
 pub(crate) const CLUSTER: &[u8] = b"cluster";
 pub(crate) const MEMBERSHIP: &[u8] = b"membership";
+/// The row of the data format. There is none in format 2.
+pub(crate) const FORMAT: &[u8] = b"format";
 
 /// The position of the state in the log and in the ledger. Written with every transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -62,6 +65,10 @@ pub(crate) fn read_membership(rows: &impl ReadRows) -> Result<StoredMembership> 
 pub(crate) fn read_cluster(rows: &impl ReadRows) -> Result<Option<Uuid>> {
     let Some(bytes) = rows.get(Table::Meta, CLUSTER)? else { return Ok(None) };
     Uuid::from_slice(&bytes).map(Some).map_err(|error| ConductorError::damaged("the cluster's id", error))
+}
+
+pub(crate) fn read_format(rows: &impl ReadRows) -> Result<DataFormat> {
+    Ok(rows.row(Table::Meta, FORMAT)?.unwrap_or(DataFormat::V2))
 }
 
 pub(crate) fn has_applied(store: &StateStore) -> Result<bool> {

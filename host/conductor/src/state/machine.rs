@@ -8,6 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use inquisitor_engine::journal::DataFormat;
 use openraft::storage::RaftStateMachine;
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::{broadcast, watch};
@@ -15,14 +16,14 @@ use tokio::task::JoinHandle;
 use uuid::Uuid;
 
 use crate::command::logged::Logged;
-use crate::error::{ConductorError, Result};
+use crate::error::Result;
 use crate::raft::{
     Answers, COMMAND_FORMAT, Entry, LogId, Snapshot, SnapshotData, SnapshotMeta, StorageError,
     StoredMembership, TypeConfig,
 };
 use crate::state::apply::{Gathered, Progress, apply};
 use crate::state::file::FileReader;
-use crate::state::head::{HEAD, Head, MEMBERSHIP, read_cluster, read_membership};
+use crate::state::head::{FORMAT, HEAD, Head, MEMBERSHIP, read_cluster, read_format, read_membership};
 use crate::state::registry::Registry;
 use crate::state::rows::{RowWriter, View};
 use crate::state::snapshot::{self, Builder};
@@ -30,6 +31,7 @@ use crate::state::store::{FLUSH_BYTES, StateStore};
 use crate::state::table::Table;
 use crate::storage::blocking::{blocking, ended, panicked};
 use crate::storage::encoding::encode;
+use crate::storage::format::LOG_ENTRY;
 
 /// Gathered entries that are kept for slow subscribers.
 const KEPT_GATHERED: usize = 1024;
@@ -55,6 +57,8 @@ pub(crate) struct Published {
     pub(crate) applied: watch::Sender<Option<u64>>,
     /// The cluster's id, once there is one.
     pub(crate) cluster: watch::Sender<Option<Uuid>>,
+    /// The cluster's data format.
+    pub(crate) format: watch::Sender<DataFormat>,
 }
 
 /// What is read of the state when it is opened or replaced.
@@ -62,6 +66,7 @@ struct Loaded {
     head: Head,
     registry: Registry,
     cluster: Option<Uuid>,
+    format: DataFormat,
 }
 
 impl Loaded {
@@ -69,7 +74,7 @@ impl Loaded {
         let view = View::new(store)?;
         let head = Head::read(&view)?;
         let registry = Registry::load(&view, head.size)?;
-        Ok(Self { head, registry, cluster: read_cluster(&view)? })
+        Ok(Self { head, registry, cluster: read_cluster(&view)?, format: read_format(&view)? })
     }
 }
 
@@ -87,13 +92,14 @@ impl Published {
 
 impl StateMachine {
     pub(crate) fn new(store: Arc<StateStore>, snapshots: PathBuf) -> Result<Self> {
-        let Loaded { head, registry, cluster } = Loaded::read(&store)?;
+        let Loaded { head, registry, cluster, format } = Loaded::read(&store)?;
         let published = Published {
             ledger: watch::Sender::new(head.size),
             registry: watch::Sender::new(Arc::new(registry)),
             gathered: broadcast::Sender::new(KEPT_GATHERED),
             applied: watch::Sender::new(head.applied.map(|id| id.index)),
             cluster: watch::Sender::new(cluster),
+            format: watch::Sender::new(format),
         };
         Ok(Self { store, snapshots, head, published, flush: None })
     }
@@ -129,7 +135,7 @@ impl StateMachine {
         let (answers, changes) = self.store.write(|rows| {
             let mut answers = Vec::with_capacity(entries.len());
             for entry in entries {
-                answers.push(apply_entry(rows, &mut progress, entry)?);
+                answers.push(apply_entry(&self.store, rows, &mut progress, entry)?);
                 let written = rows.take_hash();
                 head.step(entry.log_id, &written);
             }
@@ -147,6 +153,9 @@ impl StateMachine {
         {
             self.published.cluster.send_replace(Some(cluster));
         }
+        if entries.iter().any(is_switch) {
+            self.published.format.send_replace(read_format(&View::new(&self.store)?)?);
+        }
         self.published.set(&self.head, registry);
         for gathered in progress.gathered {
             // Fails if nobody listens.
@@ -156,7 +165,12 @@ impl StateMachine {
     }
 }
 
-fn apply_entry(rows: &mut RowWriter, progress: &mut Progress, entry: &Entry) -> Result<Answers> {
+fn apply_entry(
+    store: &StateStore,
+    rows: &mut RowWriter,
+    progress: &mut Progress,
+    entry: &Entry,
+) -> Result<Answers> {
     match &entry.payload {
         EntryPayload::Blank => Ok(Answers(Vec::new())),
         EntryPayload::Membership(membership) => {
@@ -165,20 +179,30 @@ fn apply_entry(rows: &mut RowWriter, progress: &mut Progress, entry: &Entry) -> 
             Ok(Answers(Vec::new()))
         }
         EntryPayload::Normal(batch) => {
-            if batch.format > COMMAND_FORMAT {
-                return Err(ConductorError::NewerFormat {
-                    what: format!("the log entry {}", entry.log_id.index),
-                    found: batch.format.into(),
-                    supported: COMMAND_FORMAT.into(),
-                });
+            if is_switch(entry) {
+                switch_format(store, rows, batch.format, entry.log_id.index)?;
             }
-
             progress.format = batch.format;
             progress.term = entry.log_id.leader_id.term;
             let apply_one = |bytes: &bytes::Bytes| apply(rows, progress, &Logged::decode(bytes)?);
             Ok(Answers(batch.changes.iter().map(apply_one).collect::<Result<_, _>>()?))
         }
     }
+}
+
+fn is_switch(entry: &Entry) -> bool {
+    matches!(&entry.payload, EntryPayload::Normal(batch) if batch.format > COMMAND_FORMAT)
+}
+
+/// Goes over to the data format of the log entry with this number and index. Fails if this program does not read it.
+fn switch_format(store: &StateStore, rows: &mut RowWriter, number: u16, index: u64) -> Result<()> {
+    let format = LOG_ENTRY.readable(number.into(), || format!("the log entry {index}"))?;
+    if format > read_format(rows)? {
+        tracing::info!(%format, "switching to a later data format; older releases can no longer open this data directory");
+        store.mark_directory(format)?;
+        rows.put(Table::Meta, FORMAT, &encode(&format)?)?;
+    }
+    Ok(())
 }
 
 impl RaftStateMachine<TypeConfig> for StateMachine {
@@ -222,7 +246,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         snapshot: Box<SnapshotData>,
     ) -> Result<(), StorageError> {
         let (store, dir, meta) = (self.store.clone(), self.snapshots.clone(), meta.clone());
-        let Loaded { head, registry, cluster } = blocking(move || {
+        let Loaded { head, registry, cluster, format } = blocking(move || {
             if let SnapshotData::Rows(write) = *snapshot {
                 let mut draft = snapshot::draft(&dir)?;
                 write(&mut draft)?;
@@ -234,6 +258,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         .await?;
         self.head = head;
         self.published.cluster.send_replace(cluster);
+        self.published.format.send_replace(format);
         self.published.set(&self.head, Some(registry));
         Ok(())
     }

@@ -22,6 +22,7 @@ use std::io::{BufReader, Read, Write};
 use std::path::Path;
 use std::sync::Arc;
 
+use inquisitor_engine::journal::DataFormat;
 use inquisitor_ledger::Hash;
 use openraft::RaftSnapshotBuilder;
 use sha2::{Digest, Sha256};
@@ -30,7 +31,7 @@ use tempfile::NamedTempFile;
 use crate::error::{ConductorError, Result};
 use crate::raft::{LogId, Snapshot, SnapshotData, SnapshotMeta, StorageError, TypeConfig};
 use crate::state::file::FileReader;
-use crate::state::head::{Head, read_membership};
+use crate::state::head::{Head, read_format, read_membership};
 use crate::state::rows::View;
 use crate::state::store::StateStore;
 use crate::state::table::{Row, Table};
@@ -38,12 +39,9 @@ use crate::storage::blobs::sync_dir;
 use crate::storage::blocking::blocking;
 use crate::storage::compression::MAX_ROW_BYTES;
 use crate::storage::encoding::{decode, encode};
+use crate::storage::format::SNAPSHOT;
 
 const MAGIC: &[u8; 8] = b"INQSNAP\0";
-/// The newest format. This program writes it, and reads all earlier ones. Format 2 added the table of manifests, 3 those of
-/// pushed rows, 4 those of inquiries by manifest and of removed readings, 5 those of gathered rounds. Since 6, values are
-/// compressed as in the file.
-const FORMAT: u32 = 6;
 /// Marks the end of the rows; no table has this number.
 const END: u8 = u8::MAX;
 /// Bytes of the meta data: members' names and addresses. Larger is damage, not data.
@@ -118,7 +116,8 @@ pub(crate) fn write(file: &Arc<FileReader>, out: &mut dyn Write) -> Result<()> {
     let mut out = Hashing::new(out);
     let mut rows = 0_u64;
     out.write_all(MAGIC).map_err(failed)?;
-    out.write_all(&FORMAT.to_le_bytes()).map_err(failed)?;
+    let format = SNAPSHOT.number(read_format(&View::of_file(file.clone())?)?);
+    out.write_all(&u32::from(format).to_le_bytes()).map_err(failed)?;
     write_part(&mut out, &encode(&meta(file)?)?).map_err(failed)?;
     file.for_each(|table, key, stored| {
         rows += 1;
@@ -143,13 +142,15 @@ fn write_part(out: &mut impl Write, part: &[u8]) -> std::io::Result<()> {
 pub(crate) struct Reader<R> {
     input: Hashing<BufReader<R>>,
     rows: u64,
+    /// The data format of the rows.
+    format: DataFormat,
 }
 
 impl<R: Read> Reader<R> {
     /// Reads the head.
     pub(crate) fn new(input: R) -> Result<(Self, SnapshotMeta)> {
         let input = Hashing::new(BufReader::with_capacity(1 << 20, input));
-        let mut reader = Self { input, rows: 0 };
+        let mut reader = Self { input, rows: 0, format: DataFormat::V2 };
         let mut magic = [0; 8];
         reader.input.read_exact(&mut magic).map_err(damaged)?;
         if &magic != MAGIC {
@@ -158,14 +159,7 @@ impl<R: Read> Reader<R> {
                 "the file does not begin as a snapshot does",
             ));
         }
-        let format = reader.number()?;
-        if format > FORMAT {
-            return Err(ConductorError::NewerFormat {
-                what: "the snapshot".into(),
-                found: format,
-                supported: FORMAT,
-            });
-        }
+        reader.format = SNAPSHOT.readable(reader.number()?, || "the snapshot".into())?;
         let meta = reader.part(MAX_META_BYTES)?;
         let meta = decode("the snapshot's head", &meta)?;
         Ok((reader, meta))
@@ -252,6 +246,7 @@ pub(crate) fn install_received(store: &StateStore, dir: &Path) -> Result<()> {
     let received = dir.join(RECEIVED);
     let file = File::open(&received).map_err(ConductorError::io("open", &received))?;
     let (mut reader, _) = Reader::new(file)?;
+    store.mark_directory(reader.format)?;
     store.replace(|rows| {
         while let Some((table, (key, value))) = reader.row()? {
             rows.put(table, &key, &value)?;

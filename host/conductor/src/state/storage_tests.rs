@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use inquisitor_engine::gating::{DEFAULT_TENANT, Policy};
+use inquisitor_engine::journal::DataFormat;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};
 use openraft::{CommittedLeaderId, EntryPayload, RaftLogReader, RaftSnapshotBuilder, StorageHelper};
@@ -23,6 +24,7 @@ use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::database::LARGE;
+use crate::storage::format::LOG_ENTRY;
 
 struct Disk;
 
@@ -281,15 +283,13 @@ async fn a_snapshot_holds_only_what_a_crash_would_leave() {
 async fn a_command_of_a_newer_format_stops_the_member_and_changes_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let (_log, mut machine, store) = open(&dir);
+    let newest = LOG_ENTRY.number(DataFormat::NEWEST);
     let mut newer = entry(1, 0, vec![submission("q")]);
     if let EntryPayload::Normal(batch) = &mut newer.payload {
-        batch.format = COMMAND_FORMAT + 1;
+        batch.format = newest + 1;
     }
     let error = machine.apply([newer]).await.unwrap_err().to_string();
-    let told = format!(
-        "entry 0 has format {}, this program reads up to format {COMMAND_FORMAT}",
-        COMMAND_FORMAT + 1
-    );
+    let told = format!("entry 0 has format {}, this program reads up to format {newest}", newest + 1);
     assert!(error.contains(&told), "{error}");
     assert_eq!(read::head(&store).unwrap().applied, None);
 }

@@ -14,6 +14,8 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use inquisitor_engine::journal::DataFormat;
+
 use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result};
 use crate::state::file::{FileReader, FileWriter, RowBytes};
@@ -21,6 +23,7 @@ use crate::state::keys::prefix_end;
 use crate::state::memtable::Memtable;
 use crate::state::table::{ChangedRow, Counts, Table};
 use crate::storage::database::{Commit, Store};
+use crate::storage::format::mark;
 
 /// From this size on, rows in memory are written to the file. A larger value means fewer transactions, which write the pages
 /// of rows that change often less often; but a start after an unclean stop has to apply as much again.
@@ -131,6 +134,11 @@ impl StateStore {
     /// The file, for its data that are no rows of the state.
     pub(crate) fn file(&self) -> &Store {
         &self.file
+    }
+
+    /// Marks the data directory with a format. This must come before any row of that format is written.
+    pub(crate) fn mark_directory(&self, format: DataFormat) -> Result<()> {
+        self.file.path().parent().map_or(Ok(()), |dir| mark(dir, format))
     }
 
     /// The rows of this moment: those in memory and those in the file.

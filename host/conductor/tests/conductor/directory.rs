@@ -79,9 +79,9 @@ async fn a_directory_of_something_else_or_of_a_newer_program_is_left_alone() {
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1, "nothing was written");
 
     let newer = tempfile::tempdir().unwrap();
-    std::fs::write(newer.path().join("inquisitor-data"), "inquisitor data directory, format 3\n").unwrap();
+    std::fs::write(newer.path().join("inquisitor-data"), "inquisitor data directory, format 99\n").unwrap();
     let error = refused(newer.path()).await.to_string();
-    assert!(error.contains("has format 3, this program reads up to format 2"), "{error}");
+    assert!(error.contains("has format 99, this program reads up to format"), "{error}");
     std::fs::write(newer.path().join("inquisitor-data"), "something").unwrap();
     assert!(matches!(refused(newer.path()).await, ConductorError::NotOurs { .. }));
 

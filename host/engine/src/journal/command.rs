@@ -4,7 +4,7 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 
-use super::{BlobDigest, InlineReports, InquiryId, StepRecord, Token};
+use super::{BlobDigest, DataFormat, InlineReports, InquiryId, StepRecord, Token};
 use crate::gating::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
@@ -201,6 +201,17 @@ pub enum Command {
         /// Nanoseconds since the Unix epoch.
         at: i64,
     },
+}
+
+impl Command {
+    /// The oldest format that can carry this command. A command needs a later format if an older member could not read it,
+    /// or would act differently because it ignores a field.
+    pub fn format(&self) -> DataFormat {
+        match self {
+            Self::Authorized { change, .. } => change.format(),
+            _ => DataFormat::V2,
+        }
+    }
 }
 
 /// Why an inquiry ended without a finding.

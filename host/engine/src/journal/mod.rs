@@ -4,6 +4,7 @@
 //! sees whether it was accepted.
 
 mod command;
+mod format;
 mod inquiry;
 mod record;
 
@@ -11,6 +12,7 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
 pub use self::command::{Abort, Applied, Command, Refusal};
+pub use self::format::DataFormat;
 pub use self::inquiry::{Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
 
@@ -45,6 +47,10 @@ pub enum JournalError {
     /// The command is too large or has no stored form. Another attempt would end in the same way.
     #[error("{0}")]
     Invalid(String),
+    /// A data format is needed that some member of the cluster is not known to read. Nothing was changed. The text names the
+    /// member and says what to do; until that is done, another attempt ends in the same way.
+    #[error("{0}")]
+    TooEarly(String),
     /// A blob that is named is not there or does not match its digest.
     #[error("blob {digest}: {message}")]
     Blob {
@@ -65,6 +71,14 @@ pub trait Journal: Send + Sync {
     /// Commit a command. When this returns `Ok`, the change is durable and [`Journal::inquiry`] shows it. Submitted inquiries
     /// and pushed rows are durable too, but only the member that drives inquiries is sure to show them at once.
     async fn propose(&self, command: Command) -> Result<Applied, JournalError>;
+
+    /// Make sure that commands of this format can be committed from now on. If the cluster has an earlier format, it switches
+    /// for good, which ends rollback: ask only when the format is needed. [`Journal::propose`] does this by itself, so this
+    /// method is for callers that can fall back to an earlier encoding.
+    ///
+    /// # Errors
+    /// [`JournalError::TooEarly`] if a member is not known to read the format.
+    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError>;
 
     /// The inquiry as it stands.
     async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError>;

@@ -212,6 +212,24 @@ async fn members_of_another_version_cluster_or_name_are_told_so() {
 }
 
 #[tokio::test]
+async fn a_member_that_no_longer_dials_an_old_version_still_answers_it() {
+    let (new, old) = (endpoint("a", SECRET), endpoint("b", SECRET));
+    let member = LocalMember::new(name("a"), 1, Uuid::nil(), Protocol::new(1, 3));
+    member.dial_from_version(3);
+    let new = Endpoint { member: Arc::new(member), ..new };
+
+    let server = Server::start(&old, ServerOptions::default()).await;
+    let error = echo(&channel(&new, "b", server.address), Class::Request).await.unwrap_err();
+    assert_eq!(error.kind(), &ErrorKind::Version { ours: Protocol::new(3, 3), theirs: Protocol::new(1, 2) });
+
+    let server = Server::start(&new, ServerOptions::default()).await;
+    let channel = channel(&old, "a", server.address);
+    echo(&channel, Class::Request).await.unwrap();
+    let peer = channel.peer().unwrap();
+    assert_eq!((peer.protocol, peer.newest_protocol), (2, 3));
+}
+
+#[tokio::test]
 async fn connections_of_members_are_counted() {
     let options = ServerOptions { max_connections: 2, ..ServerOptions::default() };
     let server = Server::start(&endpoint("b", SECRET), options).await;

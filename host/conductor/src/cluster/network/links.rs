@@ -106,6 +106,21 @@ impl Links {
         wire::message(&answer).map_err(malformed)
     }
 
+    /// How a member introduces itself now. The request is one that every release answers, and that changes nothing.
+    pub(crate) async fn reach(
+        &self,
+        from: u64,
+        to: &Target,
+        deadline: Duration,
+    ) -> Result<Arc<PeerIdentity>, AskError> {
+        let body = wire::encode(&self.head(from, to.id), &(), &[]).map_err(|error| AskError::Malformed {
+            name: to.member.name.clone(),
+            problem: error.to_string(),
+        })?;
+        let call = Call::new(wire::STEP_OFFER).body(body).deadline(deadline).urgent();
+        Ok(self.channel(&to.member)?.open(Class::Request, call).await?.peer)
+    }
+
     /// Whether a peer may act under an id: that of its disk, or the genesis id of its name if the peer owns the name.
     ///
     /// # Errors

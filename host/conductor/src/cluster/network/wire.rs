@@ -2,10 +2,11 @@
 //!
 //! A body is an [`Envelope`] and a message, both in postcard, and then large data as raw bytes. Requests about blobs have the
 //! digest in the path and no head, since a blob is checked by its digest, whoever sends it. A new message gets a new path,
-//! which an older member refuses as unknown. A change to an existing message raises the version in [`protocol`].
+//! which an older member refuses as unknown. A change to an existing message needs a new data format, which
+//! raises the version in [`protocol`].
 
 use bytes::Bytes;
-use inquisitor_engine::journal::Applied;
+use inquisitor_engine::journal::{Applied, DataFormat};
 use inquisitor_engine::placement::{Assignment, Offer};
 use inquisitor_peer::Protocol;
 use serde::de::DeserializeOwned;
@@ -14,11 +15,12 @@ use uuid::Uuid;
 
 use crate::command::change::MAX_COMMAND_BYTES;
 use crate::raft::{LogId, Member, Raft, SnapshotMeta, Vote};
+use crate::storage::format::PROTOCOL;
 use crate::storage::pieces::PIECE_BYTES;
 
-/// The oldest and the newest version that this program speaks.
-pub(crate) fn protocol() -> Protocol {
-    Protocol::new(1, 1)
+/// The versions that a member speaks. The newest one announces the newest data format that it reads.
+pub(crate) fn protocol(newest: DataFormat) -> Protocol {
+    Protocol::new(PROTOCOL.number(DataFormat::V2), PROTOCOL.number(newest))
 }
 
 pub(crate) const HELLO: &str = "/cluster/hello";
@@ -32,6 +34,8 @@ pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const PROPOSE: &str = "/log/propose-all";
 pub(crate) const READ_INDEX: &str = "/log/read-index";
 pub(crate) const CHANGE_MEMBERS: &str = "/cluster/change";
+/// Asks the leader to switch the cluster to a [`DataFormat`].
+pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
 /// Answered by a stream of [`crate::cluster::steps`]' frames.
 pub(crate) const STEP_RUN: &str = "/step/run";
 pub(crate) const STEP_OFFER: &str = "/step/offer";
@@ -56,9 +60,8 @@ const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 /// How large a request may be, by path. `None` if the path is unknown.
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
-        HELLO | JOIN | ELECT | VOTE | PRE_VOTE | READ_INDEX | CHANGE_MEMBERS | STEP_RUN | STEP_OFFER => {
-            Some(FRAME_BYTES)
-        }
+        HELLO | JOIN | ELECT | VOTE | PRE_VOTE | READ_INDEX | CHANGE_MEMBERS | SWITCH_FORMAT | STEP_RUN
+        | STEP_OFFER => Some(FRAME_BYTES),
         APPEND => Some(MAX_APPEND_BYTES),
         PROPOSE => Some((MAX_PROPOSE_BYTES + MAX_COMMAND_BYTES) as u64 + FRAME_BYTES),
         // The metadata name every member.
@@ -204,6 +207,17 @@ impl ProposeReply {
             Err(error) => Self::NotNow(error.to_string()),
         }
     }
+}
+
+/// `Ok` once the cluster has the format that was asked for.
+pub(crate) type SwitchReply = Result<(), SwitchError>;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum SwitchError {
+    /// For each member that is not known to read the format, its name and what to do.
+    TooEarly(Vec<String>),
+    /// Try again.
+    NotNow(String),
 }
 
 /// A state that is applied up to this index is new enough for the read. `None` if the log is empty. The error says why there

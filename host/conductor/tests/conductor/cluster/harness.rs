@@ -8,7 +8,7 @@ use std::time::Duration;
 use inquisitor_conductor::{
     ClusterConfig, Conductor, ConductorConfig, ConductorError, Credentials, RaftStatus,
 };
-use inquisitor_engine::journal::Journal;
+use inquisitor_engine::journal::{DataFormat, Journal};
 use inquisitor_ledger::verify_export;
 use tempfile::TempDir;
 
@@ -44,6 +44,8 @@ pub(crate) struct Cluster {
     pub(crate) list: Vec<String>,
     pub(crate) grace: Duration,
     pub(crate) snapshot_every: u64,
+    /// The newest formats of members that stand in for an older release.
+    pub(crate) newest_formats: BTreeMap<String, DataFormat>,
 }
 
 impl Cluster {
@@ -56,6 +58,7 @@ impl Cluster {
             list: list.iter().map(|name| (*name).to_owned()).collect(),
             grace: Duration::from_secs(3600),
             snapshot_every: 10_000,
+            newest_formats: BTreeMap::new(),
         }
     }
 
@@ -86,6 +89,7 @@ impl Cluster {
         let cluster = ClusterConfig {
             forming_grace: self.grace,
             resolver: self.net.resolver(name),
+            newest_format: self.newest_formats.get(name).copied().unwrap_or(DataFormat::NEWEST),
             ..ClusterConfig::new(list.join(",").parse().unwrap(), "127.0.0.1:0".parse().unwrap(), credentials)
         };
         ConductorConfig {

@@ -4,6 +4,7 @@ mod backup;
 mod blobs;
 mod disks;
 mod faults;
+mod formats;
 mod forming;
 mod harness;
 mod kills;

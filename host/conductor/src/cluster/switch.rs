@@ -1,0 +1,165 @@
+//! Switching a cluster to a later data format.
+//!
+//! A member announces the newest format that it reads in the handshake of every connection, as its newest protocol version.
+//! When a command needs a later format than the cluster has, the leader asks every member at that moment, learners too.
+//! Announcements are never stored, so a member that was rolled back counts as what it runs now. If all members read the
+//! format, the leader commits the switch: a log entry without commands that has the format's number. Only then is the command
+//! proposed, so it follows the switch in every log.
+//!
+//! A member can still be rolled back between its answer and the switch. An older program stops at that log entry, and so never
+//! applies a command that it would misread. Members that have switched refuse its requests and do not connect to it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use inquisitor_engine::journal::{DataFormat, JournalError};
+use inquisitor_peer::{Class, ErrorKind, PeerIdentity, Refusal};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::cluster::commit::{COMMIT_TIMEOUT, LEADER_TIMEOUT, PAUSE};
+use crate::cluster::network::links::{AskError, Links, Question};
+use crate::cluster::network::wire::{self, SwitchError, SwitchReply, Target};
+use crate::cluster::node::{Node, Running};
+use crate::cluster::propose;
+use crate::raft::Batch;
+use crate::storage::format::{LOG_ENTRY, PROTOCOL};
+
+/// How long a member may take to show which format it reads.
+const ANSWER_DEADLINE: Duration = Duration::from_secs(3);
+
+impl Node {
+    /// The cluster's format, as far as this member has applied the log.
+    pub(crate) fn format(&self) -> DataFormat {
+        *self.published.format.borrow()
+    }
+
+    /// The newest format that this member reads.
+    pub(crate) fn newest_format(&self) -> DataFormat {
+        self.links.as_ref().map_or(DataFormat::NEWEST, |links| links.config.newest_format)
+    }
+
+    /// Has the leader switch the cluster to a format, unless the cluster has that or a later one.
+    ///
+    /// # Errors
+    /// [`JournalError::TooEarly`] if a member is not known to read it, [`JournalError::Unavailable`] if no leader answered.
+    pub(crate) async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
+        if self.format() >= format {
+            return Ok(());
+        }
+        let wait = Instant::now() + LEADER_TIMEOUT;
+        let running = self.running_by(wait).await?;
+        let mut problem = "there is no leader".to_owned();
+        while let Some(leader) = running.leader_by(wait).await {
+            let reply = match leader.id == running.id {
+                true => switch(self, running, format).await,
+                false => ask_leader(self.links()?, running, &leader, format).await,
+            };
+            match reply {
+                Ok(()) => return Ok(()),
+                Err(SwitchError::TooEarly(members)) => {
+                    return Err(JournalError::TooEarly(format!(
+                        "this needs data format {format}, which every member of the cluster must read: {}",
+                        members.join("; ")
+                    )));
+                }
+                Err(SwitchError::NotNow(why)) => problem = why,
+            }
+            if Instant::now() + PAUSE >= wait {
+                break;
+            }
+            sleep(PAUSE).await;
+        }
+        Err(JournalError::Unavailable(problem))
+    }
+}
+
+async fn ask_leader(links: &Links, running: &Running, leader: &Target, format: DataFormat) -> SwitchReply {
+    let question = Question::new(wire::SWITCH_FORMAT, &format, COMMIT_TIMEOUT);
+    links.exchange(running.id, leader, Class::Request, &question).await.unwrap_or_else(|error| match error {
+        // A leader that does not know this request is of the release before it.
+        AskError::Peer(error)
+            if matches!(error.kind(), ErrorKind::Remote { refusal: Refusal::UnknownPath, .. }) =>
+        {
+            Err(SwitchError::TooEarly(vec![too_old(&leader.member.name, DataFormat::V2)]))
+        }
+        error => Err(SwitchError::NotNow(error.to_string())),
+    })
+}
+
+/// The leader's side: commits the switch if every member reads the format.
+pub(crate) async fn switch(node: &Node, running: &Running, format: DataFormat) -> SwitchReply {
+    let not_now = |why: &str| SwitchError::NotNow(why.to_owned());
+    // A new leader may not have applied an earlier switch yet, and that one holds whether or not all members answer now.
+    node.linearize().await.map_err(|error| not_now(&error.to_string()))?;
+    if node.format() >= format {
+        return Ok(());
+    }
+    let asked = running.membership();
+    let members = asked.membership().nodes().map(|(id, member)| Target { id: *id, member: member.clone() });
+    let obstacles = join_all(members.map(|member| obstacle(node, running, member, format))).await;
+    let obstacles: Vec<String> = obstacles.into_iter().flatten().collect();
+    if !obstacles.is_empty() {
+        return Err(SwitchError::TooEarly(obstacles));
+    }
+    let commit = async {
+        let _changing = node.changing_members.lock().await;
+        if running.membership() != asked {
+            return Err(not_now("the members have changed"));
+        }
+        let _turn = running.proposer.hold().await;
+        if node.format() < format {
+            let entry = Batch { format: LOG_ENTRY.number(format), changes: Vec::new() };
+            propose::commit(&running.raft, entry).await.map_err(SwitchError::NotNow)?;
+        }
+        Ok(())
+    };
+    let committed = timeout(COMMIT_TIMEOUT, commit).await;
+    committed.unwrap_or_else(|_| Err(not_now("a majority of the members does not answer")))
+}
+
+/// Why a member keeps the cluster from switching, and what to do; `None` if it reads the format.
+async fn obstacle(node: &Node, running: &Running, member: Target, format: DataFormat) -> Option<String> {
+    let newest = match &node.links {
+        Some(links) if member.id != running.id => {
+            links.reach(running.id, &member, ANSWER_DEADLINE).await.map(|peer| announced(&peer))
+        }
+        _ => Ok(node.newest_format()),
+    };
+    let name = &member.member.name;
+    match newest {
+        Ok(newest) => (newest < format).then(|| too_old(name, newest)),
+        Err(error) => Some(format!(
+            "member `{name}` does not say which formats it reads ({error}), so start it or remove it with \
+             `inquisitor raft remove {name}`"
+        )),
+    }
+}
+
+fn too_old(name: &str, newest: DataFormat) -> String {
+    format!("member `{name}` reads formats up to {newest}, so upgrade it first")
+}
+
+/// The newest format that a peer reads.
+pub(crate) fn announced(peer: &PeerIdentity) -> DataFormat {
+    PROTOCOL.format(peer.newest_protocol)
+}
+
+/// Why a peer's requests are refused, if it does not read the cluster's format.
+pub(crate) fn refusal(node: &Node, peer: &PeerIdentity) -> Option<String> {
+    let (format, newest) = (node.format(), announced(peer));
+    (newest < format)
+        .then(|| format!("the cluster has data format {format}; {}", too_old(peer.name.as_str(), newest)))
+}
+
+/// Keeps this member from connecting to members that do not read the cluster's format. Such a member then hears no leader,
+/// is not ready, and reports the [`refusal`]. Never returns.
+pub(crate) async fn shun_older(node: Arc<Node>, links: Arc<Links>) {
+    let mut format = node.published.format.subscribe();
+    loop {
+        links.local.dial_from_version(PROTOCOL.number(*format.borrow_and_update()));
+        if format.changed().await.is_err() {
+            return;
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! The data format on the disk: the file that marks a data directory, and the number that each part has in a format.
+//!
+//! Up to format 2, log entries, snapshots, backups and the protocol were numbered independently. Now they all count up with
+//! the data format, so that an older program refuses each of them by a check that it already has.
+
+use std::io::Write as _;
+use std::path::Path;
+
+use inquisitor_engine::journal::DataFormat;
+
+use crate::error::{ConductorError, Result};
+use crate::storage::blobs::{none_if_missing, sync_dir};
+
+/// The file that marks a data directory. A first start writes it first, so that it can be repeated after an interruption.
+pub(crate) const MARKER: &str = "inquisitor-data";
+/// Prefix of the marker's temporary file, which may stay behind after an interrupted start.
+pub(crate) const MARKER_DRAFT: &str = ".inquisitor-data-";
+const MARKER_PREFIX: &str = "inquisitor data directory, format ";
+
+/// How one part is numbered: by its number in data format 2.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Numbering(u16);
+
+/// Log entries. 2 added the texts of manifests, 3 pushed rows, 4 the removal of inquiries, 5 small attachments inside records,
+/// the removal of readings and the count of inquiries by manifest, 6 one ledger entry for many rounds, 7 small reports inside
+/// the conclusion and the two rules in [`crate::raft`].
+pub(crate) const LOG_ENTRY: Numbering = Numbering(7);
+/// Snapshots. 2 added the table of manifests, 3 those of pushed rows, 4 those of inquiries by manifest and of removed readings,
+/// 5 those of gathered rounds. Since 6, values are compressed as in the file.
+pub(crate) const SNAPSHOT: Numbering = Numbering(6);
+/// Backups.
+pub(crate) const BACKUP: Numbering = Numbering(1);
+/// The protocol between members.
+pub(crate) const PROTOCOL: Numbering = Numbering(1);
+
+impl Numbering {
+    /// The part's number in a data format from 2 on.
+    pub(crate) const fn number(self, format: DataFormat) -> u16 {
+        self.0 + format.0.saturating_sub(DataFormat::V2.0)
+    }
+
+    /// The data format of a part with this number. Earlier numbers count as format 2, into which they are read.
+    pub(crate) const fn format(self, number: u16) -> DataFormat {
+        DataFormat(DataFormat::V2.0.saturating_add(number.saturating_sub(self.0)))
+    }
+
+    /// Like [`Self::format`], and refuses what this program does not read. `what` names the part for the error.
+    pub(crate) fn readable(self, number: u32, what: impl FnOnce() -> String) -> Result<DataFormat> {
+        let supported = self.number(DataFormat::NEWEST);
+        match u16::try_from(number) {
+            Ok(number) if number <= supported => Ok(self.format(number)),
+            _ => {
+                Err(ConductorError::NewerFormat { what: what(), found: number, supported: supported.into() })
+            }
+        }
+    }
+}
+
+/// The format that a directory's marker names; `None` if there is no marker.
+pub(crate) fn marked(dir: &Path) -> Result<Option<DataFormat>> {
+    let marker = dir.join(MARKER);
+    let text =
+        none_if_missing(std::fs::read_to_string(&marker)).map_err(ConductorError::io("read", &marker))?;
+    let Some(text) = text else { return Ok(None) };
+    match text.trim_end().strip_prefix(MARKER_PREFIX).and_then(|format| format.parse().ok()) {
+        Some(found) if DataFormat(found) <= DataFormat::NEWEST => Ok(Some(DataFormat(found))),
+        Some(found) => Err(ConductorError::NewerFormat {
+            what: format!("the data directory {}", dir.display()),
+            found: found.into(),
+            supported: DataFormat::NEWEST.0.into(),
+        }),
+        None => Err(ConductorError::NotOurs {
+            dir: dir.to_owned(),
+            problem: format!("its file `{MARKER}` is not what this program writes"),
+        }),
+    }
+}
+
+/// Marks a directory with a format, durably, unless it has that or a later one. Programs that do not read the format refuse
+/// the directory from then on.
+pub(crate) fn mark(dir: &Path, format: DataFormat) -> Result<()> {
+    if marked(dir)? >= Some(format) {
+        return Ok(());
+    }
+    let marker = &dir.join(MARKER);
+    let failed = || ConductorError::io("write", marker);
+    let mut file = tempfile::Builder::new().prefix(MARKER_DRAFT).tempfile_in(dir).map_err(failed())?;
+    file.write_all(format!("{MARKER_PREFIX}{format}\n").as_bytes()).map_err(failed())?;
+    file.as_file().sync_all().map_err(failed())?;
+    file.persist(marker).map_err(|error| failed()(error.error))?;
+    sync_dir(dir).map_err(ConductorError::io("sync", dir))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Released programs compare these numbers with their own.
+    #[test]
+    fn each_part_has_its_released_number_in_format_2_and_the_next_in_format_3() {
+        let parts = [LOG_ENTRY, SNAPSHOT, BACKUP, PROTOCOL];
+        assert_eq!(parts.map(|part| part.number(DataFormat::V2)), [7, 6, 1, 1]);
+        assert_eq!(parts.map(|part| part.number(DataFormat::V3)), [8, 7, 2, 2]);
+        assert_eq!([2, 7, 8].map(|number| LOG_ENTRY.format(number).0), [2, 2, 3]);
+    }
+
+    #[test]
+    fn a_marker_never_goes_back() {
+        let dir = tempfile::tempdir().unwrap();
+        assert_eq!(marked(dir.path()).unwrap(), None);
+        for (format, found) in [(2, 2), (3, 3), (2, 3)] {
+            mark(dir.path(), DataFormat(format)).unwrap();
+            assert_eq!(marked(dir.path()).unwrap(), Some(DataFormat(found)));
+        }
+    }
+}

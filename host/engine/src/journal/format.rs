@@ -1,0 +1,26 @@
+//! The formats of stored data.
+
+use serde::{Deserialize, Serialize};
+
+/// A format of everything that members store and send each other: log, snapshots, backups and the data directory.
+///
+/// A program reads every format up to [`DataFormat::NEWEST`]. A cluster keeps its format until a command needs a later one
+/// ([`Command::format`](super::Command::format)) and all members read that.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct DataFormat(pub u16);
+
+impl DataFormat {
+    /// The format in which a new cluster begins, and the one that a member reads if it announces none.
+    pub const V2: Self = Self(2);
+    /// Adds a source for each instrument, and lists of files.
+    pub const V3: Self = Self(3);
+    /// The newest format that this program reads.
+    pub const NEWEST: Self = Self::V3;
+}
+
+impl std::fmt::Display for DataFormat {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.0.fmt(formatter)
+    }
+}
