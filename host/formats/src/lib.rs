@@ -16,9 +16,13 @@ mod sqlite;
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_runtime::CHILD_ALLOCATOR;
+use inquisitor_substrate::OpenError;
+use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::table::{Format, Table};
 use tokio::process::Command;
 
@@ -76,6 +80,34 @@ pub fn memory_mib(file: &File, format: Format) -> Result<usize, Error> {
 pub async fn read(file: File, table: &Table, patience: Duration) -> Result<File, Error> {
     let memory = memory_mib(&file, table.format)? as u64;
     rows(file, Some(table), memory, patience).await
+}
+
+/// The source of a finished file of any format that is already open. A table that is not text is read by a child, whose
+/// CPU time `patience` limits.
+///
+/// # Errors
+/// When the parameters are wrong, or the file does not match them or cannot be read.
+pub async fn open(
+    file: File,
+    substrate: &Substrate,
+    patience: Duration,
+) -> Result<Arc<dyn Source>, OpenError> {
+    let path = match substrate {
+        Substrate::File { path, .. } | Substrate::Brought { path, .. } => path.clone(),
+        _ => String::new(),
+    };
+    let file = match inquisitor_substrate::table(substrate)? {
+        None => file,
+        Some(table) => read(file, &table, patience).await.map_err(|error| match error {
+            Error::Malformed(message) => OpenError::Malformed { path: path.clone(), message },
+            Error::Unavailable(message) => OpenError::Unavailable { path: path.clone(), message },
+        })?,
+    };
+    let substrate = substrate.clone();
+    let opened = tokio::task::spawn_blocking(move || {
+        inquisitor_substrate::read(file, &substrate, false, Arc::default())
+    });
+    opened.await.map_err(|error| OpenError::Unavailable { path, message: error.to_string() })?
 }
 
 /// The rows that a MySQL server answers with, in a file like that of [`read`]. Takes [`CLIENT_MIB`] of memory.

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::description::Description;
+
 /// Rows a batch may have at most.
 pub const MAX_BATCH_ROWS: usize = 65_536;
 /// Bytes a batch may have at most (values, not overhead). A batch of one row may have more.
@@ -132,6 +134,21 @@ pub trait Source: Send + Sync {
     /// change of threads is saved, which costs more than a small batch.
     fn may_block(&self) -> bool {
         true
+    }
+
+    /// How the source is read and what it held; `None` if it is not read from a file.
+    fn description(&self) -> Option<Description> {
+        None
+    }
+
+    /// The name and the description of each part of a [concatenation](crate::concatenate); empty for other sources.
+    fn parts(&self) -> Vec<(String, Description)> {
+        Vec::new()
+    }
+
+    /// The share of the file's bytes that the latest reader has consumed, from 0 to 1; `None` if there is no file.
+    fn progress(&self) -> Option<f64> {
+        None
     }
 }
 

@@ -14,7 +14,9 @@
 pub mod api;
 pub mod batch;
 mod cell;
+mod concatenate;
 pub mod database;
+pub mod description;
 pub mod file;
 mod parameters;
 mod push;
@@ -23,6 +25,7 @@ pub mod s3;
 pub mod stream;
 pub mod synthetic;
 pub mod table;
+mod units;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -34,6 +37,9 @@ use inquisitor_manifest::spec::Substrate;
 
 use crate::batch::Source;
 use crate::table::Table;
+
+pub use crate::concatenate::concatenate;
+pub use crate::units::ucum_of;
 
 /// Why a substrate could not be opened.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -78,6 +84,20 @@ pub enum OpenError {
         path: String,
         /// Where and why.
         message: String,
+    },
+    /// The file can be read in several ways, and a parameter has to choose one.
+    #[error("`{path}`: {message}")]
+    Ambiguous {
+        /// The path as resolved.
+        path: String,
+        /// The parameter that settles it.
+        parameter: &'static str,
+        /// The values of the parameter that fit the file; empty if they cannot be listed.
+        choices: Vec<String>,
+        /// The question, with the parameter and its values.
+        message: String,
+        /// The header and the first rows, as in a [`description::Description`].
+        first_lines: Vec<String>,
     },
 }
 

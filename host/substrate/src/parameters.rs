@@ -27,6 +27,15 @@ pub(crate) fn nearest<'a>(wrong: &str, known: &[&'a str]) -> Option<&'a str> {
         .map(|(_, name)| name)
 }
 
+/// The position of a name: the exact one, else the only one that differs just in case or surrounding space.
+pub(crate) fn position_of<'a>(name: &str, names: impl Iterator<Item = &'a str> + Clone) -> Option<usize> {
+    names.clone().position(|known| known == name).or_else(|| {
+        let name = name.trim().to_lowercase();
+        let mut alike = names.enumerate().filter(|(_, known)| known.trim().to_lowercase() == name);
+        alike.next().filter(|_| alike.next().is_none()).map(|(position, _)| position)
+    })
+}
+
 /// Longest wrong value that a message repeats, in characters.
 const MAX_SHOWN: usize = 64;
 

@@ -49,6 +49,7 @@ use self::lines::Input;
 use self::options::{Layout, Options};
 use crate::OpenError;
 use crate::batch::{ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError};
+use crate::description::{Description, Zone};
 use crate::parameters::{nearest, shown};
 use crate::reader::Reader;
 use inquisitor_manifest::ParameterProblem;
@@ -317,6 +318,16 @@ impl<R: Read> Read for Stoppable<R> {
 impl Source for FileSource {
     fn columns(&self) -> Result<Vec<ColumnInfo>, SourceError> {
         Ok(self.columns.clone())
+    }
+
+    fn description(&self) -> Option<Description> {
+        let time = self.columns.iter().find(|column| column.kind == ColumnType::Timestamp);
+        let zone = if time.is_some() { Zone::InEachTime } else { Zone::NoTimes };
+        Some(Description {
+            zone,
+            time_column: time.map(|column| column.name.clone()),
+            ..Description::default()
+        })
     }
 
     fn open(&self, selection: &Selection) -> Result<Box<dyn Rows>, SourceError> {

@@ -1,0 +1,301 @@
+//! Several files as one record, one after the other.
+
+use std::sync::Arc;
+
+use crate::OpenError;
+use crate::batch::{
+    Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
+};
+use crate::description::{Description, MAX_PLACEHOLDER_LINES, Skipped, Zone};
+use crate::parameters::{position_of, shown};
+use crate::units::Conversion;
+
+/// One source with the rows of all `parts`, each of which has a name for messages.
+///
+/// Columns match by name, regardless of case. The time columns match whatever their names are. Values are converted to
+/// the unit of the first part that states one. Reading a column fails if a part lacks it, or has it in a type or unit that
+/// cannot be converted.
+///
+/// # Errors
+/// When there are no parts, or if some have times in a zone and others only as written.
+pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Source>, OpenError> {
+    let malformed = |path: &str, message: String| OpenError::Malformed { path: path.to_owned(), message };
+    let mut columns: Vec<ColumnInfo> = Vec::new();
+    let (mut time, mut as_written, mut placed) = (None::<String>, None, None);
+    let mut all = Vec::with_capacity(parts.len());
+    for (name, source) in parts {
+        let own = source.columns().map_err(|error| malformed(&name, error.to_string()))?;
+        let description = source.description().unwrap_or_default();
+        match description.zone {
+            Zone::NoTimes => {}
+            Zone::AsWritten => as_written = Some(name.clone()),
+            _ => placed = Some(name.clone()),
+        }
+        let mut names = Vec::with_capacity(own.len());
+        for column in &own {
+            let name = match description.time_column.as_ref() == Some(&column.name) {
+                true => time.get_or_insert_with(|| column.name.clone()),
+                false => &column.name,
+            };
+            // Two columns of one part stay apart, even if their names differ only in case.
+            let known = position_of(name, columns.iter().map(|column| column.name.as_str()))
+                .filter(|known| !names.contains(&columns[*known].name));
+            names.push(known.map_or(name, |known| &columns[known].name).clone());
+            match known {
+                Some(known) => widen(&mut columns[known], column),
+                None => columns.push(ColumnInfo { name: name.clone(), ..column.clone() }),
+            }
+        }
+        all.push(Part { name, source, columns: names.into_iter().zip(own).collect() });
+    }
+    if let (Some(as_written), Some(placed)) = (as_written, placed) {
+        let message = format!("its times have no zone, and those of `{placed}` have one; give `time_zone`");
+        return Err(malformed(&as_written, message));
+    }
+    if all.is_empty() {
+        return Err(malformed("", "the list of files is empty".to_owned()));
+    }
+    Ok(Arc::new(Concatenated { parts: all.into(), columns }))
+}
+
+/// Makes a column fit another part's too. An empty column is text, so text gives way to every other type.
+fn widen(column: &mut ColumnInfo, other: &ColumnInfo) {
+    use ColumnType::{Integer, Number, Text};
+    match (column.kind, other.kind) {
+        (Text, kind) | (Integer, kind @ Number) => column.kind = kind,
+        (Integer, Integer) if column.unit != other.unit => column.kind = Number,
+        _ => {}
+    }
+    column.unit = column.unit.take().or_else(|| other.unit.clone());
+}
+
+struct Part {
+    name: String,
+    source: Arc<dyn Source>,
+    /// The part's columns, each with its name in the whole record.
+    columns: Vec<(String, ColumnInfo)>,
+}
+
+impl Part {
+    fn column(&self, name: &str) -> Result<&ColumnInfo, SourceError> {
+        let found = self.columns.iter().find(|(whole, _)| whole == name).map(|(_, own)| own);
+        found.ok_or_else(|| SourceError::Malformed(format!("there is no column {}", shown(name))))
+    }
+
+    fn blame(&self, error: SourceError) -> SourceError {
+        match error {
+            SourceError::Malformed(message) => SourceError::Malformed(format!("`{}`: {message}", self.name)),
+            SourceError::Unavailable(message) => {
+                SourceError::Unavailable(format!("`{}`: {message}", self.name))
+            }
+            SourceError::NoSuchColumn(_) => error,
+        }
+    }
+}
+
+struct Concatenated {
+    parts: Arc<[Part]>,
+    columns: Vec<ColumnInfo>,
+}
+
+impl Concatenated {
+    fn column(&self, name: &str) -> Result<&ColumnInfo, SourceError> {
+        let position = position_of(name, self.columns.iter().map(|column| column.name.as_str()));
+        position
+            .map(|position| &self.columns[position])
+            .ok_or_else(|| SourceError::NoSuchColumn(name.to_owned()))
+    }
+}
+
+impl Source for Concatenated {
+    fn columns(&self) -> Result<Vec<ColumnInfo>, SourceError> {
+        Ok(self.columns.clone())
+    }
+
+    fn open(&self, selection: &Selection) -> Result<Box<dyn Rows>, SourceError> {
+        let columns = match selection.columns.is_empty() {
+            true => self.columns.clone(),
+            false => {
+                selection.columns.iter().map(|name| self.column(name).cloned()).collect::<Result<_, _>>()?
+            }
+        };
+        let mut selection = selection.clone();
+        for (name, _) in &mut selection.where_equal {
+            *name = self.column(name)?.name.clone();
+        }
+        let parts = self.parts.clone();
+        Ok(Box::new(Chain {
+            parts,
+            columns,
+            selection,
+            part: 0,
+            rows: None,
+            before: 0,
+            seen: 0,
+            error: None,
+        }))
+    }
+
+    fn description(&self) -> Option<Description> {
+        let mut whole = self.parts().into_iter().map(named).reduce(merge)?;
+        for read in &mut whole.columns_read {
+            read.unit =
+                self.column(&read.name).ok().and_then(|column| column.unit.clone()).or(read.unit.take());
+        }
+        Some(whole)
+    }
+
+    fn parts(&self) -> Vec<(String, Description)> {
+        self.parts.iter().filter_map(|part| Some((part.name.clone(), part.source.description()?))).collect()
+    }
+
+    fn progress(&self) -> Option<f64> {
+        let sum: f64 = self.parts.iter().filter_map(|part| part.source.progress()).sum();
+        Some(sum / self.parts.len() as f64)
+    }
+}
+
+/// A part's description whose assumptions name the part.
+fn named((name, mut description): (String, Description)) -> Description {
+    description.assumptions.iter_mut().for_each(|assumption| *assumption = format!("{name}: {assumption}"));
+    description
+}
+
+/// The description of two parts together. It keeps the parameters on which both agree, and the zone of the first.
+fn merge(mut whole: Description, part: Description) -> Description {
+    whole.parameters.retain(|name, value| part.parameters.get(name) == Some(value));
+    whole.assumptions.extend(part.assumptions);
+    if whole.time_column.is_none() {
+        (whole.time_column, whole.zone) = (part.time_column, part.zone);
+    }
+    whole.rows += part.rows;
+    let Skipped { preamble, units, blank, repeated_header, trailer } = part.skipped;
+    whole.skipped.preamble += preamble;
+    whole.skipped.units += units;
+    whole.skipped.blank += blank;
+    whole.skipped.repeated_header += repeated_header;
+    whole.skipped.trailer += trailer;
+    whole.period = whole.period.into_iter().chain(part.period).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
+    for read in part.columns_read {
+        let Some(known) = position_of(&read.name, whole.columns_read.iter().map(|read| read.name.as_str()))
+        else {
+            whole.columns_read.push(read);
+            continue;
+        };
+        let sum = &mut whole.columns_read[known];
+        sum.values += read.values;
+        sum.empty += read.empty;
+        sum.placeholders += read.placeholders;
+        sum.overloads += read.overloads;
+        sum.placeholder_lines.extend(read.placeholder_lines);
+        sum.placeholder_lines.truncate(MAX_PLACEHOLDER_LINES);
+    }
+    for label in part.labels {
+        match whole.labels.iter_mut().find(|known| known.column == label.column && known.label == label.label)
+        {
+            Some(known) => known.rows += label.rows,
+            None => whole.labels.push(label),
+        }
+    }
+    whole
+}
+
+/// Reads one part after the other.
+struct Chain {
+    parts: Arc<[Part]>,
+    columns: Vec<ColumnInfo>,
+    selection: Selection,
+    part: usize,
+    rows: Option<Box<dyn Rows>>,
+    /// Rows of the parts before this one.
+    before: u64,
+    /// Rows of this part up to the end of its last batch.
+    seen: u64,
+    /// Given again by every further call.
+    error: Option<SourceError>,
+}
+
+impl Chain {
+    /// The next batch of a part; `None` at its end.
+    fn next_of(&mut self, part: &Part, max_rows: usize) -> Result<Option<Batch>, SourceError> {
+        let own = |name: &str| part.column(name).map(|column| column.name.clone());
+        let rows =
+            match &mut self.rows {
+                Some(rows) => rows,
+                None => {
+                    let filters = self.selection.where_equal.iter();
+                    self.rows.insert(part.source.open(&Selection {
+                        columns:
+                            self.columns.iter().map(|column| own(&column.name)).collect::<Result<_, _>>()?,
+                        where_equal:
+                            filters.map(|(name, value)| Ok((own(name)?, value.clone()))).collect::<Result<
+                                _,
+                                SourceError,
+                            >>(
+                            )?,
+                        from_row: self.selection.from_row.saturating_sub(self.before),
+                    })?)
+                }
+            };
+        let Some(mut batch) = rows.next(max_rows)? else { return Ok(None) };
+        for (column, wanted) in batch.columns.iter_mut().zip(&self.columns) {
+            adapt(column, batch.rows, part.column(&wanted.name)?, wanted)?;
+        }
+        self.seen = self.seen.max(batch.first_row + batch.rows as u64);
+        batch.first_row += self.before;
+        Ok(Some(batch))
+    }
+}
+
+impl Rows for Chain {
+    fn next(&mut self, max_rows: usize) -> Result<Option<Batch>, SourceError> {
+        if let Some(error) = &self.error {
+            return Err(error.clone());
+        }
+        let parts = self.parts.clone();
+        while let Some(part) = parts.get(self.part) {
+            match self.next_of(part, max_rows) {
+                Ok(Some(batch)) => return Ok(Some(batch)),
+                Ok(None) => {}
+                Err(error) => {
+                    return Err(self.error.insert(part.blame(error)).clone());
+                }
+            }
+            self.before += part.source.description().map_or(self.seen, |description| description.rows);
+            (self.part, self.rows, self.seen) = (self.part + 1, None, 0);
+        }
+        Ok(None)
+    }
+}
+
+/// Gives a part's column the type and the unit of the whole record.
+fn adapt(column: &mut Column, rows: usize, own: &ColumnInfo, wanted: &ColumnInfo) -> Result<(), SourceError> {
+    let refuse = |why: String| Err(SourceError::Malformed(format!("column {} {why}", shown(&own.name))));
+    if column.present.as_ref().is_some_and(|present| present.iter().all(|byte| *byte == 0)) {
+        column.values = match wanted.kind {
+            ColumnType::Number => ColumnValues::Number(vec![0.0; rows]),
+            ColumnType::Integer => ColumnValues::Integer(vec![0; rows]),
+            ColumnType::Timestamp => ColumnValues::Timestamp(vec![0; rows]),
+            ColumnType::Boolean => ColumnValues::Boolean(vec![false; rows]),
+            ColumnType::Text | ColumnType::Bytes => return Ok(()),
+        };
+        return Ok(());
+    }
+    match (&column.values, wanted.kind) {
+        (ColumnValues::Integer(integers), ColumnType::Number) => {
+            column.values = ColumnValues::Number(integers.iter().map(|integer| *integer as f64).collect());
+        }
+        _ if own.kind == wanted.kind => {}
+        _ => return refuse("has another type than in the other files; declare it in `types`".to_owned()),
+    }
+    if let (ColumnValues::Number(values), Some(to)) = (&mut column.values, &wanted.unit) {
+        let Some(from) = &own.unit else {
+            return refuse(format!("states no unit, and is in `{to}` in another file"));
+        };
+        let Some(conversion) = Conversion::between(from, to) else {
+            return refuse(format!("is in `{from}`, and in `{to}` in another file"));
+        };
+        values.iter_mut().for_each(|value| *value = conversion.apply(*value));
+    }
+    Ok(())
+}

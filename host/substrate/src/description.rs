@@ -1,0 +1,121 @@
+//! How a file was read and what it held, for people to check before they trust a verdict.
+
+use inquisitor_manifest::spec::Parameters;
+use serde::Serialize;
+
+/// A snapshot of what is known about a source. The counts are zero until a reader has reached the end.
+#[derive(Debug, Clone, PartialEq, Default, Serialize)]
+pub struct Description {
+    /// The given and the detected options. As a manifest's `parameters` they read the file in the same way.
+    pub parameters: Parameters,
+    /// How the times were placed.
+    pub zone: Zone,
+    /// The column with the time of each row.
+    pub time_column: Option<String>,
+    /// Short sentences about what the file did not settle.
+    pub assumptions: Vec<String>,
+    /// The header and the first rows as the file has them, without control characters. Long lines are cut.
+    pub first_lines: Vec<String>,
+    /// Rows of data, selected or not.
+    pub rows: u64,
+    /// Lines that are not rows.
+    pub skipped: Skipped,
+    /// The numeric columns that the last finished reader selected.
+    pub columns_read: Vec<ColumnRead>,
+    /// The earliest and the latest time of that reader's rows that have a value, in nanoseconds since the Unix epoch.
+    pub period: Option<(i64, i64)>,
+    /// The values in each column that a reader filtered on. At most [`MAX_LABELS`] of a column are listed, beside those
+    /// that were selected.
+    pub labels: Vec<Label>,
+}
+
+/// Labels of one column that a description lists.
+pub const MAX_LABELS: usize = 256;
+/// Lines with a placeholder that a description lists for one column.
+pub const MAX_PLACEHOLDER_LINES: usize = 5;
+
+/// How the times of a source were placed.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Zone {
+    /// The rows have no times.
+    #[default]
+    NoTimes,
+    /// Nothing states a zone, so the times are read as UTC.
+    AsWritten,
+    /// Each time has its own offset, or counts from a moment that has one.
+    InEachTime,
+    /// One zone or offset applies to all times.
+    Named {
+        /// The zone as `time_zone` takes it: `Europe/Berlin`, `+02:00` or `UTC`.
+        name: String,
+        /// Where it was found.
+        origin: ZoneOrigin,
+    },
+}
+
+/// Where a zone was found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ZoneOrigin {
+    /// In the parameter `time_zone`.
+    Parameter,
+    /// In the name of the time column, or in a row of units.
+    Header,
+    /// In the lines above the header.
+    Preamble,
+}
+
+/// Counts of the lines that are not rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
+pub struct Skipped {
+    /// Lines above the header.
+    pub preamble: u64,
+    /// Rows of units and the like below the header.
+    pub units: u64,
+    /// Lines in the table that are empty, hold only delimiters, or are comments.
+    pub blank: u64,
+    /// Lines that repeat the header, a row of units or the preamble.
+    pub repeated_header: u64,
+    /// Lines after the table.
+    pub trailer: u64,
+}
+
+impl Skipped {
+    /// All skipped lines.
+    pub fn total(&self) -> u64 {
+        self.preamble + self.units + self.blank + self.repeated_header + self.trailer
+    }
+}
+
+/// What a numeric column held in the selected rows. Each row is in exactly one of the four counts.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
+pub struct ColumnRead {
+    /// The column's name.
+    pub name: String,
+    /// UCUM code of the values. If a column of units has different kinds of units, this is that of the selected rows.
+    pub unit: Option<String>,
+    /// Cells with an ordinary number.
+    pub values: u64,
+    /// Empty cells.
+    pub empty: u64,
+    /// Cells such as `---` or `NaN`.
+    pub placeholders: u64,
+    /// Cells such as `Hi` or `>70`.
+    pub overloads: u64,
+    /// The first lines with a placeholder, at most [`MAX_PLACEHOLDER_LINES`].
+    pub placeholder_lines: Vec<u64>,
+}
+
+/// A value in a column that a reader filtered on.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Label {
+    /// The column's name.
+    pub column: String,
+    /// The value as it is spelled, without surrounding space. Empty for rows that have none.
+    pub label: String,
+    /// Rows with this value, among those that met the reader's earlier conditions.
+    pub rows: u64,
+    /// Whether some reader of this source selected the value.
+    pub is_selected: bool,
+}

@@ -1,0 +1,136 @@
+//! Units as people and loggers spell them, and the conversion between two of them.
+
+pub(crate) const CELSIUS: &str = "Cel";
+pub(crate) const FAHRENHEIT: &str = "[degF]";
+const KELVIN: &str = "K";
+
+/// The number that stands for a reading beyond a device's range (SCPI-1999, volume 1, 7.2.1.4).
+pub(crate) const OVERLOAD: f64 = 9.9e37;
+
+/// Spellings of units other than temperatures, with their UCUM codes. Case counts: `mPa` is not `MPa`.
+#[rustfmt::skip]
+const SPELLINGS: &[(&str, &str)] = &[
+    ("Pa", "Pa"), ("hPa", "hPa"), ("kPa", "kPa"), ("MPa", "MPa"), ("bar", "bar"), ("mbar", "mbar"), ("psi", "[psi]"),
+    ("mmHg", "mm[Hg]"), ("inHg", "[in_i'Hg]"), ("V", "V"), ("mV", "mV"), ("kV", "kV"), ("Volts", "V"), ("A", "A"),
+    ("mA", "mA"), ("W", "W"), ("kW", "kW"), ("Wh", "W.h"), ("kWh", "kW.h"), ("Hz", "Hz"), ("Ohm", "Ohm"), ("Ω", "Ohm"),
+    ("g", "g"), ("mg", "mg"), ("kg", "kg"), ("l", "L"), ("L", "L"), ("ml", "mL"), ("mL", "mL"), ("m", "m"), ("mm", "mm"),
+    ("cm", "cm"), ("km", "km"), ("µm", "um"), ("m/s", "m/s"), ("km/h", "km/h"), ("ppm", "[ppm]"), ("ppb", "[ppb]"),
+    ("lux", "lx"), ("Lux", "lx"), ("lx", "lx"), ("W/m²", "W/m2"), ("W/m2", "W/m2"), ("W/m^2", "W/m2"), ("mg/L", "mg/L"),
+    ("µg/m³", "ug/m3"), ("µS/cm", "uS/cm"), ("s", "s"), ("sec", "s"), ("ms", "ms"), ("min", "min"), ("h", "h"),
+];
+
+/// What stands for a degree sign: its look-alikes, and what it becomes in a wrong encoding.
+const DEGREES: &[&str] =
+    &["â°", "ï¿½", "°", "º", "˚", "\u{fffd}", "¡", "ø", "*", "?", "degrees", "degree", "deg", "grad"];
+
+/// The UCUM code of a unit as a person writes it: `°C`, `C`, `°F`, `F`, `%RH`, or any valid UCUM code.
+///
+/// ```
+/// assert_eq!(inquisitor_substrate::ucum_of("°F").as_deref(), Some("[degF]"));
+/// assert_eq!(inquisitor_substrate::ucum_of("kg/m3").as_deref(), Some("kg/m3"));
+/// ```
+pub fn ucum_of(text: &str) -> Option<String> {
+    let text = text.trim();
+    let valid = || (!text.is_empty() && ucum::validate(text).is_ok()).then_some(text);
+    temperature(text).or_else(valid).or_else(|| spelled(text)).map(str::to_owned)
+}
+
+/// The unit that a whole text spells, with or without brackets around it.
+pub(crate) fn spelled(text: &str) -> Option<&'static str> {
+    const LONGEST: usize = 24;
+    let text = text.trim().trim_start_matches(['(', '[']).trim_end_matches([')', ']']).trim();
+    if text.len() > LONGEST {
+        return None;
+    }
+    let listed = || SPELLINGS.iter().find(|(spelling, _)| *spelling == text).map(|(_, code)| *code);
+    let percent = || {
+        let rest = text.replacen('%', "", 1).replace([' ', '.'], "").to_lowercase();
+        (text.contains('%') && matches!(rest.as_str(), "" | "rh" | "rf" | "hr" | "rv" | "ur")).then_some("%")
+    };
+    listed().or_else(|| temperature(text)).or_else(percent)
+}
+
+fn temperature(text: &str) -> Option<&'static str> {
+    // The letter is a degree sign only in this case: `OK` and `of` are words.
+    let text = if matches!(text, "oC" | "oF") { &text[1..] } else { text };
+    let text = text.to_lowercase().replace([' ', '_', '.'], "");
+    let scale = DEGREES.iter().find_map(|degree| text.strip_prefix(degree)).unwrap_or(&text);
+    match scale.trim_end_matches('°') {
+        "c" | "℃" | "cel" | "celsius" | "celcius" | "centigrade" => Some(CELSIUS),
+        "f" | "℉" | "fahrenheit" | "farenheit" => Some(FAHRENHEIT),
+        "k" | "kelvin" => Some(KELVIN),
+        _ => None,
+    }
+}
+
+/// A linear map from one unit to another.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct Conversion {
+    factor: f64,
+    offset: f64,
+}
+
+impl Conversion {
+    pub(crate) const NONE: Self = Self { factor: 1.0, offset: 0.0 };
+
+    /// `None` if the units measure different things, or if one is logarithmic.
+    pub(crate) fn between(from: &str, to: &str) -> Option<Self> {
+        const SPAN: f64 = 900.0;
+        if from == to {
+            return Some(Self::NONE);
+        }
+        let at = |value| ucum::convert(value, from, to).ok().filter(|value| value.is_finite());
+        let (offset, middle, end) = (at(0.0)?, at(SPAN / 2.0)?, at(SPAN)?);
+        let is_linear = (offset + end - 2.0 * middle).abs() <= 1e-9 * (end - offset).abs();
+        is_linear.then_some(Self { factor: (end - offset) / SPAN, offset })
+    }
+
+    /// An overload stays one. Temperatures are rounded to nine decimals, so that 46.4 °F is exactly 8 °C.
+    pub(crate) fn apply(self, value: f64) -> f64 {
+        if self == Self::NONE || value.abs() == OVERLOAD {
+            return value;
+        }
+        let converted = value * self.factor + self.offset;
+        let rounded = (converted * 1e9).round() / 1e9;
+        if self.offset != 0.0 && rounded.is_finite() { rounded } else { converted }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn units_as_people_write_them() {
+        for (text, code) in [
+            ("°C", Some("Cel")),
+            ("C", Some("Cel")),
+            ("Deg C", Some("Cel")),
+            ("F", Some("[degF]")),
+            ("[degF]", Some("[degF]")),
+            ("K", Some("K")),
+            ("%RH", Some("%")),
+            ("% r.H.", Some("%")),
+            ("psi", Some("[psi]")),
+            ("mg/dL", Some("mg/dL")),
+            ("warm", None),
+            ("", None),
+        ] {
+            assert_eq!(ucum_of(text).as_deref(), code, "{text}");
+        }
+    }
+
+    #[test]
+    fn every_listed_code_is_ucum() {
+        for (_, code) in SPELLINGS {
+            assert!(ucum::validate(code).is_ok(), "{code}");
+        }
+    }
+
+    #[test]
+    fn a_conversion_keeps_limits_and_overloads() {
+        let to_celsius = Conversion::between(FAHRENHEIT, CELSIUS).unwrap();
+        assert_eq!([46.4, 35.6, -OVERLOAD].map(|value| to_celsius.apply(value)), [8.0, 2.0, -OVERLOAD]);
+        assert_eq!(Conversion::between("%", CELSIUS), None);
+    }
+}
