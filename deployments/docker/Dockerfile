@@ -10,7 +10,7 @@ FROM rust:${RUST_VERSION}-${DEBIAN} AS toolchain
 ARG RUST_VERSION
 # rust-toolchain.toml says "stable"; the image's own toolchain is that, and a newer one would be fetched otherwise.
 ENV RUSTUP_TOOLCHAIN=${RUST_VERSION} CARGO_TERM_COLOR=never
-RUN rustup target add wasm32-wasip2 && cargo install cargo-chef --locked --version 0.1.78
+RUN cargo install cargo-chef --locked --version 0.1.78
 WORKDIR /src
 
 # What the dependencies are, without a line of our own code, so that the next stage is cached until they change.
@@ -23,9 +23,9 @@ COPY --from=plan /src/recipe.json recipe.json
 RUN cargo chef cook --release --locked --recipe-path recipe.json --package inquisitor --bin inquisitor
 COPY . .
 RUN cargo build --release --locked --package inquisitor --bin inquisitor
-# For the plugins in Python.
+# For the plugin `python`. The others are committed in built form.
 RUN apt-get update && apt-get install --yes --no-install-recommends python3-venv
-RUN INQUISITOR_REQUIRE_PEERS=1 cargo run --quiet --locked --package xtask -- plugins
+RUN cargo run --quiet --locked --package xtask -- plugins --check
 # An interpreter takes half a minute and 1 GiB to compile, which no host of this image needs to spend.
 RUN target/release/inquisitor plugin compile target/plugins/*.wasm --out target/compiled
 
@@ -39,7 +39,7 @@ RUN apt-get update \
     && install --directory --owner 10001 --group 10001 \
         /app/data /app/artifacts /app/manifests /var/cache/inquisitor
 COPY --from=build /src/target/release/inquisitor /usr/local/bin/inquisitor
-# The binary looks in ../lib/inquisitor/plugins beside it.
+# The binary looks in ../lib/inquisitor/plugins beside it. The built-in plugins are there too, for deployments that name this folder.
 COPY --from=build /src/target/plugins/ /usr/local/lib/inquisitor/plugins/
 # Root's, so that a host trusts it as it does the binary.
 COPY --from=build /src/target/compiled/ /usr/local/lib/inquisitor/compiled/

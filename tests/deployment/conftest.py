@@ -27,7 +27,7 @@ def kustomized(overlay: str) -> list[dict]:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "long: takes a minute or more, and is left out of `cargo xtask test`")
+    config.addinivalue_line("markers", "long: takes a minute or more, and is left out of `cargo xtask test kubernetes --short`")
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

@@ -25,7 +25,7 @@ built=$work/built
 mkdir -p "$built"/src/target/{release,plugins}
 strip --strip-debug -o "$built/src/target/release/inquisitor" "$target/debug/inquisitor"
 cp "$target"/plugins/*.wasm "$built/src/target/plugins"
-rm "$built/src/target/plugins/python.wasm"
+rm -f "$built/src/target/plugins/python.wasm"
 "$target/debug/inquisitor" plugin compile "$built"/src/target/plugins/*.wasm --out "$built/src/target/compiled"
 version=$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -1)
 image=ghcr.io/wadelabs/inquisitor:v$version

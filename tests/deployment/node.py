@@ -1,6 +1,6 @@
 """A Kubernetes of one node: its own programs with containerd, in namespaces that the tests have to themselves.
 
-`cargo xtask test kubernetes` makes those namespaces. Whatever is started here ends with them, and so do links, mounts and rules of the
+`isolated.sh` makes those namespaces. Whatever is started here ends with them, and so do links, mounts and rules of the
 packet filter. Two things are not as in a real cluster: disks are folders, and network policies are made to hold by `policies.py`.
 """
 
@@ -22,6 +22,14 @@ PODS = "10.244.0"
 SERVICES = "10.96.0.0/16"
 DISKS = 16
 API = f"https://{ADDRESS}:6443"
+KERNEL_SETTINGS = {
+    "vm/overcommit_memory": 1,
+    "vm/panic_on_oom": 0,
+    "kernel/panic": 10,
+    "kernel/panic_on_oops": 1,
+    "kernel/keys/root_maxkeys": 1_000_000,
+    "kernel/keys/root_maxbytes": 25_000_000,
+}
 
 
 class Node:
@@ -148,6 +156,8 @@ class Node:
             state = "{self.folder}/state"
             [grpc]
             address = "{socket}"
+            [plugins."io.containerd.internal.v1.opt"]
+            path = "{self.folder}/opt"
             [plugins."io.containerd.grpc.v1.cri"]
             sandbox_image = "localhost/pause:latest"
             restrict_oom_score_adj = true
@@ -159,6 +169,9 @@ class Node:
             run("ctr", "--address", socket, "--namespace", "k8s.io", "images", "import", image)
 
     def _kubelet(self) -> None:
+        # The kubelet sets these for the whole machine unless they have its values, so it is shown files that have them.
+        for name, value in KERNEL_SETTINGS.items():
+            run("mount", "--bind", self._write(f"sysctl/{name}", f"{value}\n"), f"/proc/sys/{name}")
         kubelet = {
             "apiVersion": "kubelet.config.k8s.io/v1beta1",
             "kind": "KubeletConfiguration",
@@ -166,6 +179,9 @@ class Node:
             "authorization": {"mode": "AlwaysAllow"},
             "containerRuntimeEndpoint": f"unix://{self.folder}/containerd.sock",
             "cgroupDriver": "cgroupfs",
+            "cgroupRoot": os.environ["NODE_CGROUP"],
+            "volumePluginDir": str(self.folder / "volume-plugins"),
+            "resolvConf": "",
             "enforceNodeAllocatable": [],
             "failCgroupV1": False,
             "failSwapOn": False,

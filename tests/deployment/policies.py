@@ -51,6 +51,8 @@ def rules(objects: list[dict], cut: set[str]) -> str:
     through, for probes. Nothing reaches or leaves the addresses in `cut`, as if their node were off the network.
     """
     namespaces = {item["metadata"]["name"]: item["metadata"]["labels"] for item in objects if item["kind"] == "Namespace"}
+    # Each kind is listed by a request of its own, so an object can be newer than the list of namespaces. The next round sees it.
+    objects = [item for item in objects if item["metadata"].get("namespace") in namespaces]
     pods = [
         {
             "ip": item["status"]["podIP"],

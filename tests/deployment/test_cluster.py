@@ -1,6 +1,6 @@
 """The chart in a real Kubernetes, installed, watched, changed and restored as the guide says.
 
-The tests are one story, in this order. `cargo xtask test kubernetes` runs them; `cargo xtask test` leaves the long ones out.
+The tests are one story, in this order. `cargo xtask test kubernetes` runs them; `--short` leaves the long ones out.
 """
 
 import json
@@ -31,11 +31,7 @@ RATE = 12
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Node:
     """The cluster, with a name server, a client, a stranger and Prometheus in it."""
-    try:
-        node = Node(tmp_path_factory.mktemp("node"), sorted((TARGET / "images").glob("*.tar")))
-    except (AssertionError, OSError) as error:
-        # As where control groups cannot be written. What comes later is the chart's fault.
-        pytest.skip(f"no Kubernetes starts on this machine: {error}")
+    node = Node(tmp_path_factory.mktemp("node"), sorted((TARGET / "images").glob("*.tar")))
     apply(*objects("neighbours.yaml"), settings_of_prometheus())
     return node
 

@@ -53,7 +53,7 @@ def test_plugins_are_where_the_binary_looks() -> None:
     copies = [rest.split()[-1] for word, rest in final_stage() if word == "COPY"]
     assert "/usr/local/bin/inquisitor" in copies
     assert "/usr/local/lib/inquisitor/plugins/" in copies
-    source = (chart.REPOSITORY / "host" / "cli" / "src" / "host.rs").read_text()
+    source = (chart.REPOSITORY / "host" / "cli" / "src" / "shipped.rs").read_text()
     assert '"../lib/inquisitor/plugins"' in source
 
 
@@ -111,7 +111,7 @@ def test_the_context_has_what_a_build_needs_and_no_more() -> None:
     for path in listed:
         if path.startswith(("host/", "sdk/", "plugins/", "wit/", "xtask/")) and path.endswith((".rs", ".toml", ".wit")):
             assert path in context, path
-        if path.endswith(".template"):
+        if path.endswith((".template", ".wasm")) or path.startswith("examples/"):
             assert path in context, path
     for path in ("README.md", "target/debug/inquisitor", "tests/deployment/run.sh", ".git/config", "deployments/README.md"):
         assert not kept(path, patterns), path

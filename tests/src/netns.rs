@@ -7,7 +7,7 @@
 //! first process ends, that one ends with its parent, and mounts and links vanish with the last process.
 //!
 //! Root may always do this; other users only if the system allows user namespaces. It needs `unshare`, `nsenter` and
-//! `setpriv` (util-linux), `ip` and `bridge` (iproute2) and `nft` (nftables); `cargo xtask test` installs the last.
+//! `setpriv` (util-linux), `ip` and `bridge` (iproute2) and `nft` (nftables).
 //! [`refusal`] says what is missing.
 
 use std::collections::BTreeSet;

@@ -1,11 +1,10 @@
 //! `cargo xtask test cluster`: a cluster of real hosts under load and faults.
 
-use std::io::stderr;
 use std::path::Path;
 use std::process::Command;
 
-use crate::process::{cargo, run};
-use crate::{peers, plugins, test};
+use crate::process::run;
+use crate::{plugins, test};
 
 /// Do faults to a cluster of three hosts while clients use it through all of them, and compare what they were told with what
 /// the hosts have.
@@ -49,26 +48,19 @@ impl Arguments {
 /// # Errors
 /// If something cannot be built, or the cluster misbehaves.
 pub(crate) fn run_cluster(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
-    for program in [&peers::IPROUTE, &peers::NFTABLES] {
-        // Without these programs there are fewer faults, and the result says so.
-        if let Err(error) = peers::debian(program) {
-            eprintln!("{error:#}");
-        }
-    }
+    plugins::check_and_copy(repository)?;
     test::build(repository)?;
-    // The list of components is not part of the result. Cargo starts xtask again, because the build may have replaced it.
-    run(cargo(repository).args(["xtask", "plugins"]).stdout(stderr()))?;
-    run_faults(repository, arguments)
+    run_faults(repository, arguments, false)
 }
 
-/// Run the faults with what is already built.
+/// Run the faults with what is already built. With `complete`, it is an error to leave faults out.
 ///
 /// # Errors
 /// If the cluster misbehaves.
-pub(crate) fn run_faults(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
+pub(crate) fn run_faults(repository: &Path, arguments: &Arguments, complete: bool) -> anyhow::Result<()> {
     let target = plugins::target_dir(repository);
     let mut faults = Command::new(target.join("debug/cluster-faults"));
-    faults.current_dir(repository).env("INQUISITOR_REQUIRE_PEERS", "1");
+    faults.current_dir(repository).envs(complete.then_some(("INQUISITOR_REQUIRE_PEERS", "1")));
     faults.arg("--folder").arg(target.join("cluster-faults"));
     if let Some(seconds) = arguments.seconds {
         faults.arg("--seconds").arg(seconds.to_string());

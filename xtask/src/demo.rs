@@ -1,4 +1,4 @@
-//! `cargo xtask demo`: build everything that the examples need, and run them.
+//! `cargo xtask demo`: build the binary, and run the examples.
 
 use std::path::Path;
 use std::process::Command;
@@ -17,7 +17,6 @@ pub(crate) struct Arguments {}
 
 pub(crate) fn run_demo(repository: &Path, _: &Arguments) -> anyhow::Result<()> {
     run(cargo(repository).args(["build", "--package", "inquisitor"]))?;
-    plugins::run(repository, &plugins::Arguments::of_examples())?;
     let inquisitor = plugins::target_dir(repository).join("debug").join("inquisitor");
     for example in EXAMPLES {
         let manifest = Path::new("examples").join(example).join("inquiry.yaml");

@@ -6,7 +6,10 @@
 
 mod bench;
 mod cluster;
+mod committed;
 mod demo;
+mod dist;
+mod files;
 mod fuzz;
 mod peers;
 mod plugins;
@@ -29,13 +32,15 @@ struct Arguments {
 enum Command {
     /// Run the examples and print their findings.
     Demo(demo::Arguments),
-    /// Run every check: format, lints, documentation, licences, components, tests.
+    /// Run every check that this machine can run, and name the others.
     Test(test::Arguments),
+    /// Build the release archive.
+    Dist(dist::Arguments),
     /// Run the benchmarks.
     Bench(bench::Arguments),
     /// Feed a target with inputs that nobody would write.
     Fuzz(fuzz::Arguments),
-    /// Build the plugins, the examples' components and the test guests.
+    /// Rebuild the committed components whose sources have changed, and build the plugin `python`.
     Plugins(plugins::Arguments),
 }
 
@@ -43,6 +48,7 @@ fn main() -> anyhow::Result<()> {
     match Arguments::parse().command {
         Command::Demo(arguments) => demo::run_demo(&repository(), &arguments),
         Command::Test(arguments) => test::run_tests(&repository(), &arguments),
+        Command::Dist(arguments) => dist::run_dist(&repository(), &arguments),
         Command::Bench(arguments) => bench::run_benches(&repository(), &arguments),
         Command::Fuzz(arguments) => fuzz::run_fuzz(&repository(), &arguments),
         Command::Plugins(arguments) => plugins::run(&repository(), &arguments),

@@ -1,12 +1,14 @@
-//! Third-party programs that tests and benchmarks need. Installs them if they are missing and can be installed.
+//! Third-party programs that tests and benchmarks need. Packages for Python and Node.js are installed into the target
+//! folder; programs of the system are only looked for.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow};
 
+use crate::files::read;
 use crate::plugins;
-use crate::process::run;
+use crate::process::{run, succeeds};
 
 /// A program and the Debian package that contains it.
 pub(crate) struct Program {
@@ -16,6 +18,9 @@ pub(crate) struct Program {
 
 /// Checks alert rules.
 pub(crate) const PROMTOOL: Program = Program { name: "promtool", package: "prometheus" };
+
+/// Scrapes metrics.
+pub(crate) const PROMETHEUS: Program = Program { name: "prometheus", package: "prometheus" };
 
 /// The key-value store that our cluster is compared with.
 pub(crate) const ETCD: Program = Program { name: "etcd", package: "etcd-server" };
@@ -33,7 +38,7 @@ pub(crate) const NFTABLES: Program = Program { name: "nft", package: "nftables" 
 pub(crate) const NPM: Program = Program { name: "npm", package: "npm" };
 
 /// A database server.
-pub(crate) const MARIADB: Program = Program { name: "mariadbd", package: "mariadb-server" };
+pub(crate) const MARIADB: Program = Program { name: "/usr/sbin/mariadbd", package: "mariadb-server" };
 
 /// Another database server; its programs are not on the path.
 pub(crate) const POSTGRESQL: Program = Program { name: "pg_lsclusters", package: "postgresql" };
@@ -42,7 +47,7 @@ pub(crate) const POSTGRESQL: Program = Program { name: "pg_lsclusters", package:
 pub(crate) const STRACE: Program = Program { name: "strace", package: "strace" };
 
 /// An MQTT broker, to which devices publish.
-pub(crate) const MOSQUITTO: Program = Program { name: "mosquitto", package: "mosquitto" };
+pub(crate) const MOSQUITTO: Program = Program { name: "/usr/sbin/mosquitto", package: "mosquitto" };
 
 /// Another one, with a protocol of its own.
 pub(crate) const NATS: Program = Program { name: "nats-server", package: "nats-server" };
@@ -58,100 +63,38 @@ pub(crate) const BUILDAH: Program = Program { name: "buildah", package: "buildah
 /// Creates the Debian system that images are based on.
 pub(crate) const DEBOOTSTRAP: Program = Program { name: "debootstrap", package: "debootstrap" };
 
-/// Make sure that a program is installed.
+impl Program {
+    /// Says that the program is missing; `None` if it is installed. Also looks into `sbin`, as the tests do.
+    pub(crate) fn obstacle(&self) -> Option<String> {
+        let script = "PATH=$PATH:/usr/sbin:/sbin; command -v \"$0\"";
+        let is_installed = succeeds(Command::new("sh").args(["-c", script, self.name]));
+        (!is_installed).then(|| format!("`{}` is missing (Debian's package {})", self.name, self.package))
+    }
+}
+
+/// Require a program.
 ///
 /// # Errors
-/// If it is missing and cannot be installed; the message says what to do.
+/// If it is missing; the message names its package.
 pub(crate) fn debian(program: &Program) -> anyhow::Result<()> {
-    if is_on_path(program.name) {
-        return Ok(());
-    }
-    eprintln!("`{}` is missing; installing Debian's package {}", program.name, program.package);
-    let install = |arguments: &[&str]| {
-        // The output of apt-get is not part of the caller's result.
-        run(Command::new("apt-get")
-            .env("DEBIAN_FRONTEND", "noninteractive")
-            .args(arguments)
-            .stdout(std::io::stderr()))
-    };
-    let mut installed = install(&[
-        "install",
-        "-y",
-        "-qq",
-        "--no-install-recommends",
-        "-o",
-        "Dpkg::Use-Pty=0",
-        program.package,
-    ]);
-    if installed.is_err() {
-        installed = install(&["update", "-qq"]).and_then(|()| {
-            install(&[
-                "install",
-                "-y",
-                "-qq",
-                "--no-install-recommends",
-                "-o",
-                "Dpkg::Use-Pty=0",
-                program.package,
-            ])
-        });
-    }
-    installed
-        .with_context(|| format!("install `{}` by hand, as root or from your system", program.package))?;
-    if !is_on_path(program.name) {
-        bail!("the package {} brought no `{}`", program.package, program.name);
-    }
-    Ok(())
+    program.obstacle().map_or(Ok(()), |obstacle| Err(anyhow!(obstacle)))
 }
 
 /// Third-party Python programs: a Python environment in the target folder with the packages of
-/// `tests/requirements.txt`. Returns its folder of programs.
+/// `tests/requirements.txt`. Installs them again if that list has changed. Returns its folder of programs.
 ///
 /// # Errors
 /// When Python is missing or a package cannot be installed.
 pub(crate) fn python(repository: &Path) -> anyhow::Result<PathBuf> {
-    environment(repository, "python/tests", "tests/requirements.txt", |folder, list| {
-        run(Command::new("python3").args(["-m", "venv"]).arg(folder))
-            .context("Python 3 with venv is needed")?;
-        run(Command::new(folder.join("bin/pip"))
-            .args(["install", "--quiet", "--disable-pip-version-check", "-r"])
-            .arg(list))
-    })
-}
-
-/// Kubernetes and Helm: the packages of `tests/deployment/programs.txt`, in the target folder. Returns their folder
-/// of programs.
-///
-/// # Errors
-/// When micromamba is missing or a package cannot be installed.
-pub(crate) fn kubernetes(repository: &Path) -> anyhow::Result<PathBuf> {
-    environment(repository, "kubernetes", "tests/deployment/programs.txt", |folder, list| {
-        if !is_on_path("micromamba") {
-            bail!(
-                "`micromamba` is missing, which installs Kubernetes and Helm; see https://mamba.readthedocs.io for how to get it"
-            );
-        }
-        run(Command::new("micromamba")
-            .args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"])
-            .arg(folder)
-            .arg("--file")
-            .arg(list))
-    })
-}
-
-/// A folder in the target folder with the packages of a list. Installs them again if the list has changed. Returns
-/// its folder of programs.
-fn environment(
-    repository: &Path,
-    name: &str,
-    list: &str,
-    install: impl FnOnce(&Path, &Path) -> anyhow::Result<()>,
-) -> anyhow::Result<PathBuf> {
-    let (folder, list) = (plugins::target_dir(repository).join(name), repository.join(list));
-    let wanted = std::fs::read_to_string(&list).with_context(|| format!("cannot read {}", list.display()))?;
-    let done = folder.join("installed.txt");
-    if !std::fs::read_to_string(&done).is_ok_and(|installed| installed == wanted) {
-        install(&folder, &list)?;
+    let (folder, list) =
+        (plugins::target_dir(repository).join("python/tests"), repository.join("tests/requirements.txt"));
+    let (wanted, done) = (read(&list)?, folder.join("installed.txt"));
+    if !read(&done).is_ok_and(|installed| installed == wanted) {
+        run(Command::new("python3").args(["-m", "venv"]).arg(&folder))
+            .context("Python 3.11 or later with venv is needed (Debian's package python3-venv)")?;
+        run(Command::new(folder.join("bin/python"))
+            .args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r"])
+            .arg(list))?;
         std::fs::write(&done, wanted).context("cannot note what was installed")?;
     }
     Ok(folder.join("bin"))
@@ -172,20 +115,10 @@ pub(crate) fn typescript(repository: &Path) -> anyhow::Result<PathBuf> {
     {
         return Ok(folder);
     }
-    debian(&NPM)?;
     std::fs::create_dir_all(&folder)?;
     std::fs::write(&there, wanted)?;
     run(Command::new("npm")
-        .args(["install", "--silent", "--no-audit", "--no-fund", "--no-package-lock"])
+        .args(["install", "--silent", "--no-audit", "--no-fund", "--no-package-lock", "--cache", "cache"])
         .current_dir(&folder))?;
     Ok(folder)
-}
-
-/// Also looks into `sbin`, as the tests do.
-fn is_on_path(program: &str) -> bool {
-    Command::new("sh")
-        .args(["-c", "PATH=$PATH:/usr/sbin:/sbin; command -v \"$0\" >/dev/null", program])
-        .stdin(Stdio::null())
-        .status()
-        .is_ok_and(|status| status.success())
 }

@@ -2,7 +2,7 @@
 
 use std::ffi::OsStr;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
@@ -30,6 +30,23 @@ pub(crate) fn run(command: &mut Command) -> anyhow::Result<()> {
     let status = command.status().with_context(|| format!("cannot run `{shown}`"))?;
     ensure!(status.success(), "`{shown}` failed ({status})");
     Ok(())
+}
+
+/// Run a program to its end, and return its standard output.
+///
+/// # Errors
+/// If it cannot be started or fails.
+pub(crate) fn output(command: &mut Command) -> anyhow::Result<String> {
+    let shown = shown(command);
+    let ended = command.stderr(Stdio::inherit()).output().with_context(|| format!("cannot run `{shown}`"))?;
+    let said = String::from_utf8_lossy(&ended.stdout).into_owned();
+    ensure!(ended.status.success(), "`{shown}` failed ({})\n{said}", ended.status);
+    Ok(said)
+}
+
+/// Whether a program runs and succeeds. Its output is discarded.
+pub(crate) fn succeeds(command: &mut Command) -> bool {
+    command.output().is_ok_and(|ended| ended.status.success())
 }
 
 /// Run one part of a longer job, and print how long it took.

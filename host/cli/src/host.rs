@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use inquisitor_conductor::{Conductor, ConductorConfig};
-use inquisitor_engine::catalogue::Catalogue;
+use inquisitor_engine::catalogue::{Catalogue, PluginFiles};
 use inquisitor_engine::secrets::AllowedSecrets;
 use inquisitor_engine::{Engine, EngineConfig};
+use inquisitor_manifest::Validated;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 
 use crate::args::PluginSources;
-use crate::print;
 use crate::settings::{self, Settings};
+use crate::{print, shipped};
 
 /// Name of the only member when a command runs without a server.
 const LOCAL: &str = "local";
@@ -31,7 +32,8 @@ pub(crate) fn runtime(cache_dir: Option<&Path>, settings: &Settings) -> anyhow::
         .or_else(|| settings.cache_dir.clone())
         .unwrap_or_else(settings::default_cache_dir);
     let mut config = RuntimeConfig::new(cache.join("compiled"));
-    config.shipped_code = beside_binary("../lib/inquisitor/compiled");
+    config.shipped_code =
+        shipped::beside_binary("../lib/inquisitor/compiled").filter(|folder| folder.is_dir());
     config.memory_budget = settings.max_memory.map(|size| size.0);
     if let Some(size) = settings.max_describe_memory {
         config.describe_memory = size.0;
@@ -39,7 +41,7 @@ pub(crate) fn runtime(cache_dir: Option<&Path>, settings: &Settings) -> anyhow::
     Ok(Runtime::new(config)?)
 }
 
-/// Every plugin that manifests can use. Files that are not plugins are reported on standard error.
+/// Every plugin that manifests can use. Built-in and large plugins wait for [`load_used`]. Files that are not plugins are reported on standard error.
 ///
 /// # Errors
 /// If a file or folder from the command line cannot be used.
@@ -48,7 +50,7 @@ pub(crate) async fn catalogue(
     sources: &PluginSources,
     settings: &Settings,
 ) -> anyhow::Result<Arc<Catalogue>> {
-    let catalogue = Catalogue::load(runtime, &sources.plugin, &plugin_folders(sources, settings)).await;
+    let catalogue = Catalogue::load(runtime, &plugin_files(sources, settings)).await;
     for broken in catalogue.broken() {
         // Fail here: otherwise an installed plugin could silently take the place of the one from the command line.
         let named = |paths: &[PathBuf]| paths.iter().any(|path| broken.source.path() == Some(path));
@@ -60,9 +62,22 @@ pub(crate) async fn catalogue(
     Ok(Arc::new(catalogue))
 }
 
-/// Load the large plugins too.
-pub(crate) async fn load_large(catalogue: &Catalogue, runtime: &Runtime) {
-    compiling(&catalogue.unloaded().join(", "), catalogue.load_large(runtime)).await;
+/// Load the plugins that a manifest names and that are not loaded yet.
+pub(crate) async fn load_used(catalogue: &Catalogue, runtime: &Runtime, validated: &Validated) {
+    let instruments = || validated.parsed.manifest.iter().flat_map(|manifest| &manifest.instruments);
+    let is_used = |name: &str| instruments().any(|one| one.kind.split('@').next() == Some(name));
+    load(catalogue, runtime, is_used).await;
+}
+
+/// Load the plugins that are not loaded yet and have a name or alias that is `wanted`.
+pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl Fn(&str) -> bool) {
+    for broken in catalogue.load_built_in(runtime, &wanted).await {
+        print::note(&format!("warning: {} is left out: {}", broken.name, broken.message));
+    }
+    let large = catalogue.unloaded();
+    if large.iter().any(|name| wanted(name)) {
+        compiling(&large.join(", "), catalogue.load_large(runtime)).await;
+    }
 }
 
 /// Wait for work that may have to compile these plugins. Says so if it takes long.
@@ -78,34 +93,18 @@ pub(crate) async fn compiling<T>(plugins: &str, work: impl Future<Output = T>) -
     }
 }
 
-/// The folders of plugins: from the command line, else from the configuration, else those shipped with this binary.
-pub(crate) fn plugin_folders(sources: &PluginSources, settings: &Settings) -> Vec<PathBuf> {
-    let said = [&sources.plugin_dir, &settings.plugin_dir].into_iter().find(|folders| !folders.is_empty());
-    said.cloned().unwrap_or_else(shipped_plugins)
-}
-
-/// The path of a component, given by its file or by the name of a plugin shipped with this binary.
-pub(crate) fn component(file: &Path) -> PathBuf {
-    if file.exists() || file.components().count() != 1 {
-        return file.to_owned();
+/// Where the plugins are. The folders come from the command line, else from the configuration. The shipped plugins are used
+/// if neither names a folder, or if the list asks for them.
+pub(crate) fn plugin_files(sources: &PluginSources, settings: &Settings) -> PluginFiles {
+    let named = if sources.plugin_dir.is_empty() { &settings.plugin_dir } else { &sources.plugin_dir };
+    let mut folders: Vec<PathBuf> =
+        named.iter().filter(|folder| !shipped::is_meant_by(folder)).cloned().collect();
+    let mut built_in = &[][..];
+    if named.is_empty() || named.iter().any(|folder| shipped::is_meant_by(folder)) {
+        built_in = shipped::BUILT_IN;
+        folders.extend(shipped::folder());
     }
-    let mut named = shipped_plugins().into_iter().map(|folder| folder.join(file).with_extension("wasm"));
-    named.find(|file| file.is_file()).unwrap_or_else(|| file.to_owned())
-}
-
-/// The folder of plugins shipped with this binary: beside it, or where an installation or a build puts it.
-fn shipped_plugins() -> Vec<PathBuf> {
-    ["plugins", "../lib/inquisitor/plugins", "../plugins"]
-        .into_iter()
-        .find_map(beside_binary)
-        .into_iter()
-        .collect()
-}
-
-/// A folder relative to this binary's folder; `None` if it does not exist.
-fn beside_binary(folder: &str) -> Option<PathBuf> {
-    let folder = std::env::current_exe().ok()?.parent()?.join(folder);
-    folder.is_dir().then_some(folder)
+    PluginFiles { files: sources.plugin.clone(), built_in, folders }
 }
 
 /// An engine on a conductor of its own.

@@ -16,6 +16,7 @@ mod progress;
 mod quantity;
 mod secret;
 mod settings;
+mod shipped;
 mod table;
 
 use std::process::ExitCode;

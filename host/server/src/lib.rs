@@ -30,7 +30,8 @@ mod yielding;
 
 pub use config::{ServerConfig, TlsFiles};
 pub use error::ServerError;
+pub use inquisitor_engine::catalogue::PluginFiles;
 pub use listen::Origin;
 pub use problem::Problem;
-pub use serve::{INCOMING, Parts, PluginFiles, serve};
+pub use serve::{INCOMING, Parts, serve};
 pub use violation::{Cause, Remedy, Violation};

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
-use inquisitor_engine::catalogue::Catalogue;
+use inquisitor_engine::catalogue::{Catalogue, PluginFiles};
 use inquisitor_engine::dispatch::{DispatchConfig, Dispatcher};
 use inquisitor_engine::events::{Event, Observer};
 use inquisitor_engine::gating::PluginRecord;
@@ -80,15 +80,6 @@ pub struct Parts {
 
 /// The folder for incoming uploads, in the data directory. It is emptied when a host starts.
 pub const INCOMING: &str = "incoming";
-
-/// Where the plugins are that ship with a host.
-#[derive(Debug, Clone, Default)]
-pub struct PluginFiles {
-    /// Components that must be good: if one is not, the host stops. They take precedence over those of the folders.
-    pub files: Vec<PathBuf>,
-    /// Folders of components. One that is no good plugin is left out, and the log says so.
-    pub folders: Vec<PathBuf>,
-}
 
 /// Serve until `shutdown` is done, then stop in good order and close the conductor.
 ///
@@ -382,7 +373,7 @@ async fn load_plugins(app: &App, plugins: &PluginFiles) -> Result<()> {
             tracing::info!(loaded, of, "compiling plugins, which is done once");
         }
     };
-    app.catalogue.load_files(&app.runtime, &plugins.files, &plugins.folders, tell).await;
+    app.catalogue.load_files(&app.runtime, plugins, tell).await;
     for broken in app.catalogue.broken() {
         // A plugin that was named must not be replaced by another without notice.
         if let Some(path) = plugins.files.iter().find(|path| broken.source.path() == Some(path.as_path())) {
@@ -407,7 +398,7 @@ async fn load_missing(app: Arc<App>, plugins: PluginFiles) {
     let mut pause = RETRY_PLUGINS;
     loop {
         tokio::time::sleep(pause).await;
-        app.catalogue.load_files(&app.runtime, &plugins.files, &plugins.folders, |_, _| {}).await;
+        app.catalogue.load_files(&app.runtime, &plugins, |_, _| {}).await;
         if !lacks_plugins(&app) {
             return;
         }

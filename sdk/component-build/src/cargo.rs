@@ -1,6 +1,6 @@
 //! One run of cargo for all crates.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -93,10 +93,18 @@ fn rustflags(workspace: &Workspace, toolchain: &Toolchain) -> OsString {
     }
     if let Some(cargo_home) = cargo_home() {
         remap(&cargo_home, "cargo");
+        // Each registry or mirror has a folder with its own name.
+        let registries = cargo_home.join("registry/src").read_dir().into_iter().flatten().flatten();
+        for registry in registries.map(|entry| entry.path()).collect::<BTreeSet<_>>() {
+            remap(&registry, "crates");
+        }
     }
     if let Some(sources) = toolchain.std_sources() {
         remap(&sources, "rust");
         remap(&canonical(&sources), "rust");
+    }
+    if let Some((sources, original)) = toolchain.installed_std_sources(&workspace.root) {
+        remap(&sources, &original);
     }
     flags.join(OsString::from("\x1f").as_os_str())
 }

@@ -26,9 +26,9 @@ mod toolchain;
 use std::path::{Path, PathBuf};
 
 pub use error::Error;
-pub use python::{Python, SDK as PYTHON_SDK};
+pub use python::{PLUGIN as PYTHON_PLUGIN, Python, SDK as PYTHON_SDK};
 pub use rust::SDK as RUST_SDK;
-pub use toolchain::{SYSTEM_PACKAGES, Toolchain};
+pub use toolchain::Toolchain;
 
 /// What to build.
 #[derive(Debug, Clone, Copy)]

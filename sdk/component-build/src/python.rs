@@ -36,6 +36,11 @@ pub const SDK: &[(&str, &str)] = files!("../../python/":
     "inquisitor/testing.py"
 );
 
+/// The sources of the plugin `python`, which runs the scripts in manifests.
+pub const PLUGIN: &[(&str, &str)] = files!("../../../plugins/python/":
+    "manifest_script.py" "pyproject.toml" "requirements.txt"
+);
+
 /// The contract that components implement.
 const WIT: &[(&str, &str)] = files!("../../../wit/1.0.0/":
     "context.wit" "instrument.wit" "state.wit" "substrate.wit" "types.wit"
@@ -168,6 +173,15 @@ fn run(command: &mut Command) -> Result<(), Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_file_of_the_plugin_is_in_the_program() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../plugins/python");
+        for path in folder.read_dir().unwrap().map(|entry| entry.unwrap().path()) {
+            let is_source = path.is_file() && !path.ends_with("README.md");
+            assert!(!is_source || PLUGIN.iter().any(|(name, _)| path.ends_with(name)), "{}", path.display());
+        }
+    }
 
     #[test]
     fn every_file_of_the_sdk_is_in_the_program() {

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant, SystemTime};
 use crate::Error;
 
 /// Debian packages with a linker and a toolchain that has the sources of its standard library.
-pub const SYSTEM_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
+pub(crate) const SYSTEM_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
 
 /// How long rustup may take to download some 20 MB. Without a network it fails at once.
 const RUSTUP_TIMEOUT: Duration = Duration::from_secs(120);
@@ -60,8 +60,13 @@ impl Toolchain {
         })
     }
 
+    /// Whether the active toolchain has the target `wasm32-wasip2`. Changes nothing.
+    pub fn has_wasip2(crate_dir: &Path) -> bool {
+        sysroot(Path::new("rustc"), crate_dir).is_some_and(|active| has_target(&active))
+    }
+
     /// Find a toolchain that builds the standard library from its sources: the active one, else the system's.
-    pub fn find_with_sources(crate_dir: &Path) -> Option<Self> {
+    fn find_with_sources(crate_dir: &Path) -> Option<Self> {
         let system = Path::new("/usr/bin/rustc");
         [sysroot(Path::new("rustc"), crate_dir), sysroot(system, crate_dir)].into_iter().flatten().find_map(
             |sysroot| {
@@ -139,6 +144,19 @@ impl Toolchain {
             Self::Wasip2 => None,
             Self::BuildStd { sysroot, .. } => Some(sources(sysroot)),
         }
+    }
+
+    /// The folder of rustup's `rust-src`, and the path that the precompiled standard library has for it. If that component
+    /// is installed, the compiler writes the local path into panic messages.
+    pub(crate) fn installed_std_sources(&self, crate_dir: &Path) -> Option<(PathBuf, String)> {
+        if *self != Self::Wasip2 {
+            return None;
+        }
+        let about =
+            Command::new("rustc").arg("-vV").current_dir(crate_dir).stdin(Stdio::null()).output().ok()?;
+        let about = String::from_utf8(about.stdout).ok()?;
+        let commit = about.lines().find_map(|line| line.strip_prefix("commit-hash: "))?;
+        Some((sources(&sysroot(Path::new("rustc"), crate_dir)?), format!("/rustc/{commit}")))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The plugins for devices, in one inquiry. Some peers are third-party implementations of the protocols. Others
 //! stall, lie, close the connection in the middle of an answer, or send without end.
 //!
-//! `cargo xtask test` installs the peers. Without them the test is skipped, unless `INQUISITOR_REQUIRE_PEERS` is set.
+//! `.ci/install` and `cargo xtask test` install the peers. Without them the test is skipped, unless `INQUISITOR_REQUIRE_PEERS` is set.
 
 use std::io::{Read, Result, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

@@ -12,6 +12,7 @@ mod crash;
 mod devices;
 mod engine;
 mod examples;
+mod installed;
 mod metrics;
 mod python;
 mod run;

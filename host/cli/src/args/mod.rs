@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 pub(crate) mod client;
 pub(crate) mod context;
+pub(crate) mod example;
 pub(crate) mod ledger;
 pub(crate) mod plugin;
 pub(crate) mod remote;
@@ -16,6 +17,7 @@ use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand, V
 use backup::BackupCommand;
 use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
+use example::Example;
 use ledger::Ledger;
 use plugin::Plugin;
 use remote::Remote;
@@ -141,6 +143,7 @@ pub(crate) enum LogFormat {
 pub(crate) enum Command {
     Run(Run),
     Validate(Validate),
+    Example(Example),
     /// Print the JSON Schema of manifests.
     Schema,
     Serve(Box<Serve>),
@@ -176,6 +179,13 @@ pub(crate) enum Command {
         /// The shell.
         shell: clap_complete::Shell,
     },
+    /// Write the manual pages, one for each command.
+    #[command(after_help = "Example:\n  inquisitor man ~/.local/share/man/man1")]
+    Man {
+        /// The folder to write to.
+        #[arg(value_hint = ValueHint::DirPath)]
+        dir: PathBuf,
+    },
 }
 
 /// Where plugins and compiled code lie.
@@ -185,7 +195,7 @@ pub(crate) struct PluginSources {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) plugin: Vec<PathBuf>,
 
-    /// A folder of components. Repeatable. [default: the plugins that came with this binary]
+    /// A folder of components, or `@shipped` for the plugins that came with this binary. Repeatable. [default: @shipped]
     #[arg(long, value_name = "DIR", env = "INQUISITOR_PLUGIN_DIR", value_delimiter = ':', value_hint = ValueHint::DirPath)]
     pub(crate) plugin_dir: Vec<PathBuf>,
 

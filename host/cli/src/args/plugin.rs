@@ -11,6 +11,7 @@ use super::PluginSources;
 pub(crate) enum Plugin {
     New(PluginNew),
     Build(PluginBuild),
+    Install(PluginInstall),
     Check(PluginCheck),
     Compile(PluginCompile),
     Inspect(PluginInspect),
@@ -105,6 +106,31 @@ pub(crate) struct PluginBuild {
     /// Where to write the component. [default: target/NAME.wasm in the instrument's folder]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,
+}
+
+/// Build and install a plugin that is too large to be part of this binary.
+///
+/// Needs Python 3.11 or later with venv, and downloads packages with pip. It takes a few minutes. Run it again after an upgrade to
+/// get the new version of the plugin.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  inquisitor plugin install python")]
+pub(crate) struct PluginInstall {
+    /// The plugin.
+    #[arg(value_enum)]
+    pub(crate) name: Installable,
+    /// The folder to install it in. [default: the folder of shipped plugins, usually ../lib/inquisitor/plugins beside this binary]
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) dir: Option<PathBuf>,
+    /// Where compiled code is kept between runs.
+    #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) cache_dir: Option<PathBuf>,
+}
+
+/// A plugin whose sources are part of this binary.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Installable {
+    /// Runs Python scripts that stand in a manifest.
+    Python,
 }
 
 /// Say whether a file is a component that this host runs, and if not, what is missing.

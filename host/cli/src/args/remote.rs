@@ -45,15 +45,18 @@ pub(crate) struct Remote {
 }
 
 /// Commands that ask no host. Includes their subcommands.
-const ASK_NOBODY: [&[&str]; 14] = [
+const ASK_NOBODY: &[&[&str]] = &[
     &["run"],
     &["validate"],
     &["schema"],
     &["serve"],
     &["completions"],
+    &["example"],
+    &["man"],
     &["context"],
     &["plugin", "new"],
     &["plugin", "build"],
+    &["plugin", "install"],
     &["plugin", "check"],
     &["plugin", "inspect"],
     &["plugin", "call"],
@@ -64,7 +67,7 @@ const ASK_NOBODY: [&[&str]; 14] = [
 
 /// Hide the connection options in the help of commands that ask no host.
 pub(crate) fn hidden_where_nobody_is_asked(command: Command) -> Command {
-    ASK_NOBODY.into_iter().fold(command, hidden_below)
+    ASK_NOBODY.iter().copied().fold(command, hidden_below)
 }
 
 fn hidden_below(command: Command, path: &[&str]) -> Command {

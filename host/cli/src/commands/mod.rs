@@ -3,9 +3,11 @@
 mod backup;
 mod completions;
 mod context;
+mod example;
 mod inquiry;
 mod key;
 mod ledger;
+mod man;
 mod plugin;
 mod policy;
 mod raft;
@@ -36,6 +38,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
     match &cli.command {
         Command::Run(run) => block_on(run::run(global, settings, run))?,
         Command::Validate(validate) => block_on(validate::run(global, settings, validate))?,
+        Command::Example(args) => example::run(global, args),
         Command::Schema => schema::run(),
         Command::Plugin(plugin) => plugin::run(global, settings, remote, plugin),
         Command::Ledger(ledger) => ledger::run(global, settings, remote, ledger),
@@ -50,6 +53,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Backup(command) => backup::run(global, settings, remote, command),
         Command::Context(command) => context::run(global, settings, command),
         Command::Completions { shell } => completions::run(*shell),
+        Command::Man { dir } => man::run(dir),
     }
 }
 

@@ -81,7 +81,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Validate) -
 pub(crate) async fn checked(runtime: &Runtime, catalogue: &Catalogue, manifest: &input::Text) -> Validated {
     let mut validated = validate(&manifest.name, &manifest.text, catalogue);
     if validated.diagnostics.has(Code::PluginNotLoaded) {
-        host::load_large(catalogue, runtime).await;
+        host::load_used(catalogue, runtime, &validated).await;
         validated = validate(&manifest.name, &manifest.text, catalogue);
     }
     catalogue.check_scripts(runtime, DEFAULT_TENANT, validated).await

@@ -4,12 +4,14 @@
 //! Uploaded plugins come and go while the host runs. Running inquiries do not notice: they use the digests that they were
 //! planned with, whose components are blobs.
 //!
-//! `plugins.rs` is the set at one moment, `view.rs` what one tenant sees of it, `files.rs` reads components, and `scripts.rs`
-//! checks scripts before they run.
+//! `plugins.rs` is the set at one moment, `view.rs` what one tenant sees of it, `files.rs` reads components, `built_in.rs`
+//! describes those inside the program, `shipped.rs` loads both kinds, and `scripts.rs` checks scripts before they run.
 
+mod built_in;
 mod files;
 mod plugins;
 mod scripts;
+mod shipped;
 mod view;
 
 use std::collections::{BTreeSet, HashMap};
@@ -27,8 +29,11 @@ use crate::journal::Journal;
 use crate::text::bounded;
 
 use self::plugins::{Plugins, UploadKey};
+use self::shipped::{BuiltIns, load_built_in, load_file};
 
+pub use self::built_in::BuiltIn;
 pub use self::files::{MAX_COMPONENT_BYTES, read_component};
+pub use self::shipped::PluginFiles;
 pub use self::view::View;
 
 /// Most components that are taken from folders; the rest are left out with an error that says so.
@@ -37,10 +42,6 @@ pub const MAX_COMPONENTS: usize = 1000;
 /// Most plugins of running inquiries that are kept beside the installed ones. When there are more, all are dropped, and
 /// loaded again from compiled code.
 const MAX_PLANNED: usize = 64;
-
-/// Components of a folder with at least this many bytes are not loaded at start, but when somebody asks for them. They are
-/// interpreters, which take a tenth of a second to load and more than a minute to compile.
-const LARGE_COMPONENT: u64 = 8 << 20;
 
 /// Uploaded plugins that are loaded at once. What takes time is reading compiled code; compiling has a bound of its own in
 /// the runtime.
@@ -60,6 +61,8 @@ pub struct Installed {
 /// Where a plugin came from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
+    /// It is part of the program.
+    BuiltIn(&'static BuiltIn),
     /// A file of this host.
     File(PathBuf),
     /// Somebody uploaded it; its component is a blob.
@@ -89,16 +92,22 @@ impl Source {
     fn nearness(&self) -> u8 {
         match self {
             Self::File(_) => 0,
-            Self::Uploaded { tenant: None, .. } => 1,
-            Self::Uploaded { tenant: Some(_), .. } => 2,
+            Self::BuiltIn(_) => 1,
+            Self::Uploaded { tenant: None, .. } => 2,
+            Self::Uploaded { tenant: Some(_), .. } => 3,
         }
     }
 
-    /// The file that it came from; `None` for an upload.
+    /// Whether it comes with the host, as opposed to an upload.
+    pub fn is_shipped(&self) -> bool {
+        !matches!(self, Self::Uploaded { .. })
+    }
+
+    /// The file that it came from, if any.
     pub fn path(&self) -> Option<&Path> {
         match self {
             Self::File(path) => Some(path),
-            Self::Uploaded { .. } => None,
+            Self::BuiltIn(_) | Self::Uploaded { .. } => None,
         }
     }
 }
@@ -106,6 +115,7 @@ impl Source {
 impl fmt::Display for Source {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::BuiltIn(_) => write!(formatter, "built in"),
             Self::File(path) => write!(formatter, "{}", path.display()),
             Self::Uploaded { tenant: None, .. } => write!(formatter, "uploaded for everybody"),
             Self::Uploaded { tenant: Some(tenant), .. } => write!(formatter, "uploaded by {tenant}"),
@@ -116,7 +126,7 @@ impl fmt::Display for Source {
 /// Something that should be a plugin and is none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Broken {
-    /// What it is: the path of a file, or name, version and digest of an upload.
+    /// What it is: the path of a file, the name of a built-in plugin, or name, version and digest of an upload.
     pub name: String,
     /// Where it came from.
     pub source: Source,
@@ -151,60 +161,39 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    /// A catalogue of the files' plugins: see [`Catalogue::load_files`].
-    pub async fn load(runtime: &Runtime, files: &[PathBuf], folders: &[PathBuf]) -> Self {
-        let catalogue = Self::default();
-        catalogue.load_files(runtime, files, folders, |_, _| {}).await;
-        catalogue
+    /// A catalogue for one command. It is like [`Catalogue::load_files`], but a built-in plugin is not compiled until
+    /// [`Catalogue::load_built_in`] asks for it.
+    pub async fn load(runtime: &Runtime, sources: &PluginFiles) -> Self {
+        Self::from(shipped::load(runtime, sources, BuiltIns::Later, |_, _| {}).await)
     }
 
-    /// Load the named files, then every `*.wasm` of the folders in order of name, except large ones (see
-    /// [`Catalogue::load_large`]). A plugin from a named file replaces those of the same name in the folders. Never fails: files
-    /// that cannot be loaded are in [`Catalogue::broken`]. The plugins appear all at once, at the end.
+    /// Load the named files, the built-in plugins, then every `*.wasm` of the folders in order of name, except large ones (see
+    /// [`Catalogue::load_large`]). Never fails: plugins that cannot be loaded are in [`Catalogue::broken`]. The plugins appear
+    /// all at once, at the end.
     ///
     /// `tell` is called before each one with how many are done, and how many there are: compiling may take long.
-    pub async fn load_files(
-        &self,
-        runtime: &Runtime,
-        files: &[PathBuf],
-        folders: &[PathBuf],
-        tell: impl Fn(usize, usize),
-    ) {
-        let mut plugins = Plugins::default();
-        let mut paths = Vec::new();
-        for folder in folders {
-            match files::components(folder) {
-                Ok(found) => paths.extend(found),
-                Err(message) => plugins.broken.push(Broken::file(folder.clone(), message)),
-            }
-        }
-        if paths.len() > MAX_COMPONENTS {
-            for path in paths.drain(MAX_COMPONENTS..) {
-                let message = format!("left out: a host loads at most {MAX_COMPONENTS} plugins at start");
-                plugins.broken.push(Broken::file(path, message));
-            }
-        }
-        let is_large = |path: &mut PathBuf| path.metadata().is_ok_and(|about| about.len() >= LARGE_COMPONENT);
-        plugins.unloaded = paths.extract_if(.., is_large).collect();
-        let of = files.len() + paths.len();
-        for (done, path) in files.iter().enumerate() {
-            tell(done, of);
-            match load_file(runtime, path).await {
-                Ok(plugin) => plugins.add_file(plugin, Source::File(path.clone())),
-                Err(broken) => plugins.broken.push(broken),
-            }
-        }
-        let named = plugins.clone();
-        for (done, path) in paths.into_iter().enumerate() {
-            tell(files.len() + done, of);
-            match load_file(runtime, &path).await {
-                Ok(plugin) if named.has_file_named(&plugin.description().name) => {}
-                Ok(plugin) => plugins.add_file(plugin, Source::File(path)),
-                Err(broken) => plugins.broken.push(broken),
-            }
-        }
-        tell(of, of);
+    pub async fn load_files(&self, runtime: &Runtime, sources: &PluginFiles, tell: impl Fn(usize, usize)) {
+        let plugins = shipped::load(runtime, sources, BuiltIns::Now, tell).await;
         self.change(|current| current.replace_files(plugins));
+    }
+
+    /// Load the built-in plugins that are not loaded yet and have a name or alias that is `wanted`. Returns those that failed.
+    pub async fn load_built_in(&self, runtime: &Runtime, wanted: impl Fn(&str) -> bool) -> Vec<Broken> {
+        let now = self.now();
+        let needed = now.deferred.iter().filter(|built_in| built_in.names().any(&wanted));
+        let loading =
+            needed.map(|&built_in| async move { (built_in, load_built_in(runtime, built_in).await) });
+        let mut failed = Vec::new();
+        for (built_in, loaded) in futures::future::join_all(loading).await {
+            self.change(|plugins| {
+                plugins.deferred.retain(|deferred| deferred.name != built_in.name);
+                match loaded {
+                    Ok(plugin) => plugins.add_file(plugin, Source::BuiltIn(built_in)),
+                    Err(broken) => failed.push(broken),
+                }
+            });
+        }
+        failed
     }
 
     /// Load the large components of the folders, unless that is done. A plugin is left out if a file has already brought one of
@@ -324,15 +313,17 @@ impl Catalogue {
         broken
     }
 
-    /// The bytes of a component that came from a file, checked against the digest: the file may have been replaced since.
+    /// The bytes of a shipped component. A file is checked against the digest, because it may have been replaced since.
     /// `None` for other components: they are already blobs.
     ///
     /// # Errors
     /// A sentence that says which file cannot be read or has changed.
     pub(crate) fn component(&self, digest: &str) -> Result<Option<Vec<u8>>, String> {
         let plugins = self.now();
-        let Some(path) = plugins.by_digest(digest).and_then(|installed| installed.source.path()) else {
-            return Ok(None);
+        let path = match plugins.by_digest(digest).map(|installed| &installed.source) {
+            Some(Source::File(path)) => path,
+            Some(Source::BuiltIn(built_in)) => return Ok(Some(built_in.bytes.to_vec())),
+            Some(Source::Uploaded { .. }) | None => return Ok(None),
         };
         let bytes = read_component(path)?;
         if inquisitor_manifest::digest(&bytes) != digest {
@@ -398,15 +389,6 @@ impl inquisitor_manifest::Catalogue for Catalogue {
     fn check_parameters(&self, manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
         self.visible_to(DEFAULT_TENANT).check_parameters(manifest)
     }
-}
-
-async fn load_file(runtime: &Runtime, path: &Path) -> Result<Plugin, Broken> {
-    let broken = |message| Broken::file(path.to_owned(), message);
-    let bytes = read_component(path).map_err(broken)?;
-    runtime.load(&bytes).await.map_err(|error| Broken {
-        of_host: error.is_of_host(),
-        ..Broken::file(path.to_owned(), bounded(error.to_string()))
-    })
 }
 
 async fn load_blob(runtime: &Runtime, journal: &dyn Journal, digest: &str) -> Result<Plugin, String> {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use inquisitor_manifest::{PluginInfo, Quantity, WantedCapability};
 use inquisitor_runtime::{Capability, Description, Plugin};
 
-use super::{Broken, Installed, Source};
+use super::{Broken, BuiltIn, Installed, Source};
 use crate::gating::PluginRecord;
 
 /// An upload is known by its digest and by who has it: two tenants may upload the same bytes.
@@ -22,6 +22,8 @@ pub(super) struct Plugins {
     pub(super) broken: Vec<Broken>,
     /// Large components that nobody has asked for.
     pub(super) unloaded: Vec<PathBuf>,
+    /// Built-in plugins that nobody has asked for.
+    pub(super) deferred: Vec<&'static BuiltIn>,
     uploads: BTreeMap<UploadKey, Installed>,
     /// Names and aliases.
     called: HashMap<String, Vec<Installed>>,
@@ -62,11 +64,17 @@ impl Plugins {
         self.files = other.files;
         self.broken = other.broken;
         self.unloaded = other.unloaded;
+        self.deferred = other.deferred;
     }
 
     /// Names of the plugins in `unloaded`: their files are named after them.
     pub(super) fn unloaded_names(&self) -> impl Iterator<Item = &str> {
         self.unloaded.iter().filter_map(|path| path.file_stem()?.to_str())
+    }
+
+    /// Names and aliases of the plugins in `deferred`.
+    pub(super) fn deferred_names(&self) -> impl Iterator<Item = &str> {
+        self.deferred.iter().flat_map(|built_in| built_in.names()).map(|name| -> &str { name })
     }
 
     pub(super) fn has_file_named(&self, name: &str) -> bool {

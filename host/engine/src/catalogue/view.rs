@@ -14,10 +14,10 @@ use super::{Installed, Source};
 /// A snapshot of the plugins that somebody may name in a manifest. Cheap to clone.
 ///
 /// Of components with the same name and version, the nearest hides the others: the tenant's own upload comes first, then one
-/// that everybody has, then a file of the host. A hidden one can still be named by its digest. If a manifest names no version,
+/// that everybody has, then a built-in plugin, then a file of the host. A hidden one can still be named by its digest. If a manifest names no version,
 /// the newest wins, however near it is.
 ///
-/// There is one exception: if the host has a file of a plugin, a manifest must name the version or digest to get an upload that
+/// There is one exception: if a plugin ships with the host, a manifest must name the version or digest to get an upload that
 /// everybody has. So only the operator decides what such a plugin means without a version.
 #[derive(Clone)]
 pub struct View {
@@ -50,7 +50,8 @@ impl View {
 
     fn sees(&self, source: &Source) -> bool {
         match (source, &self.viewer) {
-            (Source::File(_) | Source::Uploaded { tenant: None, .. }, _) | (_, Viewer::Everybody) => true,
+            (Source::BuiltIn(_) | Source::File(_) | Source::Uploaded { tenant: None, .. }, _)
+            | (_, Viewer::Everybody) => true,
             (Source::Uploaded { tenant: Some(owner), .. }, Viewer::Tenant(tenant)) => owner == tenant,
         }
     }
@@ -59,7 +60,7 @@ impl View {
     fn candidates(&self, reference: &PluginReference) -> Vec<Arc<PluginInfo>> {
         let mut found: Vec<&Installed> =
             self.plugins.called(&reference.name).filter(|installed| self.sees(&installed.source)).collect();
-        let is_shipped = found.iter().any(|one| matches!(one.source, Source::File(_)));
+        let is_shipped = found.iter().any(|one| one.source.is_shipped());
         if is_shipped && reference.selector == Selector::Newest {
             found.retain(|one| !matches!(one.source, Source::Uploaded { tenant: None, .. }));
         }
@@ -80,13 +81,16 @@ impl inquisitor_manifest::Catalogue for View {
     fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
         let candidates = self.candidates(reference);
         let name = &reference.name;
-        if !candidates.is_empty() {
+        if self.plugins.deferred_names().any(|deferred| deferred == name) {
+            Err(ResolveError::NotLoaded { name: name.clone() })
+        } else if !candidates.is_empty() {
             resolve_among(&candidates, reference)
         } else if self.plugins.unloaded_names().any(|unloaded| unloaded == name) {
             Err(ResolveError::NotLoaded { name: name.clone() })
         } else {
             let installed = self.installed().map(|installed| &*installed.info);
-            Err(ResolveError::not_installed(name, installed, self.plugins.unloaded_names()))
+            let others = self.plugins.unloaded_names().chain(self.plugins.deferred_names());
+            Err(ResolveError::not_installed(name, installed, others))
         }
     }
 

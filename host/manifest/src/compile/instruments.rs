@@ -48,6 +48,10 @@ impl<'a> Compiler<'a> {
 
     fn unresolved(&mut self, at: Option<At<'a>>, index: usize, error: &ResolveError) {
         let (code, mut help) = match error {
+            ResolveError::NotInstalled { name, .. } if name == "python" => (
+                Code::PluginNotInstalled,
+                "run `inquisitor plugin install python` on the machine that runs the inquiry".to_owned(),
+            ),
             ResolveError::NotInstalled { nearest, .. } if nearest.is_empty() => {
                 (Code::PluginNotInstalled, "install the plugin, or name one that is installed".to_owned())
             }

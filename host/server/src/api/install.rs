@@ -199,9 +199,7 @@ impl Installation {
         let description = plugin.description();
         let taken = app.plugins()?.installed().into_iter().find(|one| {
             let other = one.plugin.description();
-            matches!(one.source, Source::File(_))
-                && other.name == description.name
-                && other.version == description.version
+            one.source.is_shipped() && other.name == description.name && other.version == description.version
         });
         if let Some(taken) = taken {
             return Err(Problem::conflict(format!(
@@ -283,7 +281,7 @@ fn there(app: &App, digest: &str, tenant: Option<&str>) -> Option<Installed> {
     app.catalogue.installed().into_iter().find(|one| {
         one.plugin.digest() == digest
             && match &one.source {
-                Source::File(_) => true,
+                Source::BuiltIn(_) | Source::File(_) => true,
                 Source::Uploaded { tenant: owner, .. } => owner.as_deref() == tenant,
             }
     })

@@ -137,7 +137,7 @@ impl Setup {
         Parts {
             conductor: Arc::new(conductor),
             runtime,
-            plugins: PluginFiles { files, folders: self.folders.clone() },
+            plugins: PluginFiles { files, built_in: &[], folders: self.folders.clone() },
             engine: EngineConfig::new("test"),
             data_dir,
             on_listening: None,

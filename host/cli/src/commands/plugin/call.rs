@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use inquisitor_engine::catalogue::{Catalogue, read_component};
+use inquisitor_engine::catalogue::Catalogue;
 use inquisitor_engine::confine::open_grant;
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
 use inquisitor_manifest::Severity;
@@ -25,7 +25,7 @@ use crate::args::Global;
 use crate::args::plugin::PluginCall;
 use crate::progress::log_line;
 use crate::settings::Settings;
-use crate::{exit, host, input, print};
+use crate::{exit, host, input, print, shipped};
 
 /// Readings shown in text; `--output json` has all of them.
 const MAX_SHOWN: usize = 20;
@@ -46,7 +46,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
     // The plugin `python` runs scripts.
     let is_script = args.file.extension().is_some_and(|ending| ending == "py");
     let component = if is_script { Path::new("python") } else { &args.file };
-    let bytes = read_component(&host::component(component)).map_err(anyhow::Error::msg)?;
+    let bytes = shipped::component(component)?;
     let mut parameters = input::parameters("--params", &args.params)?;
     if is_script {
         let script = std::fs::read_to_string(&args.file).with_context(|| args.file.display().to_string())?;

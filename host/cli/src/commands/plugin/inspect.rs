@@ -3,14 +3,13 @@
 use std::fmt::Write as _;
 use std::process::ExitCode;
 
-use inquisitor_engine::catalogue::read_component;
 use inquisitor_runtime::{Capability, Description};
 use serde::Serialize;
 
 use crate::args::Global;
 use crate::args::plugin::PluginInspect;
 use crate::settings::Settings;
-use crate::{host, print};
+use crate::{host, print, shipped};
 
 #[derive(Serialize)]
 struct Document<'a> {
@@ -25,7 +24,7 @@ pub(crate) async fn run(
     settings: &Settings,
     args: &PluginInspect,
 ) -> anyhow::Result<ExitCode> {
-    let bytes = read_component(&host::component(&args.file)).map_err(anyhow::Error::msg)?;
+    let bytes = shipped::component(&args.file)?;
     let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
     let plugin = runtime.load(&bytes).await?;
     let document =

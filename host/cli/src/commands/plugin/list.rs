@@ -23,7 +23,7 @@ struct Row<'a> {
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginList) -> anyhow::Result<ExitCode> {
     let runtime = host::runtime(args.sources.cache_dir.as_deref(), settings)?;
     let catalogue = host::catalogue(&runtime, &args.sources, settings).await?;
-    host::load_large(&catalogue, &runtime).await;
+    host::load(&catalogue, &runtime, |_| true).await;
     let installed = catalogue.installed();
     let rows: Vec<Row<'_>> = installed
         .iter()

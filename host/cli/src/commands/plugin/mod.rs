@@ -5,6 +5,7 @@ mod call;
 mod check;
 mod compile;
 mod inspect;
+mod install;
 mod list;
 mod new;
 mod push;
@@ -26,6 +27,7 @@ pub(crate) fn run(
     match command {
         Plugin::New(args) => new::run(global, args),
         Plugin::Build(args) => build::run(global, args),
+        Plugin::Install(args) => block_on(install::run(global, settings, args))?,
         Plugin::Check(args) => block_on(check::run(global, settings, args))?,
         Plugin::Compile(args) => compile::run(args),
         Plugin::Inspect(args) => block_on(inspect::run(global, settings, args))?,

@@ -131,14 +131,13 @@ async fn parts(
 
 /// Where the plugins are. They are loaded only after the host listens, so obvious mistakes are reported here.
 fn plugins(sources: &PluginSources, effective: &Settings) -> anyhow::Result<PluginFiles> {
-    let files = sources.plugin.clone();
-    if let Some(missing) = files.iter().find(|path| !path.exists()) {
+    if let Some(missing) = sources.plugin.iter().find(|path| !path.exists()) {
         anyhow::bail!("cannot use {} for plugins: there is no such file", missing.display());
     }
-    for folder in &sources.plugin_dir {
+    for folder in sources.plugin_dir.iter().filter(|folder| !crate::shipped::is_meant_by(folder)) {
         std::fs::read_dir(folder).with_context(|| format!("cannot use {} for plugins", folder.display()))?;
     }
-    Ok(PluginFiles { files, folders: host::plugin_folders(sources, effective) })
+    Ok(host::plugin_files(sources, effective))
 }
 
 fn print_config(global: &Global, effective: &Settings) -> anyhow::Result<()> {

@@ -302,7 +302,7 @@ fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
     let manifest =
         validated.parsed.manifest.as_ref().filter(|_| validated.diagnostics.has(Code::PluginNotInstalled))?;
     app.catalogue.broken().iter().filter(|broken| broken.of_host).find_map(|broken| {
-        let name = broken.source.path()?.file_stem()?.to_str()?;
+        let name = broken.source.path().map_or(Some(broken.name.as_str()), |path| path.file_stem()?.to_str())?;
         manifest.instruments.iter().any(|one| one.kind.split('@').next() == Some(name)).then(|| {
             format!(
                 "this host could not load its plugin `{name}`: {}. Its operator can compile it ahead, as `inquisitor plugin compile \

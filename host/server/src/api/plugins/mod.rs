@@ -112,7 +112,7 @@ fn scope(app: &App, principal: &Principal, asked: Option<String>) -> Result<Opti
 
 fn is_visible(installed: &Installed, sees: Option<&str>) -> bool {
     match &installed.source {
-        Source::File(_) | Source::Uploaded { tenant: None, .. } => true,
+        Source::BuiltIn(_) | Source::File(_) | Source::Uploaded { tenant: None, .. } => true,
         Source::Uploaded { tenant: Some(owner), .. } => sees.is_none_or(|sees| sees == owner),
     }
 }
@@ -128,7 +128,7 @@ type Position = (String, String, String, Option<String>);
 fn position(installed: &Installed) -> Position {
     let description = installed.plugin.description();
     let tenant = match &installed.source {
-        Source::File(_) => None,
+        Source::BuiltIn(_) | Source::File(_) => None,
         Source::Uploaded { tenant, .. } => tenant.clone(),
     };
     (description.name.clone(), description.version.clone(), installed.plugin.digest().to_owned(), tenant)
@@ -260,6 +260,7 @@ async fn component(
     let turn = app.large.turn(principal.sees()).await?;
     let bytes = match installed.source {
         Source::Uploaded { .. } => app.conductor.blob(&digest).await?,
+        Source::BuiltIn(built_in) => built_in.bytes.to_vec(),
         Source::File(path) => {
             let expected = digest.clone();
             let read = off_thread(move || {

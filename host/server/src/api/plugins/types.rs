@@ -86,6 +86,9 @@ impl Plugin {
     pub(crate) fn of(installed: &Installed) -> Self {
         let description = installed.plugin.description();
         let (source, tenant, size, uploaded, by) = match &installed.source {
+            Source::BuiltIn(built_in) => {
+                (PluginSource::Shipped, None, Some(built_in.bytes.len() as u64), None, None)
+            }
             Source::File(path) => {
                 let size = std::fs::metadata(path).ok().map(|metadata| metadata.len());
                 (PluginSource::Shipped, None, size, None, None)

@@ -1,0 +1,170 @@
+//! `inquisitor example`: lists the examples inside this binary, or writes one into a folder.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, bail};
+use serde::Serialize;
+use serde_json::json;
+
+use crate::args::{self, Global};
+use crate::print;
+use crate::table::Table;
+
+#[derive(Serialize)]
+struct Example {
+    name: &'static str,
+    summary: &'static str,
+    /// Runs the example, in its folder.
+    command: &'static str,
+    /// Names and contents.
+    #[serde(skip)]
+    files: &'static [(&'static str, &'static str)],
+}
+
+macro_rules! example {
+    ($name:literal, $summary:literal, $command:expr, [$($file:literal),*]) => {
+        example!($name, $summary, $command, all: "README.md", "inquiry.yaml" $(, $file)*)
+    };
+    ($name:literal, $summary:literal, $command:expr, all: $($file:literal),+) => {
+        Example {
+            name: $name,
+            summary: $summary,
+            command: $command,
+            files: &[$(($file, include_str!(concat!("../../../../examples/", $name, "/", $file)))),+],
+        }
+    };
+}
+
+const RUN: &str = "inquisitor run inquiry.yaml";
+
+/// The simplest comes first.
+const EXAMPLES: &[Example] = &[
+    example!("hello-world", "The smallest inquiry", RUN, []),
+    example!(
+        "cold-chain",
+        "Did a shipment with four loggers stay between 2 and 8 °C?",
+        RUN,
+        ["make_data.py", "shipment.csv", "warmed.csv", "warmed.yaml"]
+    ),
+    example!("silicon-resistivity", "Do five probes agree on one wafer?", RUN, ["SiRstv.dat", "wafer.csv"]),
+    example!("calibrated-balance", "A density and its uncertainty budget", RUN, ["fillings.csv"]),
+    example!(
+        "bench-supply",
+        "Three voltmeters over SCPI, one of them faulty",
+        "python3 meters.py inquisitor run inquiry.yaml",
+        ["meters.py"]
+    ),
+    example!(
+        "tank",
+        "One water level over Modbus, MQTT and HTTP",
+        "python3 tank.py inquisitor run inquiry.yaml",
+        ["tank.py"]
+    ),
+    example!("cold-room", "A room that a host watches continuously", RUN, []),
+    example!(
+        "telegraf",
+        "Measurements that Telegraf pushes to a host",
+        "./run.sh",
+        ["push.py", "run.sh", "telegraf.conf"]
+    ),
+];
+
+pub(crate) fn run(global: &Global, args: &args::example::Example) -> anyhow::Result<ExitCode> {
+    let Some(name) = &args.name else {
+        print::result(global.output, &EXAMPLES, || {
+            let mut table = Table::new(&["name", "summary"]);
+            for example in EXAMPLES {
+                table.row([example.name, example.summary]);
+            }
+            Ok(format!(
+                "{}\n\n`inquisitor example NAME` writes one into a folder.",
+                table.text("").trim_end()
+            ))
+        })?;
+        return Ok(ExitCode::SUCCESS);
+    };
+    let Some(example) = EXAMPLES.iter().find(|example| example.name == name) else {
+        let names: Vec<&str> = EXAMPLES.iter().map(|example| example.name).collect();
+        bail!("there is no example `{name}`; the examples are {}", names.join(", "));
+    };
+    let folder = args.dir.as_deref().unwrap_or(Path::new(example.name));
+    write(example, folder)?;
+    let path = folder.display().to_string();
+    let document = json!({ "name": example.name, "path": path, "command": example.command });
+    print::result(global.output, &document, || {
+        Ok(format!(
+            "wrote {path}; its README.md explains it\n\nNext:\n  cd {}\n  {}",
+            quoted(&path),
+            example.command
+        ))
+    })?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Write all files of the example. Writes nothing if one of them exists.
+fn write(example: &Example, folder: &Path) -> anyhow::Result<()> {
+    let mut paths = example.files.iter().map(|(name, _)| folder.join(name));
+    if let Some(existing) = paths.find(|path| path.symlink_metadata().is_ok()) {
+        bail!(
+            "{} exists already, so nothing was written; name another folder: inquisitor example {} DIR",
+            existing.display(),
+            example.name
+        );
+    }
+    std::fs::create_dir_all(folder)
+        .with_context(|| format!("cannot make the folder {}", folder.display()))?;
+    for (name, text) in example.files {
+        let path = folder.join(name);
+        // Links that leave the example's folder point into the repository.
+        let text = text.replace("](../../", concat!("](", env!("CARGO_PKG_REPOSITORY"), "/blob/main/"));
+        let mode = if text.starts_with("#!") { 0o777 } else { 0o666 };
+        let file = File::options().write(true).create_new(true).mode(mode).open(&path);
+        file.and_then(|mut file| file.write_all(text.as_bytes()))
+            .with_context(|| format!("cannot write {}", path.display()))?;
+    }
+    Ok(())
+}
+
+/// A path as one word of a shell command.
+fn quoted(path: &str) -> String {
+    if path.chars().all(|one| one.is_alphanumeric() || "/._-".contains(one)) {
+        path.to_owned()
+    } else {
+        format!("'{}'", path.replace('\'', r"'\''"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn every_file_of_the_examples_is_in_the_program_except_what_tests_expect() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
+        let entries = |folder: &Path| folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
+        let there: BTreeSet<_> = entries(&root)
+            .filter(|path| path.is_dir())
+            .flat_map(|folder| entries(&folder))
+            .filter(|path| {
+                path.is_file() && !path.file_name().unwrap().to_str().unwrap().starts_with("expected")
+            })
+            .collect();
+        let paths = |example: &Example| {
+            let folder = root.join(example.name);
+            example.files.iter().map(move |(name, _)| folder.join(name))
+        };
+        assert_eq!(there, EXAMPLES.iter().flat_map(paths).collect());
+    }
+
+    #[test]
+    fn a_folder_with_spaces_or_quotes_is_one_word() {
+        assert_eq!(quoted("a/cold-chain"), "a/cold-chain");
+        assert_eq!(quoted("Bo's files"), r"'Bo'\''s files'");
+    }
+}

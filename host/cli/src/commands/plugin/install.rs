@@ -1,0 +1,52 @@
+//! `inquisitor plugin install`: builds a plugin from the sources in this binary, and puts it where the binary finds it.
+
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use inquisitor_component_build::{PYTHON_PLUGIN, Python, write_if_changed};
+use inquisitor_engine::catalogue::read_component;
+use serde_json::json;
+
+use crate::args::Global;
+use crate::args::plugin::{Installable, PluginInstall};
+use crate::settings::Settings;
+use crate::{host, print, shipped};
+
+pub(crate) async fn run(
+    global: &Global,
+    settings: &Settings,
+    args: &PluginInstall,
+) -> anyhow::Result<ExitCode> {
+    let (name, sources) = match args.name {
+        Installable::Python => ("python", PYTHON_PLUGIN),
+    };
+    let folder = args.dir.clone().or_else(shipped::folder_to_install_in);
+    let folder = folder.context("cannot find the folder of this binary; name a folder with --dir")?;
+    let file = folder.join(name).with_extension("wasm");
+    // Fail before the build, which takes minutes.
+    std::fs::create_dir_all(&folder).and_then(|()| tempfile::tempfile_in(&folder)).with_context(|| {
+        format!(
+            "cannot write to {}; run this command as the owner of that folder, or install with `--dir DIR` and run with \
+             `--plugin-dir @shipped:DIR`",
+            folder.display()
+        )
+    })?;
+    let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
+
+    print::note(&format!("building {name}; this downloads packages with pip and takes a minute"));
+    let work = tempfile::tempdir().context("cannot make a temporary folder")?;
+    let (project, built) = (work.path().join(name), work.path().join("built.wasm"));
+    for (path, text) in sources {
+        write_if_changed(&project.join(path), text.as_bytes())?;
+    }
+    Python::prepare(work.path())?.build(&project, &built)?;
+    let bytes = read_component(&built).map_err(anyhow::Error::msg)?;
+    // Loading checks the component before it replaces an installed one, and fills the cache for the first run.
+    let plugin = host::compiling(name, runtime.load(&bytes)).await?;
+    write_if_changed(&file, &bytes)?;
+
+    let (path, version) = (file.display().to_string(), &plugin.description().version);
+    let document = json!({ "name": name, "version": version, "digest": plugin.digest(), "path": path });
+    print::result(global.output, &document, || Ok(format!("installed {name} {version} as {path}")))?;
+    Ok(ExitCode::SUCCESS)
+}

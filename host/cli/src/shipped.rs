@@ -1,0 +1,98 @@
+//! The plugins that come with this binary: those inside it, and those in the folder beside it.
+
+use std::borrow::Cow;
+use std::path::{Path, PathBuf};
+
+use inquisitor_engine::catalogue::{BuiltIn, read_component};
+
+macro_rules! built_in {
+    ($($name:literal $aliases:expr,)+) => {
+        &[$(BuiltIn {
+            name: $name,
+            aliases: &$aliases,
+            bytes: include_bytes!(concat!("../../../plugins/built/", $name, ".wasm")),
+        }),+]
+    };
+}
+
+/// The plugins written in Rust, with their aliases. `cargo xtask plugins` builds the components.
+pub(crate) static BUILT_IN: &[BuiltIn] = built_in![
+    "echo" ["basic_probe", "basic-probe"],
+    "humidity-sensor" ["humidity"],
+    "json" [],
+    "modbus" [],
+    "mqtt" [],
+    "rfid-reader" ["rfid"],
+    "scpi" [],
+    "table" [],
+    "thermal-probe" ["thermal"],
+];
+
+/// Stands for all shipped plugins in a list of plugin folders.
+const SHIPPED: &str = "@shipped";
+
+/// Where an installation keeps its plugins, relative to the binary's folder.
+const INSTALLED: &str = "../lib/inquisitor/plugins";
+
+/// Whether an entry in a list of plugin folders stands for the shipped plugins.
+pub(crate) fn is_meant_by(folder: &Path) -> bool {
+    folder.as_os_str() == SHIPPED
+}
+
+/// The folder of plugins beside this binary, if there is one: in an archive, an installation or a build.
+pub(crate) fn folder() -> Option<PathBuf> {
+    ["plugins", INSTALLED, "../plugins"].into_iter().filter_map(beside_binary).find(|folder| folder.is_dir())
+}
+
+/// The folder in which this binary finds a newly installed plugin. It may not exist yet.
+pub(crate) fn folder_to_install_in() -> Option<PathBuf> {
+    folder().or_else(|| beside_binary(INSTALLED))
+}
+
+/// A path relative to this binary's folder.
+pub(crate) fn beside_binary(path: &str) -> Option<PathBuf> {
+    let binary = std::env::current_exe().ok()?;
+    let folder = binary.parent()?;
+    Some(match path.strip_prefix("../") {
+        Some(path) => folder.parent().unwrap_or(folder).join(path),
+        None => folder.join(path),
+    })
+}
+
+/// Read a component, given by its file or by the name of a shipped plugin.
+///
+/// # Errors
+/// If there is no such file or plugin, or the file cannot be read.
+pub(crate) fn component(file: &Path) -> anyhow::Result<Cow<'static, [u8]>> {
+    let read = |file: &Path| read_component(file).map(Cow::Owned).map_err(anyhow::Error::msg);
+    if file.is_file() || file.components().count() != 1 {
+        return read(file);
+    }
+    let name = file.to_string_lossy();
+    let name = name.trim_end_matches(".wasm");
+    if let Some(plugin) = BUILT_IN.iter().find(|plugin| plugin.names().any(|known| known == name)) {
+        return Ok(Cow::Borrowed(plugin.bytes));
+    }
+    match folder().map(|folder| folder.join(file).with_extension("wasm")).filter(|file| file.is_file()) {
+        Some(file) => read(&file),
+        None if name == "python" => {
+            anyhow::bail!("no plugin `python` is installed; `inquisitor plugin install python` installs it")
+        }
+        None => read(file),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_built_component_is_in_the_program() {
+        let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../plugins/built");
+        let files = built.read_dir().unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+        let mut names: Vec<String> =
+            files.filter_map(|file| Some(file.strip_suffix(".wasm")?.to_owned())).collect();
+        names.sort();
+        assert_eq!(names, BUILT_IN.iter().map(|plugin| plugin.name).collect::<Vec<_>>());
+    }
+}

@@ -1,0 +1,63 @@
+//! Tests of the chart and the image: rendered by Helm, and installed in a Kubernetes of one node.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::left_out::no_root;
+use crate::process::run;
+use crate::{peers, plugins};
+
+/// The folder in which `.ci/install` puts the programs of `tests/deployment/programs.txt`.
+fn programs(repository: &Path) -> PathBuf {
+    plugins::target_dir(repository).join("kubernetes/bin")
+}
+
+/// Why the chart cannot be rendered here.
+pub(super) fn no_helm(repository: &Path) -> Option<String> {
+    let programs = programs(repository);
+    (!programs.join("helm").is_file())
+        .then(|| format!("Helm and Kubernetes are not in {}", programs.display()))
+}
+
+/// Why a Kubernetes cannot run here.
+pub(super) fn no_kubernetes(repository: &Path) -> Option<String> {
+    let needed = [
+        &peers::CONTAINERD,
+        &peers::CNI,
+        &peers::BUILDAH,
+        &peers::DEBOOTSTRAP,
+        &peers::IPROUTE,
+        &peers::NFTABLES,
+    ];
+    no_root()
+        .or_else(|| no_helm(repository))
+        .or_else(|| needed.into_iter().find_map(peers::Program::obstacle))
+}
+
+/// Check the objects that Helm makes of the chart.
+pub(super) fn rendered(repository: &Path) -> anyhow::Result<()> {
+    run(command(repository, "python")?.args(["-m", "pytest", "--ignore=test_cluster.py"]))
+}
+
+/// Build the image and install the chart. `short` leaves out the tests that take a minute or more.
+pub(super) fn in_kubernetes(repository: &Path, short: bool) -> anyhow::Result<()> {
+    run(command(repository, "./isolated.sh")?.args(["-m", if short { "not long" } else { "" }]))
+}
+
+/// A command in the folder of the deployment tests, with the programs that they need on the path.
+fn command(repository: &Path, program: &str) -> anyhow::Result<Command> {
+    let mut paths = vec![peers::python(repository)?, programs(repository)];
+    paths.extend(std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()));
+    let home = plugins::target_dir(repository).join("test-home");
+    let mut command = Command::new(program);
+    command
+        .current_dir(repository.join("tests/deployment"))
+        .env("PATH", std::env::join_paths(paths)?)
+        // Do not write caches beside the sources or in the user's home folder.
+        .env("HOME", &home)
+        .env("XDG_CONFIG_HOME", home.join("config"))
+        .env("XDG_CACHE_HOME", home.join("cache"))
+        .env("PYTHONDONTWRITEBYTECODE", "1")
+        .env("PYTEST_ADDOPTS", "-q -rs -p no:cacheprovider");
+    Ok(command)
+}

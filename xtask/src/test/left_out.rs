@@ -1,0 +1,110 @@
+//! The parts of the tests that this machine cannot run, and why.
+
+use std::path::Path;
+use std::process::Command;
+use std::sync::{Mutex, PoisonError};
+
+use anyhow::ensure;
+
+use crate::peers::{self, Program};
+use crate::process::succeeds;
+
+/// Tests that skip themselves if a program is missing.
+const NEED_A_PROGRAM: [(&str, &Program); 7] = [
+    ("metrics checked by promtool", &peers::PROMTOOL),
+    ("metrics scraped by Prometheus", &peers::PROMETHEUS),
+    ("MySQL sources", &peers::MARIADB),
+    ("PostgreSQL sources", &peers::POSTGRESQL),
+    ("MQTT with a real broker", &peers::MOSQUITTO),
+    ("NATS sources", &peers::NATS),
+    ("members killed at system calls", &peers::STRACE),
+];
+
+/// Collects the parts that a run leaves out.
+pub(crate) struct LeftOut {
+    /// Whether it is an error to leave a part out.
+    is_error: bool,
+    lines: Mutex<Vec<String>>,
+}
+
+impl LeftOut {
+    pub(crate) fn new(is_error: bool) -> Self {
+        Self { is_error, lines: Mutex::default() }
+    }
+
+    /// Whether a part can run. If there is an `obstacle`, the part is noted for the summary.
+    ///
+    /// # Errors
+    /// If there is an obstacle and no part may be left out.
+    pub(crate) fn can_run(&self, part: &str, obstacle: Option<String>) -> anyhow::Result<bool> {
+        let Some(obstacle) = obstacle else { return Ok(true) };
+        ensure!(!self.is_error, "cannot run \"{part}\": {obstacle}");
+        self.lines.lock().unwrap_or_else(PoisonError::into_inner).push(format!("{part}: {obstacle}"));
+        Ok(false)
+    }
+
+    /// Note the Rust tests that will skip themselves. Returns whether all of them can run.
+    pub(crate) fn can_run_all_tests(&self, repository: &Path) -> anyhow::Result<bool> {
+        let mut all = true;
+        for (part, program) in NEED_A_PROGRAM {
+            all &= self.can_run(part, program.obstacle())?;
+        }
+        all &= self.can_run("cut networks, in tests and among the cluster's faults", no_namespaces())?;
+        all &= self.can_run("full and resized volumes", no_root())?;
+        if self.can_run("the generated TypeScript client", peers::NPM.obstacle())? {
+            peers::typescript(repository)?;
+        } else {
+            all = false;
+        }
+        Ok(all)
+    }
+
+    pub(crate) fn summary(&self) -> String {
+        let lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+        if lines.is_empty() {
+            return "No part was left out for lack of a program or a permission.".to_owned();
+        }
+        format!(
+            "Left out on this machine:\n  {}\nOn Debian, `.ci/install --all` installs the missing programs; it needs root.",
+            lines.join("\n  ")
+        )
+    }
+}
+
+pub(crate) fn no_root() -> Option<String> {
+    let is_root = Command::new("id").arg("-u").output().is_ok_and(|id| id.stdout.trim_ascii() == b"0");
+    (!is_root).then(|| "it needs root".to_owned())
+}
+
+fn no_namespaces() -> Option<String> {
+    peers::IPROUTE.obstacle().or_else(|| peers::NFTABLES.obstacle()).or_else(|| {
+        let mut trial = Command::new("unshare");
+        if no_root().is_some() {
+            trial.args(["--user", "--map-root-user"]);
+        }
+        let script =
+            "PATH=$PATH:/usr/sbin:/sbin; ip link add trial type bridge && nft add table bridge trial";
+        trial.args(["--net", "--mount", "--pid", "--fork", "--mount-proc", "sh", "-c", script]);
+        (!succeeds(&mut trial)).then(|| "this user may not create network namespaces".to_owned())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_part_with_an_obstacle_is_named_in_the_summary() {
+        let left_out = LeftOut::new(false);
+        assert!(left_out.can_run("format", None).unwrap());
+        assert!(left_out.summary().starts_with("No part was left out"));
+        assert!(!left_out.can_run("volumes", Some("it needs root".into())).unwrap());
+        assert!(left_out.summary().starts_with("Left out on this machine:\n  volumes: it needs root\n"));
+    }
+
+    #[test]
+    fn a_complete_run_fails_at_an_obstacle() {
+        let error = LeftOut::new(true).can_run("volumes", Some("it needs root".into())).unwrap_err();
+        assert_eq!(error.to_string(), "cannot run \"volumes\": it needs root");
+    }
+}
