@@ -11,6 +11,10 @@ use crate::storage::format::LOG_ENTRY;
 /// Format of the log entries that carry commands, in every data format. An entry with a later number switches the cluster to
 /// a later data format ([`crate::cluster::switch`]).
 pub(crate) const COMMAND_FORMAT: u16 = LOG_ENTRY.number(DataFormat::V2);
+/// From this format on, a change is refused if the key that allowed it was revoked earlier in the log.
+pub(crate) const CHECKS_REVOCATION: u16 = 3;
+/// From this format on, the later rounds of a continuous inquiry share a ledger entry.
+pub(crate) const GATHERS_ROUNDS: u16 = 6;
 /// From this format on, a submission notes the memory that its plan takes.
 pub(crate) const WEIGHS_PLANS: u16 = 7;
 /// From this format on, every pushed row is read or reported: none is taken after a cancellation, and failed rounds are noted.

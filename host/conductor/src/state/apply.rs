@@ -25,6 +25,7 @@ use crate::command::change::{Change, Proposal};
 use crate::command::entry::{Note, access_entry};
 use crate::command::logged::Logged;
 use crate::error::Result;
+use crate::raft::{CHECKS_REVOCATION, GATHERS_ROUNDS};
 use crate::state::head::CLUSTER;
 use crate::state::keys::{LOWEST_STORED_LEVEL, node_key, numbered_key};
 use crate::state::record::InquiryRow;
@@ -101,12 +102,14 @@ pub(crate) fn apply(rows: &mut RowWriter, progress: &mut Progress, logged: &Logg
 }
 
 fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Proposal) -> Result<Applied> {
+    let checks_revocation = progress.format >= CHECKS_REVOCATION;
     let (access, change) = match proposal {
         Proposal::Plain(change) => (None, change),
         Proposal::Authorized(access, change) => (Some(access), change),
         Proposal::Decided(access) => {
             // The allowed action does not change the state, but still needs a key that is not revoked.
             if access.allowed
+                && checks_revocation
                 && let Some(id) = gating::revoked(rows, access)?
             {
                 return Ok(Applied::Refused(Refusal::KeyRevoked { id: id.to_owned() }));
@@ -119,7 +122,7 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
     };
     if let Some(access) = access {
         // The member that allowed the change may not have known of the revocation. The order in the log decides.
-        if let Some(id) = gating::revoked(rows, access)? {
+        if checks_revocation && let Some(id) = gating::revoked(rows, access)? {
             return Ok(Applied::Refused(Refusal::KeyRevoked { id: id.to_owned() }));
         }
         let index = progress.ledger.size();
@@ -135,7 +138,9 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
 
 /// Records what a change did: in the ledger, or among the gathered entries of its inquiry.
 fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &Note) -> Result<()> {
-    if let Some(inquiry) = change.inquiry() {
+    if let Some(inquiry) = change.inquiry()
+        && progress.format >= GATHERS_ROUNDS
+    {
         match gathered::place(rows, change)? {
             Place::Ledger => {}
             Place::Record => return Ok(()),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_engine::gating::{DEFAULT_TENANT, Policy};
-use inquisitor_engine::journal::DataFormat;
+use inquisitor_engine::gating::{Access, DEFAULT_TENANT, KeyRecord, Policy, Role};
+use inquisitor_engine::journal::{Applied, DataFormat, Refusal};
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};
 use openraft::{CommittedLeaderId, EntryPayload, RaftLogReader, RaftSnapshotBuilder, StorageHelper};
@@ -292,6 +292,46 @@ async fn a_command_of_a_newer_format_stops_the_member_and_changes_nothing() {
     let told = format!("entry 0 has format {}, this program reads up to format {newest}", newest + 1);
     assert!(error.contains(&told), "{error}");
     assert_eq!(read::head(&store).unwrap().applied, None);
+}
+
+#[tokio::test]
+async fn an_old_entry_that_is_applied_again_keeps_what_a_revoked_key_did() {
+    let key = KeyRecord {
+        id: "k".into(),
+        name: "n".into(),
+        secret_hash: "ab".repeat(32),
+        role: Role::Admin,
+        tenant: None,
+        created: 1,
+        expires: None,
+        revoked: None,
+    };
+    let access = Access {
+        action: "inquiry.submit".into(),
+        resource: "q".into(),
+        tenant: None,
+        key: Some("k".into()),
+        role: Some(Role::Admin),
+        request: "r".into(),
+        allowed: true,
+        reason: None,
+        count: 1,
+        at: 3,
+    };
+    let Ok(Proposal::Plain(submit)) = Proposal::decode(&submission("q")) else { unreachable!() };
+    let proposals = [
+        Proposal::Plain(Change::CreateKey { key, at: 1 }),
+        Proposal::Plain(Change::RevokeKey { id: "k".into(), at: 2 }),
+        Proposal::Authorized(access, submit),
+    ];
+    let refused = Applied::Refused(Refusal::KeyRevoked { id: "k".into() });
+    for (format, expected) in [(2, Applied::Done), (COMMAND_FORMAT, refused)] {
+        let dir = tempfile::tempdir().unwrap();
+        let (_log, mut machine, _) = open(&dir);
+        let changes = proposals.iter().map(|proposal| proposal.encode().unwrap()).collect();
+        let entry = Entry { log_id: id(1, 0), payload: EntryPayload::Normal(Batch { format, changes }) };
+        assert_eq!(machine.apply([entry]).await.unwrap()[0].0[2], expected, "format {format}");
+    }
 }
 
 #[tokio::test]

@@ -23,7 +23,7 @@ pub(crate) struct Numbering(u16);
 
 /// Log entries. 2 added the texts of manifests, 3 pushed rows, 4 the removal of inquiries, 5 small attachments inside records,
 /// the removal of readings and the count of inquiries by manifest, 6 one ledger entry for many rounds, 7 small reports inside
-/// the conclusion and the two rules in [`crate::raft`].
+/// the conclusion and the last two rules in [`crate::raft`].
 pub(crate) const LOG_ENTRY: Numbering = Numbering(7);
 /// Snapshots. 2 added the table of manifests, 3 those of pushed rows, 4 those of inquiries by manifest and of removed readings,
 /// 5 those of gathered rounds. Since 6, values are compressed as in the file.
