@@ -12,6 +12,7 @@ mod crash;
 mod devices;
 mod engine;
 mod examples;
+mod formats;
 mod installed;
 mod metrics;
 mod python;

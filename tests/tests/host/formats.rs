@@ -1,0 +1,112 @@
+//! Data directories and backups of every released format open whole. `tests/fixtures/formats` says how they were made.
+
+use inquisitor_tests::http::{Request, ask};
+use inquisitor_tests::server::{PATIENCE, Server};
+use inquisitor_tests::{fixture, run};
+use serde_json::Value;
+use tempfile::TempDir;
+
+/// A folder with `data`, `backup.tar` and `expected.json`.
+fn unpack(format: u16) -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    let file = std::fs::File::open(fixture(&format!("formats/format-{format}.tar.zst"))).unwrap();
+    tar::Archive::new(zstd::Decoder::new(file).unwrap()).unpack(folder.path()).unwrap();
+    folder
+}
+
+/// The same, with `data` restored from the backup.
+fn restore(format: u16) -> TempDir {
+    let folder = unpack(format);
+    let (backup, data) = (folder.path().join("backup.tar"), folder.path().join("data"));
+    std::fs::remove_dir_all(&data).unwrap();
+    let restored = run(["backup", "restore", backup.to_str().unwrap(), "--data-dir", data.to_str().unwrap()]);
+    assert_eq!(restored.code, 0, "{}", restored.stderr);
+    folder
+}
+
+/// Checks that today's answer says all that the release's did. It may have more fields.
+fn assert_says(today: &Value, then: &Value, place: &str) {
+    match (today, then) {
+        (Value::Object(_), Value::Object(then)) => {
+            for (name, then) in then {
+                assert_says(&today[name], then, &format!("{place}.{name}"));
+            }
+        }
+        (Value::Array(today), Value::Array(then)) if today.len() == then.len() => {
+            for (index, (today, then)) in today.iter().zip(then).enumerate() {
+                assert_says(today, then, &format!("{place}[{index}]"));
+            }
+        }
+        _ => assert_eq!(today, then, "{place}"),
+    }
+}
+
+fn body(server: &Server, path: &str) -> Vec<u8> {
+    server.ask("GET", path, b"").unwrap_or_else(|| panic!("{path} is refused:\n{}", server.log()))
+}
+
+fn document(server: &Server, path: &str) -> Value {
+    serde_json::from_slice(&body(server, path)).unwrap()
+}
+
+/// Starts a host on the folder, and checks that everything is there and that work goes on.
+fn assert_whole(folder: TempDir, format: u16) {
+    let expected = std::fs::read(folder.path().join("expected.json")).unwrap();
+    let expected: Value = serde_json::from_slice(&expected).unwrap();
+    let text = |name: &str| expected[name].as_str().unwrap();
+    let server = Server::on(folder, &[]);
+
+    for (path, then) in expected["documents"].as_object().unwrap() {
+        assert_says(&document(&server, path), then, path);
+    }
+    for (path, then) in expected["texts"].as_object().unwrap() {
+        assert_eq!(String::from_utf8(body(&server, path)).unwrap(), then.as_str().unwrap(), "{path}");
+    }
+    for (key, status) in [("key", 200), ("revoked_key", 401)] {
+        let headers = [("X-Inquisitor-Key", text(key))];
+        let address = server.url().trim_start_matches("http://");
+        assert_eq!(ask(address, &Request::get("/v1/me").with(&headers), PATIENCE).unwrap().status, status);
+    }
+
+    let running = text("running");
+    let drawn = document(&server, &format!("{running}/findings"))["at"].clone();
+    server.until("a new finding of the continuous inquiry", || {
+        (document(&server, &format!("{running}/findings"))["at"] != drawn).then_some(())
+    });
+    server.ask("POST", &format!("{running}/cancel"), b"").unwrap();
+    server.until("its conclusion", || (document(&server, running)["status"] == "concluded").then_some(()));
+    let new = server.submit_and_finish(text("manifest"));
+    assert_eq!(document(&server, &format!("/v1/inquiries/{new}"))["status"], "concluded");
+
+    let checkpoint = &expected["checkpoint"];
+    let then = document(&server, &format!("/v1/ledger/checkpoint?size={}", checkpoint["size"]));
+    assert_says(&then, checkpoint, "the checkpoint");
+    let export = server.file("ledger.jsonl", &server.run(["ledger", "export"]).stdout);
+    let verified = run(["ledger", "verify", export.to_str().unwrap()]);
+    assert_eq!(verified.code, 0, "{}", verified.stderr);
+
+    // Nothing here needs a later format, so the release could still open the directory.
+    assert_eq!(document(&server, "/raft/status")["data_format"], format);
+    let marker = std::fs::read_to_string(server.folder().join("data/inquisitor-data")).unwrap();
+    assert_eq!(marker, format!("inquisitor data directory, format {format}\n"));
+}
+
+#[test]
+fn a_directory_of_format_1_opens_whole_as_format_2() {
+    assert_whole(unpack(1), 2);
+}
+
+#[test]
+fn a_backup_of_format_1_is_restored_whole_as_format_2() {
+    assert_whole(restore(1), 2);
+}
+
+#[test]
+fn a_directory_of_format_2_opens_whole_and_keeps_its_format() {
+    assert_whole(unpack(2), 2);
+}
+
+#[test]
+fn a_backup_of_format_2_is_restored_whole_and_keeps_its_format() {
+    assert_whole(restore(2), 2);
+}
