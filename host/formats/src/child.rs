@@ -8,7 +8,7 @@ use inquisitor_substrate::table::{Format, Table};
 use rustix::process::{Resource, Rlimit, setrlimit};
 use serde_json::Value;
 
-use crate::{Error, mysql, parquet, sqlite};
+use crate::{Error, input, mysql, parquet, sqlite, workbook};
 
 /// Environment variable with the [`Task`].
 pub(crate) const TASK: &str = "INQUISITOR_ROWS";
@@ -66,6 +66,7 @@ pub fn child_main() -> ExitCode {
         Some(table) => match table.format {
             Format::Parquet => parquet::write(table, &mut rows),
             Format::Sqlite => sqlite::write(table, &mut rows),
+            Format::Workbook => workbook::write(input::From(0), table.sheet.as_deref(), &mut rows.output),
         }
         .map_err(Error::Malformed),
         None => mysql::write(&mut rows),

@@ -1,6 +1,6 @@
 //! The standard input, which is a file. Each reader keeps its own position: the file's is shared with other processes.
 
-use std::io::{self, Read};
+use std::io::{self, Read, Seek, SeekFrom};
 
 /// Bytes of the whole file.
 pub(crate) fn length() -> u64 {
@@ -8,6 +8,7 @@ pub(crate) fn length() -> u64 {
 }
 
 /// The file from this byte on.
+#[derive(Clone)]
 pub(crate) struct From(pub(crate) u64);
 
 impl Read for From {
@@ -15,5 +16,17 @@ impl Read for From {
         let read = rustix::io::pread(io::stdin(), target, self.0)?;
         self.0 += read as u64;
         Ok(read)
+    }
+}
+
+impl Seek for From {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let position = match to {
+            SeekFrom::Start(position) => Some(position),
+            SeekFrom::End(step) => length().checked_add_signed(step),
+            SeekFrom::Current(step) => self.0.checked_add_signed(step),
+        };
+        self.0 = position.ok_or(io::ErrorKind::InvalidInput)?;
+        Ok(self.0)
     }
 }

@@ -1,4 +1,4 @@
-//! Parquet files, SQLite databases and the answers of MySQL servers as JSON lines.
+//! Workbooks as CSV, and Parquet files, SQLite databases and the answers of MySQL servers as JSON lines.
 //!
 //! The libraries that read them are large and trust what a file or a server says: a few bytes may ask for gigabytes of
 //! memory. So they run in a child process with little memory that can open hardly any files. It writes the rows into a
@@ -12,6 +12,7 @@ mod input;
 mod mysql;
 mod parquet;
 mod sqlite;
+mod workbook;
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};
@@ -38,6 +39,8 @@ const MAX_DATABASE_BYTES: u64 = 256 << 20;
 const MAX_ROWS_BYTES: u64 = 1 << 30;
 /// MiB that the child may take beside a database.
 const MEMORY_MIB: u64 = 128;
+/// The same for a workbook. All its texts are in memory, and so is a whole sheet unless the file is xlsx.
+const WORKBOOK_MIB: usize = 192;
 /// The same for a client of a server, which holds one row at a time.
 pub const CLIENT_MIB: u64 = 64;
 /// Bytes of the child's message that are passed on.
@@ -59,8 +62,10 @@ pub enum Error {
 /// # Errors
 /// When the database is too large, or its size is not known.
 pub fn memory_mib(file: &File, format: Format) -> Result<usize, Error> {
-    if format == Format::Parquet {
-        return Ok(MEMORY_MIB as usize);
+    match format {
+        Format::Parquet => return Ok(MEMORY_MIB as usize),
+        Format::Workbook => return Ok(WORKBOOK_MIB),
+        Format::Sqlite => {}
     }
     let length = file.metadata().map_err(|error| Error::Unavailable(error.to_string()))?.len();
     if length > MAX_DATABASE_BYTES {
@@ -72,7 +77,7 @@ pub fn memory_mib(file: &File, format: Format) -> Result<usize, Error> {
     Ok((MEMORY_MIB + (length >> 20)) as usize)
 }
 
-/// The rows of a file as JSON lines, in a temporary file without a name. `patience` limits the CPU time of the child.
+/// The rows of a file as text, in a temporary file without a name. `patience` limits the CPU time of the child.
 /// The child ends when this future is dropped.
 ///
 /// # Errors
@@ -96,7 +101,9 @@ pub async fn open(
         Substrate::File { path, .. } | Substrate::Brought { path, .. } => path.clone(),
         _ => String::new(),
     };
-    let file = match inquisitor_substrate::table(substrate)? {
+    let table = inquisitor_substrate::table_in(substrate, &file)?;
+    let format = table.as_ref().map(|table| table.format);
+    let file = match table {
         None => file,
         Some(table) => read(file, &table, patience).await.map_err(|error| match error {
             Error::Malformed(message) => OpenError::Malformed { path: path.clone(), message },
@@ -105,7 +112,7 @@ pub async fn open(
     };
     let substrate = substrate.clone();
     let opened = tokio::task::spawn_blocking(move || {
-        inquisitor_substrate::read(file, &substrate, false, Arc::default())
+        inquisitor_substrate::read_rows(file, &substrate, format, false, Arc::default())
     });
     opened.await.map_err(|error| OpenError::Unavailable { path, message: error.to_string() })?
 }

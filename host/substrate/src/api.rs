@@ -94,7 +94,7 @@ impl Api {
         }
         let of_file = of_file(parameters);
         if Table::of(NAME, &of_file)?.is_none() {
-            file::check(NAME, &of_file)?;
+            file::check(NAME, &of_file, file::Origin::Live)?;
         }
         Ok(api)
     }

@@ -96,7 +96,8 @@ pub struct Selection {
     /// Columns by name; empty means all.
     pub columns: Vec<String>,
     /// Only rows in which each of these columns equals the value. Numbers, integers and texts that read as the same
-    /// number are equal.
+    /// number are equal. In a file, surrounding space does not count, and case mostly does not; see
+    /// `docs/reference/files.md`.
     pub where_equal: Vec<(String, Scalar)>,
     /// Row of the source to start at.
     pub from_row: u64,

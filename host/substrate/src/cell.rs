@@ -73,6 +73,17 @@ impl Wanted {
         Self { scalar: scalar.clone(), numeric, moment }
     }
 
+    /// Whether a field of a file, without its surrounding space, spells the value. Case always counts in a label of one or
+    /// two characters, which is more often a code or a unit than a word.
+    pub(crate) fn is_label(&self, text: &str, ignores_case: bool) -> bool {
+        let is_spelled = |own: &str| {
+            own == text
+                || (ignores_case && text.chars().count() > 2 && own.to_lowercase() == text.to_lowercase())
+        };
+        matches!(&self.scalar, Scalar::Text(own) if is_spelled(own.trim()))
+            || self.equals(&Cell::Text(Cow::Borrowed(text)))
+    }
+
     /// Whether a cell equals the value. An absent cell equals nothing. A time equals an integer of the same
     /// nanoseconds and a text that is the same time in RFC 3339.
     pub(crate) fn equals(&self, cell: &Cell<'_>) -> bool {

@@ -81,7 +81,7 @@ impl Query {
         if !reader.problems.is_empty() {
             return Err(reader.problems);
         }
-        file::check(NAME, &of_file(parameters))?;
+        file::check(NAME, &of_file(parameters), file::Origin::Live)?;
         Ok(query)
     }
 }

@@ -8,8 +8,8 @@
 //! (the runtime does that).
 //!
 //! Start with [`batch`], what every source gives; then [`open`]. `reader` turns any sequence of records into batches,
-//! with selection and filters; `file` and `synthetic` yield the records. What the parameters of each kind of source
-//! mean is said in the headers of [`mod@file`] and [`synthetic`].
+//! with selection and filters; `file` and `synthetic` yield the records. `docs/reference/files.md` has the
+//! parameters of files, and the header of [`synthetic`] those of generators.
 
 pub mod api;
 pub mod batch;
@@ -36,7 +36,8 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
 
 use crate::batch::Source;
-use crate::table::Table;
+use crate::file::{Opened, Origin};
+use crate::table::{Format, Table};
 
 pub use crate::concatenate::concatenate;
 pub use crate::units::ucum_of;
@@ -110,8 +111,8 @@ impl OpenError {
 
 /// Opens the source of a substrate. A file is opened by the path in the manifest, so this is only for manifests of this
 /// machine's own user. For manifests of others, and for files that came with a submission, the caller decides what may
-/// be read, opens the file and calls [`read`]. Reads at most the head of a file: its header, and a sample of rows if
-/// the type of a column is not declared.
+/// be read, opens the file and calls [`read`]. Reads the head of a file, and reads on only while that leaves the order of
+/// dates, a type or a unit open.
 ///
 /// `base_dir` is the folder that relative paths are relative to; `None` for an inquiry that has no folder. `seed` is
 /// what a generator draws from unless the manifest gives a `seed` of its own.
@@ -127,11 +128,16 @@ pub fn open(
         Substrate::File { path, parameters } => {
             if Table::of(path, parameters).map_err(OpenError::Parameters)?.is_some() {
                 let message =
-                    "Parquet and SQLite are read by `inquisitor run` and by a host alone".to_owned();
+                    "workbooks, Parquet and SQLite are read by `inquisitor run` and by a host alone"
+                        .to_owned();
                 return Err(OpenError::Malformed { path: path.clone(), message });
             }
             let (file, path) = find(path, base_dir)?;
-            file::read(file, &path, parameters, false, Arc::default())
+            file::read(
+                Opened { file, path: &path, start: 0, origin: Origin::Finished, stop: Arc::default() },
+                parameters,
+                |_| {},
+            )
         }
         // Only a host has these, because it received or fetched them.
         Substrate::Brought { path, .. } => Err(OpenError::NotFound { path: path.clone() }),
@@ -179,10 +185,22 @@ pub fn table(substrate: &Substrate) -> Result<Option<Table>, OpenError> {
     }
 }
 
-/// The source of a file that is already open: the one that the substrate names, or one with rows that were pushed,
-/// fetched or taken out of a [`table`]. Nothing is opened by name. If somebody still appends to the file (`is_growing`), a
-/// last line without an end is left for later. All reading ends soon after `stop` is set, so it may run on a thread that
-/// cannot be interrupted.
+/// Like [`table`], once the substrate's file is open. Only then is it certain whether the file is a workbook.
+///
+/// # Errors
+/// When the parameters are wrong.
+pub fn table_in(substrate: &Substrate, file: &File) -> Result<Option<Table>, OpenError> {
+    match substrate {
+        Substrate::File { path, parameters } | Substrate::Brought { path, parameters, .. } => {
+            Table::of_content(path, parameters, file).map_err(OpenError::Parameters)
+        }
+        _ => table(substrate),
+    }
+}
+
+/// The source of a file of text that is already open: the one that the substrate names, or one with rows that were pushed
+/// or fetched. Nothing is opened by name. If somebody still appends to the file (`is_growing`), a last line without an end is
+/// left for later. All reading ends soon after `stop` is set, so it may run on a thread that cannot be interrupted.
 ///
 /// # Errors
 /// When the parameters are wrong or the file does not match them.
@@ -192,8 +210,24 @@ pub fn read(
     is_growing: bool,
     stop: Arc<AtomicBool>,
 ) -> Result<Arc<dyn Source>, OpenError> {
-    let (name, parameters) = match substrate {
+    read_rows(file, substrate, None, is_growing, stop)
+}
+
+/// Like [`read`]. If `format` is given, the file has the rows that were taken out of such a [`table`].
+///
+/// # Errors
+/// When the parameters are wrong or the file does not match them.
+pub fn read_rows(
+    file: File,
+    substrate: &Substrate,
+    format: Option<Format>,
+    is_growing: bool,
+    stop: Arc<AtomicBool>,
+) -> Result<Arc<dyn Source>, OpenError> {
+    let mut origin = Origin::Live;
+    let (path, parameters) = match substrate {
         Substrate::File { path, parameters } | Substrate::Brought { path, parameters, .. } => {
+            origin = if is_growing { Origin::Growing } else { Origin::Finished };
             (path.as_str(), parameters.clone())
         }
         Substrate::Push { parameters } => (push::NAME, push::of_file(parameters)),
@@ -204,9 +238,11 @@ pub fn read(
             return Err(OpenError::NotFound { path: generator.clone() });
         }
     };
-    let is_table = table::format(name, &parameters).is_some();
-    let parameters = if is_table { table::of_rows(&parameters) } else { parameters };
-    file::read(file, name, &parameters, is_growing && !is_table, stop)
+    let opened = Opened { file, path, start: 0, origin, stop };
+    match format {
+        None => file::read(opened, &parameters, |_| {}),
+        Some(format) => table::read(opened, format, &parameters),
+    }
 }
 
 /// What is wrong with a substrate as the manifest gives it, without opening anything. Empty if all is right.
@@ -215,7 +251,7 @@ pub fn check_parameters(substrate: &Substrate) -> Vec<ParameterProblem> {
         Substrate::File { path, parameters } | Substrate::Brought { path, parameters, .. } => {
             match Table::of(path, parameters) {
                 Ok(Some(_)) => Vec::new(),
-                Ok(None) => file::check(path, parameters).err().unwrap_or_default(),
+                Ok(None) => file::check(path, parameters, Origin::Finished).err().unwrap_or_default(),
                 Err(problems) => problems,
             }
         }

@@ -24,7 +24,7 @@ pub(crate) fn check(parameters: &Parameters) -> Vec<ParameterProblem> {
     if !reader.problems.is_empty() {
         return reader.problems;
     }
-    file::check(NAME, &of_file(parameters)).err().unwrap_or_default()
+    file::check(NAME, &of_file(parameters), file::Origin::Live).err().unwrap_or_default()
 }
 
 /// The columns must be known before the first row comes.

@@ -4,6 +4,7 @@ use crate::batch::{
     Batch, ColumnInfo, MAX_BATCH_BYTES, MAX_BATCH_ROWS, Rows, Scalar, Selection, SourceError,
 };
 use crate::cell::{Cell, Gathering, Wanted};
+use crate::parameters::position_of;
 
 /// Records one after another, each looked at cell by cell.
 pub(crate) trait Records: Send {
@@ -14,9 +15,17 @@ pub(crate) trait Records: Send {
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError>;
 
     /// Adds the value of a column of the current record to a batch; returns the bytes that it takes.
-    fn gather(&self, column: usize, target: &mut Gathering) -> Result<usize, SourceError> {
+    fn gather(&mut self, column: usize, target: &mut Gathering) -> Result<usize, SourceError> {
         Ok(target.push(self.cell(column)?))
     }
+
+    /// Whether the current record meets a condition on a column. `_filter` is the condition's position in the selection.
+    fn matches(&mut self, _filter: usize, column: usize, wanted: &Wanted) -> Result<bool, SourceError> {
+        Ok(wanted.equals(&self.cell(column)?))
+    }
+
+    /// Called once for each record whose gathered values stay in a batch.
+    fn accept(&mut self) {}
 }
 
 /// Bytes that columns reserve for the first batch, all together; it grows as needed. Later batches reserve what the one
@@ -72,9 +81,7 @@ impl<R: Records> Reader<R> {
         records: R,
     ) -> Result<Self, SourceError> {
         let position = |name: &String| {
-            columns
-                .iter()
-                .position(|column| column.name == *name)
+            position_of(name, columns.iter().map(|column| column.name.as_str()))
                 .ok_or_else(|| SourceError::NoSuchColumn(name.clone()))
         };
         let selected = if selection.columns.is_empty() {
@@ -117,9 +124,9 @@ impl<R: Records> Reader<R> {
         Ok(Step::Between)
     }
 
-    fn is_wanted(&self) -> Result<bool, SourceError> {
-        for (column, wanted) in &self.filters {
-            if !wanted.equals(&self.records.cell(*column)?) {
+    fn is_wanted(&mut self) -> Result<bool, SourceError> {
+        for (filter, (column, wanted)) in self.filters.iter().enumerate() {
+            if !self.records.matches(filter, *column, wanted)? {
                 return Ok(false);
             }
         }
@@ -133,7 +140,7 @@ impl<R: Records> Reader<R> {
     }
 
     /// Adds the current record; returns the bytes of its values.
-    fn gather(&self, gathered: &mut [Gathering]) -> Result<usize, SourceError> {
+    fn gather(&mut self, gathered: &mut [Gathering]) -> Result<usize, SourceError> {
         let mut bytes = 0;
         for (column, gathering) in self.selected.iter().zip(gathered) {
             bytes += self.records.gather(*column, gathering)?;
@@ -176,6 +183,7 @@ impl<R: Records> Rows for Reader<R> {
                 }
                 Ok(added) => batch.bytes += added,
             }
+            self.records.accept();
             if batch.rows == 0 {
                 batch.first_row = self.next_row - 1;
             }

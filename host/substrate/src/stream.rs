@@ -84,7 +84,7 @@ impl Stream {
         if !reader.problems.is_empty() {
             return Err(reader.problems);
         }
-        file::check(NAME, &of_file(parameters))?;
+        file::check(NAME, &of_file(parameters), file::Origin::Live)?;
         Ok(stream)
     }
 }

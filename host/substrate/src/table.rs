@@ -1,23 +1,21 @@
-//! Tables that are not text: Parquet files and SQLite databases. Before they can be read here, their rows are written
-//! as JSON lines, by the crate `inquisitor-formats`.
-//!
-//! | name | meaning |
-//! |---|---|
-//! | `format` | `parquet` or `sqlite`; follows from the ending `.parquet`, `.sqlite`, `.sqlite3` or `.db` |
-//! | `query` | for a database: the one statement whose rows are read; without it all rows of the only table |
-//! | `values` | values for `?1`, `?2`, … in the query |
-//!
-//! All other parameters are those of files with JSON lines.
+//! Tables that are not text: workbooks, Parquet files and SQLite databases. Before they can be read here, the crate
+//! `inquisitor-formats` writes their rows as text: a sheet as CSV below a [`SheetChoice`], the others as JSON lines.
+//! `docs/reference/files.md` has the parameters.
 
 use std::fs::File;
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::os::unix::fs::FileExt as _;
+use std::sync::Arc;
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::file;
-use crate::parameters::{Reader, only};
+use crate::OpenError;
+use crate::batch::Source;
+use crate::file::{self, Opened};
+use crate::parameters::{Reader, only, shown};
 
 const MAX_VALUES: usize = 100;
 
@@ -29,6 +27,26 @@ pub enum Format {
     Parquet,
     /// A SQLite database.
     Sqlite,
+    /// A workbook of a spreadsheet: xlsx, xlsb, xls or ods.
+    Workbook,
+}
+
+/// The first line of the text that a workbook becomes, as JSON.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SheetChoice {
+    /// The sheets that fit equally well. If there is only one, its rows follow, one on each line.
+    pub chosen: Vec<String>,
+    /// The other sheets that hold numbers, unless the manifest names the sheet.
+    pub left_out: Vec<String>,
+}
+
+impl SheetChoice {
+    /// The choice at the beginning of a file, and the byte after it.
+    fn read(file: &File) -> Option<(Self, u64)> {
+        let mut line = String::new();
+        BufReader::new(file.take(file::MAX_LINE_BYTES as u64)).read_line(&mut line).ok()?;
+        Some((serde_json::from_str(&line).ok()?, line.len() as u64))
+    }
 }
 
 /// What is to be read of a table.
@@ -42,6 +60,8 @@ pub struct Table {
     pub values: Vec<Value>,
     /// The columns that are wanted; `None` means all.
     pub columns: Option<Vec<String>>,
+    /// The sheet of a workbook; `None` means the one with the readings.
+    pub sheet: Option<String>,
 }
 
 impl Table {
@@ -50,20 +70,87 @@ impl Table {
     /// # Errors
     /// All that is wrong with the parameters.
     pub fn of(path: &str, parameters: &Parameters) -> Result<Option<Self>, Vec<ParameterProblem>> {
-        let Some(format) = format(path, parameters) else { return Ok(None) };
-        let own = only(parameters, &["query", "values"]);
-        let known: &[&str] = if format == Format::Sqlite { &["query", "values"] } else { &[] };
+        format(path, parameters).map(|format| Self::new(format, path, parameters)).transpose()
+    }
+
+    /// Like [`Self::of`], for an open file. Its first bytes tell a workbook from text, whatever its name or `format` says: loggers
+    /// write text into `.xls` files, and people rename workbooks.
+    pub(crate) fn of_content(
+        path: &str,
+        parameters: &Parameters,
+        file: &File,
+    ) -> Result<Option<Self>, Vec<ParameterProblem>> {
+        let mut magic = [0; 4];
+        let format = match (file.read_exact_at(&mut magic, 0).map(|()| &magic), format(path, parameters)) {
+            (Ok(b"PK\x03\x04" | b"\xd0\xcf\x11\xe0"), _) => Some(Format::Workbook),
+            (_, format) => format.filter(|format| *format != Format::Workbook),
+        };
+        format.map(|format| Self::new(format, path, parameters)).transpose()
+    }
+
+    fn new(format: Format, path: &str, parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
+        let own = only(parameters, &["query", "values", "sheet"]);
+        let known: &[&str] = match format {
+            Format::Sqlite => &["query", "values"],
+            Format::Workbook => &["sheet"],
+            Format::Parquet => &[],
+        };
         let mut reader = Reader::new(&own, "/parameters", known);
         let query = reader.text("query").map(str::to_owned);
+        let sheet = reader.text("sheet").map(str::to_owned);
         let values = values(&mut reader);
+        for name in ["delimiter", "encoding"]
+            .into_iter()
+            .filter(|name| format == Format::Workbook && parameters.contains_key(*name))
+        {
+            reader.problem(name, "is for text, and this is a workbook");
+        }
         if !reader.problems.is_empty() {
             return Err(reader.problems);
         }
-        file::check(path, &of_rows(parameters))?;
+        file::check(path, &format.of_rows(parameters), file::Origin::Finished)?;
         let columns =
             parameters.get("columns").and_then(|columns| serde_json::from_value(columns.clone()).ok());
-        Ok(Some(Self { format, query, values, columns }))
+        Ok(Self { format, query, values, columns, sheet })
     }
+}
+
+/// The source of the text that a table became. Its description has the parameters of the table, not those of that text.
+pub(crate) fn read(
+    mut opened: Opened<'_>,
+    format: Format,
+    parameters: &Parameters,
+) -> Result<Arc<dyn Source>, OpenError> {
+    let (mut own, mut assumption) = (only(parameters, &["format", "query", "values"]), None);
+    if format == Format::Workbook {
+        let path = opened.path.to_owned();
+        let Some((SheetChoice { chosen, left_out }, start)) = SheetChoice::read(&opened.file) else {
+            return Err(OpenError::Unavailable {
+                path,
+                message: "the rows of the workbook were lost".to_owned(),
+            });
+        };
+        let list = |sheets: &[String]| sheets.iter().map(|sheet| shown(sheet)).collect::<Vec<_>>().join(", ");
+        let [sheet] = chosen.as_slice() else {
+            let message = format!("several sheets hold readings: {}; name one with `sheet`", list(&chosen));
+            return Err(OpenError::Ambiguous {
+                path,
+                parameter: "sheet",
+                choices: chosen,
+                message,
+                first_lines: Vec::new(),
+            });
+        };
+        assumption = (!left_out.is_empty())
+            .then(|| format!("The sheet {} is read, and not {}.", shown(sheet), list(&left_out)));
+        own.insert("sheet".to_owned(), sheet.as_str().into());
+        opened.start = start;
+    }
+    file::read(opened, &format.of_rows(parameters), |description| {
+        description.parameters.retain(|name, _| name != "format" && name != "delimiter");
+        description.parameters.extend(own);
+        description.assumptions.extend(assumption);
+    })
 }
 
 /// The problem if somebody is writing to a SQLite database: its latest changes are then in a log file beside it. `open`
@@ -98,13 +185,30 @@ pub(crate) fn values(reader: &mut Reader<'_>) -> Vec<Value> {
 }
 
 /// How the file with this path is stored; `None` if it is text.
-pub(crate) fn format(path: &str, parameters: &Parameters) -> Option<Format> {
+fn format(path: &str, parameters: &Parameters) -> Option<Format> {
     let ending = || path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).unwrap_or_default();
     let format = parameters.get("format").and_then(Value::as_str).map_or_else(ending, str::to_owned);
     match format.as_str() {
         "parquet" => Some(Format::Parquet),
         "sqlite" | "sqlite3" | "db" => Some(Format::Sqlite),
-        _ => None,
+        "xlsx" | "xlsm" | "xlsb" | "ods" => Some(Format::Workbook),
+        // Other names, `.xls` among them, leave it to the content.
+        _ => parameters.contains_key("sheet").then_some(Format::Workbook),
+    }
+}
+
+impl Format {
+    /// The parameters for reading the text that such a table becomes.
+    pub(crate) fn of_rows(self, parameters: &Parameters) -> Parameters {
+        if self != Self::Workbook {
+            return of_rows(parameters);
+        }
+        let mut parameters = parameters.clone();
+        parameters.remove("sheet");
+        parameters.extend(
+            [("format", "csv"), ("delimiter", "comma")].map(|(name, value)| (name.to_owned(), value.into())),
+        );
+        parameters
     }
 }
 

@@ -63,6 +63,10 @@ fn temperature(text: &str) -> Option<&'static str> {
     }
 }
 
+pub(crate) fn is_temperature(code: &str) -> bool {
+    matches!(code, CELSIUS | FAHRENHEIT | KELVIN)
+}
+
 /// A linear map from one unit to another.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Conversion {

@@ -53,54 +53,51 @@ pub struct ColumnInfo {
 }
 
 impl ColumnInfo {
-    /// The column with the time of each row, if an instrument's parameters name none: one called `time` or
-    /// `timestamp`, else the only column of timestamps.
+    /// The column with the time of each row, if an instrument's parameters name none: the only column of timestamps, else
+    /// the one called `time` or `timestamp`, else the only one with `UTC` in its name.
     ///
     /// # Errors
-    /// Points to the parameter `time` if several columns fit, or if a column is named like a time but holds none.
-    /// Without this error, rows would get the time at which they are read.
+    /// Points to the parameter `time` if several columns fit, or if a column is named like a time but holds none and
+    /// no other column takes its place. Without this error, rows would get the time at which they are read.
     pub fn of_times(columns: &[Self]) -> Result<Option<&str>, crate::Error> {
-        // Not `date`: rows that have only a date are common, and a date alone is text.
+        // Not `date`: a date that several rows share is a label, and so text.
         const NAMES: [&str; 4] = ["time", "timestamp", "datetime", "clock"];
-        let is_wrong = |column: &&Self| {
-            column.kind != ColumnType::Timestamp
-                && NAMES.iter().any(|name| column.name.eq_ignore_ascii_case(name))
-        };
         let all: Vec<&str> = columns
             .iter()
             .filter(|column| column.kind == ColumnType::Timestamp)
             .map(|column| column.name.as_str())
             .collect();
-        // The source may have joined the column with a date: `Date Time` is made of `Date` and `Time`.
-        let exists = |name: &str| columns.iter().any(|column| column.name == name);
-        let is_joined = |column: &&Self| {
-            let of_two = |all: &&str| match all.strip_suffix(column.name.as_str()) {
-                Some(first) => first.strip_suffix(' ').is_some_and(exists),
-                None => {
-                    let second =
-                        all.strip_prefix(column.name.as_str()).and_then(|rest| rest.strip_prefix(' '));
-                    second.is_some_and(exists)
-                }
-            };
-            all.iter().any(of_two)
+        let mentions = |name: &str, word: &str| name.to_ascii_lowercase().contains(word);
+        // `Time` may be a part of `Date Time`, or the local time beside `UTC`. It is not the time in `received`.
+        let is_replaced = |wrong: &Self| {
+            let wrong = wrong.name.to_ascii_lowercase();
+            all.iter().any(|name| {
+                [wrong.as_str(), "time", "date", "utc", "zeit"].iter().any(|word| mentions(name, word))
+            })
         };
-        if let Some(wrong) = columns.iter().filter(|column| !is_joined(column)).find(is_wrong) {
+        let is_wrong = |column: &&Self| {
+            column.kind != ColumnType::Timestamp
+                && NAMES.iter().any(|name| column.name.eq_ignore_ascii_case(name))
+                && !is_replaced(column)
+        };
+        if let Some(wrong) = columns.iter().find(is_wrong) {
             return Err(crate::Error::invalid("/time", wrong.no_times()));
         }
-        let usual = ["time", "timestamp"].into_iter().find(|name| all.contains(name));
-        match (usual, all.as_slice()) {
-            (Some(usual), _) => Ok(Some(usual)),
-            (None, []) => Ok(None),
-            (None, [only]) => Ok(Some(only)),
-            (None, several) => Err(crate::Error::invalid(
-                "/time",
-                format!("several columns hold times, so name the one to use: {}", several.join(", ")),
-            )),
+        let only = |fits: &dyn Fn(&str) -> bool| {
+            let mut fitting = all.iter().copied().filter(|name| fits(name));
+            fitting.next().filter(|_| fitting.next().is_none())
+        };
+        let found = only(&|_| true)
+            .or_else(|| NAMES[..2].iter().find_map(|usual| only(&|name| name == *usual)))
+            .or_else(|| NAMES[..2].iter().find_map(|usual| only(&|name| name.eq_ignore_ascii_case(usual))))
+            .or_else(|| only(&|name| mentions(name, "utc")));
+        if found.is_none() && !all.is_empty() {
+            let message = format!("several columns hold times, so name the one to use: {}", all.join(", "));
+            return Err(crate::Error::invalid("/time", message));
         }
+        Ok(found)
     }
-}
 
-impl ColumnInfo {
     /// A message: the column holds no times, and what the source needs to read them.
     pub fn no_times(&self) -> String {
         let hint = match self.kind {
@@ -108,7 +105,7 @@ impl ColumnInfo {
                 "declare it in the source's `types`, and say what it counts with `timestamp_format`, and from when with `since` if that is not 1970"
             }
             _ => {
-                "times without an offset need the source's `time_zone`, others than `2026-02-16 06:00` a `timestamp_format` as `%d.%m.%Y %H:%M`, and a date beside its time `join`"
+                "declare it in the source's `types`. Times without an offset may need its `time_zone`, and unusual ones a `timestamp_format` as `%d.%m.%Y %H:%M`"
             }
         };
         format!(
@@ -174,7 +171,8 @@ impl Selection {
     }
 
     /// Select only rows in which this column equals the value. Several conditions must all hold. The column need not
-    /// be among the selected ones. Numbers, integers and texts are equal if they read as the same number.
+    /// be among the selected ones. Numbers, integers and texts are equal if they read as the same number. In a file, a
+    /// label also matches with space around it, and in another case if it has three or more characters.
     #[must_use]
     pub fn where_equal(mut self, column: impl Into<String>, value: impl Into<Value>) -> Self {
         self.where_equal.push((column.into(), value.into()));
@@ -529,5 +527,26 @@ mod tests {
             batch.f64_column("t").unwrap_err().to_string(),
             "column `t` of the substrate holds text values where numbers are needed"
         );
+    }
+
+    #[test]
+    fn the_column_of_times_is_found_beside_its_parts_and_copies() {
+        let of_times = |texts: &[&str], times: &[&str]| {
+            let info = |kind| move |name: &&str| ColumnInfo { name: (*name).to_owned(), kind, unit: None };
+            let columns: Vec<_> = texts
+                .iter()
+                .map(info(ColumnType::Text))
+                .chain(times.iter().map(info(ColumnType::Timestamp)))
+                .collect();
+            ColumnInfo::of_times(&columns).map(|name| name.map(str::to_owned)).ok()
+        };
+        let found = |name: &str| Some(Some(name.to_owned()));
+        assert_eq!(of_times(&["Date", "Time", "AM/PM"], &["Date Time AM/PM"]), found("Date Time AM/PM"));
+        assert_eq!(of_times(&["time"], &["UTC"]), found("UTC"));
+        assert_eq!(of_times(&[], &["Local", "Date (UTC)"]), found("Date (UTC)"));
+        assert_eq!(of_times(&[], &["received", "Time"]), found("Time"));
+        assert_eq!(of_times(&["date"], &[]), Some(None));
+        assert_eq!(of_times(&["time"], &["received"]), None);
+        assert_eq!(of_times(&[], &["start", "end"]), None);
     }
 }

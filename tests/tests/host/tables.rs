@@ -1,4 +1,4 @@
-//! Data in their original places: Parquet files, SQLite databases, PostgreSQL and MariaDB servers, brokers of messages.
+//! Data in their original places: workbooks, Parquet files, SQLite databases, PostgreSQL and MariaDB servers, brokers of messages.
 
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -46,9 +46,8 @@ fn a_parquet_file_is_read_as_it_is() {
     std::fs::copy(fixture("levels.parquet"), folder.path().join("levels.parquet")).unwrap();
     let source =
         |parameters: Value| json!({ "type": "file", "path": "levels.parquet", "parameters": parameters });
-    // The file's times have no time zone.
-    let told = refusal(folder.path(), &source(json!({ "types": { "time": "timestamp" } })));
-    assert!(told.contains("`time_zone`"), "{told}");
+    // The file's times have no time zone, and are taken as written.
+    assert_eq!(read(folder.path(), &source(json!({}))).0, 47);
     let (readings, _) = read(folder.path(), &source(json!({ "time_zone": "Europe/Berlin" })));
     // One level of the 48 in the north is missing.
     assert_eq!(readings, 47);
@@ -61,6 +60,32 @@ fn a_parquet_file_is_read_as_it_is() {
     broken[4..end].iter_mut().for_each(|byte| *byte = byte.wrapping_mul(7));
     std::fs::write(folder.path().join("levels.parquet"), broken).unwrap();
     refusal(folder.path(), &source(json!({})));
+}
+
+/// The fixture has a summary and two sheets of readings, each below a title. `Spare` has a word in cell D10.
+#[test]
+fn a_workbook_is_read_whatever_its_name() {
+    let folder = tempfile::tempdir().unwrap();
+    let source = |path: &str, parameters: Value| {
+        std::fs::copy(fixture("levels.xlsx"), folder.path().join(path)).unwrap();
+        json!({ "type": "file", "path": path, "parameters": parameters })
+    };
+    let told = refusal(folder.path(), &source("levels.csv", json!({})));
+    assert!(
+        told.contains(r#"several sheets hold readings: "Tank", "Spare"; name one with `sheet`"#),
+        "{told}"
+    );
+    assert_eq!(
+        read(folder.path(), &source("levels.xlsx", json!({ "sheet": "tank" }))),
+        (json!(3), json!(2.5))
+    );
+    let told = refusal(folder.path(), &source("levels.xlsx", json!({ "sheet": "Spare" })));
+    assert!(told.contains(r#"line 10: column "level" holds "broken""#), "{told}");
+
+    let cut = source("cut.xlsx", json!({}));
+    std::fs::File::options().write(true).open(folder.path().join("cut.xlsx")).unwrap().set_len(2000).unwrap();
+    let told = refusal(folder.path(), &cut);
+    assert!(told.contains("not a workbook that can be read"), "{told}");
 }
 
 #[test]

@@ -240,6 +240,11 @@ impl Engine {
             (Substrate::Brought { .. }, _) => Some(inquiry.submitted),
             _ => None,
         };
+        let table = match &file {
+            Some(file) => inquisitor_substrate::table_in(&substrate, file).map_err(not_open)?,
+            None => table,
+        };
+        let format = table.as_ref().map(|table| table.format);
         if let Some(table) = table
             && let Some(content) = file
         {
@@ -256,7 +261,7 @@ impl Engine {
         let stop = stops.flag();
         // Blocking: it reads the beginning of the file to learn its columns.
         let source = self.spawn_blocking(move || match file {
-            Some(file) => inquisitor_substrate::read(file, &substrate, is_growing, stop),
+            Some(file) => inquisitor_substrate::read_rows(file, &substrate, format, is_growing, stop),
             None => inquisitor_substrate::open(&substrate, None, seed),
         });
         let source = source

@@ -1,312 +1,213 @@
-//! Delimited text: a header, then records of as many fields.
+//! The rows of delimited text: everything below the header that is not blank, a repeated header or a trailer.
 
-use csv::{ByteRecord, ErrorKind, Trim};
+use std::collections::VecDeque;
+use std::sync::Arc;
 
-use super::field::{FieldReader, Inference, short_decimal, short_integer};
-use super::lines::{Input, Limited, Lines, TooLong, malformed, unavailable};
-use super::options::{Layout, Options, joined};
-use super::{BUFFER_BYTES, MAX_COLUMNS, MAX_LINE_BYTES, SAMPLE_ROWS, SchemaColumn};
-use crate::batch::{ColumnType, SourceError};
-use crate::cell::{Cell, Gathering};
-use crate::parameters::shown;
-use crate::reader::Records;
+use super::MAX_LINE_BYTES;
+use super::content::Input;
+use super::lines::{Lines, malformed};
+use super::record::{Delimiter, Record};
+use super::shape::Shape;
+use crate::batch::SourceError;
+use crate::description::Skipped;
 
-/// Splits a file into records of fields, and adds the joined field if there is one.
-struct Splitter {
-    form: Form,
-    /// Columns of the file, once they are known.
-    columns: Option<usize>,
-    join: Option<[usize; 2]>,
-    /// The header, unless a row could look like it. A logger that restarts writes it again.
-    header: Option<ByteRecord>,
+/// Bytes of a trailer. It is held in memory until the end of the file shows that no reading follows.
+const MAX_TRAILER_BYTES: usize = 4 << 20;
+
+/// Where the table lies in a text, and what its rows look like.
+#[derive(Debug, Clone)]
+pub(super) struct Layout {
+    pub(super) delimiter: Delimiter,
+    pub(super) comment: Option<u8>,
+    /// Whether a comma is the delimiter and also, without quotes, the decimal mark.
+    pub(super) splits_numbers: bool,
+    /// Lines before the header, or before the first row if there is no header.
+    pub(super) skip_rows: u64,
+    pub(super) preamble: Vec<Record>,
+    pub(super) header: Option<Record>,
+    pub(super) unit_rows: Vec<Record>,
+    /// The number of columns.
+    pub(super) width: usize,
+    pub(super) shape: Shape,
 }
 
-enum Form {
-    Csv {
-        reader: Box<csv::Reader<Limited>>,
-        /// Lines before those that the reader counts.
-        skipped: u64,
-    },
-    Whitespace {
-        lines: Lines,
-        comment: Option<u8>,
-    },
-}
-
-impl Splitter {
-    fn new(input: Input, options: &Options) -> Result<Self, SourceError> {
-        Ok(Self { form: Form::new(input, options)?, columns: None, join: None, header: None })
-    }
-
-    /// Reads the next record; false at the end.
-    fn read(&mut self, record: &mut ByteRecord) -> Result<bool, SourceError> {
-        let mut is_there = self.form.read(record)?;
-        while is_there && self.header.as_ref().is_some_and(|header| header.as_slice() == record.as_slice()) {
-            is_there = self.form.read(record)?;
-        }
-        // Many programs end each line with a delimiter.
-        if let Some(columns) = self.columns
-            && record.len() == columns + 1
-            && record.get(columns).is_some_and(<[u8]>::is_empty)
-        {
-            record.truncate(columns);
-        }
-        if let Some([first, second]) = self.join
-            && let (Some(first), Some(second)) = (record.get(first), record.get(second))
-        {
-            // If one of the two is missing, the joined field is absent.
-            let joined = match first.is_empty() || second.is_empty() {
-                true => Vec::new(),
-                false => [first, b" ", second].concat(),
-            };
-            record.push_field(&joined);
-        }
-        Ok(is_there)
-    }
-
-    /// The names of the columns, from the header or the parameters, and the joined one, which later records have too.
-    fn columns(&mut self, options: &Options, record: &mut ByteRecord) -> Result<Vec<String>, SourceError> {
-        let header = if has_header(options) { Some(header(self, record)?) } else { None };
-        let mut names = match (&options.columns, header) {
-            (None, None) => return Err(SourceError::Malformed("the columns have no names".to_owned())),
-            (None, Some(header)) => header,
-            (Some(columns), None) => columns.clone(),
-            (Some(columns), Some(header)) if columns.len() == header.len() => columns.clone(),
-            (Some(columns), Some(header)) => {
-                return Err(SourceError::Malformed(format!(
-                    "`columns` names {} columns and the header {}",
-                    columns.len(),
-                    header.len()
-                )));
-            }
-        };
-        self.columns = Some(names.len());
-        if let Some(both) = &options.join {
-            let position = |name: &String| {
-                names.iter().position(|column| column == name).ok_or_else(|| {
-                    let has = names.join(", ");
-                    SourceError::Malformed(format!("`join` names {}, and the columns are {has}", shown(name)))
-                })
-            };
-            self.join = Some([position(&both[0])?, position(&both[1])?]);
-            names.push(joined(both));
-        }
-        Ok(names)
-    }
-
-    /// Line of the file at which the record last read starts, from 1.
-    fn line(&self, record: &ByteRecord) -> u64 {
-        self.form.line(record)
+impl Layout {
+    /// Whether a logger that restarted has written this line again.
+    fn repeats(&self, record: &Record) -> bool {
+        // In a single column of text, the header may be a value too.
+        (self.width > 1 || self.shape.numeric().next().is_some())
+            && self
+                .header
+                .iter()
+                .chain(&self.unit_rows)
+                .chain(&self.preamble)
+                .any(|line| line.is_like(record))
     }
 }
 
-impl Form {
-    /// At the first line that is read; the header is a record like others.
-    fn new(input: Input, options: &Options) -> Result<Self, SourceError> {
-        match options.layout {
-            Layout::Delimited { delimiter, comment, .. } => {
-                let reader = csv::ReaderBuilder::new()
-                    .delimiter(delimiter)
-                    .comment(comment)
-                    .has_headers(false)
-                    .flexible(true)
-                    .trim(Trim::None)
-                    .buffer_capacity(BUFFER_BYTES)
-                    .from_reader(Limited::after_lines(input, options.skip_rows)?);
-                Ok(Self::Csv { reader: Box::new(reader), skipped: options.skip_rows })
-            }
-            Layout::Whitespace { comment, .. } => {
-                Ok(Self::Whitespace { lines: Lines::after(input, options.skip_rows)?, comment })
-            }
-            Layout::JsonLines => Err(SourceError::Malformed("JSON lines are not delimited text".to_owned())),
+/// Makes one field of each two that are the halves of a number. False if three or more whole numbers follow each other
+/// that cannot be paired.
+pub(super) fn mend_numbers(record: &mut Record) -> bool {
+    let is_digits = |text: &[u8]| !text.is_empty() && text.iter().all(u8::is_ascii_digit);
+    let mut follows_pair = false;
+    for field in 0..record.len() {
+        let text = record.get(field);
+        let is_whole = is_digits(text.strip_prefix(b"-").unwrap_or(text));
+        let is_pair = is_whole && is_digits(record.get(field + 1));
+        if is_pair {
+            record.merge_with_next(field);
+        } else if follows_pair && is_digits(text) {
+            return false;
         }
+        follows_pair = is_pair;
     }
-
-    fn read(&mut self, record: &mut ByteRecord) -> Result<bool, SourceError> {
-        match self {
-            Self::Csv { reader, skipped } => {
-                reader.get_mut().allow_record();
-                let line = reader.position().line();
-                match reader.read_byte_record(record) {
-                    Ok(_) if record.as_slice().len() > MAX_LINE_BYTES => {
-                        Err(malformed(line + *skipped, TooLong))
-                    }
-                    Ok(is_there) => Ok(is_there),
-                    Err(error) => Err(match error.kind() {
-                        ErrorKind::Io(error) if is_too_long(error) => malformed(line + *skipped, TooLong),
-                        ErrorKind::Io(error) => unavailable(error),
-                        _ => malformed(line + *skipped, error),
-                    }),
-                }
-            }
-            Self::Whitespace { lines, comment } => {
-                while lines.advance()? {
-                    let line = lines.line().trim_ascii();
-                    if line.is_empty() || comment.is_some_and(|comment| line[0] == comment) {
-                        continue;
-                    }
-                    record.clear();
-                    for field in line.split(u8::is_ascii_whitespace).filter(|field| !field.is_empty()) {
-                        record.push_field(field);
-                    }
-                    return Ok(true);
-                }
-                Ok(false)
-            }
-        }
-    }
-
-    fn line(&self, record: &ByteRecord) -> u64 {
-        match self {
-            Self::Csv { skipped, .. } => record.position().map_or(0, csv::Position::line) + skipped,
-            Self::Whitespace { lines, .. } => lines.number(),
-        }
-    }
+    true
 }
 
-/// Whether the bytes that a record may have were used up.
-fn is_too_long(error: &std::io::Error) -> bool {
-    matches!(error.get_ref(), Some(inner) if inner.is::<TooLong>())
-}
-
-/// Reads the header and a sample, and says what the columns are.
-pub(super) fn schema(
-    input: Input,
-    options: &Options,
-    fields: &FieldReader,
-) -> Result<Vec<SchemaColumn>, SourceError> {
-    let mut splitter = Splitter::new(input, options)?;
-    let mut record = ByteRecord::new();
-    let names = splitter.columns(options, &mut record)?;
-    let mut inferred = vec![Inference::NEW; names.len()];
-    let is_declared = |name: &String| options.types.iter().any(|(declared, _)| declared == name);
-    if !names.iter().all(is_declared) {
-        for _ in 0..SAMPLE_ROWS {
-            // A record of another length ends the sample; reading will say what is wrong with it.
-            if !splitter.read(&mut record)? || record.len() != names.len() {
-                break;
-            }
-            for (inference, field) in inferred.iter_mut().zip(&record) {
-                inference.see(fields, field);
-            }
-        }
-    }
-    Ok(names.into_iter().zip(inferred).map(|(name, inference)| (name, inference.kind())).collect())
-}
-
-fn has_header(options: &Options) -> bool {
-    matches!(
-        options.layout,
-        Layout::Delimited { has_header: true, .. } | Layout::Whitespace { has_header: true, .. }
-    )
-}
-
-/// Reads the header: distinct, non-empty names.
-fn header(splitter: &mut Splitter, record: &mut ByteRecord) -> Result<Vec<String>, SourceError> {
-    if !splitter.read(record)? {
-        return Err(SourceError::Malformed("the file is empty; a header was expected".to_owned()));
-    }
-    let line = splitter.line(record);
-    let last = record.len().saturating_sub(1);
-    if last > 0 && record[last].trim_ascii().is_empty() {
-        record.truncate(last);
-    }
-    if record.len() > MAX_COLUMNS {
-        return Err(malformed(
-            line,
-            format_args!("{} columns; at most {MAX_COLUMNS} are read", record.len()),
-        ));
-    }
-    let mut names: Vec<String> = Vec::with_capacity(record.len());
-    for field in &*record {
-        let name = std::str::from_utf8(field.trim_ascii()).map_err(|_| {
-            malformed(line, format_args!(
-                "the header is not UTF-8 at column {}; `encoding: windows-1252` reads what older programs wrote",
-                names.len() + 1
-            ))
-        })?;
-        if name.is_empty() {
-            return Err(malformed(
-                line,
-                format_args!("column {} has no name in the header", names.len() + 1),
-            ));
-        }
-        if names.iter().any(|other| other == name) {
-            return Err(malformed(line, format_args!("the header names {} twice", shown(name))));
-        }
-        names.push(name.to_owned());
-    }
-    if names.len() > 1 && names.iter().all(|name| name.parse::<f64>().is_err()) {
-        splitter.header = Some(record.clone());
-    }
-    Ok(names)
-}
-
-/// The records after the header.
+/// Reads rows of exactly as many fields as there are columns.
 pub(super) struct Delimited {
-    splitter: Splitter,
-    record: ByteRecord,
-    columns: Vec<SchemaColumn>,
-    fields: FieldReader,
+    lines: Lines,
+    layout: Arc<Layout>,
+    /// Records that were read ahead and turned out not to be a trailer.
+    ahead: VecDeque<Record>,
+    /// Whether a blank line stands before the last record.
+    is_apart: bool,
+    pub(super) skipped: Skipped,
+    /// The first record of the trailer.
+    pub(super) trailer: Option<Record>,
 }
 
 impl Delimited {
-    pub(super) fn new(
-        input: Input,
-        options: &Options,
-        columns: Vec<SchemaColumn>,
-        fields: FieldReader,
-    ) -> Result<Self, SourceError> {
-        let mut splitter = Splitter::new(input, options)?;
-        let mut record = ByteRecord::new();
-        let names = splitter.columns(options, &mut record)?;
-        if !names.iter().eq(columns.iter().map(|(name, _)| name)) {
-            let changed = "the header has changed since the file was opened";
-            return Err(SourceError::Malformed(changed.to_owned()));
+    /// A reader before the first row.
+    pub(super) fn new(input: Input, layout: &Arc<Layout>) -> Result<Self, SourceError> {
+        let lines = Lines::after(input, layout.skip_rows)?;
+        let skipped =
+            Skipped { preamble: lines.number(), units: layout.unit_rows.len() as u64, ..Skipped::default() };
+        let mut rows = Self {
+            lines,
+            layout: layout.clone(),
+            ahead: VecDeque::new(),
+            is_apart: false,
+            skipped,
+            trailer: None,
+        };
+        let mut record = Record::default();
+        for expected in layout.header.iter().chain(&layout.unit_rows) {
+            while rows.split(&mut record)? && record.filled() == 0 {
+                rows.skipped.blank += 1;
+            }
+            if !record.is_like(expected) {
+                return Err(SourceError::Malformed(
+                    "the header has changed since the file was opened".to_owned(),
+                ));
+            }
         }
-        Ok(Self { splitter, record, columns, fields })
+        Ok(rows)
     }
-}
 
-impl Records for Delimited {
-    fn advance(&mut self) -> Result<bool, SourceError> {
-        if !self.splitter.read(&mut self.record)? {
-            return Ok(false);
+    /// Reads the next row; false at the end.
+    pub(super) fn read(&mut self, record: &mut Record) -> Result<bool, SourceError> {
+        match self.ahead.pop_front() {
+            Some(ahead) => *record = ahead,
+            None => match self.next(record, false)? {
+                None => return Ok(false),
+                Some(true) if self.is_trailer(record)? => return Ok(false),
+                Some(_) => {}
+            },
         }
-        if self.record.len() != self.columns.len() {
-            return Err(malformed(
-                self.splitter.line(&self.record),
-                format_args!("{} fields where there are {} columns", self.record.len(), self.columns.len()),
-            ));
+        let width = self.layout.width;
+        if self.layout.splits_numbers {
+            let fields = record.len();
+            if !mend_numbers(record) || (record.len() < fields && record.len() != width) {
+                let why = "the comma is both the delimiter and the decimal mark, and the fields of this row cannot be told \
+                           apart; export the file with another delimiter";
+                return Err(malformed(record.line, why));
+            }
+        }
+        if record.len() != width {
+            if record.filled() > width {
+                return Err(self.too_wide(record));
+            }
+            record.resize(width);
         }
         Ok(true)
     }
 
-    fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError> {
-        let (name, kind) = &self.columns[column];
-        self.fields.read(*kind, &self.record[column]).map_err(|why| {
-            malformed(self.splitter.line(&self.record), format_args!("column {} {why}", shown(name)))
-        })
+    fn too_wide(&self, record: &Record) -> SourceError {
+        let (fields, width) = (record.filled(), self.layout.width);
+        let mut mended = record.clone();
+        let hint = if self.layout.delimiter == Delimiter::COMMA
+            && (!mend_numbers(&mut mended) || mended.len() < record.len())
+        {
+            "; if the comma is the decimal mark too, export the file with another delimiter"
+        } else {
+            ""
+        };
+        let last = crate::parameters::shown(&record.text(fields - 1));
+        malformed(
+            record.line,
+            format_args!("{fields} fields where there are {width} columns; the last is {last}{hint}"),
+        )
     }
 
-    /// Plain numbers, which most fields are, go straight into their column.
-    fn gather(&self, column: usize, target: &mut Gathering) -> Result<usize, SourceError> {
-        if self.fields.has_plain_numbers() {
-            let field = &self.record[column];
-            match self.columns[column].1 {
-                ColumnType::Number => {
-                    if let Some(number) = short_decimal(field) {
-                        return Ok(target.push_number(number));
-                    }
-                }
-                ColumnType::Integer => {
-                    if let Some(integer) = short_integer(field) {
-                        return Ok(target.push_integer(integer));
-                    }
-                }
-                _ => {}
+    /// Reads on after a remark. It begins the trailer if only remarks follow. Otherwise all are rows, and reading their cells
+    /// says what is wrong with them.
+    fn is_trailer(&mut self, first: &Record) -> Result<bool, SourceError> {
+        let (before, mut bytes) = (self.skipped, 0);
+        let mut record = Record::default();
+        while let Some(is_remark) = self.next(&mut record, true)? {
+            bytes += record.size() + size_of::<Record>();
+            self.ahead.push_back(record.clone());
+            if !is_remark || bytes > MAX_TRAILER_BYTES {
+                return Ok(false);
             }
         }
-        Ok(target.push(self.cell(column)?))
+        self.ahead.clear();
+        self.skipped = Skipped { trailer: self.lines.number() + 1 - first.line, ..before };
+        self.trailer = Some(first.clone());
+        Ok(true)
     }
+
+    /// Reads the next record that is neither blank nor repeated, and says whether it is a remark. `None` at the end.
+    fn next(&mut self, record: &mut Record, follows_remark: bool) -> Result<Option<bool>, SourceError> {
+        self.is_apart = follows_remark;
+        while self.split(record)? {
+            if self.layout.shape.is_plain_row(record) {
+                return Ok(Some(false));
+            } else if record.filled() == 0 {
+                self.skipped.blank += 1;
+                self.is_apart = true;
+            } else if self.layout.repeats(record) {
+                self.skipped.repeated_header += 1;
+            } else {
+                return Ok(Some(self.layout.shape.is_remark(record, self.is_apart)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reads the next record; false at the end. A comment is an empty record.
+    fn split(&mut self, record: &mut Record) -> Result<bool, SourceError> {
+        let Layout { delimiter, comment, .. } = *self.layout;
+        record.clear();
+        if !self.lines.advance()? {
+            return Ok(false);
+        }
+        record.line = self.lines.number();
+        let mut is_open =
+            !is_comment(self.lines.line(), delimiter, comment) && record.split(self.lines.line(), delimiter);
+        while is_open {
+            if record.size() > MAX_LINE_BYTES || !self.lines.advance()? {
+                return Err(malformed(record.line, "a quote is opened and not closed"));
+            }
+            is_open = record.split_more(self.lines.line(), delimiter);
+        }
+        Ok(true)
+    }
+}
+
+#[inline]
+pub(super) fn is_comment(line: &[u8], delimiter: Delimiter, comment: Option<u8>) -> bool {
+    let line = if delimiter == Delimiter::Whitespace { line.trim_ascii_start() } else { line };
+    comment.is_some() && line.first() == comment.as_ref()
 }

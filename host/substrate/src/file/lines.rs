@@ -1,100 +1,60 @@
-//! Input in records of bounded length, so that memory does not grow with the file.
+//! Input in lines of bounded length, so that memory does not grow with the file. A line ends with LF, CRLF or CR.
 
-use std::io::{self, BufRead, BufReader, Read};
+use std::io::{self, BufRead, BufReader, ErrorKind};
 
+use super::content::Input;
 use super::{BUFFER_BYTES, MAX_LINE_BYTES};
 use crate::batch::SourceError;
-
-/// What a file is read through.
-pub(super) type Input = Box<dyn Read + Send>;
-
-/// Gives a limited number of bytes, until another record is allowed. The csv reader grows its record as long as a quote
-/// is open, and this stops it.
-pub(super) struct Limited {
-    input: BufReader<Input>,
-    left: usize,
-}
-
-/// What [`Limited`] says when the bytes are used up.
-#[derive(Debug, thiserror::Error)]
-#[error("a record is longer than {MAX_LINE_BYTES} bytes")]
-pub(super) struct TooLong;
-
-impl Limited {
-    /// An input that begins behind this many lines of the file.
-    pub(super) fn after_lines(input: Input, lines: u64) -> Result<Self, SourceError> {
-        let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-        skip_lines(&mut input, lines)?;
-        Ok(Self { input, left: 0 })
-    }
-
-    /// Allows one more record, beside what the csv reader may hold in its buffer.
-    pub(super) fn allow_record(&mut self) {
-        self.left = MAX_LINE_BYTES + BUFFER_BYTES;
-    }
-}
-
-impl Read for Limited {
-    fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
-        if self.left == 0 {
-            return Err(io::Error::other(TooLong));
-        }
-        let most = target.len().min(self.left);
-        let read = self.input.read(&mut target[..most])?;
-        self.left -= read;
-        Ok(read)
-    }
-}
-
-/// Skips lines without keeping them. They have the same maximum length as others: a sparse file may be larger than any
-/// disk.
-fn skip_lines(input: &mut impl BufRead, lines: u64) -> Result<(), SourceError> {
-    for line in 1..=lines {
-        let mut bounded = input.by_ref().take(MAX_LINE_BYTES as u64 + 1);
-        match bounded.skip_until(b'\n').map_err(|error| unavailable(&error))? {
-            0 => break,
-            read if read > MAX_LINE_BYTES => return Err(malformed(line, TooLong)),
-            _ => {}
-        }
-    }
-    Ok(())
-}
 
 pub(super) struct Lines {
     input: BufReader<Input>,
     line: Vec<u8>,
     number: u64,
+    /// Whether the last line ended with CR, so that a following LF belongs to it.
+    ended_with_cr: bool,
 }
 
 impl Lines {
-    /// The lines behind the first `lines`.
+    /// The lines after the first `lines`. Those have the same maximum length as others: a sparse file may be larger than
+    /// any disk.
     pub(super) fn after(input: Input, lines: u64) -> Result<Self, SourceError> {
-        let mut input = BufReader::with_capacity(BUFFER_BYTES, input);
-        skip_lines(&mut input, lines)?;
-        Ok(Self { input, line: Vec::new(), number: lines })
+        let input = BufReader::with_capacity(BUFFER_BYTES, input);
+        let mut all = Self { input, line: Vec::new(), number: 0, ended_with_cr: false };
+        while all.number < lines && all.advance()? {}
+        Ok(all)
     }
 
     /// Goes to the next line; false at the end.
     pub(super) fn advance(&mut self) -> Result<bool, SourceError> {
         self.line.clear();
-        let mut bounded = (&mut self.input).take(MAX_LINE_BYTES as u64 + 1);
-        let read = bounded.read_until(b'\n', &mut self.line).map_err(|error| unavailable(&error))?;
-        self.number += 1;
-        if read > MAX_LINE_BYTES {
-            return Err(malformed(self.number, format_args!("longer than {MAX_LINE_BYTES} bytes")));
+        loop {
+            let buffer = self.input.fill_buf().map_err(|error| unreadable(&error))?;
+            let Some(first) = buffer.first() else {
+                self.number += u64::from(!self.line.is_empty());
+                return Ok(!self.line.is_empty());
+            };
+            let start = usize::from(std::mem::take(&mut self.ended_with_cr) && *first == b'\n');
+            let end = memchr::memchr2(b'\n', b'\r', &buffer[start..]).map(|end| start + end);
+            self.line.extend_from_slice(&buffer[start..end.unwrap_or(buffer.len())]);
+            self.ended_with_cr = end.is_some_and(|end| buffer[end] == b'\r');
+            let used = end.map_or(buffer.len(), |end| end + 1);
+            self.input.consume(used);
+            if self.line.len() > MAX_LINE_BYTES {
+                return Err(malformed(self.number + 1, format_args!("longer than {MAX_LINE_BYTES} bytes")));
+            }
+            if end.is_some() {
+                self.number += 1;
+                return Ok(true);
+            }
         }
-        Ok(read > 0)
     }
 
-    /// The line without its end, and without a byte order mark at the start of the file.
+    /// The line without its end, and without a byte order mark. Files that were appended to each other have several.
     pub(super) fn line(&self) -> &[u8] {
-        let line = if self.number == 1 {
-            self.line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.line)
-        } else {
-            &self.line
-        };
-        let line = line.strip_suffix(b"\n").unwrap_or(line);
-        line.strip_suffix(b"\r").unwrap_or(line)
+        match self.line.as_slice() {
+            [0xef, 0xbb, 0xbf, rest @ ..] => rest,
+            line => line,
+        }
     }
 
     /// The line's number in the file, from 1.
@@ -103,10 +63,32 @@ impl Lines {
     }
 }
 
-pub(super) fn unavailable(error: &io::Error) -> SourceError {
-    SourceError::Unavailable(format!("the file cannot be read: {error}"))
+/// Broken compressed data stay broken, so they are malformed. Other errors may pass.
+pub(super) fn unreadable(error: &io::Error) -> SourceError {
+    let message = format!("the file cannot be read: {error}");
+    match error.kind() {
+        ErrorKind::InvalidData | ErrorKind::InvalidInput => SourceError::Malformed(message),
+        _ => SourceError::Unavailable(message),
+    }
 }
 
 pub(super) fn malformed(line: u64, what: impl std::fmt::Display) -> SourceError {
     SourceError::Malformed(format!("line {line}: {what}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_kind_of_line_end_counts_once() {
+        // The first CRLF lies across two reads.
+        let text = format!("{}\r\nb\rc\n\r\nd", "a".repeat(BUFFER_BYTES - 1));
+        let mut lines = Lines::after(Box::new(io::Cursor::new(text)), 1).unwrap();
+        let mut all = Vec::new();
+        while lines.advance().unwrap() {
+            all.push(format!("{}:{}", lines.number(), String::from_utf8_lossy(lines.line())));
+        }
+        assert_eq!(all, ["2:b", "3:c", "4:", "5:d"]);
+    }
 }

@@ -1,54 +1,65 @@
-//! The parameters of a file, read and checked.
+//! The parameters of a file, read and checked. What they leave open is detected.
 
 use std::path::Path;
 
 use encoding_rs::Encoding;
+use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use jiff::fmt::strtime;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
-use super::field::TimestampFormat;
-use super::{MAX_COLUMNS, MAX_SKIPPED_ROWS};
+use super::record::Delimiter;
+use super::time::written::{DateOrder, Written};
+use super::time::zone::NamedZone;
+use super::time::{COUNTS, Format};
+use super::{MAX_COLUMNS, MAX_SKIPPED_ROWS, Origin};
 use crate::batch::ColumnType;
-use crate::parameters::{Reader, check_unit, one_of, rfc3339, shown};
-use inquisitor_manifest::ParameterProblem;
+use crate::parameters::{Reader, check_unit, one_of, position_of, rfc3339, shown};
 
-/// How the file is to be read.
+/// What the parameters say about a file.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Options {
-    pub(super) layout: Layout,
+    /// Whether `format` or the extension says that the file has JSON lines.
+    pub(super) is_json: bool,
+    pub(super) delimiter: Option<Delimiter>,
+    /// The delimiter that `format` or the extension suggests.
+    pub(super) usual_delimiter: Option<Delimiter>,
+    pub(super) comment: Option<u8>,
+    pub(super) has_header: Option<bool>,
+    pub(super) skip_rows: Option<u64>,
+    pub(super) unit_rows: Option<usize>,
+    /// The decimal mark.
+    pub(super) mark: Option<u8>,
+    pub(super) encoding: Option<&'static Encoding>,
     pub(super) columns: Option<Vec<String>>,
     pub(super) types: Vec<(String, ColumnType)>,
     /// UCUM codes by column.
     pub(super) units: Vec<(String, String)>,
-    /// Texts that stand for an absent value, beside the empty one.
+    /// Texts that stand for an absent value, beside the empty one and the usual placeholders.
     pub(super) null_values: Vec<String>,
-    pub(super) timestamp_format: TimestampFormat,
-    /// The parameter that says how times are written, if there is one. Then a column must have times.
-    pub(super) time_parameter: Option<&'static str>,
-    pub(super) has_decimal_comma: bool,
-    /// Two columns that make a further one.
-    pub(super) join: Option<[String; 2]>,
-    /// The encoding of the text. `None` means UTF-8, or UTF-16 if there is a byte order mark.
-    pub(super) encoding: Option<&'static Encoding>,
-    pub(super) skip_rows: u64,
+    /// Columns that make a further one.
+    pub(super) join: Option<Vec<String>>,
+    pub(super) times: TimeOptions,
 }
 
-/// The name of the column that two others make.
-pub(super) fn joined([first, second]: &[String; 2]) -> String {
-    format!("{first} {second}")
+/// What the parameters say about times.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct TimeOptions {
+    pub(super) format: Option<Format>,
+    pub(super) order: Option<DateOrder>,
+    pub(super) zone: Option<NamedZone>,
+    pub(super) since: Option<Start>,
+    /// A parameter that speaks of times, if there is one. Then a column must have times.
+    pub(super) parameter: Option<&'static str>,
 }
 
-/// How a line is laid out.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Layout {
-    /// Fields between delimiters, with quotes after RFC 4180.
-    Delimited { delimiter: u8, comment: Option<u8>, has_header: bool },
-    /// Fields between spaces and tabs, without quotes.
-    Whitespace { comment: Option<u8>, has_header: bool },
-    /// One JSON object a line.
-    JsonLines,
+/// The moment from which times are counted, in nanoseconds since 1970.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Start {
+    Moment(i64),
+    /// What the logger's clock showed.
+    Shown(i64),
 }
 
 const COMMON: &[&str] = &[
@@ -58,25 +69,34 @@ const COMMON: &[&str] = &[
     "units",
     "null_values",
     "timestamp_format",
+    "date_order",
     "time_zone",
     "since",
+    "join",
     "encoding",
     "skip_rows",
 ];
 /// Further parameters, for delimited text only.
-const OF_TEXT: &[&str] = &["decimal", "join", "delimiter", "comment", "has_header", "headers"];
+const OF_TEXT: &[&str] = &["decimal", "delimiter", "comment", "has_header", "headers", "unit_rows"];
 
 /// Bytes of a pattern of times. It is applied to each row.
 const MAX_PATTERN: usize = 64;
+/// Columns that `join` takes. A time has no more parts.
+const MAX_JOINED: usize = 16;
+/// Rows between the header and the data.
+pub(super) const MAX_UNIT_ROWS: usize = 16;
 
 /// Values of `format`.
-const FORMATS: &[&str] = &["csv", "tsv", "jsonl", "json-lines"];
+const FORMATS: &[&str] = &["csv", "tsv", "jsonl", "json-lines", "xlsx", "parquet", "sqlite"];
 
-pub(super) fn read(path: &str, parameters: &Parameters) -> Result<Options, Vec<ParameterProblem>> {
-    let is_json = match parameters.get("format").and_then(Value::as_str) {
-        Some(format) => is_json_lines(format),
-        None => extension(path).is_some_and(|extension| is_json_lines(&extension)),
-    };
+pub(super) fn read(
+    path: &str,
+    parameters: &Parameters,
+    origin: Origin,
+) -> Result<Options, Vec<ParameterProblem>> {
+    let format =
+        parameters.get("format").and_then(Value::as_str).map(str::to_owned).or_else(|| extension(path));
+    let is_json = matches!(format.as_deref(), Some("jsonl" | "json-lines" | "ndjson"));
     let known = if is_json { COMMON.to_vec() } else { [COMMON, OF_TEXT].concat() };
     let mut reader = Reader::new(parameters, "/parameters", &known);
     if path.is_empty() {
@@ -84,53 +104,59 @@ pub(super) fn read(path: &str, parameters: &Parameters) -> Result<Options, Vec<P
             .problems
             .push(ParameterProblem { pointer: "/path".to_owned(), message: "must not be empty".to_owned() });
     }
+    if let Some(other) = reader.text("format").filter(|format| !is_json && !matches!(*format, "csv" | "tsv"))
+    {
+        reader.problem("format", format!("must be {}, not {}", one_of(FORMATS), shown(other)));
+    }
     let columns = reader.names("columns", MAX_COLUMNS);
-    let layout = if is_json { Some(Layout::JsonLines) } else { delimited(path, &mut reader) };
-    let join = if is_json { None } else { join(&mut reader) };
-    let known: Option<Vec<String>> =
-        columns.as_ref().map(|columns| columns.iter().cloned().chain(join.as_ref().map(joined)).collect());
+    let join = reader.names("join", MAX_JOINED);
+    if join.as_ref().is_some_and(|join| join.len() < 2) {
+        reader.problem("join", "must name at least two columns, as `[Date, Time]`");
+    }
+    let known: Option<Vec<String>> = columns
+        .as_ref()
+        .map(|columns| columns.iter().cloned().chain(join.as_ref().map(|join| join.join(" "))).collect());
     let types = by_column(&mut reader, "types", known.as_deref(), |name| {
         column_type(name).ok_or_else(|| format!("must be {}, not {}", one_of(TYPE_NAMES), shown(name)))
     });
     let units =
         by_column(&mut reader, "units", known.as_deref(), |unit| check_unit(unit).map(|()| unit.to_owned()));
+    let comment = comment(&mut reader);
+    let has_header = reader.alias("has_header", "headers");
     let options = Options {
-        layout: layout.unwrap_or(Layout::JsonLines),
+        is_json,
+        delimiter: delimiter(&mut reader, comment),
+        usual_delimiter: match format.as_deref() {
+            Some("csv") => Some(Delimiter::COMMA),
+            Some("tsv" | "tab") => Some(Delimiter::Byte(b'\t')),
+            _ => None,
+        },
+        comment,
+        has_header: reader.flag(has_header),
         columns,
         types,
         units,
         null_values: null_values(&mut reader),
-        timestamp_format: timestamp_format(&mut reader),
-        time_parameter: ["timestamp_format", "since", "join", "time_zone"]
-            .into_iter()
-            .find(|name| reader.value(name).is_some()),
-        has_decimal_comma: !is_json && has_decimal_comma(&mut reader, layout),
+        times: times(&mut reader, origin),
+        mark: decimal_mark(&mut reader),
         join,
         encoding: encoding(&mut reader),
-        skip_rows: reader.whole("skip_rows", 0..=MAX_SKIPPED_ROWS).unwrap_or(0),
+        skip_rows: reader.whole("skip_rows", 0..=MAX_SKIPPED_ROWS),
+        unit_rows: reader.whole("unit_rows", 0..=MAX_UNIT_ROWS as u64).map(|rows| rows as usize),
     };
+    if options.has_header == Some(false) && options.unit_rows.is_some_and(|rows| rows > 0) {
+        reader.problem("unit_rows", "counts the rows below a header; without one, use `skip_rows`");
+    }
     if reader.problems.is_empty() { Ok(options) } else { Err(reader.problems) }
 }
 
-/// Two different columns.
-fn join(reader: &mut Reader<'_>) -> Option<[String; 2]> {
-    let names = reader.names("join", 2)?;
-    <[String; 2]>::try_from(names)
-        .map_err(|_| reader.problem("join", "must name two columns, as `[Date, Time]`"))
-        .ok()
-}
-
-fn has_decimal_comma(reader: &mut Reader<'_>, layout: Option<Layout>) -> bool {
-    match reader.text("decimal") {
-        None | Some("point") => false,
-        Some("comma") if matches!(layout, Some(Layout::Delimited { delimiter: b',', .. })) => {
-            reader.problem("decimal", "the same comma cannot end a field; which `delimiter` does?");
-            false
-        }
-        Some("comma") => true,
-        Some(_) => {
+fn decimal_mark(reader: &mut Reader<'_>) -> Option<u8> {
+    match reader.text("decimal")? {
+        "point" => Some(b'.'),
+        "comma" => Some(b','),
+        _ => {
             reader.problem("decimal", "must be `point` or `comma`");
-            false
+            None
         }
     }
 }
@@ -146,56 +172,73 @@ fn encoding(reader: &mut Reader<'_>) -> Option<&'static Encoding> {
     encoding
 }
 
-fn timestamp_format(reader: &mut Reader<'_>) -> TimestampFormat {
-    let name = reader.text("timestamp_format");
-    let zone = reader.text("time_zone").and_then(|name| {
-        let zone = TimeZone::get(name).ok();
-        if zone.is_none() {
-            let message = format!("there is no zone {}; write it as `Europe/Berlin`", shown(name));
-            reader.problem("time_zone", message);
-        }
-        zone
+fn times(reader: &mut Reader<'_>, origin: Origin) -> TimeOptions {
+    let zone = parsed(reader, "time_zone", NamedZone::parse, |name| {
+        format!("there is no zone {}; write it as `Europe/Berlin` or `\"+02:00\"`", shown(name))
     });
-    let since = reader.text("since").and_then(|text| {
-        let moment = rfc3339(text);
-        if moment.is_none() {
-            reader.problem("since", "must be a time with its offset, as `2026-02-16T06:00:00Z`");
-        }
-        moment
+    let since = parsed(reader, "since", start, |_| "must be a time, as `2026-02-16T06:00:00Z`".to_owned());
+    let order = |name: &str| DateOrder::ALL.into_iter().find(|order| order.name() == name);
+    let order = parsed(reader, "date_order", order, |_| "must be `dmy`, `mdy` or `ymd`".to_owned());
+    let format = |name: &str| if name.contains('%') { of_pattern(name) } else { Format::from_name(name) };
+    let format = parsed(reader, "timestamp_format", format, |_| {
+        let names: Vec<&str> = ["rfc3339", "excel"].into_iter().chain(COUNTS.map(|(name, _)| name)).collect();
+        format!("must be {}, or a pattern as `%d.%m.%Y %H:%M`", one_of(&names))
     });
-    let format = match name {
-        None if since.is_some() => TimestampFormat::from_name("epoch_s"),
-        None => Some(TimestampFormat::Rfc3339),
-        Some(pattern) if pattern.contains('%') => of_pattern(reader, pattern, zone.as_ref()),
-        Some(name) => TimestampFormat::from_name(name),
-    };
-    match (format, zone, since) {
-        (Some(TimestampFormat::Rfc3339), Some(zone), None) => TimestampFormat::Local(zone),
-        (Some(TimestampFormat::Since { digits, .. }), None, Some(moment)) => {
-            TimestampFormat::Since { moment, digits }
+    let is_counted = matches!(format, Some(Format::Counted(_))) || (format.is_none() && since.is_some());
+    let has_zone = reader.value("time_zone").is_some();
+    match &format {
+        Some(Format::Pattern { has_offset: true, .. }) if has_zone => {
+            reader.problem("time_zone", "the times say their offset themselves; leave it out");
         }
-        (Some(TimestampFormat::Since { .. }), Some(_), _) => {
+        Some(Format::Pattern { has_offset: false, .. }) if !has_zone && origin == Origin::Live => {
+            reader.problem(
+                "time_zone",
+                "is missing: the times have no offset, so write the clock's zone, as `Europe/Berlin`",
+            );
+        }
+        _ if is_counted && has_zone && !matches!(since, Some(Start::Shown(_))) => {
             reader.problem(
                 "time_zone",
                 "is for times that are written out; those that are counted have no zone",
             );
-            TimestampFormat::Rfc3339
         }
-        (Some(format), _, None) => format,
-        (Some(_), _, Some(_)) => {
-            reader.problem("since", "is for times that are counted, as `timestamp_format: epoch_s`");
-            TimestampFormat::Rfc3339
-        }
-        (None, ..) => {
-            let names = one_of(TimestampFormat::NAMES);
-            reader.problem("timestamp_format", format!("must be {names}, or a pattern as `%d.%m.%Y %H:%M`"));
-            TimestampFormat::Rfc3339
-        }
+        _ => {}
     }
+    if since.is_some() && !is_counted {
+        reader.problem("since", "is for times that are counted, as `timestamp_format: epoch_s`");
+    }
+    if order.is_some() && format.as_ref().is_some_and(|format| *format != Format::Written) {
+        reader.problem("date_order", "is for dates that are read without a `timestamp_format`");
+    }
+    let parameter = ["timestamp_format", "since", "join", "time_zone", "date_order"]
+        .into_iter()
+        .find(|name| reader.value(name).is_some());
+    TimeOptions { format, order, zone, since, parameter }
+}
+
+/// A parameter that is text with a meaning. `problem` says what is wrong if it has none.
+fn parsed<T>(
+    reader: &mut Reader<'_>,
+    name: &str,
+    parse: impl Fn(&str) -> Option<T>,
+    problem: impl Fn(&str) -> String,
+) -> Option<T> {
+    let text = reader.text(name)?;
+    let value = parse(text);
+    if value.is_none() {
+        reader.problem(name, problem(text));
+    }
+    value
+}
+
+fn start(text: &str) -> Option<Start> {
+    let local =
+        || Written::scan(text.as_bytes()).filter(|start| start.clock.is_some() && start.offset.is_none());
+    rfc3339(text).map(Start::Moment).or_else(|| local()?.shown(None).map(Start::Shown))
 }
 
 /// `None` if the pattern cannot be used to read times.
-fn of_pattern(reader: &mut Reader<'_>, pattern: &str, zone: Option<&TimeZone>) -> Option<TimestampFormat> {
+fn of_pattern(pattern: &str) -> Option<Format> {
     // A time that is written with the pattern must keep its hour when it is read. In the afternoon a 12-hour clock
     // without AM and PM does not.
     const AFTERNOON: i64 = 1_771_248_840;
@@ -203,25 +246,8 @@ fn of_pattern(reader: &mut Reader<'_>, pattern: &str, zone: Option<&TimeZone>) -
     let written = strtime::format(pattern, &sample).ok().filter(|_| pattern.len() <= MAX_PATTERN)?;
     let read = strtime::parse(pattern, written).ok()?;
     let hour = read.to_datetime().ok()?.hour();
-    if hour != 0 && hour != sample.hour() {
-        return None;
-    }
-    let has_offset = read.offset().is_some();
-    match (has_offset, zone) {
-        (true, Some(_)) => reader.problem("time_zone", "the times say their offset themselves; leave it out"),
-        (false, None) => {
-            reader.problem(
-                "time_zone",
-                "is missing: the times do not say where the clock hung, as `Europe/Berlin`",
-            );
-        }
-        _ => {}
-    }
-    Some(TimestampFormat::Pattern { pattern: pattern.to_owned(), zone: zone.cloned() })
-}
-
-fn is_json_lines(format: &str) -> bool {
-    matches!(format, "jsonl" | "json-lines" | "ndjson")
+    (hour == 0 || hour == sample.hour())
+        .then(|| Format::Pattern { pattern: pattern.to_owned(), has_offset: read.offset().is_some() })
 }
 
 fn extension(path: &str) -> Option<String> {
@@ -231,80 +257,22 @@ fn extension(path: &str) -> Option<String> {
         .map(str::to_ascii_lowercase)
 }
 
-/// The layout of delimited text; `None` after a problem.
-fn delimited(path: &str, reader: &mut Reader<'_>) -> Option<Layout> {
-    let comment = match reader.text("comment") {
-        None => None,
-        Some(text) => match text.as_bytes() {
-            [byte] if byte.is_ascii_graphic() && *byte != b'"' => Some(*byte),
-            _ => {
-                reader.problem("comment", "must be one ASCII character such as `#`");
-                None
-            }
-        },
-    };
-    let name = reader.alias("has_header", "headers");
-    let has_declared_columns = reader.value("columns").is_some();
-    let has_header = reader.flag(name).unwrap_or(!has_declared_columns);
-    if !has_header && !has_declared_columns {
-        reader.problem("columns", "without a header the columns need names: `columns: [time, temperature]`");
-    }
-    let of_format = match reader.text("format") {
-        None => None,
-        Some("csv") => Some(b','),
-        Some("tsv") => Some(b'\t'),
-        Some(other) => {
-            reader.problem("format", format!("must be {}, not {}", one_of(FORMATS), shown(other)));
-            return None;
-        }
-    };
-    let of_extension = match extension(path).as_deref() {
-        Some("csv") => Some(b','),
-        Some("tsv" | "tab") => Some(b'\t'),
+fn comment(reader: &mut Reader<'_>) -> Option<u8> {
+    let byte = |text: &str| match text.as_bytes() {
+        [byte] if byte.is_ascii_graphic() && *byte != b'"' => Some(*byte),
         _ => None,
     };
-    let delimiter = match reader.text("delimiter") {
-        Some("whitespace") => return Some(Layout::Whitespace { comment, has_header }),
-        Some(text) => match delimiter_byte(text) {
-            Some(byte) if Some(byte) != comment => byte,
-            _ => {
-                reader.problem(
-                    "delimiter",
-                    "must be one ASCII character other than a quote and the comment character, or `comma`, `tab`, \
-                     `semicolon`, `pipe`, `space` or `whitespace` (any run of spaces and tabs)",
-                );
-                return None;
-            }
-        },
-        None => match of_format.or(of_extension) {
-            Some(byte) => byte,
-            None => {
-                reader.problem(
-                    "format",
-                    format!(
-                        "the format does not follow from the path; give `format` as {}, or a `delimiter`",
-                        one_of(FORMATS)
-                    ),
-                );
-                return None;
-            }
-        },
-    };
-    Some(Layout::Delimited { delimiter, comment, has_header })
+    parsed(reader, "comment", byte, |_| "must be one ASCII character such as `#`".to_owned())
 }
 
-fn delimiter_byte(text: &str) -> Option<u8> {
-    match text {
-        "comma" => Some(b','),
-        "tab" => Some(b'\t'),
-        "semicolon" => Some(b';'),
-        "pipe" => Some(b'|'),
-        "space" => Some(b' '),
-        _ => match text.as_bytes() {
-            [byte] if byte.is_ascii() && !matches!(byte, b'"' | b'\n' | b'\r' | 0) => Some(*byte),
-            _ => None,
-        },
-    }
+fn delimiter(reader: &mut Reader<'_>, comment: Option<u8>) -> Option<Delimiter> {
+    let named =
+        |name: &str| Delimiter::from_name(name).filter(|named| Some(*named) != comment.map(Delimiter::Byte));
+    parsed(reader, "delimiter", named, |_| {
+        "must be one ASCII character other than a quote and the comment character, or `comma`, `tab`, `semicolon`, `pipe`, \
+         `space` or `whitespace` (any run of spaces and tabs)"
+            .to_owned()
+    })
 }
 
 const TYPE_NAMES: &[&str] = &["number", "integer", "text", "boolean", "timestamp"];
@@ -343,7 +311,7 @@ fn by_column<T>(
                 format!("{}/{}", reader.pointer_to(name), column.replace('~', "~0").replace('/', "~1"));
             problems.push(ParameterProblem { pointer, message });
         };
-        if columns.is_some_and(|columns| !columns.contains(column)) {
+        if columns.is_some_and(|columns| position_of(column, columns.iter().map(String::as_str)).is_none()) {
             problem(format!("there is no column {} in `columns`", shown(column)));
             continue;
         }
@@ -368,18 +336,20 @@ mod tests {
     use serde_json::json;
 
     fn problems(path: &str, parameters: &Value) -> Vec<String> {
-        let problems = read(path, parameters.as_object().unwrap()).err().unwrap_or_default();
+        let problems = read(path, parameters.as_object().unwrap(), Origin::Live).err().unwrap_or_default();
         problems.into_iter().map(|problem| format!("{}: {}", problem.pointer, problem.message)).collect()
     }
 
     #[test]
     fn the_format_follows_from_the_extension() {
-        let layout = |path: &str| read(path, &Parameters::new()).map(|options| options.layout).ok();
-        let delimited = |delimiter| Some(Layout::Delimited { delimiter, comment: None, has_header: true });
-        assert_eq!(layout("a.csv"), delimited(b','));
-        assert_eq!(layout("dir.csv/a.TSV"), delimited(b'\t'));
-        assert_eq!(layout("a.ndjson"), Some(Layout::JsonLines));
-        assert_eq!(layout("a.dat"), None);
+        let usual = |path: &str| {
+            let options = read(path, &Parameters::new(), Origin::Finished).unwrap();
+            (options.is_json, options.usual_delimiter)
+        };
+        assert_eq!(usual("a.csv"), (false, Some(Delimiter::COMMA)));
+        assert_eq!(usual("dir.csv/a.TSV.gz"), (false, Some(Delimiter::Byte(b'\t'))));
+        assert_eq!(usual("a.ndjson"), (true, None));
+        assert_eq!(usual("a.dat"), (false, None));
     }
 
     #[test]
@@ -422,9 +392,10 @@ mod tests {
                 json!({ "since": "2026-02-16T06:00:00Z", "timestamp_format": "rfc3339" }),
                 "/since: is for times",
             ),
-            (json!({ "decimal": "comma" }), "/decimal: the same comma"),
+            (json!({ "date_order": "dym" }), "/date_order: must be"),
+            (json!({ "date_order": "dmy", "timestamp_format": "epoch_s" }), "/date_order: is for"),
             (json!({ "encoding": "ansi" }), "/encoding: there is no encoding"),
-            (json!({ "join": ["Date"] }), "/join: must name two"),
+            (json!({ "join": ["Date"] }), "/join: must name at least two"),
         ] {
             let told = wrong(parameters);
             assert!(told.contains(why), "{why}: {told}");

@@ -54,11 +54,11 @@ fn a_header_that_a_logger_writes_again_is_no_row() {
 
 #[test]
 fn odd_values_in_a_column_that_nobody_reads_do_no_harm() {
-    let text = "{\"a\": 1, \"b\": \"n/a\"}\n{\"a\": 2, \"b\": -60}\n{\"a\": 3, \"b\": NaN}\n{\"a\": 4, \"b\": Infinity}\n";
+    let text = "{\"a\": 1, \"b\": \"weak\"}\n{\"a\": 2, \"b\": -60}\n{\"a\": 3, \"b\": NaN}\n{\"a\": 4, \"b\": Infinity}\n";
     let (_folder, source) = open_text("a.jsonl", text, &json!({}));
     let only_a = Selection { columns: vec!["a".into()], ..Selection::default() };
     assert_eq!(batches(&*source.unwrap(), &only_a, 1000).unwrap()[0].rows, 4);
-    assert!(read_error("a.jsonl", text, &json!({})).contains("line 1: column \"b\" holds \"n/a\""));
+    assert!(read_error("a.jsonl", text, &json!({})).contains("line 1: column \"b\" holds \"weak\""));
 }
 
 #[test]
@@ -100,7 +100,8 @@ fn a_loggers_export_as_it_comes() {
     let bytes: Vec<u8> = text.chars().map(|letter| u8::try_from(u32::from(letter)).unwrap()).collect();
     let (_folder, source) = open_text("logger.csv", &bytes, &of_windows);
     assert_eq!(table(&*source.unwrap()), as_utf8);
-    assert!(read_error("logger.csv", &bytes, &parameters).contains("`encoding: windows-1252`"));
+    let (_folder, source) = open_text("logger.csv", &bytes, &json!({ "time_zone": "Europe/Berlin" }));
+    assert_eq!(table(&*source.unwrap()), as_utf8);
     let marked: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let (_folder, source) = open_text("logger.csv", &marked, &parameters);
     assert_eq!(table(&*source.unwrap()), as_utf8);
@@ -115,21 +116,6 @@ fn a_loggers_export_as_it_comes() {
     assert!(text_of("logger.csv", &started, &wrong).starts_with("Datum:Text"));
     let wrong = json!({ "join": ["Datum", "Zeit"], "delimiter": "semicolon", "skip_rows": 1 });
     assert!(read_error("logger.csv", text, &wrong).contains("`join` names \"Zeit\""));
-}
-
-#[test]
-fn rows_whose_times_nobody_can_place_are_refused() {
-    let text = "Date/Time,Temp\n2026-10-20 22:00:00,7.3\n2026-10-20 22:05:00,7.1\n";
-    let refused = read_error("a.csv", text, &json!({}));
-    assert!(refused.contains("\"Date/Time\" has times as \"2026-10-20 22:00:00\""), "{refused}");
-    assert!(refused.contains("write `time_zone: Europe/Berlin`"), "{refused}");
-    for parameters in [json!({ "time_zone": "Europe/Berlin" }), json!({ "types": { "Date/Time": "text" } })] {
-        assert!(text_of("a.csv", text, &parameters).contains("7.3"));
-    }
-    // One row is of now, and days are no times.
-    assert!(text_of("a.csv", text.rsplit_once("2026").unwrap().0, &json!({})).contains("7.3"));
-    let days = text.replace(" 22:00:00", "").replace(" 22:05:00", "");
-    assert!(text_of("a.csv", &days, &json!({})).contains("7.3"));
 }
 
 #[test]
@@ -175,20 +161,19 @@ fn a_compressed_file_is_read_as_what_it_holds() {
 fn what_is_malformed_is_named_with_its_place() {
     let csv = |text: &str, parameters: Value| read_error("a.csv", text, &parameters);
     let jsonl = |text: &str, parameters: Value| read_error("a.jsonl", text, &parameters);
-    let mut later = "a,b\n".to_owned();
-    (0..1000).for_each(|row| writeln!(later, "{row},{row}").unwrap());
-    later.push_str("1,2\n3,4.5\n");
     let all = [
         csv("", json!({})),
-        csv("a,b,a\n", json!({})),
-        csv("a,,c\n", json!({})),
         csv("a,b\n1,2\n1,2,3\n", json!({})),
-        csv("a,b\n1,\"2\n\n\"\n1\n", json!({"skip_rows": 0})),
-        csv("x\na,b\n1,2\n1\n", json!({"skip_rows": 1})),
-        csv(&later, json!({})),
-        csv("a\n1\nNaN\n", json!({"types": {"a": "number"}})),
+        csv("a,b\n1,\"2\n\n\"\n1,2,x\n", json!({"skip_rows": 0, "types": {"b": "text"}})),
+        csv("x\r\na,b\r\n1,2\r\n1,2.5,3\r\n", json!({"skip_rows": 1})),
+        csv("a,b\n1,\"2\n3,4\n", json!({})),
+        csv("a\n1\n4.5\n", json!({"types": {"a": "integer"}})),
+        csv("a\n1.5\nERR\n2.5\n", json!({})),
+        csv("a;b\n1.5;1\n2,5;2\n3.5;3\n", json!({})),
         csv("a\nyes\n", json!({"types": {"a": "boolean"}})),
-        csv("a\n2026-01-01\n", json!({"types": {"a": "timestamp"}})),
+        csv("a\n2026-02-30\n", json!({"types": {"a": "timestamp"}})),
+        csv("%PDF-1.4\n", json!({})),
+        csv("[{\"a\": 1}]\n", json!({})),
         csv("temperature\n1\n", json!({"units": {"temprature": "Cel"}})),
         csv("a,b\n1,2\n", json!({"columns": ["x"], "has_header": true})),
         jsonl("{\"a\": 1}\n[1]\n", json!({})),
@@ -200,16 +185,6 @@ fn what_is_malformed_is_named_with_its_place() {
         jsonl(&format!("{}{{\"b\": 1}}\n", "{\"a\": 1}\n".repeat(1000)), json!({})),
     ];
     insta::assert_snapshot!(all.join("\n"));
-}
-
-#[test]
-fn text_that_is_not_utf8_is_refused_only_where_it_is_read() {
-    let (_folder, source) = open_text("a.csv", b"a,b\n1,\xff\n", &json!({}));
-    let source = source.unwrap();
-    let only_a = Selection { columns: vec!["a".into()], ..Selection::default() };
-    assert_eq!(rows(&*source, &only_a, 10).unwrap(), [["1"]]);
-    let error = batches(&*source, &Selection::default(), 10).unwrap_err().to_string();
-    assert!(error.contains("line 2: column \"b\"") && error.contains("UTF-8"), "{error}");
 }
 
 #[test]
@@ -228,7 +203,7 @@ fn endless_records_end() {
     // An open quote swallows the rest of the file.
     let quoted = format!("a\n1\n\"{long}\n");
     let error = read_error("a.csv", &quoted, &json!({"types": {"a": "text"}}));
-    assert!(error.contains("line 3: a record is longer than"), "{error}");
+    assert!(error.contains("line 3: longer than"), "{error}");
     let error = read_error(
         "a.csv",
         format!("a\n{long}\n"),

@@ -8,6 +8,10 @@
 )]
 
 mod common;
+mod concatenation;
+mod dialects;
+mod exports;
 mod files;
 mod properties;
 mod synthetic;
+mod times;

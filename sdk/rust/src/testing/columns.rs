@@ -68,7 +68,7 @@ impl Columns {
     }
 
     /// Read CSV with a header, in the way a host reads a file whose columns have no types in the manifest. An empty
-    /// field is a missing value. A column gets the narrowest type that fits all its values: boolean (`true`, `False`),
+    /// field, `NaN` or `NA` is a missing value. A column gets the narrowest type that fits all its values: boolean (`true`, `False`),
     /// integer, finite number, timestamp (RFC 3339), else text. Numbers with leading zeros are codes, and so are text.
     ///
     /// # Panics
@@ -166,13 +166,15 @@ fn typed(fields: &[String]) -> (ColumnType, Vec<Option<Value>>) {
             i64::try_from(time.as_nanosecond()).ok().map(Value::Integer)
         }),
     ];
+    let is_missing =
+        |field: &str| ["", "nan", "na"].contains(&field.trim_ascii().to_ascii_lowercase().as_str());
     // A column without any value stays text.
-    if fields.iter().any(|field| !field.trim_ascii().is_empty()) {
+    if !fields.iter().all(|field| is_missing(field)) {
         for (kind, parse) in attempts {
             let values: Option<Vec<Option<Value>>> = fields
                 .iter()
                 .map(|field| match field.trim_ascii() {
-                    "" => Some(None),
+                    field if is_missing(field) => Some(None),
                     field => parse(field).map(Some),
                 })
                 .collect();

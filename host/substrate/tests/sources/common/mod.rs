@@ -6,7 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_substrate::batch::{Batch, ColumnValues, Selection, Source, SourceError};
+use inquisitor_substrate::batch::{Batch, ColumnType, ColumnValues, Selection, Source, SourceError};
+use inquisitor_substrate::description::Description;
 use inquisitor_substrate::{OpenError, open};
 use serde_json::Value;
 
@@ -96,4 +97,50 @@ pub(crate) fn table(source: &dyn Source) -> String {
         write!(text, "\n{}", row.join("  ")).unwrap();
     }
     text
+}
+
+/// One column of an export, as an instrument reads it.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Log {
+    /// Each row as `time value`, with the time in UTC; `-` where one is absent.
+    pub(crate) rows: Vec<String>,
+    pub(crate) unit: Option<String>,
+}
+
+pub(crate) fn log_of(source: &dyn Source, column: &str, selection: Selection) -> Result<Log, String> {
+    let time = source.description().unwrap().time_column;
+    let columns = source.columns().unwrap();
+    let info =
+        columns.iter().find(|info| info.name == column).ok_or(format!("no {column} in {columns:?}"))?;
+    assert!(matches!(info.kind, ColumnType::Number | ColumnType::Integer), "{columns:?}");
+    let selection = Selection { columns: time.into_iter().chain([column.to_owned()]).collect(), ..selection };
+    let show = |cell: &String| match cell.strip_prefix('@') {
+        Some(time) => jiff::Timestamp::from_nanosecond(time.parse().unwrap()).unwrap().to_string(),
+        None => cell.trim_end_matches(".0").to_owned(),
+    };
+    let rows = rows(source, &selection, 1000).map_err(|error| error.to_string())?;
+    let rows = rows.iter().map(|row| row.iter().map(show).collect::<Vec<_>>().join(" ")).collect();
+    Ok(Log { rows, unit: info.unit.clone() })
+}
+
+/// Reads a column of a file without an extension. Also checks that the detected parameters read it in the same way.
+pub(crate) fn export(
+    text: impl AsRef<[u8]>,
+    column: &str,
+    parameters: &Value,
+) -> Result<(Log, Description), String> {
+    let read = |parameters: &Value| {
+        let (_folder, source) = open_text("export", &text, parameters);
+        let source = source.map_err(|error| error.to_string())?;
+        Ok::<_, String>((
+            log_of(&*source, column, Selection::default())?,
+            source.description().unwrap(),
+            source.columns(),
+        ))
+    };
+    let (log, description, columns) = read(parameters)?;
+    let (again, described_again, columns_again) = read(&description.parameters.clone().into()).unwrap();
+    assert_eq!((&again, columns_again), (&log, columns), "{:?}", description.parameters);
+    assert_eq!(described_again.skipped, description.skipped);
+    Ok((log, description))
 }

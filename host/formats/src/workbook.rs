@@ -1,0 +1,166 @@
+//! One sheet of a workbook as CSV. Each row of the sheet is one line, so that a line's number in a message is the row's.
+
+use std::io::{Read, Seek, Write};
+
+use calamine::{Data, ExcelDateTime, Reader as _, SheetType, Sheets};
+use inquisitor_substrate::table::SheetChoice;
+
+/// The size of the largest sheet that a spreadsheet can have. A cell beyond it would only ask for a file of empty lines.
+const MAX_ROWS: u32 = 1 << 20;
+const MAX_COLUMNS: u32 = 1 << 14;
+
+/// Writes the choice of the sheet, and then the sheet.
+pub(crate) fn write(
+    file: impl Read + Seek + Clone,
+    sheet: Option<&str>,
+    output: &mut impl Write,
+) -> Result<(), String> {
+    let mut workbook = calamine::open_workbook_auto_from_rs(file).map_err(|_| {
+        "the file is not a workbook that can be read. It may be damaged, protected by a password, or an archive; save it as CSV"
+    })?;
+    let choice = choose(&mut workbook, sheet)?;
+    let written = |error: std::io::Error| format!("cannot write the rows: {error}");
+    serde_json::to_writer(&mut *output, &choice).map_err(|error| written(error.into()))?;
+    output.write_all(b"\n").map_err(written)?;
+    let [sheet] = choice.chosen.as_slice() else { return Ok(()) };
+    // The row and the column that the output has reached.
+    let mut at = None;
+    each_cell(&mut workbook, sheet, |(row, column), value| {
+        if row >= MAX_ROWS || column >= MAX_COLUMNS || at.is_some_and(|at| (row, column) <= at) {
+            return Err(format!(
+                "the cells of row {} are out of order or beyond the end of a sheet",
+                u64::from(row) + 1
+            ));
+        }
+        let (last_row, last_column) = at.replace((row, column)).unwrap_or((0, 0));
+        let commas = if row == last_row { column - last_column } else { column };
+        let gap = "\n".repeat((row - last_row) as usize) + &",".repeat(commas as usize);
+        write!(output, "{gap}{}", field(value)).map_err(written)
+    })?;
+    output.write_all(b"\n").map_err(written)
+}
+
+/// The sheet that is named, else those that have more than half as many numbers as the sheet with the most.
+fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Result<SheetChoice, String> {
+    let sheets = workbook.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
+    let names: Vec<String> = sheets.map(|sheet| sheet.name.clone()).collect();
+    let only = |name: &String| SheetChoice { chosen: vec![name.clone()], left_out: Vec::new() };
+    if let Some(wanted) = wanted {
+        // A spreadsheet allows no two names that differ only in case.
+        let found = names.iter().find(|name| name.trim().to_lowercase() == wanted.trim().to_lowercase());
+        return found
+            .map(only)
+            .ok_or_else(|| format!("there is no sheet {wanted:?}; the sheets are {names:?}"));
+    }
+    if let [name] = names.as_slice() {
+        return Ok(only(name));
+    }
+    let mut counts = Vec::with_capacity(names.len());
+    for name in &names {
+        let mut numbers = 0_u64;
+        each_cell(workbook, name, |_, value| {
+            numbers += u64::from(match value {
+                Data::String(text) => text
+                    .trim_start_matches([' ', '-', '+'])
+                    .starts_with(|letter: char| letter.is_ascii_digit()),
+                value => !matches!(value, Data::Error(_)),
+            });
+            Ok(())
+        })?;
+        counts.push(numbers);
+    }
+    let most = counts.iter().copied().max().unwrap_or(0);
+    if most == 0 {
+        return names.first().map(only).ok_or_else(|| "the workbook has no sheet".to_owned());
+    }
+    let with = |fits: &dyn Fn(u64) -> bool| {
+        names.iter().zip(&counts).filter(|(_, count)| fits(**count)).map(|(name, _)| name.clone()).collect()
+    };
+    Ok(SheetChoice {
+        chosen: with(&|count| 2 * count > most),
+        left_out: with(&|count| count > 0 && 2 * count <= most),
+    })
+}
+
+/// Visits the cells that hold something, row by row. A sheet of xlsx is streamed.
+fn each_cell<F: Read + Seek>(
+    workbook: &mut Sheets<F>,
+    sheet: &str,
+    mut visit: impl FnMut((u32, u32), &Data) -> Result<(), String>,
+) -> Result<(), String> {
+    let broken = |error: &dyn std::fmt::Display| format!("the sheet {sheet:?} cannot be read: {error}");
+    if let Sheets::Xlsx(workbook) = workbook {
+        let mut cells = workbook.worksheet_cells_reader(sheet).map_err(|error| broken(&error))?;
+        while let Some(cell) = cells.next_cell().map_err(|error| broken(&error))? {
+            match Data::from(cell.get_value().clone()) {
+                Data::Empty => {}
+                value => visit(cell.get_position(), &value)?,
+            }
+        }
+        return Ok(());
+    }
+    let range = workbook.worksheet_range(sheet).map_err(|error| broken(&error))?;
+    let (top, left) = range.start().unwrap_or_default();
+    range
+        .used_cells()
+        .try_for_each(|(row, column, value)| visit((top + row as u32, left + column as u32), value))
+}
+
+fn field(value: &Data) -> String {
+    match value {
+        Data::String(text) => format!("\"{}\"", text.replace('"', "\"\"").replace(['\r', '\n'], " ")),
+        Data::DateTime(time) => time_text(*time),
+        // A spreadsheet shows 15 digits; more are the noise of its arithmetic.
+        Data::Float(number) => format!("{number:.14e}").parse().unwrap_or(*number).to_string(),
+        // `PT08H10M00S` is a time of day in ods.
+        Data::DurationIso(text) => {
+            text.trim_start_matches("PT").trim_end_matches('S').replace(['H', 'M'], ":")
+        }
+        value => value.to_string(),
+    }
+}
+
+/// A time of day alone, a date alone, or both.
+fn time_text(time: ExcelDateTime) -> String {
+    /// The serial day of 9999-12-31.
+    const LAST_DAY: f64 = 2_958_465.0;
+    let days = time.as_f64();
+    if !(0.0..LAST_DAY).contains(&days) {
+        return days.to_string();
+    }
+    // The date is taken from the library, which knows the workbook's first year. The time is rounded here.
+    let milliseconds = ((days.fract() * 86_400_000.0).round() as u64).min(86_400_000);
+    let seconds = milliseconds / 1000;
+    let mut clock = format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
+    if !milliseconds.is_multiple_of(1000) {
+        clock = format!("{clock}.{:03}", milliseconds % 1000);
+    }
+    let (year, month, day, hour, ..) = time.to_ymd_hms_milli();
+    // Just before midnight, the library may have gone on to the next day already.
+    let is_next_day = hour == 0 && days.fract() > 0.5;
+    match () {
+        () if days < 1.0 => clock,
+        () if milliseconds == 0 || is_next_day => format!("{year:04}-{month:02}-{day:02}"),
+        () => format!("{year:04}-{month:02}-{day:02} {clock}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use calamine::ExcelDateTimeType;
+
+    use super::*;
+
+    #[test]
+    fn cells_become_fields_of_one_line() {
+        let time =
+            |days| field(&Data::DateTime(ExcelDateTime::new(days, ExcelDateTimeType::DateTime, false)));
+        assert_eq!(time(46_083.340_277_777_77), "2026-03-02 08:10:00");
+        assert_eq!(time(46_083.0), "2026-03-02");
+        assert!(["2026-03-03", "2026-03-02 24:00:00"].contains(&time(46_083.999_999_999_9).as_str()));
+        assert_eq!(time(0.5), "12:00:00");
+        assert_eq!(field(&Data::Float(0.1 + 0.2)), "0.3");
+        assert_eq!(field(&Data::String("Temp\n\"A\"".to_owned())), r#""Temp ""A""""#);
+        assert_eq!(field(&Data::Error(calamine::CellErrorType::NA)), "#N/A");
+    }
+}

@@ -1,0 +1,143 @@
+//! The fields of a row as typed values, in their column's unit.
+
+use std::borrow::Cow;
+
+use super::dialect::Dialect;
+use super::jsonl::NESTED;
+use super::record::Record;
+use super::time::History;
+use super::value::{Value, boolean, integer};
+use crate::batch::ColumnType;
+use crate::cell::Cell;
+use crate::parameters::shown;
+use crate::units::{self, Conversion};
+
+/// What one reader remembers of a column.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Memory {
+    history: History,
+    /// The line and the moment of the last time. A row may be read twice, and must count only once in the history.
+    last_time: Option<(u64, i64)>,
+    /// The unit of the last value that had one of its own, and its conversion to the column's unit.
+    conversion: Option<(Vec<u8>, Conversion)>,
+    /// Whether the reader tells the units of the rows apart itself, and so gets the values as they are written.
+    pub(super) ignores_unit_column: bool,
+    /// The unit of the first value, in a column that has none of its own.
+    pub(super) first_unit: Option<String>,
+}
+
+/// The value of a column in a row. Space around a value that is not text does not count.
+///
+/// # Errors
+/// What is wrong with it: a continuation of "column `x` ".
+pub(super) fn read<'a>(
+    dialect: &Dialect,
+    column: usize,
+    record: &'a Record,
+    memory: &mut Memory,
+) -> Result<Cell<'a>, String> {
+    let (text, numbers) = (record.trimmed(column), &dialect.numbers);
+    if text == NESTED {
+        return Err("is nested; a column holds plain values only".to_owned());
+    }
+    let is_missing = || matches!(numbers.value(text), Value::Empty | Value::Placeholder);
+    let kind = dialect.columns[column].info.kind;
+    let cell = match kind {
+        ColumnType::Text | ColumnType::Bytes => return Ok(label(dialect, record.get(column))),
+        _ if text.is_empty() || numbers.is_null(text) => Ok(Cell::Absent),
+        ColumnType::Timestamp if !numbers.null_numbers.is_empty() && is_missing() => Ok(Cell::Absent),
+        ColumnType::Timestamp => time(dialect, column, record, memory).map(Cell::Timestamp),
+        ColumnType::Boolean => {
+            boolean(text).map(Cell::Boolean).ok_or_else(|| "is not true or false".to_owned())
+        }
+        ColumnType::Number | ColumnType::Integer => match (numbers.value(text), kind) {
+            (Value::Empty | Value::Placeholder, _) => Ok(Cell::Absent),
+            (Value::Overload(overload), ColumnType::Number) => Ok(Cell::Number(overload)),
+            (Value::Number(number, unit), ColumnType::Number) => {
+                conversion(dialect, column, record, unit, memory).map(|to| Cell::Number(to.apply(number)))
+            }
+            (Value::Number(number, unit), _)
+                if conversion(dialect, column, record, unit, memory) == Ok(Conversion::NONE) =>
+            {
+                let exact = (number.fract() == 0.0 && number.abs() < 9e15).then_some(number as i64);
+                integer(text).or(exact).map(Cell::Integer).ok_or_else(|| NO_INTEGER.to_owned())
+            }
+            (Value::Other, _) => Err(why_no_number(text, numbers.mark)),
+            _ => Err(NO_INTEGER.to_owned()),
+        },
+    };
+    cell.or_else(|why| match is_missing() {
+        true => Ok(Cell::Absent),
+        false => Err(format!("holds {}, which {why}", shown(&record.text(column)))),
+    })
+}
+
+const NO_INTEGER: &str = "is not an integer of 64 bits; declare the column in `types` as `number`";
+
+/// A text as it is written. One that is not UTF-8, beyond the part that decided the encoding, is read as Windows wrote it.
+fn label<'a>(dialect: &Dialect, text: &'a [u8]) -> Cell<'a> {
+    match std::str::from_utf8(text) {
+        _ if text.is_empty() || dialect.numbers.is_null(text) => Cell::Absent,
+        Ok(text) => Cell::Text(Cow::Borrowed(text)),
+        Err(_) => Cell::Text(encoding_rs::WINDOWS_1252.decode_without_bom_handling(text).0),
+    }
+}
+
+fn why_no_number(text: &[u8], mark: u8) -> String {
+    let (other, name) = if mark == b'.' { (b',', "comma") } else { (b'.', "point") };
+    match Value::of(text, other) {
+        Value::Number(..) => {
+            format!("has a {name}; if that is the decimal mark of all numbers, write `decimal: {name}`")
+        }
+        _ => "is not a number; if it stands for a missing reading, add it to `null_values`".to_owned(),
+    }
+}
+
+#[inline]
+fn time(dialect: &Dialect, column: usize, record: &Record, memory: &mut Memory) -> Result<i64, String> {
+    if let Some((line, moment)) = memory.last_time
+        && line == record.line
+    {
+        return Ok(moment);
+    }
+    let is_joined = !dialect.join.is_empty() && column + 1 == dialect.columns.len();
+    let moment = dialect.clock.read(record.trimmed(column), is_joined, &mut memory.history)?;
+    memory.last_time = Some((record.line, moment));
+    Ok(moment)
+}
+
+/// From the unit of this row's value to that of its column. `own` is the unit in the value's cell.
+fn conversion(
+    dialect: &Dialect,
+    column: usize,
+    record: &Record,
+    own: Option<&str>,
+    memory: &mut Memory,
+) -> Result<Conversion, String> {
+    let column = &dialect.columns[column];
+    let unit_column = column.unit_column.filter(|_| !memory.ignores_unit_column);
+    let written =
+        own.map(str::as_bytes).or(unit_column.map(|units| record.trimmed(units))).unwrap_or_default();
+    match &memory.conversion {
+        _ if written.is_empty() => return Ok(Conversion::NONE),
+        Some((known, conversion)) if known == written => return Ok(*conversion),
+        _ => {}
+    }
+    let text = String::from_utf8_lossy(written);
+    let known = own.or_else(|| units::spelled(&text));
+    let from = known.unwrap_or(&text);
+    let conversion = match (&column.info.unit, &memory.first_unit) {
+        // The manifest's `units` say what an unknown spelling means.
+        (Some(to), _) if known.is_some() => Conversion::between(from, to).ok_or(to),
+        (None, None) if column.unit_column.is_none() => {
+            return Err("has a unit, unlike the first rows; give the column's unit in `units`".to_owned());
+        }
+        (_, Some(first)) if first != from => Err(first),
+        _ => Ok(Conversion::NONE),
+    };
+    let conversion =
+        conversion.map_err(|to| format!("is in {}, and other rows are in {}", shown(from), shown(to)))?;
+    memory.first_unit.get_or_insert_with(|| from.to_owned());
+    memory.conversion = Some((written.to_vec(), conversion));
+    Ok(conversion)
+}

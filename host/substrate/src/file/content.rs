@@ -1,0 +1,142 @@
+//! The bytes of an open file as UTF-8: decompressed, decoded, and with a position for each reader.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::ops::Range;
+use std::os::unix::fs::FileExt as _;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use encoding_rs::Encoding;
+use encoding_rs_io::DecodeReaderBytesBuilder;
+use flate2::read::MultiGzDecoder;
+
+use super::MAX_LINE_BYTES;
+
+/// How a file of gzip begins (RFC 1952).
+const GZIP: [u8; 2] = [0x1f, 0x8b];
+
+/// What a file is read through.
+pub(super) type Input = Box<dyn Read + Send>;
+
+/// A file that is opened only once: opened again by its name, it might be another one.
+pub(super) struct Content {
+    pub(super) file: Arc<File>,
+    /// The bytes that are read.
+    pub(super) range: Range<u64>,
+    /// `None` leaves the bytes as they are.
+    pub(super) encoding: Option<&'static Encoding>,
+    /// Set when nobody waits for the rows any more.
+    pub(super) stop: Arc<AtomicBool>,
+}
+
+impl Content {
+    /// All of the text from its beginning.
+    pub(super) fn open(&self) -> Input {
+        self.watched(Arc::default())
+    }
+
+    /// Like [`Self::open`]. `position` follows the position in the file.
+    pub(super) fn watched(&self, position: Arc<AtomicU64>) -> Input {
+        position.store(self.range.start, Ordering::Relaxed);
+        let file = FromStart { file: self.file.clone(), position, end: self.range.end };
+        let mut magic = [0; 2];
+        // If the file cannot be read, the error comes when its content is read.
+        let is_packed = self.file.read_exact_at(&mut magic, self.range.start).is_ok() && magic == GZIP;
+        let stop = self.stop.clone();
+        let bytes: Input = match is_packed {
+            true => Box::new(Stoppable { input: MultiGzDecoder::new(file), stop }),
+            false => Box::new(Stoppable { input: file, stop }),
+        };
+        match self.encoding {
+            None => bytes,
+            encoding => Box::new(DecodeReaderBytesBuilder::new().encoding(encoding).build(bytes)),
+        }
+    }
+
+    /// The share of the bytes that lie before a position.
+    pub(super) fn share(&self, position: u64) -> Option<f64> {
+        let end = self.file.metadata().ok()?.len().min(self.range.end);
+        Some(if position >= end { 1.0 } else { position as f64 / end as f64 })
+    }
+}
+
+/// Bytes up to the end of the last whole line. A program that writes through a buffer leaves lines half written, and `-18.4`
+/// looks like `-1` until the rest comes. Compressed text has no lines of its own, and is taken whole.
+pub(super) fn whole_lines(file: &File) -> io::Result<u64> {
+    let mut chunk = [0; 4096];
+    let begun = file.read_at(&mut chunk[..GZIP.len()], 0)?;
+    if chunk[..begun] == GZIP {
+        return Ok(u64::MAX);
+    }
+    let size = file.metadata()?.len();
+    let mut end = size;
+    // No line is longer: reading will say so.
+    while size - end <= MAX_LINE_BYTES as u64 {
+        let from = end.saturating_sub(chunk.len() as u64);
+        let read = file.read_at(&mut chunk, from)?;
+        if let Some(at) = memchr::memrchr2(b'\n', b'\r', &chunk[..read]) {
+            return Ok(from + at as u64 + 1);
+        }
+        if from == 0 {
+            return Ok(0);
+        }
+        end = from;
+    }
+    Ok(u64::MAX)
+}
+
+struct FromStart {
+    file: Arc<File>,
+    position: Arc<AtomicU64>,
+    end: u64,
+}
+
+impl Read for FromStart {
+    fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
+        let position = self.position.load(Ordering::Relaxed);
+        let left = usize::try_from(self.end.saturating_sub(position)).unwrap_or(usize::MAX);
+        let most = target.len().min(left);
+        let read = self.file.read_at(&mut target[..most], position)?;
+        self.position.store(position + read as u64, Ordering::Relaxed);
+        Ok(read)
+    }
+}
+
+/// Ends when `stop` is set: a small gzip file may have many gigabytes to read.
+struct Stoppable<R> {
+    input: R,
+    stop: Arc<AtomicBool>,
+}
+
+impl<R: Read> Read for Stoppable<R> {
+    fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
+        if self.stop.load(Ordering::Relaxed) {
+            return Err(io::Error::other("nobody waits for the rows any more"));
+        }
+        self.input.read(target)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+
+    #[test]
+    fn a_line_that_is_half_written_is_left_for_later() {
+        let whole = |text: &[u8]| {
+            let mut file = tempfile::tempfile().unwrap();
+            file.write_all(text).unwrap();
+            whole_lines(&file).unwrap()
+        };
+        assert_eq!(whole(b"t,v\n1,-18.4\n2,-1"), 12);
+        assert_eq!(whole(b"t,v\r1,-18.4\r"), 12);
+        assert_eq!((whole(b""), whole(b"t,v")), (0, 0));
+        let long = [b"a\n".as_slice(), &vec![b'x'; 10_000]].concat();
+        assert_eq!(whole(&long), 2);
+        assert_eq!(whole(&vec![b'x'; 2 * MAX_LINE_BYTES]), u64::MAX);
+        assert_eq!(whole(&GZIP), u64::MAX);
+    }
+}

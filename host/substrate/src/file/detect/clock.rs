@@ -1,0 +1,173 @@
+//! The zone and the start of a file's times, from the options, the header or the preamble.
+
+use super::order::Votes;
+use super::times::Times;
+use super::{Refusal, Sample, names, spaced};
+use crate::description::{Description, Zone, ZoneOrigin};
+use crate::file::Origin;
+use crate::file::delimited::Layout;
+use crate::file::options::{Start, TimeOptions};
+use crate::file::record::Record;
+use crate::file::time::written::{DateOrder, SECOND, Written};
+use crate::file::time::zone::NamedZone;
+use crate::file::time::{Clock, Format, History, has_offset};
+use crate::parameters::shown;
+
+/// The text and the line of the start that a preamble states: in one line, or as a date and a time in two.
+pub(super) fn stated_start(preamble: &[Record]) -> Option<(String, u64)> {
+    let (mut date, mut start) = (None, None);
+    for line in preamble {
+        let (key, value) = match line.filled() {
+            1 => line
+                .text(0)
+                .split_once([':', '='])
+                .map(|(key, value)| (key.to_owned(), value.trim().to_owned()))
+                .unwrap_or_default(),
+            _ => (line.text(0).into_owned(), line.text(1).into_owned()),
+        };
+        let words = names::words(&key);
+        if !(names::is_time(&key) || words.iter().any(|word| word.starts_with("start") || word == "begin")) {
+            continue;
+        }
+        match (Written::scan(value.as_bytes()), &date) {
+            (Some(Written { date: Some(_), clock: Some(_), .. }), _) => start = Some((value, line.line)),
+            (Some(Written { date: Some(_), .. }), _) => date = Some(value),
+            (Some(_), Some(date)) => start = Some((format!("{date} {value}"), line.line)),
+            _ => {}
+        }
+    }
+    start
+}
+
+/// The zone that the header gives a column, or the only one that the preamble states.
+fn stated_zone(name: &str, column: usize, layout: Option<&Layout>) -> Option<(NamedZone, ZoneOrigin)> {
+    let below = || layout?.unit_rows.iter().find_map(|row| NamedZone::mentioned_in(&row.text(column)));
+    let in_header = NamedZone::mentioned_in(name).or_else(below).map(|zone| (zone, ZoneOrigin::Header));
+    in_header.or_else(|| {
+        let states_zone = |line: &String| {
+            let speaks_of =
+                |word: &String| matches!(word.as_str(), "timezone" | "zeitzone" | "tz" | "zone" | "times");
+            names::words(line).iter().any(speaks_of)
+                || line.contains("UTC offset")
+                || ["UTC+", "UTC-", "GMT+", "GMT-", "UTC +", "UTC -", "GMT +", "GMT -"]
+                    .iter()
+                    .any(|offset| line.contains(offset))
+        };
+        let mut zones = layout?
+            .preamble
+            .iter()
+            .map(spaced)
+            .filter(states_zone)
+            .filter_map(|line| NamedZone::mentioned_in(&line));
+        let first = zones.next()?;
+        zones.all(|other| other == first).then_some((first, ZoneOrigin::Preamble))
+    })
+}
+
+/// What the clock of a file's times is made from.
+pub(super) struct Evidence<'a> {
+    pub(super) times: &'a Times,
+    /// The name of the column with the time of each row.
+    pub(super) name: &'a str,
+    pub(super) sample: &'a Sample,
+    pub(super) layout: Option<&'a Layout>,
+    pub(super) options: &'a TimeOptions,
+    pub(super) origin: Origin,
+    /// Whether the manifest declares that column.
+    pub(super) is_declared: bool,
+}
+
+impl Evidence<'_> {
+    /// Also writes the zone and the parameters into the description.
+    pub(super) fn clock(
+        &self,
+        order: Option<DateOrder>,
+        description: &mut Description,
+    ) -> Result<Clock, Refusal> {
+        let Self { times, name, sample, options, .. } = *self;
+        let column = times.columns[0];
+        let start = if times.is_elapsed { self.start(&mut description.assumptions)? } else { options.since };
+        let is_local = match times.format {
+            Format::Written => !sample.cells(column).any(has_offset),
+            Format::Pattern { has_offset, .. } => !has_offset,
+            Format::Counted(_) => matches!(start, Some(Start::Shown(_))),
+            Format::Excel => true,
+        };
+        let given = options.zone.clone().map(|zone| (zone, ZoneOrigin::Parameter));
+        let named = given.or_else(|| stated_zone(name, column, self.layout).filter(|_| is_local));
+        description.zone = match &named {
+            Some((zone, origin)) if is_local => Zone::Named { name: zone.name.clone(), origin: *origin },
+            None if is_local && self.origin == Origin::Finished => Zone::AsWritten,
+            _ => Zone::InEachTime,
+        };
+        if let Some((zone, _)) = &named {
+            description.parameters.insert("time_zone".to_owned(), zone.name.as_str().into());
+            let note =
+                |offset| format!("The zone {} is UTC{offset}: such names have the sign reversed.", zone.name);
+            description.assumptions.extend(zone.reversed_offset().map(note));
+        }
+        let zone = named.map(|(zone, _)| zone).or((description.zone == Zone::AsWritten).then(NamedZone::utc));
+        if let (true, None, false, Some(time)) =
+            (is_local, &zone, self.is_declared, sample.cells(column).next())
+        {
+            let message = format!(
+                "column {} has times as {}, and nothing says of which zone: write `time_zone: Europe/Berlin`. If these are not the times \
+                 of the rows, declare the column in `types` as `text`",
+                shown(name),
+                shown(&String::from_utf8_lossy(time))
+            );
+            return Err(Refusal::question("time_zone", &[], message));
+        }
+        let mut clock = Clock { format: times.format.clone(), order, zone, since: 0 };
+        clock.since = match start {
+            None => 0,
+            Some(Start::Moment(moment)) => moment,
+            Some(Start::Shown(shown)) => clock
+                .place(shown, &mut History::default())
+                .map_err(|why| Refusal::Malformed(format!("the start is a time which {why}")))?,
+        };
+        let since = start.filter(|_| times.is_elapsed).and_then(|start| match start {
+            Start::Moment(moment) => Some(jiff::Timestamp::from_nanosecond(moment.into()).ok()?.to_string()),
+            Start::Shown(shown) => {
+                Some(jiff::Timestamp::from_nanosecond(shown.into()).ok()?.to_string().replace('Z', ""))
+            }
+        });
+        if matches!(clock.format, Format::Counted(_)) && !is_local {
+            // Counted times take no zone as a parameter.
+            description.parameters.remove("time_zone");
+        }
+        let order = order.filter(|_| clock.format == Format::Written).map(DateOrder::name);
+        description.parameters.remove("date_order");
+        for (name, value) in
+            [("timestamp_format", clock.format.name()), ("date_order", order), ("since", since.as_deref())]
+        {
+            description.parameters.extend(value.map(|value| (name.to_owned(), value.into())));
+        }
+        Ok(clock)
+    }
+
+    fn start(&self, assumptions: &mut Vec<String>) -> Result<Option<Start>, Refusal> {
+        let Some((text, line)) = self.layout.and_then(|layout| stated_start(&layout.preamble)) else {
+            return Ok(None);
+        };
+        let mut votes = Votes::default();
+        votes.see(text.as_bytes(), false, line);
+        let order = match self.options.order {
+            None => votes.decide("the preamble", assumptions)?,
+            given => given,
+        };
+        let start = Written::scan(text.as_bytes()).and_then(|written| {
+            match (written.shown(order)?, written.offset) {
+                (shown, None) => Some(Start::Shown(shown)),
+                (shown, Some(offset)) => shown.checked_sub(i64::from(offset) * SECOND).map(Start::Moment),
+            }
+        });
+        assumptions.push(format!("The times in {} count from {text} (line {line}).", shown(self.name)));
+        start.map(Some).ok_or_else(|| {
+            Refusal::Malformed(format!(
+                "line {line}: the start {} is not a day of the calendar",
+                shown(&text)
+            ))
+        })
+    }
+}

@@ -1,0 +1,402 @@
+//! The columns of a table: their names, and what the other steps of detection find out about them.
+
+use std::collections::{HashMap, HashSet};
+
+use inquisitor_manifest::ParameterProblem;
+use serde_json::Value as Json;
+
+use super::clock::{Evidence, stated_start};
+use super::kinds::{Seen, decimal_mark};
+use super::order::Votes;
+use super::times::{Search, Times};
+use super::{Refusal, Sample, names, units};
+use crate::batch::{ColumnInfo, ColumnType, SourceError};
+use crate::description::Description;
+use crate::file::Origin;
+use crate::file::delimited::Layout;
+use crate::file::dialect::{Column, Dialect, Numbers, Syntax};
+use crate::file::options::Options;
+use crate::file::record::Record;
+use crate::file::time::{Clock, Format};
+use crate::file::value::{Value, integer};
+use crate::parameters::{nearest, position_of, shown};
+use crate::units::{Conversion, spelled};
+
+/// Different units in one column that are told apart.
+const MAX_UNITS: usize = 64;
+
+/// The columns while they are found out.
+struct Table<'a> {
+    options: &'a Options,
+    origin: Origin,
+    layout: Option<&'a Layout>,
+    sample: Sample,
+    numbers: Numbers,
+    columns: Vec<Column>,
+    join: Vec<usize>,
+}
+
+pub(super) fn dialect(
+    syntax: Syntax,
+    sample: Sample,
+    options: &Options,
+    origin: Origin,
+    description: &mut Description,
+) -> Result<Dialect, Refusal> {
+    let (layout, names) = match &syntax {
+        Syntax::Delimited(layout) => (Some(&**layout), column_names(layout, options)?),
+        Syntax::Json { names, .. } => (None, names.clone()),
+    };
+    let header_units = units::of_header(&names, layout);
+    let mark = match (options.mark, layout) {
+        (Some(mark), _) => mark,
+        (None, Some(layout)) if layout.splits_numbers => b',',
+        (None, Some(layout)) => decimal_mark(&sample, layout.delimiter, &header_units),
+        (None, None) => b'.',
+    };
+    if layout.is_some() {
+        description
+            .parameters
+            .insert("decimal".to_owned(), if mark == b',' { "comma" } else { "point" }.into());
+    }
+    let numbers = Numbers::new(mark, &options.null_values);
+    let mut table = Table { options, origin, layout, sample, numbers, columns: Vec::new(), join: Vec::new() };
+    for (name, unit) in names.into_iter().zip(header_units) {
+        table.add(name, unit);
+    }
+    let times = table.find_times(description)?;
+    table.find_units(description);
+    let votes = table.survey(times.as_ref())?;
+    table.declare_units();
+    let time_column = times.as_ref().map(|times| times.columns[0]);
+    table.find_case_sensitive_labels(time_column);
+    let clock = match &times {
+        Some(times) => table.clock(times, &votes, description)?,
+        None => Clock { format: Format::Written, order: None, zone: None, since: 0 },
+    };
+    table.describe(time_column, description);
+    let Table { columns, join, numbers, .. } = table;
+    Ok(Dialect { syntax, columns, join, time_column, clock, numbers })
+}
+
+/// The names from `columns` or the header. An empty one becomes `column 3`, and a repeated one `Temp (2)`.
+fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refusal> {
+    match (&options.columns, &layout.header) {
+        (Some(columns), _) if columns.len() == layout.width => Ok(columns.clone()),
+        (Some(columns), _) => Err(Refusal::Malformed(format!(
+            "`columns` names {} columns and the header {}",
+            columns.len(),
+            layout.width
+        ))),
+        (None, header) => {
+            let written =
+                |column| header.as_ref().map(|header| header.text(column).into_owned()).unwrap_or_default();
+            let written: Vec<String> = (0..layout.width).map(written).collect();
+            let mut taken: HashSet<String> = written.iter().cloned().collect();
+            let name = |(column, name): (usize, &String)| match name.as_str() {
+                "" => unused(&format!("column {}", column + 1), &mut taken),
+                name if written[..column].iter().any(|other| other == name) => unused(name, &mut taken),
+                name => name.to_owned(),
+            };
+            Ok(written.iter().enumerate().map(name).collect())
+        }
+    }
+}
+
+fn unused(name: &str, taken: &mut HashSet<String>) -> String {
+    let (mut candidate, mut number) = (name.to_owned(), 1);
+    while !taken.insert(candidate.clone()) {
+        number += 1;
+        candidate = format!("{name} ({number})");
+    }
+    candidate
+}
+
+fn is_numeric(column: &Column) -> bool {
+    matches!(column.info.kind, ColumnType::Number | ColumnType::Integer)
+}
+
+impl Table<'_> {
+    fn position(&self, name: &str) -> Option<usize> {
+        position_of(name, self.columns.iter().map(|column| column.info.name.as_str()))
+    }
+
+    fn names(&self) -> Vec<&str> {
+        self.columns.iter().map(|column| column.info.name.as_str()).collect()
+    }
+
+    /// Adds a column with the type and the unit that its first cells suggest.
+    fn add(&mut self, name: String, unit: Option<&str>) {
+        let seen = Seen::of(&self.sample, self.columns.len(), &self.numbers);
+        let info =
+            ColumnInfo { name, kind: seen.kind(unit.is_some()), unit: unit.or(seen.unit).map(str::to_owned) };
+        self.columns.push(Column {
+            info,
+            is_declared: false,
+            unit_column: None,
+            ignores_case: self.origin != Origin::Live,
+        });
+    }
+
+    fn add_joined(&mut self, parts: Vec<usize>, name: &str) {
+        self.sample.rows.iter_mut().for_each(|row| row.push_joined(&parts));
+        self.join = parts;
+        let name = unused(name, &mut self.names().into_iter().map(str::to_owned).collect());
+        self.add(name, None);
+    }
+
+    /// Gives the columns that exist so far their declared types.
+    fn declare_types(&mut self) {
+        for (name, kind) in &self.options.types {
+            if let Some(column) = self.position(name) {
+                (self.columns[column].info.kind, self.columns[column].is_declared) = (*kind, true);
+            }
+        }
+    }
+
+    fn search(&self) -> Search<'_> {
+        let Self { sample, columns, numbers, origin, .. } = self;
+        Search {
+            sample,
+            columns,
+            options: &self.options.times,
+            numbers,
+            origin: *origin,
+            has_joined: !self.join.is_empty(),
+        }
+    }
+
+    fn find_times(&mut self, description: &mut Description) -> Result<Option<Times>, Refusal> {
+        self.declare_types();
+        if let Some(join) = &self.options.join {
+            let position = |name: &String| {
+                let message = || {
+                    format!("`join` names {}, and the columns are {}", shown(name), self.names().join(", "))
+                };
+                self.position(name).ok_or_else(|| Refusal::Malformed(message()))
+            };
+            self.add_joined(join.iter().map(position).collect::<Result<_, _>>()?, &join.join(" "));
+        } else if let parts @ [_, ..] = self.search().parts().as_slice() {
+            let join: Vec<String> = parts.iter().map(|part| self.columns[*part].info.name.clone()).collect();
+            self.add_joined(parts.to_vec(), &join.join(" "));
+            description.parameters.insert("join".to_owned(), join.into());
+        }
+        self.declare_types();
+        self.check_names()?;
+        let has_start = self.layout.is_some_and(|layout| stated_start(&layout.preamble).is_some());
+        let times = self.search().times(has_start, &mut description.assumptions)?;
+        for column in times.iter().flat_map(|times| &times.columns) {
+            self.columns[*column].info.kind = ColumnType::Timestamp;
+        }
+        match (&times, self.options.times.parameter) {
+            (None, Some(parameter)) if !self.sample.rows.is_empty() => {
+                Err(Refusal::Parameters(vec![ParameterProblem {
+                    pointer: format!("/parameters/{parameter}"),
+                    message: format!(
+                        "no column has times in this format. The columns are: {}. Declare the time column in `types` as `timestamp`; the error \
+                     then shows the first value that does not fit",
+                        self.names().join(", ")
+                    ),
+                }]))
+            }
+            (None, None) if !self.join.is_empty() => {
+                // The parts were joined in vain.
+                description.parameters.remove("join");
+                self.columns.pop();
+                self.join.clear();
+                Ok(None)
+            }
+            _ => Ok(times),
+        }
+    }
+
+    /// Every column that `types` and `units` name has to exist.
+    fn check_names(&self) -> Result<(), Refusal> {
+        let Options { types, units, .. } = self.options;
+        let named = types
+            .iter()
+            .map(|(name, _)| ("types", name))
+            .chain(units.iter().map(|(name, _)| ("units", name)));
+        let problem = |(parameter, name): (&str, &String)| {
+            let hint = nearest(name, &self.names())
+                .map(|near| format!("; did you mean {}?", shown(near)))
+                .unwrap_or_default();
+            ParameterProblem {
+                pointer: format!("/parameters/{parameter}/{}", name.replace('~', "~0").replace('/', "~1")),
+                message: format!("the file has no column {}{hint}", shown(name)),
+            }
+        };
+        let problems: Vec<_> = named.filter(|(_, name)| self.position(name).is_none()).map(problem).collect();
+        if problems.is_empty() { Ok(()) } else { Err(Refusal::Parameters(problems)) }
+    }
+
+    /// Whether a column has numbers that neither count the rows nor are a part of the time.
+    fn is_value(&self, column: usize) -> bool {
+        let mut counts = self.sample.cells(column).map(integer);
+        let first = counts.next().flatten().filter(|_| self.sample.rows.len() > 2);
+        let is_index =
+            first.is_some_and(|first| counts.zip(1..).all(|(count, step)| count == first.checked_add(step)));
+        is_numeric(&self.columns[column]) && !is_index && !self.join.contains(&column)
+    }
+
+    /// Adds the units that stand in a column or in the preamble.
+    fn find_units(&mut self, description: &mut Description) {
+        self.columns
+            .iter_mut()
+            .filter(|column| !is_numeric(column))
+            .for_each(|column| column.info.unit = None);
+        let values: Vec<usize> = (0..self.columns.len()).filter(|column| self.is_value(*column)).collect();
+        for (column, units) in
+            units::unit_columns(&self.sample, &self.columns, |column| values.contains(&column))
+        {
+            self.columns[column].unit_column = Some(units);
+        }
+        let Some(unit) = self.layout.and_then(|layout| units::of_preamble(&layout.preamble)) else { return };
+        for column in &values {
+            let Column { info, unit_column, .. } = &mut self.columns[*column];
+            let is_generic = values.len() == 1 && names::is_generic(&info.name);
+            if info.unit.is_none()
+                && unit_column.is_none()
+                && (is_generic || names::is_temperature(&info.name))
+            {
+                info.unit = Some(unit.to_owned());
+                description
+                    .assumptions
+                    .push(format!("The unit of {} is taken from the preamble.", shown(&info.name)));
+            }
+        }
+    }
+
+    /// Settles what the first rows cannot, and reads on only as long as something is open: the order of dates, whether
+    /// whole numbers stay whole, and whether a column of units has units of one kind.
+    fn survey(&mut self, times: Option<&Times>) -> Result<Votes, Refusal> {
+        let is_whole = |column: &usize| {
+            self.columns[*column].info.kind == ColumnType::Integer && !self.columns[*column].is_declared
+        };
+        let mut whole: Vec<usize> =
+            (0..self.columns.len()).filter(is_whole).filter(|column| self.is_value(*column)).collect();
+        let has_units = |column: usize| Some((column, self.columns[column].unit_column?, Vec::new()));
+        let mut with_units: Vec<(usize, usize, Vec<Vec<u8>>)> =
+            (0..self.columns.len()).filter_map(has_units).collect();
+        // What the first pushed rows look like must not change how later ones are read.
+        let is_open = |column: &&usize| self.origin != Origin::Live || !self.columns[**column].is_declared;
+        let dated =
+            times.filter(|times| times.format == Format::Written && self.options.times.order.is_none());
+        let dated = dated.and_then(|times| times.columns.first().filter(is_open)).copied();
+        let is_joined = !self.join.is_empty() && dated == Some(self.columns.len() - 1);
+        let (mut votes, mut fractional) = (Votes::default(), Vec::new());
+        let mut see = |row: &Record, is_sampled: bool| {
+            if let Some(column) = dated.filter(|_| is_sampled || votes.is_open()) {
+                votes.see(row.trimmed(column), is_joined, row.line);
+            }
+            whole.retain(|column| {
+                let text = row.trimmed(*column);
+                let stays = integer(text).is_some()
+                    || !matches!(self.numbers.value(text), Value::Number(..) | Value::Overload(_));
+                fractional.extend((!stays).then_some(*column));
+                stays
+            });
+            for (_, units, seen) in &mut with_units {
+                let text = row.trimmed(*units);
+                if !text.is_empty() && seen.len() < MAX_UNITS && !seen.iter().any(|known| known == text) {
+                    seen.push(text.to_vec());
+                }
+            }
+            votes.is_open() || !whole.is_empty() || !with_units.is_empty()
+        };
+        let mut reads_on = self.sample.rows.iter().fold(false, |_, row| see(row, true));
+        let mut record = Record::default();
+        while reads_on && let Some(rest) = &mut self.sample.rest {
+            reads_on = match rest.read(&mut record, &self.join) {
+                Ok(is_there) => is_there && see(&record, false),
+                // Reading says what is wrong, after the good rows.
+                Err(SourceError::Malformed(_)) => false,
+                Err(error) => return Err(error.into()),
+            };
+        }
+        for (column, _, seen) in with_units {
+            let units: Vec<Option<&str>> =
+                seen.iter().map(|text| spelled(&String::from_utf8_lossy(text))).collect();
+            let first = units.first().copied().flatten();
+            let converts = |unit: &Option<&str>| {
+                unit.zip(first).and_then(|(from, to)| Conversion::between(from, to)).is_some()
+            };
+            let Column { info, is_declared, .. } = &mut self.columns[column];
+            info.unit = info.unit.take().or(first.filter(|_| units.iter().all(converts)).map(str::to_owned));
+            fractional.extend((units.len() > 1 && !*is_declared).then_some(column));
+        }
+        fractional.into_iter().for_each(|column| self.columns[column].info.kind = ColumnType::Number);
+        Ok(votes)
+    }
+
+    /// Declared units win over those that the header states.
+    fn declare_units(&mut self) {
+        for (name, unit) in &self.options.units {
+            if let Some(column) = self.position(name) {
+                self.columns[column].info.unit = Some(unit.clone());
+            }
+        }
+    }
+
+    /// Two spellings of a label at the same time are two sensors.
+    fn find_case_sensitive_labels(&mut self, time: Option<usize>) {
+        let Some(time) = time else { return };
+        for (position, column) in
+            self.columns.iter_mut().enumerate().filter(|(_, column)| column.info.kind == ColumnType::Text)
+        {
+            let mut spellings = HashMap::new();
+            column.ignores_case &= self.sample.rows.iter().all(|row| {
+                let label = row.trimmed(position);
+                *spellings.entry((row.trimmed(time), row.text(position).to_lowercase())).or_insert(label)
+                    == label
+            });
+        }
+    }
+
+    fn clock(&self, times: &Times, votes: &Votes, description: &mut Description) -> Result<Clock, Refusal> {
+        let Self { sample, layout, origin, .. } = self;
+        let (options, Column { info, is_declared, .. }) =
+            (&self.options.times, &self.columns[times.columns[0]]);
+        let order = votes
+            .decide(&format!("column {}", shown(&info.name)), &mut description.assumptions)?
+            .or(options.order);
+        Evidence {
+            times,
+            name: &info.name,
+            sample,
+            layout: *layout,
+            options,
+            origin: *origin,
+            is_declared: *is_declared,
+        }
+        .clock(order, description)
+    }
+
+    /// Writes the columns of times and the units into the parameters.
+    fn describe(&self, time_column: Option<usize>, description: &mut Description) {
+        description.time_column = time_column.map(|column| self.columns[column].info.name.clone());
+        let mut write = |parameter: &str, name: &str, value: &str| {
+            let all = description.parameters.entry(parameter).or_insert(Json::Null);
+            let is_given = all.as_object().is_some_and(|all| {
+                position_of(name, all.keys().map(String::as_str).collect::<Vec<_>>().into_iter()).is_some()
+            });
+            if !is_given {
+                all[name] = value.into();
+            }
+        };
+        let search = self.search();
+        for (position, Column { info, .. }) in self.columns.iter().enumerate() {
+            match info.kind {
+                ColumnType::Timestamp => write("types", &info.name, "timestamp"),
+                // With a `time_zone`, it would become a second column of times.
+                ColumnType::Text if time_column.is_some() && search.has_local_times(position) => {
+                    write("types", &info.name, "text");
+                }
+                _ => {}
+            }
+            if let Some(unit) = &info.unit {
+                write("units", &info.name, unit);
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! The decimal mark of a file and the types of its columns, from the first rows.
+
+use super::Sample;
+use crate::batch::ColumnType;
+use crate::file::dialect::Numbers;
+use crate::file::record::Delimiter;
+use crate::file::value::{Value, boolean, integer};
+use crate::units;
+
+/// The mark that most numbers have. `1,234` may also be a thousand, and counts only where that is out of the question:
+/// between semicolons, or as a temperature or a percentage.
+pub(super) fn decimal_mark(sample: &Sample, delimiter: Delimiter, units: &[Option<&str>]) -> u8 {
+    let (mut points, mut commas) = (0, 0);
+    for (column, unit) in units.iter().enumerate() {
+        let is_small = unit.is_some_and(|unit| units::is_temperature(unit) || unit == "%");
+        let is_clear = is_small || (delimiter == Delimiter::Byte(b';') && units.len() > 1);
+        let has =
+            |text: &[u8], mark| text.contains(&mark) && matches!(Value::of(text, mark), Value::Number(..));
+        // A few rows are enough, and a date is not tried as a number a thousand times.
+        let cells = || sample.cells(column).take(200);
+        points += cells().filter(|text| has(text, b'.')).count();
+        if cells().any(|text| has(text, b',') && (is_clear || !may_be_thousands(text))) {
+            commas += cells().filter(|text| has(text, b',')).count();
+        }
+    }
+    if commas > points { b',' } else { b'.' }
+}
+
+fn may_be_thousands(text: &[u8]) -> bool {
+    let digits = text.strip_prefix(b"-").unwrap_or(text);
+    matches!(digits, [b'1'..=b'9', .., b',', _, _, b'0'..=b'9'] if digits.len() <= "999,999".len())
+}
+
+/// What the first rows of a column hold.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Seen {
+    /// Cells that are neither empty nor placeholders.
+    filled: usize,
+    booleans: usize,
+    integers: usize,
+    numbers: usize,
+    overloads: usize,
+    /// Numbers with the other decimal mark. They are refused when they are read.
+    other_marks: usize,
+    /// Whether a whole number has leading zeros. That marks a code, which would lose them as a number.
+    has_code: bool,
+    /// The first unit that stands in a cell.
+    pub(super) unit: Option<&'static str>,
+}
+
+impl Seen {
+    pub(super) fn of(sample: &Sample, column: usize, numbers: &Numbers) -> Self {
+        let mut seen = Self::default();
+        let other_mark = if numbers.mark == b'.' { b',' } else { b'.' };
+        for text in sample.cells(column) {
+            match numbers.value(text) {
+                Value::Empty | Value::Placeholder => continue,
+                Value::Overload(_) => seen.overloads += 1,
+                Value::Number(_, unit) => {
+                    seen.numbers += 1;
+                    seen.unit = seen.unit.or(unit);
+                    if integer(text).is_some() {
+                        seen.integers += 1;
+                        seen.has_code |= matches!(text.strip_prefix(b"-").unwrap_or(text), [b'0', _, ..]);
+                    }
+                }
+                Value::Other if boolean(text).is_some() => seen.booleans += 1,
+                Value::Other => {
+                    let is_number = text.contains(&other_mark)
+                        && matches!(Value::of(text, other_mark), Value::Number(..));
+                    seen.other_marks += usize::from(is_number);
+                }
+            }
+            seen.filled += 1;
+        }
+        seen
+    }
+
+    /// A few cells of text do not make a column of measurements text: they are refused when they are read. Whole numbers
+    /// without a unit may be labels, so there one such cell is the most.
+    pub(super) fn kind(&self, has_unit: bool) -> ColumnType {
+        let numbers = self.numbers + self.other_marks;
+        let texts = self.filled - numbers - self.overloads;
+        let is_measured = has_unit || self.unit.is_some() || numbers > self.integers;
+        let is_numeric = match is_measured {
+            true => numbers + self.overloads >= texts,
+            false => numbers > 0 && texts <= 1 && !self.has_code,
+        };
+        match () {
+            () if self.filled > 0 && self.booleans == self.filled => ColumnType::Boolean,
+            () if !is_numeric => ColumnType::Text,
+            () if self.filled > 0 && self.integers + texts == self.filled => ColumnType::Integer,
+            () => ColumnType::Number,
+        }
+    }
+}

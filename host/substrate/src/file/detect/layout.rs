@@ -1,0 +1,486 @@
+//! Where the table lies in the first lines of a text, and what separates its fields.
+//!
+//! Each delimiter is tried. The table is the run of similar lines with the most numbers and times in it, extended upwards
+//! over everything that looks like one of its rows. The header is the best line of names just above.
+
+use std::ops::Range;
+
+use super::{Refusal, names};
+use crate::file::MAX_COLUMNS;
+use crate::file::delimited::{Layout, is_comment, mend_numbers};
+use crate::file::options::{MAX_UNIT_ROWS, Options};
+use crate::file::record::{Delimiter, Record};
+use crate::file::shape::{Look, Shape};
+use crate::parameters::position_of;
+use crate::units;
+
+/// Delimiters that are tried. Of equally good ones the last wins, because a comma may be a decimal mark.
+const DELIMITERS: [u8; 4] = [b',', b'|', b';', b'\t'];
+/// Similar lines after which the search ends: no preamble has so many.
+const ENOUGH_ROWS: usize = 200;
+/// Lines that a quoted field may span while the table is searched. A preamble may have a stray quote.
+const MAX_QUOTED_LINES: usize = 64;
+
+/// The first lines of a file, each with its number.
+pub(super) type Head = [(u64, Vec<u8>)];
+
+/// A record that is not blank, with the look of its fields.
+struct Line {
+    record: Record,
+    looks: Vec<Look>,
+    follows_blank: bool,
+}
+
+impl Line {
+    fn look(&self, column: usize) -> Look {
+        self.looks.get(column).copied().unwrap_or(Look::Empty)
+    }
+
+    fn values(&self) -> usize {
+        self.looks.iter().filter(|look| matches!(look, Look::Number | Look::Time)).count()
+    }
+
+    /// What similar rows have in common: the position of the time, or else the number of fields.
+    fn signature(&self) -> (Option<usize>, usize) {
+        match self.looks.iter().position(|look| *look == Look::Time) {
+            Some(time) => (Some(time), usize::from(self.look(0) == Look::Number)),
+            None => (None, self.looks.len()),
+        }
+    }
+
+    fn has(&self, look: Look, columns: impl IntoIterator<Item = usize>) -> bool {
+        columns.into_iter().any(|column| self.look(column) == look)
+    }
+}
+
+/// The text as one delimiter splits it.
+struct Reading<'a> {
+    options: &'a Options,
+    delimiter: Delimiter,
+    lines: Vec<Line>,
+    /// The run of lines with the most values; empty if no line has any.
+    run: Range<usize>,
+    shape: Shape,
+    header: Option<usize>,
+    /// The position of the first row in `lines`.
+    first: usize,
+}
+
+pub(super) fn detect(
+    head: &Head,
+    options: &Options,
+    assumptions: &mut Vec<String>,
+) -> Result<Layout, Refusal> {
+    let stated = head.first().and_then(|(_, line)| stated_delimiter(line));
+    let skipped = options.skip_rows.unwrap_or(u64::from(stated.is_some()));
+    let below = &head[head.partition_point(|(number, _)| *number <= skipped)..];
+    let read = |delimiter, mends| Reading::new(below, options, delimiter, mends);
+    let mut best = match options.delimiter.or(stated) {
+        Some(delimiter) => read(delimiter, false),
+        None => best_reading(below, options),
+    };
+    let splits_numbers = options.mark != Some(b'.') && best.splits_numbers();
+    if splits_numbers {
+        // `4,6,` may also be two whole numbers and a delimiter at the end of the line.
+        let width = best.header.map_or(0, |header| best.lines[header].looks.len());
+        if options.mark.is_none()
+            && best.rows().all(|row| row.record.filled() <= width && row.looks.len() <= width + 1)
+        {
+            let message = format!(
+                "line {}: the rows have more fields than the header, and the comma may be both the delimiter and the decimal mark. \
+                 Write `decimal: comma` if it is, and `decimal: point` if the numbers are whole",
+                best.lines[best.first].record.line
+            );
+            return Err(Refusal::question("decimal", &["comma", "point"], message));
+        }
+        let assumption =
+            "The rows have more fields than the header; the comma is read as the decimal mark too.";
+        assumptions.extend(options.mark.is_none().then(|| assumption.to_owned()));
+        best = read(Delimiter::COMMA, true);
+    }
+    best.into_layout(head, skipped, splits_numbers, assumptions)
+}
+
+fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
+    let read = |delimiter| Reading::new(lines, options, delimiter, false);
+    let usual = options.usual_delimiter.unwrap_or(Delimiter::COMMA);
+    let occurs = |byte: u8| lines.iter().any(|(_, line)| memchr::memchr(byte, line).is_some());
+    let mut best = read(usual);
+    // A single column of numbers with decimal commas is read with a semicolon, although it has none.
+    let may_be_single = occurs(b',') && best.header.is_none_or(|header| best.lines[header].looks.len() == 1);
+    let others = DELIMITERS.into_iter().filter(|byte| occurs(*byte) || (*byte == b';' && may_be_single));
+    let others = others
+        .filter(|byte| Some(*byte) != options.comment)
+        .map(Delimiter::Byte)
+        .filter(|other| *other != usual);
+    for other in others.map(read) {
+        if other.rank() > best.rank() || (other.rank() == best.rank() && other.shape.looks.len() > 1) {
+            best = other;
+        }
+    }
+    // Spaces occur inside of fields, so they come last.
+    if options.usual_delimiter.is_none() && best.shape.looks.len() <= 1 {
+        let spaced = read(Delimiter::Whitespace);
+        if !spaced.run.is_empty() && spaced.rank() > best.rank() {
+            return spaced;
+        }
+    }
+    best
+}
+
+/// The delimiter of a first line such as `sep=;`.
+fn stated_delimiter(line: &[u8]) -> Option<Delimiter> {
+    let rest = line.strip_prefix(b"\"").unwrap_or(line).strip_prefix(b"sep=")?;
+    Delimiter::from_name(std::str::from_utf8(rest.get(..1)?).ok()?)
+        .filter(|_| !rest.iter().any(u8::is_ascii_alphanumeric))
+}
+
+/// The record that begins with the first of these lines, and how many lines it takes.
+fn split(lines: &Head, delimiter: Delimiter) -> (Record, usize) {
+    let mut record = Record::default();
+    record.line = lines[0].0;
+    if record.split(&lines[0].1, delimiter) {
+        let mut longer = record.clone();
+        let last = lines[1..]
+            .iter()
+            .take(MAX_QUOTED_LINES)
+            .position(|(_, line)| !longer.split_more(line, delimiter));
+        // A quote that closes a field stands at the field's end.
+        let closes = |line: &[u8]| {
+            let after = line.iter().position(|byte| *byte == b'"').and_then(|quote| line.get(quote + 1));
+            after.is_none_or(|byte| *byte == b'"' || Delimiter::Byte(*byte) == delimiter)
+        };
+        if let Some(last) = last.filter(|last| closes(&lines[last + 1].1)) {
+            return (longer, last + 2);
+        }
+    }
+    (record, 1)
+}
+
+impl<'a> Reading<'a> {
+    fn new(head: &Head, options: &'a Options, delimiter: Delimiter, mends_numbers: bool) -> Self {
+        let mut reading = Self {
+            options,
+            delimiter,
+            lines: Vec::new(),
+            run: 0..0,
+            shape: Shape::default(),
+            header: None,
+            first: 0,
+        };
+        reading.find_run(head, mends_numbers);
+        reading.shape = reading.usual_looks();
+        reading.find_header(reading.first_row());
+        reading
+    }
+
+    fn find_run(&mut self, mut head: &Head, mends_numbers: bool) {
+        let (mut current, mut best_values) = (None::<(usize, usize)>, 0);
+        let mut follows_blank = false;
+        while !head.is_empty() && self.run.len() < ENOUGH_ROWS {
+            let is_comment = is_comment(&head[0].1, self.delimiter, self.options.comment);
+            let (mut record, taken) =
+                if is_comment { (Record::default(), 1) } else { split(head, self.delimiter) };
+            head = &head[taken..];
+            if record.filled() == 0 {
+                follows_blank = true;
+                continue;
+            }
+            if mends_numbers && record.len() <= 2 * MAX_COLUMNS {
+                mend_numbers(&mut record);
+            }
+            let look = |field| match record.trimmed(field) {
+                text if self.options.null_values.iter().any(|null| null.as_bytes() == text) => Look::Missing,
+                text => Look::of(text),
+            };
+            let looks = (0..record.len().min(MAX_COLUMNS + 1)).map(look).collect();
+            let line = Line { record, looks, follows_blank: std::mem::take(&mut follows_blank) };
+            let (position, values) = (self.lines.len(), line.values());
+            current = match current {
+                // Only a line that may be a header ends a run.
+                _ if values == 0 => {
+                    current.filter(|_| line.looks.iter().filter(|look| **look == Look::Text).count() < 2)
+                }
+                Some((start, sum)) if self.lines[start].signature() == line.signature() => {
+                    Some((start, sum + values))
+                }
+                _ => Some((position, values)),
+            };
+            if let Some((start, sum)) = current.filter(|(_, sum)| values > 0 && *sum >= best_values) {
+                (self.run, best_values) = (start..position + 1, sum);
+            }
+            self.lines.push(line);
+        }
+    }
+
+    fn rows(&self) -> impl Iterator<Item = &Line> {
+        self.lines[self.run.clone()].iter().filter(|line| line.values() > 0)
+    }
+
+    fn usual_looks(&self) -> Shape {
+        let width = self.rows().map(|row| row.looks.len()).max().unwrap_or(0);
+        let usual = |column| {
+            let count = |look| self.rows().filter(|row| row.look(column) == look).count();
+            match [Look::Text, Look::Number, Look::Time].into_iter().max_by_key(|look| count(*look)) {
+                Some(look) if count(look) > 0 => look,
+                _ if count(Look::Missing) > 0 => Look::Number,
+                _ => Look::Empty,
+            }
+        };
+        Shape::new((0..width).map(usual).collect())
+    }
+
+    /// The columns of numbers and that of times.
+    fn valued(&self) -> impl Iterator<Item = usize> {
+        self.shape.numeric().chain(self.shape.time)
+    }
+
+    /// The first line that looks like a row. A broken line between two runs must not turn the first run into a preamble.
+    fn first_row(&self) -> usize {
+        let Some(model) = self.rows().next() else { return 0 };
+        let is_timed_like = |line: &Line| self.shape.time.is_some() && line.signature() == model.signature();
+        let is_reading = |line: &Line| {
+            is_timed_like(line)
+                && line.looks.len() == model.looks.len()
+                && line.has(Look::Number, self.shape.numeric())
+        };
+        let mut first = self.lines[..self.run.start].iter().position(is_reading).unwrap_or(self.run.start);
+        let is_row = |line: &Line| {
+            let has_value =
+                line.has(Look::Number, self.shape.numeric()) || line.has(Look::Missing, self.shape.numeric());
+            match self.shape.time {
+                Some(time) if line.look(time) == Look::Time => {
+                    is_timed_like(line)
+                        && !line.has(Look::Text, self.shape.numeric().filter(|_| line.values() == 1))
+                }
+                Some(_) => has_value && !self.shape.is_remark(&line.record, true) && !self.names_a_time(line),
+                None => has_value && !line.has(Look::Text, self.valued()),
+            }
+        };
+        while first > 0 && is_row(&self.lines[first - 1]) {
+            first -= 1;
+        }
+        first
+    }
+
+    fn names_a_time(&self, line: &Line) -> bool {
+        (0..line.looks.len())
+            .any(|column| line.look(column) == Look::Text && names::is_time(&line.record.text(column)))
+    }
+
+    /// Sets `header`, and `first` to the line after it and its rows of units.
+    fn find_header(&mut self, first_row: usize) {
+        let Options { has_header, skip_rows, unit_rows, columns, .. } = self.options;
+        let is_timed = self.shape.time.is_some();
+        self.header = match has_header.or(columns.as_ref().map(|_| false)) {
+            Some(false) => None,
+            _ if self.lines.is_empty() => None,
+            Some(true) if skip_rows.is_some() => Some(0),
+            _ if self.run.is_empty() => Some(0),
+            Some(true) => Some(self.best_header(first_row).unwrap_or(first_row.saturating_sub(1))),
+            None if first_row == 0 => self.is_numbered_header().then_some(0),
+            None if skip_rows.is_some() => Some(0),
+            None => self.best_header(first_row),
+        };
+        self.first = match self.header {
+            None if skip_rows.is_some()
+                || (!is_timed && has_header.or(columns.as_ref().map(|_| false)).is_some()) =>
+            {
+                0
+            }
+            None => first_row,
+            Some(header) => {
+                let between =
+                    self.lines.get(header + 1..first_row).unwrap_or_default().iter().take(MAX_UNIT_ROWS);
+                let is_no_row = |line: &&Line| {
+                    self.is_unit_row(line) || (is_timed && self.shape.is_remark(&line.record, true))
+                };
+                (header + 1 + unit_rows.unwrap_or_else(|| between.take_while(is_no_row).count()))
+                    .min(self.lines.len())
+            }
+        };
+    }
+
+    /// Whether the first line names columns although it has numbers, as `sensor,1,2`: small, whole and distinct ones.
+    fn is_numbered_header(&self) -> bool {
+        let line = &self.lines[0];
+        let is_name = |column| {
+            let text = line.record.trimmed(column);
+            let is_small = (1..=8).contains(&text.len()) && text.iter().all(u8::is_ascii_digit);
+            (line.look(column) == Look::Text || is_small)
+                && (0..column).all(|other| line.record.trimmed(other) != text)
+        };
+        (0..line.record.filled().min(line.looks.len())).all(is_name)
+    }
+
+    fn is_unit_row(&self, line: &Line) -> bool {
+        let texts =
+            || self.shape.numeric().map(|column| line.record.text(column)).filter(|text| !text.is_empty());
+        let is_unit = |text: &str| units::spelled(text).is_some() || text.starts_with('[');
+        // One letter may be a name.
+        line.values() == 0
+            && (texts().any(|text| is_unit(&text) && text.len() > 1)
+                || (texts().count() > 0 && texts().all(|text| is_unit(&text))))
+    }
+
+    /// The line above the rows that is most like a header.
+    fn best_header(&self, first_row: usize) -> Option<usize> {
+        let names_values = |line: &Line| {
+            let has_numbers = self.shape.numeric().next().is_some();
+            let is_named = |column| {
+                matches!(line.look(column), Look::Text | Look::Missing)
+                    || (line.look(column) == Look::Number && self.names_a_time(line))
+            };
+            !line.looks.contains(&Look::Time)
+                && if has_numbers {
+                    self.shape.numeric().any(is_named)
+                        && (self.shape.looks.len() == 1
+                            || line.looks.len() > 1
+                            || self.shape.looks[0] == Look::Number && line.record.line == 1)
+                } else {
+                    line.has(Look::Text, self.valued())
+                }
+        };
+        let mut candidates = Vec::new();
+        for position in (0..first_row).rev().take(MAX_UNIT_ROWS / 2) {
+            candidates.extend(names_values(&self.lines[position]).then_some(position));
+            if self.lines[position].follows_blank && !candidates.is_empty() {
+                break;
+            }
+        }
+        // Channel numbers give way to a line of names below them.
+        let has_names = |line: &Line| {
+            self.shape.numeric().all(|column| line.look(column) == Look::Text) && !self.is_unit_row(line)
+        };
+        if candidates.first().is_some_and(|nearest| has_names(&self.lines[*nearest])) {
+            candidates.retain(|position| !self.lines[*position].has(Look::Number, self.shape.numeric()));
+        }
+        // Without times, little tells a preamble from broken rows. If all lines are equally wide, there is no preamble.
+        let width = self.lines[0].looks.len();
+        let is_plain = self.shape.time.is_none()
+            && self.lines[0].values() == 0
+            && self.lines[1..=first_row].iter().all(|line| line.looks.len() == width && !line.follows_blank);
+        candidates.extend(is_plain.then_some(0));
+        let Options { types, units, join, .. } = self.options;
+        let wanted: Vec<&String> = types
+            .iter()
+            .map(|(name, _)| name)
+            .chain(units.iter().map(|(name, _)| name))
+            .chain(join.iter().flatten())
+            .collect();
+        candidates.into_iter().max_by_key(|position| {
+            let line = &self.lines[*position];
+            let texts: Vec<_> = (0..line.looks.len()).map(|column| line.record.text(column)).collect();
+            // The column of times often has no name.
+            let is_used = |column: &usize| {
+                matches!(self.shape.looks[*column], Look::Number | Look::Text)
+                    && line.look(*column) != Look::Empty
+            };
+            (
+                wanted
+                    .iter()
+                    .filter(|name| position_of(name, texts.iter().map(|text| &**text)).is_some())
+                    .count(),
+                line.looks.len() > 1 || self.filled() == 1,
+                texts.get(self.shape.time.unwrap_or(0)).map_or(0, |name| names::likeness_to_time(name)),
+                line.values() == 0,
+                !self.is_unit_row(line),
+                (0..self.shape.looks.len()).filter(is_used).count(),
+                is_plain && *position == 0,
+                *position,
+            )
+        })
+    }
+
+    /// The number of fields up to the last one that some row fills.
+    fn filled(&self) -> usize {
+        self.rows().map(|row| row.record.filled()).max().unwrap_or(0)
+    }
+
+    /// Greater is better: a table at all, names that fit its rows, times, and the number of values.
+    fn rank(&self) -> (u8, bool, usize) {
+        let names = self.header.map(|header| self.lines[header].looks.len()).or(self
+            .options
+            .columns
+            .as_ref()
+            .map(Vec::len));
+        let fits =
+            |names| 2 * self.rows().filter(|row| row.record.filled() > names).count() <= self.rows().count();
+        let fit = match names {
+            Some(names) if self.run.is_empty() => {
+                let is_even = names > 1 && self.lines.iter().all(|line| line.looks.len() == names);
+                return (if is_even { 3 } else { 0 }, false, 0);
+            }
+            Some(names) if fits(names) => 3,
+            None if !self.run.is_empty() => 2,
+            _ => u8::from(!self.run.is_empty()),
+        };
+        (fit, self.shape.time.is_some(), self.rows().map(Line::values).sum())
+    }
+
+    /// Whether the rows are wider than the header just by the commas inside their numbers.
+    fn splits_numbers(&self) -> bool {
+        let Some(header) = self.header.filter(|_| self.delimiter == Delimiter::COMMA) else { return false };
+        let width = self.lines[header].looks.len();
+        let has_mark = |row: &Line| {
+            self.shape.numeric().any(|column| row.record.get(column).iter().any(|byte| b".,".contains(byte)))
+        };
+        let fits_mended = |row: &&Line| {
+            let mut mended = row.record.clone();
+            (width + 1..=2 * width).contains(&mended.len())
+                && mend_numbers(&mut mended)
+                && mended.len() == width
+        };
+        let fitting = self.rows().filter(fits_mended).count();
+        !self.rows().any(has_mark) && fitting > 1 && 2 * fitting > self.rows().count()
+    }
+
+    fn into_layout(
+        self,
+        head: &Head,
+        skipped: u64,
+        splits_numbers: bool,
+        assumptions: &mut Vec<String>,
+    ) -> Result<Layout, Refusal> {
+        let Options { columns, skip_rows, has_header, comment, .. } = self.options;
+        let header = self.header.map(|header| self.lines[header].record.clone());
+        let top = self.lines.get(self.header.unwrap_or(self.first)).map(|line| line.record.line);
+        let skip_rows = skip_rows.or(top.map(|line| line - 1)).unwrap_or(skipped);
+        let width = match (&header, columns) {
+            // Many programs end each line with a delimiter.
+            (Some(header), _) => header.filled().max(self.filled().min(header.len())),
+            (None, Some(columns)) => columns.len(),
+            (None, None) if self.lines.is_empty() => {
+                return Err(Refusal::Malformed("the file is empty; a header was expected".to_owned()));
+            }
+            (None, None) => {
+                self.lines[self.first..].iter().map(|line| line.record.filled()).max().unwrap_or(0)
+            }
+        };
+        if width > MAX_COLUMNS {
+            let line = top.unwrap_or(1);
+            return Err(Refusal::Malformed(format!(
+                "line {line}: {width} columns; at most {MAX_COLUMNS} are read"
+            )));
+        }
+        if has_header.is_none() && self.header.is_some_and(|header| self.run.contains(&header)) {
+            let line = top.unwrap_or(1);
+            assumptions
+                .push(format!("Line {line} is taken as the header; `has_header: false` reads it as a row."));
+        }
+        let above = &head[..head.partition_point(|(number, _)| *number < top.unwrap_or(0))];
+        let preamble = (0..above.len()).map(|line| split(&above[line..=line], self.delimiter).0);
+        let below_header = self.header.map_or(0..0, |header| header + 1..self.first);
+        Ok(Layout {
+            delimiter: self.delimiter,
+            comment: *comment,
+            splits_numbers,
+            skip_rows,
+            preamble: preamble.filter(|record| record.filled() > 0).collect(),
+            header,
+            unit_rows: self.lines[below_header].iter().map(|line| line.record.clone()).collect(),
+            width,
+            shape: self.shape,
+        })
+    }
+}

@@ -1,0 +1,209 @@
+//! What the name of a column says: its unit, and whether it holds times or units.
+
+use crate::units::{self, CELSIUS, FAHRENHEIT};
+
+/// The words of a name in lower case. `dateTime`, `date_time` and `Date/Time` have the same two.
+pub(super) fn words(name: &str) -> Vec<String> {
+    let mut spaced = String::with_capacity(name.len());
+    let mut previous = ' ';
+    for letter in name.chars() {
+        if letter.is_uppercase() && previous.is_lowercase() {
+            spaced.push(' ');
+        }
+        spaced.extend(letter.to_lowercase());
+        previous = letter;
+    }
+    spaced
+        .split(|letter: char| !letter.is_alphabetic())
+        .filter(|word| !word.is_empty())
+        .map(str::to_owned)
+        .collect()
+}
+
+#[rustfmt::skip]
+const TIME_WORDS: &[&str] = &[
+    "time", "timestamp", "datetime", "date", "clock", "epoch", "unix", "unixtime", "elapsed", "zeit", "uhrzeit", "zeitstempel",
+    "zeitpunkt", "datum", "fecha", "hora", "tiempo", "heure", "temps", "horodatage", "ora", "tijd", "tid", "czas", "时间", "日期",
+    "日時", "время", "дата",
+];
+/// Words that may stand beside those above in the name of the rows' own times.
+#[rustfmt::skip]
+const QUALIFIERS: &[&str] = &[
+    "utc", "gmt", "local", "stamp", "posix", "excel", "serial", "sample", "log", "record", "reading", "measurement", "relative",
+    "rel", "in", "since", "start", "of",
+];
+
+/// Whether a name speaks of a time, as `Start time` does.
+pub(super) fn mentions_time(name: &str) -> bool {
+    words(name).iter().any(|word| TIME_WORDS.contains(&word.as_str()) || word == "yyyy")
+}
+
+/// Whether a name says that this is the time of the row, and not `Response time` or `Expiry date`.
+pub(super) fn is_time(name: &str) -> bool {
+    let words = words(name);
+    let is_core = |word: &String| TIME_WORDS.contains(&word.as_str()) || word == "ts";
+    let is_known =
+        |word: &String| is_core(word) || QUALIFIERS.contains(&word.as_str()) || count_of(word).is_some();
+    (words.iter().any(is_core) && words.iter().all(is_known)) || words == ["x", "value"]
+}
+
+/// How surely a text is the name of a column of times, from 0 to 2. `TS` may also stand in a row of units.
+pub(super) fn likeness_to_time(name: &str) -> u8 {
+    let is_setting = words(name).iter().any(|word| word == "zone" || word == "interval");
+    u8::from(is_time(name)) + u8::from(mentions_time(name) && !is_setting)
+}
+
+/// Whether a name may be that of epoch numbers. Their range is so narrow that a hint is enough, and so is the lack of a name.
+pub(super) fn may_be_epoch(name: &str) -> bool {
+    is_time(name)
+        || words(name) == ["column"]
+        || matches!(
+            words(name).join(" ").as_str(),
+            "t" | "dt" | "utc" | "created" | "created at" | "measured at"
+        )
+}
+
+/// The `timestamp_format` of the unit of time in a name.
+pub(super) fn count(name: &str) -> Option<&'static str> {
+    words(name).iter().find_map(|word| count_of(word))
+}
+
+fn count_of(word: &str) -> Option<&'static str> {
+    Some(match word {
+        "s" | "sec" | "secs" | "second" | "seconds" => "epoch_s",
+        "ms" | "msec" | "millis" | "milliseconds" => "epoch_ms",
+        "us" | "µs" | "micros" | "microseconds" => "epoch_us",
+        "ns" | "nanoseconds" => "epoch_ns",
+        "min" | "mins" | "minutes" => "minutes",
+        "h" | "hr" | "hrs" | "hours" => "hours",
+        "d" | "days" => "days",
+        _ => return None,
+    })
+}
+
+/// The names of the columns from a year down to a second.
+pub(super) const PARTS: [&[&str]; 6] = [
+    &["year", "yyyy", "yy", "yr", "jahr", "année", "año", "anno"],
+    &["month", "mm", "mo", "mon", "monat", "mois", "mes"],
+    &["day", "dd", "dy", "tag", "jour", "día", "dia"],
+    &["hour", "hh", "hr", "stunde", "heure", "hora"],
+    &["minute", "min", "mi", "mm", "mn", "minuto"],
+    &["second", "sec", "ss", "sekunde"],
+];
+
+pub(super) fn mentions_units(name: &str) -> bool {
+    let is_word =
+        |word: &String| matches!(word.as_str(), "unit" | "units" | "uom" | "einheit" | "unité" | "unidad");
+    words(name).iter().any(is_word)
+}
+
+/// Whether a name says nothing about the quantity.
+pub(super) fn is_generic(name: &str) -> bool {
+    matches!(words(name).as_slice(), [word] if ["value", "state", "reading", "readings", "wert", "messwert", "column"].contains(&word.as_str()))
+}
+
+pub(super) fn is_temperature(name: &str) -> bool {
+    let words = words(name);
+    words == ["t"] || words.iter().any(|word| word.starts_with("temp") && word != "temps" || word == "tmp")
+}
+
+/// The UCUM code of the unit in a name, as in `Temp, °F (S/N 12)`, `RH [%]` or `temp_c`.
+pub(super) fn unit(name: &str) -> Option<&'static str> {
+    // One letter may be anything: `Logger (C)`, `Phase (A)`.
+    let is_clear = |text: &str, code| match text.trim() {
+        "C" | "F" | "K" | "c" | "f" | "k" => is_temperature(name),
+        "A" => words(name).iter().any(|word| word == "current"),
+        // A column may be called `min` or `h`.
+        text => text != name.trim() || units::is_temperature(code) || code == "%",
+    };
+    let clear = |text| units::spelled(text).filter(|code| is_clear(text, *code));
+    // A comma inside brackets may belong to the unit, as in `[umol/m2,sec]`.
+    let after_commas = name.split(['(', '[']).take(1).flat_map(|outside| outside.rsplit(','));
+    name.rsplit(['(', ')', '[', ']'])
+        .chain(after_commas)
+        .find_map(clear)
+        .or_else(|| temperature_in(name))
+        .or_else(|| {
+            let last = name.trim().rsplit([' ', '_', '/']).next().and_then(clear).filter(|code| *code == "%");
+            let scale = words(name).pop().filter(|_| is_temperature(name) && !name.contains('/'));
+            last.or_else(|| units::spelled(&scale?).filter(|code| units::is_temperature(code)))
+        })
+}
+
+/// The scale that a text names anywhere, if it names only one. `°C/min` is no temperature.
+pub(super) fn temperature_in(text: &str) -> Option<&'static str> {
+    let text =
+        text.replace("° ", "°").replace(['º', '˚'], "°").replace('℃', "°C").replace('℉', "°F").to_lowercase();
+    let has = |spellings: [&str; 5]| {
+        spellings.iter().flat_map(|spelling| text.match_indices(*spelling)).any(|(at, spelling)| {
+            let rest = &text[at + spelling.len()..];
+            !rest.starts_with(|letter: char| letter.is_alphabetic() || letter == '/')
+        })
+    };
+    match (
+        has(["°c", "degc", "deg c", "deg_c", "celsius"]),
+        has(["°f", "degf", "deg f", "deg_f", "fahrenheit"]),
+    ) {
+        (true, false) => Some(CELSIUS),
+        (false, true) => Some(FAHRENHEIT),
+        _ => None,
+    }
+}
+
+/// Whether the last letter of a name counts its columns, as in `temp_a`, `temp_b`, `temp_c`, and so is no unit.
+pub(super) fn is_lettered(name: &str, all: &[String]) -> bool {
+    let mut own = words(name);
+    let before = match own.pop().as_deref() {
+        Some("c") if temperature_in(name).is_none() => "b",
+        Some("f") if temperature_in(name).is_none() => "e",
+        Some("k") => "j",
+        _ => return false,
+    };
+    own.push(before.to_owned());
+    all.iter().any(|other| words(other) == own)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn units_in_the_names_that_loggers_give_their_columns() {
+        for (name, expected) in [
+            ("Temperature (°F)", Some("[degF]")),
+            ("Temp, °F (LGR S/N: 11112222, SEN S/N: 11112222)", Some("[degF]")),
+            ("Ch1 [ºC]", Some("Cel")),
+            ("Temp(C)", Some("Cel")),
+            ("Temp., °C", Some("Cel")),
+            ("Temperature (Â°C)", Some("Cel")),
+            ("temp_degF", Some("[degF]")),
+            ("TempF", Some("[degF]")),
+            ("Temperature_Celsius", Some("Cel")),
+            ("1234 °C Ch 1", Some("Cel")),
+            ("Temperature [K]", Some("K")),
+            ("Humidity(%rh)", Some("%")),
+            ("RH, % (LGR S/N: 1)", Some("%")),
+            ("Pressure (hPa)", Some("hPa")),
+            ("Rate (°C/min)", None),
+            ("PAR [umol/m2,sec]", None),
+            ("Logger (C)", None),
+            ("Phase (A)", None),
+            ("temperature", None),
+            ("m", None),
+            ("min", None),
+            ("", None),
+        ] {
+            assert_eq!(unit(name), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn names_of_the_time_of_a_row() {
+        assert!(
+            ["ts", "Date/Time", "unix_time_ms", "Elapsed Time (s)", "dateTime", "X_Value"]
+                .into_iter()
+                .all(is_time)
+        );
+        assert!(!["response_time", "Expiry date", "runtime", "s", "T"].into_iter().any(is_time));
+    }
+}

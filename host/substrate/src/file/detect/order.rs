@@ -1,0 +1,109 @@
+//! The order of day, month and year, from the dates themselves.
+
+use super::Refusal;
+use crate::file::time::written::{DAY, Date, DateOrder, Written};
+
+/// What the dates seen so far say about each of [`DateOrder::ALL`].
+#[derive(Debug, Clone, Default)]
+pub(super) struct Votes {
+    /// The orders under which some date does not exist.
+    is_out: [bool; 3],
+    /// How often the date changed with less than a day between two rows.
+    midnights: [u64; 3],
+    has_several_a_day: bool,
+    has_several_days: bool,
+    /// Whether the orders that are left ever gave different days.
+    differ: [[bool; 3]; 3],
+    previous: Option<Written>,
+    /// The first date that does not show its order, as written, with its line.
+    first: Option<(Date, String, u64)>,
+}
+
+impl Votes {
+    pub(super) fn see(&mut self, text: &[u8], is_joined: bool, line: u64) {
+        let Some(written @ Written { date: Some(date @ Date { order: None, .. }), .. }) =
+            Written::scan_parts(text, is_joined)
+        else {
+            return;
+        };
+        let days = DateOrder::ALL.map(|order| date.days(Some(order)));
+        // A date that fits none of the orders that are left is refused when it is read.
+        if self.left().all(|order| days[order].is_none()) {
+            return;
+        }
+        self.first.get_or_insert_with(|| (date, String::from_utf8_lossy(text).into_owned(), line));
+        let previous = self.previous.replace(written);
+        for (position, order) in DateOrder::ALL.into_iter().enumerate() {
+            self.is_out[position] |= days[position].is_none();
+            (0..3).for_each(|other| self.differ[position][other] |= days[position] != days[other]);
+            match previous {
+                Some(previous) if previous.date == written.date => {
+                    self.has_several_a_day |= previous.clock != written.clock;
+                }
+                Some(previous) => {
+                    self.has_several_days = true;
+                    let step = previous
+                        .shown(Some(order))
+                        .zip(written.shown(Some(order)))
+                        .map(|(from, to)| to.abs_diff(from));
+                    self.midnights[position] += u64::from(step.is_some_and(|step| step < DAY as u64));
+                }
+                None => {}
+            }
+        }
+    }
+
+    fn left(&self) -> impl Iterator<Item = usize> {
+        (0..3).filter(|order| !self.is_out[*order])
+    }
+
+    /// The only order under which every date exists, else the one in which midnight leads to the next day.
+    fn winner(&self) -> Option<usize> {
+        let beats = |order: usize, other: usize| {
+            self.has_several_a_day && self.midnights[order] > self.midnights[other]
+        };
+        self.left().find(|order| self.left().all(|other| other == *order || beats(*order, other)))
+    }
+
+    /// Whether later rows may still be needed.
+    pub(super) fn is_open(&self) -> bool {
+        self.first.is_some() && self.winner().is_none()
+    }
+
+    /// `None` if every date shows its own order.
+    pub(super) fn decide(
+        &self,
+        column: &str,
+        assumptions: &mut Vec<String>,
+    ) -> Result<Option<DateOrder>, Refusal> {
+        let Some((date, text, line)) = &self.first else { return Ok(None) };
+        let same = || self.left().find(|order| self.left().all(|other| !self.differ[*order][other]));
+        if let Some(order) = self.winner().or_else(same) {
+            if self.left().any(|other| self.differ[order][other]) {
+                let name = DateOrder::ALL[order].name();
+                assumptions.push(format!(
+                    "Dates are read in the order {name}, in which midnight leads to the next day."
+                ));
+            }
+            return Ok(Some(DateOrder::ALL[order]));
+        }
+        if date.is_dotted() {
+            assumptions.push(format!("Dates such as {text} are read with the day first."));
+            return Ok(Some(DateOrder::Dmy));
+        }
+        // With a single date, the order changes no interval, and nearly every program writes the year last.
+        if let [order @ (0 | 1), 2] = self.left().collect::<Vec<_>>()[..]
+            && !self.has_several_days
+        {
+            assumptions.push(format!("The date in {text} is read with the year last."));
+            return Ok(Some(DateOrder::ALL[order]));
+        }
+        let choices: Vec<&str> = self.left().map(|order| DateOrder::ALL[order].name()).collect();
+        let options: Vec<String> = choices.iter().map(|order| format!("`date_order: {order}`")).collect();
+        let message = format!(
+            "{column} has dates such as {text:?} (line {line}), and nothing tells the order of day, month and year; write {}",
+            options.join(" or ")
+        );
+        Err(Refusal::question("date_order", &choices, message))
+    }
+}

@@ -1,0 +1,431 @@
+//! Which columns hold times, and which of them has the time of each row.
+
+use std::collections::HashSet;
+
+use jiff::fmt::strtime;
+
+use super::{Refusal, Sample, names};
+use crate::batch::ColumnType;
+use crate::file::Origin;
+use crate::file::dialect::{Column, Numbers};
+use crate::file::options::TimeOptions;
+use crate::file::time::written::Written;
+use crate::file::time::{Format, has_offset};
+use crate::file::value::{Value, number};
+use crate::parameters::shown;
+
+/// Cells of a column that are looked at for times.
+const LOOKED_AT: usize = 100;
+
+/// What most cells of a column are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Holds {
+    /// Dates and times with their offset.
+    Moments,
+    /// Dates and times without one.
+    LocalTimes,
+    /// Dates alone, or each with its midnight.
+    Dates,
+    Clocks,
+    Other,
+}
+
+/// The columns of times, and how they are written.
+pub(super) struct Times {
+    /// The column with the time of each row comes first.
+    pub(super) columns: Vec<usize>,
+    pub(super) format: Format,
+    /// Whether the times count from a start that the file or the manifest has to state.
+    pub(super) is_elapsed: bool,
+}
+
+pub(super) struct Search<'a> {
+    pub(super) sample: &'a Sample,
+    pub(super) columns: &'a [Column],
+    pub(super) options: &'a TimeOptions,
+    pub(super) numbers: &'a Numbers,
+    pub(super) origin: Origin,
+    /// Whether the last column is made of others.
+    pub(super) has_joined: bool,
+}
+
+impl Search<'_> {
+    fn name(&self, column: usize) -> &str {
+        &self.columns[column].info.name
+    }
+
+    /// The columns whose type is left to detection.
+    fn open(&self) -> impl Iterator<Item = usize> {
+        (0..self.columns.len()).filter(|column| !self.columns[*column].is_declared)
+    }
+
+    fn declared(&self) -> impl Iterator<Item = usize> {
+        (0..self.columns.len()).filter(|column| self.columns[*column].info.kind == ColumnType::Timestamp)
+    }
+
+    fn cells(&self, column: usize) -> impl Iterator<Item = &[u8]> {
+        self.sample
+            .cells(column)
+            .take(LOOKED_AT)
+            .filter(|text| self.numbers.value(text) != Value::Placeholder)
+    }
+
+    /// Whether at least half of the cells are so. A few broken ones are refused when they are read.
+    fn mostly(&self, column: usize, is: impl Fn(&[u8]) -> bool) -> bool {
+        let (all, fitting) = self
+            .cells(column)
+            .fold((0, 0), |(all, fitting), text| (all + 1, fitting + usize::from(is(text))));
+        fitting > 0 && 2 * fitting >= all
+    }
+
+    fn scan(&self, column: usize, text: &[u8]) -> Option<Written> {
+        let written = Written::scan_parts(text, self.has_joined && column + 1 == self.columns.len())?;
+        // `20260302` is a date only by its column's name.
+        let is_number = number(text).is_some();
+        let is_date = || {
+            names::is_time(self.name(column))
+                && matches!(text.len(), 8 | 12 | 14)
+                && written.shown(None).is_some()
+        };
+        (!is_number || is_date()).then_some(written)
+    }
+
+    fn holds(&self, column: usize) -> Holds {
+        let dated = |text: &[u8]| self.scan(column, text).filter(|written| written.date.is_some());
+        if !self.mostly(column, |text| self.scan(column, text).is_some() || has_offset(text)) {
+            Holds::Other
+        } else if self.cells(column).any(has_offset) {
+            Holds::Moments
+        } else if !self.mostly(column, |text| dated(text).is_some()) {
+            Holds::Clocks
+        } else if self.cells(column).filter_map(dated).all(|written| written.clock.unwrap_or(0) == 0) {
+            Holds::Dates
+        } else {
+            Holds::LocalTimes
+        }
+    }
+
+    fn fits_pattern(&self, column: usize) -> bool {
+        matches!(&self.options.format, Some(Format::Pattern { pattern, .. })
+            if self.mostly(column, |text| strtime::parse(pattern, text).is_ok()))
+    }
+
+    /// The columns that together make the time, if no single one has it: a date and a time of day, or numbers from a year
+    /// downwards.
+    pub(super) fn parts(&self) -> Vec<usize> {
+        let holds: Vec<(usize, Holds)> = self.open().map(|column| (column, self.holds(column))).collect();
+        let with =
+            |wanted| holds.iter().filter(move |(_, holds)| *holds == wanted).map(|(column, _)| *column);
+        // `Time` beside a date belongs to it, whatever other times the row has.
+        let has_own_clock = with(Holds::Clocks).any(|column| names::is_time(self.name(column)));
+        let is_whole = |column: usize| names::is_time(self.name(column)) || !has_own_clock;
+        if self.declared().next().is_some()
+            || with(Holds::Moments).next().is_some()
+            || with(Holds::LocalTimes).any(is_whole)
+            || self.open().any(|column| self.fits_pattern(column))
+        {
+            return Vec::new();
+        }
+        let date = with(Holds::Dates)
+            .find(|column| names::is_time(self.name(*column)))
+            .or(with(Holds::Dates).next());
+        if let Some(date) = date
+            && let Some(clock) =
+                with(Holds::Clocks).find(|clock| *clock > date).or(with(Holds::Clocks).next())
+        {
+            let is_half = |text: &[u8]| text.eq_ignore_ascii_case(b"am") || text.eq_ignore_ascii_case(b"pm");
+            let half = self.open().find(|column| *column == clock + 1 && self.mostly(*column, is_half));
+            return [date, clock].into_iter().chain(half).collect();
+        }
+        let mut parts: Vec<usize> = date.into_iter().collect();
+        for spellings in &names::PARTS[if date.is_some() { 3 } else { 0 }..] {
+            let is_part = |column: &usize| {
+                matches!(names::words(self.name(*column)).as_slice(), [word] if spellings.contains(&word.as_str()))
+                    && !parts.contains(column)
+                    && self.mostly(*column, |text| {
+                        text.iter().all(u8::is_ascii_digit) || text.iter().all(u8::is_ascii_alphabetic)
+                    })
+            };
+            let Some(part) = self.open().find(is_part) else { break };
+            parts.push(part);
+        }
+        if parts.len() < if date.is_some() { 2 } else { 3 } { Vec::new() } else { parts }
+    }
+
+    /// `None` if the rows have no times.
+    pub(super) fn times(
+        &self,
+        has_start: bool,
+        assumptions: &mut Vec<String>,
+    ) -> Result<Option<Times>, Refusal> {
+        let holds: Vec<(usize, Holds)> = self.open().map(|column| (column, self.holds(column))).collect();
+        let with =
+            |wanted| holds.iter().filter(move |(_, holds)| *holds == wanted).map(|(column, _)| *column);
+        let given =
+            self.options.format.clone().or(self.options.since.map(|_| Format::Counted(1_000_000_000)));
+        let mut columns: Vec<usize> = self.declared().collect();
+        let mut counted = None;
+        match &given {
+            Some(Format::Pattern { .. }) => {
+                columns.extend(self.open().filter(|column| self.fits_pattern(*column)));
+            }
+            Some(Format::Counted(_) | Format::Excel) => {
+                let is_counter = |column: &usize| {
+                    names::may_be_epoch(self.name(*column))
+                        && (self.values(*column).is_some() || self.holds(*column) == Holds::Moments)
+                };
+                if columns.is_empty() {
+                    columns.extend(self.open().find(is_counter));
+                }
+                // With `since` alone, the name may still tell the unit.
+                let unit = columns.first().and_then(|column| names::count(self.name(*column)));
+                counted = unit
+                    .filter(|_| self.options.format.is_none() && self.declared().next().is_none())
+                    .map(|unit| (unit, false));
+                columns.extend(with(Holds::Moments).filter(|column| !is_counter(column)));
+            }
+            None | Some(Format::Written) => {
+                // Rows that are pushed must all be read in one way, so what the first ones look like must not count.
+                if let (Some(first), Origin::Finished, None) = (columns.first(), self.origin, &given) {
+                    counted = self.counting(*first, has_start, assumptions);
+                }
+                columns.extend(with(Holds::Moments));
+                self.add_local(&mut columns);
+                if columns.is_empty() && given.is_none() && self.is_record() {
+                    let mut candidates = self.open().filter(|column| names::may_be_epoch(self.name(*column)));
+                    if let Some((column, found)) = candidates
+                        .find_map(|column| Some((column, self.counting(column, has_start, assumptions)?)))
+                    {
+                        columns.push(column);
+                        counted = Some(found);
+                    }
+                }
+                if columns.is_empty() && (self.origin == Origin::Finished || self.options.zone.is_some()) {
+                    columns
+                        .extend(with(Holds::Dates).find(|column| self.dates_are_times(*column, assumptions)));
+                }
+            }
+        }
+        if columns.is_empty() {
+            return self.unread_times(&holds).map_or(Ok(None), Err);
+        }
+        columns.sort_by_key(|column| (self.preference(*column), *column));
+        let format =
+            counted.and_then(|(name, _)| Format::from_name(name)).or(given).unwrap_or(Format::Written);
+        Ok(Some(Times { columns, format, is_elapsed: counted.is_some_and(|(_, is_elapsed)| is_elapsed) }))
+    }
+
+    /// Adds times without an offset: all if `time_zone` places them, else the best one unless a column with offsets has
+    /// the same times.
+    fn add_local(&self, columns: &mut Vec<usize>) {
+        let local = self.open().filter(|column| self.has_local_times(*column));
+        if self.options.zone.is_some() {
+            return columns.extend(local);
+        }
+        let Some(best) = local.min_by_key(|column| (!self.is_utc(*column), self.preference(*column))) else {
+            return;
+        };
+        let is_better = || {
+            self.origin == Origin::Finished
+                && self.preference(best) == 0
+                && !columns
+                    .iter()
+                    .any(|column| self.preference(*column) < 4 || self.columns[*column].is_declared)
+        };
+        if (columns.is_empty() && self.is_record()) || is_better() {
+            columns.push(best);
+        }
+    }
+
+    /// Whether a column has dates with times of day, and no offsets. Midnights beside a time of day are only its date.
+    pub(super) fn has_local_times(&self, column: usize) -> bool {
+        let has_clock = |text: &[u8]| self.scan(column, text).is_some_and(|written| written.clock.is_some());
+        let may_be_part = self.has_joined && column + 1 < self.columns.len();
+        match self.holds(column) {
+            Holds::LocalTimes => true,
+            Holds::Dates => !may_be_part && self.mostly(column, has_clock),
+            _ => false,
+        }
+    }
+
+    /// One row that a device has just answered is of now, whatever times it mentions.
+    fn is_record(&self) -> bool {
+        self.origin == Origin::Finished || self.sample.rows.len() > 1
+    }
+
+    fn is_utc(&self, column: usize) -> bool {
+        names::words(self.name(column)).iter().any(|word| word == "utc")
+    }
+
+    /// Lower is more likely the time of the row. `ColumnInfo::of_times` of the SDK chooses in the same order.
+    fn preference(&self, column: usize) -> u8 {
+        let name = self.name(column);
+        match () {
+            () if name.eq_ignore_ascii_case("time") || name.eq_ignore_ascii_case("timestamp") => 0,
+            () if self.is_utc(column) => 1,
+            () if names::is_time(name) || (self.has_joined && column + 1 == self.columns.len()) => 2,
+            () if names::mentions_time(name) => 3,
+            () => 4,
+        }
+    }
+
+    /// The numbers of a column that has mostly numbers.
+    fn values(&self, column: usize) -> Option<Vec<f64>> {
+        let number = |text: &[u8]| match self.numbers.value(text) {
+            Value::Number(number, None) => Some(number),
+            _ => None,
+        };
+        self.mostly(column, |text| number(text).is_some())
+            .then(|| self.cells(column).filter_map(number).collect())
+    }
+
+    /// The `timestamp_format` of numbers that are times by their range, and whether they count from a stated start.
+    fn counting(
+        &self,
+        column: usize,
+        has_start: bool,
+        assumptions: &mut Vec<String>,
+    ) -> Option<(&'static str, bool)> {
+        /// Seconds from 1970 to 2001 and to 2100, and the serial days of 2000 and 2100.
+        const EPOCHS: std::ops::Range<f64> = 1e9..4.1e9;
+        const SERIALS: std::ops::Range<f64> = 36_526.0..73_051.0;
+        let (name, mut values) = (self.name(column), self.values(column)?);
+        let rises = self.rises(column);
+        values.sort_by(f64::total_cmp);
+        let middle = values[values.len() / 2];
+        // Without a name, a serial number may have the range of epochs, but it does not rise.
+        if names::is_generic(name) && !rises {
+            return None;
+        }
+        let epochs = [("epoch_s", 1.0), ("epoch_ms", 1e3), ("epoch_us", 1e6), ("epoch_ns", 1e9)];
+        if let Some((format, _)) = epochs.into_iter().find(|(_, scale)| EPOCHS.contains(&(middle / scale))) {
+            return Some((format, false));
+        }
+        let unit = names::count(name);
+        let is_dated = values.iter().any(|value| value.fract() != 0.0)
+            || names::words(name).iter().any(|word| word.starts_with("dat"));
+        if names::is_time(name)
+            && unit.is_none()
+            && is_dated
+            && SERIALS.contains(&values[0])
+            && SERIALS.contains(&middle)
+        {
+            assumptions.push(format!(
+                "The numbers in {} are read as the serial days of a spreadsheet.",
+                shown(name)
+            ));
+            return Some(("excel", false));
+        }
+        if !(names::is_time(name) && has_start && rises) {
+            return None;
+        }
+        if unit.is_none() {
+            assumptions.push(format!("The numbers in {} are read as seconds.", shown(name)));
+        }
+        Some((unit.unwrap_or("epoch_s"), true))
+    }
+
+    /// Whether a column has numbers that rise and never fall, as elapsed time does.
+    fn rises(&self, column: usize) -> bool {
+        self.values(column).is_some_and(|values| values.is_sorted() && values.first() < values.last())
+    }
+
+    /// Dates alone are times if there is one row a day for each label. Otherwise they are labels themselves, as the day on
+    /// which tablets were weighed.
+    fn dates_are_times(&self, column: usize, assumptions: &mut Vec<String>) -> bool {
+        if !(names::is_time(self.name(column))
+            || column == 0
+            || (self.has_joined && column + 1 == self.columns.len()))
+        {
+            return false;
+        }
+        let rows = &self.sample.rows;
+        let is_label = |other: &usize| {
+            self.columns[*other].info.kind == ColumnType::Text && self.holds(*other) == Holds::Other
+        };
+        let distinct = |columns: &[usize]| {
+            rows.iter()
+                .map(|row| columns.iter().map(|column| row.trimmed(*column)).collect::<Vec<_>>())
+                .collect::<HashSet<_>>()
+                .len()
+        };
+        // A few repeated dates are corrections; many are groups.
+        let is_unique = |columns: &[usize]| 10 * distinct(columns) >= 9 * rows.len();
+        let has_series = |label: usize| is_unique(&[column, label]) && 2 * distinct(&[label]) <= rows.len();
+        let are_times =
+            is_unique(&[column]) || (0..self.columns.len()).filter(is_label).take(8).any(has_series);
+        let name = shown(self.name(column));
+        assumptions.push(match are_times {
+            true => format!("The dates in {name} have no time of day; each is taken as its midnight."),
+            false => format!(
+                "Several rows share each date in {name}, so the dates are labels and the rows have no times."
+            ),
+        });
+        are_times
+    }
+
+    /// The refusal of a column that looks like times and cannot be read: all rows would count as one moment.
+    fn unread_times(&self, holds: &[(usize, Holds)]) -> Option<Refusal> {
+        const ESCAPE: &str = "If these are not the times of the rows, declare the column in `types` as";
+        if self.sample.rows.len() < 2
+            || self.options.parameter.is_some_and(|name| name != "time_zone" && name != "date_order")
+        {
+            return None;
+        }
+        holds.iter().find_map(|(column, holds)| {
+            let name = shown(self.name(*column));
+            let is_named = names::is_time(self.name(*column));
+            if is_named && self.rises(*column) && self.sample.rows.len() > 2 {
+                let message = format!(
+                    "column {name} counts time, and nothing says from when; write the start, as `since: 2026-02-16T06:00:00Z`. {ESCAPE} `number`"
+                );
+                return Some(Refusal::question("since", &[], message));
+            }
+            let is_textual = self.columns[*column].info.kind == ColumnType::Text;
+            let has_digits = |text: &[u8]| text.iter().filter(|byte| byte.is_ascii_digit()).count() >= 4;
+            let advice = match holds {
+                Holds::Clocks => "with no date; add a column with the date, or `join` the columns that have it",
+                Holds::Other if is_textual => "in an unknown form; give a pattern, as `timestamp_format: \"%d.%m.%Y %H:%M\"`",
+                _ => return None,
+            };
+            let is_like = |text: &[u8]| *holds == Holds::Clocks || shows_clock(text) || (is_named && has_digits(text));
+            let row = self.sample.rows.iter().take(LOOKED_AT).find(|row| !row.trimmed(*column).is_empty() && is_like(row.trimmed(*column)))?;
+            let (line, text) = (row.line, shown(&row.text(*column)));
+            Some(Refusal::Malformed(format!("line {line}: column {name} has times such as {text}, {advice}. {ESCAPE} `text`")))
+        })
+    }
+}
+
+/// Whether a text is mostly digits and has a time of day, as `20.10.2026 22:05`. Addresses of devices have more colons.
+fn shows_clock(text: &[u8]) -> bool {
+    const LONGEST: usize = 40;
+    let count = |of: fn(&u8) -> bool| text.iter().filter(|byte| of(byte)).count();
+    // `10.0.0.7:5025` is an address with a port.
+    let is_clock = |colon| {
+        let (hour, minutes) = text.split_at(colon);
+        matches!(hour, [.., b'0'..=b'9'])
+            && hour.iter().rfind(|byte| !byte.is_ascii_digit()) != Some(&b'.')
+            && matches!(minutes, [b':', b'0'..=b'5', b'0'..=b'9', rest @ ..] if !rest.first().is_some_and(u8::is_ascii_digit))
+    };
+    text.len() <= LONGEST
+        && (1..=3).contains(&count(|byte| *byte == b':'))
+        && count(u8::is_ascii_digit) > count(u8::is_ascii_alphabetic)
+        && memchr::memchr_iter(b':', text).any(is_clock)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_of_day_is_told_from_an_address() {
+        for time in ["2026-W10-1 22:00:00", "20.10 22:05", "7:05", "22:05:10.5"] {
+            assert!(shows_clock(time.as_bytes()), "{time}");
+        }
+        for other in
+            ["2026-10-20", "00:1A:2B:33:44:55", "opened at 12:30", "1:4", "12:61", "10.0.0.7:22", "plc1:502"]
+        {
+            assert!(!shows_clock(other.as_bytes()), "{other}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The units of columns, from wherever a file states them.
+
+use super::{Sample, names};
+use crate::file::delimited::Layout;
+use crate::file::dialect::Column;
+use crate::file::record::Record;
+use crate::units;
+
+/// The unit of each column from its name, a row of units, or a line of the preamble that has a field for each column.
+pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option<&'static str>> {
+    let (below, above) = layout.map_or((&[][..], &[][..]), |layout| (&layout.unit_rows, &layout.preamble));
+    let is_aligned = |(position, line): &(usize, &Record)| {
+        let is_last = position + 1 == above.len() && line.len() >= names.len();
+        is_last || (line.filled() > 2 && names::mentions_units(&line.text(0)))
+    };
+    let aligned: Vec<&Record> = above.iter().enumerate().filter(is_aligned).map(|(_, line)| line).collect();
+    let unit = |(column, name): (usize, &String)| {
+        let of_name = || names::unit(name).filter(|_| !names::is_lettered(name, names));
+        let in_row =
+            |row: &Record| units::spelled(&row.text(column)).or_else(|| names::unit(&row.text(column)));
+        // Above the header, a letter is more often a label, and a value with a unit is a setting.
+        let is_clear = |line: &&&Record| {
+            let text = line.trimmed(column);
+            (text.len() > 1 || names::mentions_units(&line.text(0)))
+                && !text.first().is_some_and(u8::is_ascii_digit)
+        };
+        of_name()
+            .or_else(|| below.iter().filter(|row| row.trimmed(column) != b"min").find_map(in_row))
+            .or_else(|| aligned.iter().filter(is_clear).find_map(|line| in_row(line)))
+    };
+    names.iter().enumerate().map(unit).collect()
+}
+
+/// The unit of temperatures that the preamble states, as in `Temp unit: C`, or the only one that it mentions.
+pub(super) fn of_preamble(preamble: &[Record]) -> Option<&'static str> {
+    let lines: Vec<String> = preamble.iter().map(super::spaced).collect();
+    let stated = |line: &String| {
+        let last = line.rsplit([':', '=', ' ']).next().filter(|_| names::mentions_units(line))?;
+        units::spelled(last).filter(|unit| units::is_temperature(unit))
+    };
+    lines.iter().find_map(stated).or_else(|| names::temperature_in(&lines.join("\n")))
+}
+
+/// Each column of values with the column that holds its units.
+pub(super) fn unit_columns(
+    sample: &Sample,
+    columns: &[Column],
+    is_value: impl Fn(usize) -> bool,
+) -> Vec<(usize, usize)> {
+    let names: Vec<Vec<String>> = columns.iter().map(|column| names::words(&column.info.name)).collect();
+    let holds_units = |column: &usize| {
+        let is_named = names::mentions_units(&columns[*column].info.name);
+        let spelled = |text: &[u8]| units::spelled(&String::from_utf8_lossy(text)).is_some();
+        // A column `unit` may also name machines: `A`, `B`, `C`.
+        let is_clear = |text: &[u8]| spelled(text) && (text.len() > 1 || text == b"%");
+        let cells = || sample.cells(*column);
+        let is_scale = |text: &[u8]| matches!(text, b"C" | b"F" | b"K" | b"c" | b"f");
+        cells().next().is_some()
+            && match is_named {
+                true => cells().any(is_clear) || cells().all(is_scale),
+                false => cells().all(|text| {
+                    is_clear(text) && !text.is_ascii() || text.starts_with(b"%") && spelled(text)
+                }),
+            }
+    };
+    let values_of = |units: usize| {
+        let values = || (0..columns.len()).filter(|column| is_value(*column));
+        // `temp` goes with `temp_unit`, and `value` with `unit`.
+        let shares_name = |column: &usize| {
+            names[units].len() > 1 && names[units].starts_with(&names[*column]) && !names[*column].is_empty()
+        };
+        let is_generic = |column: &usize| names::is_generic(&columns[*column].info.name);
+        let neighbour =
+            |column: Option<usize>| column.filter(|column| *column < columns.len() && is_value(*column));
+        let found = values().find(shares_name).or_else(|| neighbour(units.checked_sub(1)).filter(is_generic));
+        found
+            .or_else(|| values().find(is_generic))
+            .or_else(|| neighbour(units.checked_sub(1)))
+            .or_else(|| neighbour(Some(units + 1)))
+            .or_else(|| values().next().filter(|_| values().count() == 1))
+    };
+    (0..columns.len()).filter(holds_units).filter_map(|units| Some((values_of(units)?, units))).collect()
+}

@@ -1,0 +1,214 @@
+//! One record as fields of text, and how a line is split into them.
+
+use std::borrow::Cow;
+
+/// What separates the fields of a line.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Delimiter {
+    /// One character, with quotes after RFC 4180.
+    Byte(u8),
+    /// Any run of spaces and tabs, without quotes.
+    Whitespace,
+}
+
+impl Delimiter {
+    pub(super) const COMMA: Self = Self::Byte(b',');
+    const NAMES: [(&'static str, Self); 6] = [
+        ("comma", Self::COMMA),
+        ("tab", Self::Byte(b'\t')),
+        ("semicolon", Self::Byte(b';')),
+        ("pipe", Self::Byte(b'|')),
+        ("space", Self::Byte(b' ')),
+        ("whitespace", Self::Whitespace),
+    ];
+
+    pub(super) fn from_name(text: &str) -> Option<Self> {
+        match text.as_bytes() {
+            [byte] if !matches!(byte, b'"' | b'\n' | b'\r' | 0) => Some(Self::Byte(*byte)),
+            _ => Self::NAMES.iter().find(|(name, _)| *name == text).map(|(_, delimiter)| *delimiter),
+        }
+    }
+
+    pub(super) fn name(self) -> String {
+        match (Self::NAMES.iter().find(|(_, delimiter)| *delimiter == self), self) {
+            (None, Self::Byte(byte)) => char::from(byte).to_string(),
+            (named, _) => named.map(|(name, _)| (*name).to_owned()).unwrap_or_default(),
+        }
+    }
+}
+
+/// The fields of a record. A field beyond the last one is empty.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Record {
+    bytes: Vec<u8>,
+    /// Where each field begins and ends in `bytes`.
+    fields: Vec<(usize, usize)>,
+    /// The line of the file at which the record begins, from 1.
+    pub(super) line: u64,
+}
+
+impl Record {
+    pub(super) fn clear(&mut self) {
+        self.bytes.clear();
+        self.fields.clear();
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.fields.len()
+    }
+
+    /// The number of fields up to the last one that holds something.
+    pub(super) fn filled(&self) -> usize {
+        (0..self.len()).rfind(|field| !self.trimmed(*field).is_empty()).map_or(0, |last| last + 1)
+    }
+
+    /// Bytes of memory that the fields take.
+    pub(super) fn size(&self) -> usize {
+        self.bytes.len() + size_of_val(self.fields.as_slice())
+    }
+
+    #[inline]
+    pub(super) fn get(&self, field: usize) -> &[u8] {
+        match self.fields.get(field) {
+            Some((start, end)) => &self.bytes[*start..*end],
+            None => &[],
+        }
+    }
+
+    #[inline]
+    pub(super) fn trimmed(&self, field: usize) -> &[u8] {
+        self.get(field).trim_ascii()
+    }
+
+    /// A field without surrounding space, for names and messages.
+    pub(super) fn text(&self, field: usize) -> Cow<'_, str> {
+        String::from_utf8_lossy(self.trimmed(field))
+    }
+
+    /// Whether two records have the same fields, apart from space and from empty fields at the end.
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        (0..self.len().max(other.len())).all(|field| self.trimmed(field) == other.trimmed(field))
+    }
+
+    /// Gives the record exactly this many fields.
+    pub(super) fn resize(&mut self, fields: usize) {
+        self.fields.resize(fields, (0, 0));
+    }
+
+    /// Replaces a field that exists.
+    pub(super) fn set(&mut self, field: usize, text: &[u8]) {
+        self.fields[field] = (self.bytes.len(), self.bytes.len() + text.len());
+        self.bytes.extend_from_slice(text);
+    }
+
+    /// Adds a field made of others, with spaces between them. It is empty if one of them is.
+    pub(super) fn push_joined(&mut self, parts: &[usize]) {
+        let start = self.bytes.len();
+        if parts.iter().all(|part| !self.trimmed(*part).is_empty()) {
+            for part in parts {
+                let (from, to) = self.fields[*part];
+                self.bytes.extend_from_within(from..to);
+                self.bytes.push(b' ');
+            }
+            self.bytes.pop();
+        }
+        self.fields.push((start, self.bytes.len()));
+    }
+
+    /// Makes one field of this one and the next, with a comma between them.
+    pub(super) fn merge_with_next(&mut self, field: usize) {
+        let merged = [self.get(field), b",", self.get(field + 1)].concat();
+        self.set(field, &merged);
+        self.fields.remove(field + 1);
+    }
+
+    /// Makes this the record of a line. Returns whether a quote is still open, so that [`Self::split_more`] has to follow.
+    pub(super) fn split(&mut self, line: &[u8], delimiter: Delimiter) -> bool {
+        self.clear();
+        match delimiter {
+            Delimiter::Byte(byte) if memchr::memchr(b'"', line).is_some() => {
+                return self.split_quoted(line, byte, None);
+            }
+            Delimiter::Byte(byte) => self.split_plain(line, |other| other == byte),
+            Delimiter::Whitespace => {
+                self.split_plain(line, |byte| byte.is_ascii_whitespace());
+                self.fields.retain(|(start, end)| start < end);
+            }
+        }
+        false
+    }
+
+    /// Continues an open quote with the next line. Returns whether a quote is still open.
+    pub(super) fn split_more(&mut self, line: &[u8], delimiter: Delimiter) -> bool {
+        let (Delimiter::Byte(byte), Some((start, _))) = (delimiter, self.fields.pop()) else { return false };
+        self.bytes.push(b'\n');
+        self.split_quoted(line, byte, Some(start))
+    }
+
+    #[inline]
+    fn split_plain(&mut self, line: &[u8], is_delimiter: impl Fn(u8) -> bool) {
+        self.bytes.extend_from_slice(line);
+        let mut start = 0;
+        for (position, byte) in line.iter().enumerate() {
+            if is_delimiter(*byte) {
+                self.fields.push((start, position));
+                start = position + 1;
+            }
+        }
+        self.fields.push((start, line.len()));
+    }
+
+    /// `open` is the start of a field whose quote an earlier line opened.
+    fn split_quoted(&mut self, mut rest: &[u8], delimiter: u8, mut open: Option<usize>) -> bool {
+        loop {
+            let start = open.unwrap_or(self.bytes.len());
+            let spaces = rest.iter().take_while(|byte| **byte == b' ' && delimiter != b' ').count();
+            let mut is_quoted = open.take().is_some();
+            if !is_quoted && rest.get(spaces) == Some(&b'"') {
+                (is_quoted, rest) = (true, &rest[spaces + 1..]);
+            }
+            while is_quoted {
+                let Some(quote) = memchr::memchr(b'"', rest) else {
+                    self.bytes.extend_from_slice(rest);
+                    self.fields.push((start, self.bytes.len()));
+                    return true;
+                };
+                // Two quotes stand for one.
+                is_quoted = rest.get(quote + 1) == Some(&b'"');
+                self.bytes.extend_from_slice(&rest[..quote + usize::from(is_quoted)]);
+                rest = &rest[quote + 1 + usize::from(is_quoted)..];
+            }
+            let end = rest.iter().position(|byte| *byte == delimiter);
+            self.bytes.extend_from_slice(&rest[..end.unwrap_or(rest.len())]);
+            self.fields.push((start, self.bytes.len()));
+            match end {
+                Some(end) => rest = &rest[end + 1..],
+                None => return false,
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn a_record_is_split_as_the_csv_crate_splits_it(text in "[a,\"\n]{1,24}") {
+            let mut reader = csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(text.as_bytes());
+            let mut lines = text.split('\n').skip_while(|line| line.is_empty());
+            let Some(first) = lines.next() else { return Ok(()) };
+            let mut record = Record::default();
+            let mut is_open = record.split(first.as_bytes(), Delimiter::COMMA);
+            while is_open && let Some(line) = lines.next() {
+                is_open = record.split_more(line.as_bytes(), Delimiter::COMMA);
+            }
+            let expected = reader.byte_records().next().unwrap().unwrap();
+            let fields: Vec<&[u8]> = (0..record.len()).map(|field| record.get(field)).collect();
+            prop_assert_eq!(fields, expected.iter().collect::<Vec<_>>());
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! What the rows of a table look like, and so which lines are not rows.
+
+use super::record::Record;
+use super::time::written::Written;
+use super::value::{Value, number};
+
+/// What a field looks like, whatever the options of the file turn out to be.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Look {
+    Empty,
+    /// A placeholder or an overload.
+    Missing,
+    Number,
+    /// A date, a time of day, or both.
+    Time,
+    Text,
+}
+
+impl Look {
+    pub(super) fn of(text: &[u8]) -> Self {
+        // `20260302` is a number, unless the name of its column says otherwise.
+        if Written::scan(text).is_some() && number(text).is_none() {
+            return Self::Time;
+        }
+        match Value::of(text, if text.contains(&b',') { b',' } else { b'.' }) {
+            Value::Empty => Self::Empty,
+            Value::Placeholder | Value::Overload(_) => Self::Missing,
+            Value::Number(..) => Self::Number,
+            Value::Other => Self::Text,
+        }
+    }
+}
+
+/// The usual look of each column.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Shape {
+    pub(super) looks: Vec<Look>,
+    /// The first column of times.
+    pub(super) time: Option<usize>,
+    /// The first column of numbers.
+    number: Option<usize>,
+}
+
+/// The first words of rows that sum up a table.
+#[rustfmt::skip]
+const SUMMARIES: &[&str] = &[
+    "total", "totals", "sum", "summe", "gesamt", "min", "minimum", "max", "maximum", "mean", "average", "avg", "mittelwert",
+    "median", "stddev", "stdev", "mkt",
+];
+
+impl Shape {
+    pub(super) fn new(looks: Vec<Look>) -> Self {
+        let first = |wanted| looks.iter().position(|look| *look == wanted);
+        Self { time: first(Look::Time), number: first(Look::Number), looks }
+    }
+
+    /// The columns of numbers.
+    pub(super) fn numeric(&self) -> impl Iterator<Item = usize> {
+        (0..self.looks.len()).filter(|column| self.looks[*column] == Look::Number)
+    }
+
+    /// A quick test that nearly every row passes, and that no header or trailer passes.
+    #[inline]
+    pub(super) fn is_plain_row(&self, record: &Record) -> bool {
+        let begins_with_letter = record.get(0).first().is_some_and(u8::is_ascii_alphabetic);
+        match (self.time, self.number) {
+            (Some(time), _) => {
+                matches!(record.trimmed(time), [b'0'..=b'9', .., b'0'..=b'9' | b'Z' | b'M'])
+                    && !(begins_with_letter && self.looks[0] == Look::Number)
+            }
+            (None, Some(number)) => {
+                matches!(record.trimmed(number), [.., b'0'..=b'9'])
+                    && matches!(record.trimmed(number), [b'0'..=b'9' | b'-', ..])
+                    && !(begins_with_letter && is_summary(record.get(0)))
+            }
+            (None, None) => false,
+        }
+    }
+
+    /// Whether a record is a remark, a summary or the like, and nothing in it looks like a reading. `is_apart` says that a
+    /// blank line or another remark stands before it.
+    pub(super) fn is_remark(&self, record: &Record, is_apart: bool) -> bool {
+        let Some(first) = (0..record.len()).map(|field| record.trimmed(field)).find(|text| !text.is_empty())
+        else {
+            return true;
+        };
+        let is_value = |column| {
+            let text = record.trimmed(column);
+            Look::of(text) == Look::Number || matches!(Value::of(text, b'.'), Value::Overload(_))
+        };
+        let has_value = self.numeric().any(is_value);
+        // Where rows begin with a name, only its meaning or a missing rest tells a remark from a row.
+        let rows_have_names = self.looks.first() == Some(&Look::Text);
+        let is_alone = record.len() == 1 && self.looks.len() > 1;
+        match self.time.map(|time| Look::of(record.trimmed(time))) {
+            Some(Look::Time) => self.looks[0] == Look::Number && is_summary(record.trimmed(0)),
+            Some(Look::Number) => self.looks[0] != Look::Text && is_label(first),
+            Some(_) if begins_with_date(first) => false,
+            Some(_) if rows_have_names => is_summary(first) || (!has_value && (is_alone || is_apart)),
+            Some(_) => !has_value || is_label(first),
+            None if self.number.is_none() => false,
+            None if is_summary(first) => true,
+            None if rows_have_names => !has_value && is_alone,
+            None => is_label(first) && (is_apart || (record.filled() == 1 && self.looks.len() > 1)),
+        }
+    }
+}
+
+fn is_summary(text: &[u8]) -> bool {
+    let mut words = text.trim_ascii().split(|byte| matches!(byte, b' ' | b':' | b'.'));
+    words
+        .next()
+        .is_some_and(|word| SUMMARIES.iter().any(|summary| word.eq_ignore_ascii_case(summary.as_bytes())))
+}
+
+/// Whether a text is made of words, and does not stand for a value or a time that failed.
+fn is_label(text: &[u8]) -> bool {
+    let letters = text.iter().filter(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii()).count();
+    let lower = text.to_ascii_lowercase();
+    let is_error = [&b"err"[..], b"invalid"].iter().any(|word| lower.starts_with(word))
+        || matches!(text, [b'#', b'A'..=b'Z', .., b'!' | b'?']);
+    let has_key = text
+        .iter()
+        .position(|byte| matches!(byte, b':' | b'='))
+        .is_some_and(|colon| colon > 0 && !text[..colon].iter().any(u8::is_ascii_digit));
+    (has_key || letters > text.iter().filter(|byte| byte.is_ascii_digit()).count())
+        && !is_error
+        && Look::of(text) == Look::Text
+}
+
+/// True of a row with a broken time, or with another delimiter.
+fn begins_with_date(text: &[u8]) -> bool {
+    ("2.3.26".len()..="2026-03-02".len())
+        .any(|length| text.get(..length).is_some_and(|start| Look::of(start) == Look::Time))
+}

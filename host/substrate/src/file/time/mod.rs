@@ -1,0 +1,275 @@
+//! The text of a time as a moment: how it is written or counted, and which clock showed it.
+
+pub(super) mod written;
+pub(super) mod zone;
+
+use jiff::Timestamp;
+use jiff::fmt::strtime;
+use jiff::fmt::temporal::DateTimeParser;
+use jiff::tz::TimeZone;
+
+use self::written::{DAY, DateOrder, SECOND, Written};
+use self::zone::{NamedZone, Placer, Unplaced};
+
+/// The values of `timestamp_format` that count, each with its unit in nanoseconds.
+pub(super) const COUNTS: [(&str, i64); 7] = [
+    ("epoch_s", SECOND),
+    ("epoch_ms", 1_000_000),
+    ("epoch_us", 1_000),
+    ("epoch_ns", 1),
+    ("minutes", 60 * SECOND),
+    ("hours", 3_600 * SECOND),
+    ("days", DAY),
+];
+
+/// How times are written.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Format {
+    /// In any of the usual ways; see [`Written`].
+    Written,
+    /// By a pattern of `strftime`.
+    Pattern { pattern: String, has_offset: bool },
+    /// A number of units of so many nanoseconds, since 1970 or a stated start.
+    Counted(i64),
+    /// The days since 1899-12-30 that spreadsheets count on the local clock.
+    Excel,
+}
+
+impl Format {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
+        match name {
+            "rfc3339" => Some(Self::Written),
+            "excel" => Some(Self::Excel),
+            _ => COUNTS.iter().find(|(known, _)| *known == name).map(|(_, unit)| Self::Counted(*unit)),
+        }
+    }
+
+    /// The value of `timestamp_format`; `None` for the default.
+    pub(super) fn name(&self) -> Option<&str> {
+        match self {
+            Self::Written => None,
+            Self::Pattern { pattern, .. } => Some(pattern),
+            Self::Counted(unit) => COUNTS.iter().find(|(_, known)| known == unit).map(|(name, _)| *name),
+            Self::Excel => Some("excel"),
+        }
+    }
+}
+
+/// Everything that it takes to read the times of a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Clock {
+    pub(super) format: Format,
+    pub(super) order: Option<DateOrder>,
+    /// The zone of times without an offset. If there is none, they are refused.
+    pub(super) zone: Option<NamedZone>,
+    /// The moment from which times are counted.
+    pub(super) since: i64,
+}
+
+/// What one reader remembers of a column's earlier rows.
+#[derive(Debug, Clone, Default)]
+pub(super) struct History(Placer);
+
+static PARSER: DateTimeParser = DateTimeParser::new();
+
+const NO_TIME: &str = "is not a time";
+const OUT_OF_RANGE: &str = "is not a time of the years 1678 to 2261";
+
+impl Clock {
+    /// Nanoseconds since the Unix epoch. `is_joined` is as in [`Written::scan_parts`].
+    ///
+    /// # Errors
+    /// What is wrong, as a continuation of "holds `x`, which".
+    pub(super) fn read(&self, text: &[u8], is_joined: bool, history: &mut History) -> Result<i64, String> {
+        let shown = match &self.format {
+            Format::Pattern { pattern, has_offset } => {
+                let wrong = |_| format!("does not fit the `timestamp_format` {pattern:?}");
+                let parsed = strtime::parse(pattern, text).map_err(wrong)?;
+                if *has_offset {
+                    return nanoseconds(parsed.to_timestamp().map_err(wrong)?);
+                }
+                nanoseconds(
+                    parsed
+                        .to_datetime()
+                        .and_then(|clock| TimeZone::UTC.to_timestamp(clock))
+                        .map_err(wrong)?,
+                )?
+            }
+            Format::Counted(unit) if let Some(passed) = scaled(text, *unit) => {
+                return self.since.checked_add(passed).ok_or_else(|| OUT_OF_RANGE.to_owned());
+            }
+            Format::Excel if let Some(shown) = excel(text) => shown,
+            // A time that is written out is accepted among counted ones too.
+            _ => match Written::scan_parts(text, is_joined) {
+                Some(written) => {
+                    let shown = written.shown(self.order).ok_or_else(|| self.why_no_day(written))?;
+                    if let Some(offset) = written.offset {
+                        return shown
+                            .checked_sub(i64::from(offset) * SECOND)
+                            .ok_or_else(|| OUT_OF_RANGE.to_owned());
+                    }
+                    shown
+                }
+                None => return self.rare(text),
+            },
+        };
+        self.place(shown, history)
+    }
+
+    /// The moment at which the clock showed a time.
+    pub(super) fn place(&self, shown: i64, history: &mut History) -> Result<i64, String> {
+        let Some(zone) = &self.zone else {
+            return Err(
+                "has no offset; write the zone of the clock, as `time_zone: Europe/Berlin`".to_owned()
+            );
+        };
+        history.0.place(zone, shown).map_err(|unplaced| {
+            let what = match unplaced {
+                Unplaced::OutOfRange => return OUT_OF_RANGE.to_owned(),
+                Unplaced::Skipped => "skipped when they were put forward",
+                Unplaced::ShownTwice => "showed twice when they were put back, and the rows before it do not tell which is meant",
+            };
+            format!(
+                "the clocks of {} {what}. If the logger's clock does not change, give its offset, as `time_zone: \"+01:00\"`",
+                zone.name
+            )
+        })
+    }
+
+    /// The forms of ISO 8601 and RFC 9557 that [`Written`] leaves out.
+    fn rare(&self, text: &[u8]) -> Result<i64, String> {
+        match (PARSER.parse_timestamp(text), &self.format) {
+            (Ok(time), _) => nanoseconds(time),
+            (_, Format::Written) if super::value::number(text).is_some() => {
+                Err("is a number; say what it counts, as `timestamp_format: epoch_s`".to_owned())
+            }
+            (_, Format::Written) if text.iter().any(u8::is_ascii_digit) => {
+                Err("is not a time in a known form; `timestamp_format` takes a pattern, as `%d.%m.%Y %H:%M`"
+                    .to_owned())
+            }
+            _ => Err(NO_TIME.to_owned()),
+        }
+    }
+
+    fn why_no_day(&self, written: Written) -> String {
+        match (written.date, self.order) {
+            (None, _) => "has no date".to_owned(),
+            (Some(date), order) if date.days(order).is_some() => OUT_OF_RANGE.to_owned(),
+            (Some(date), _) if date.order.is_some() => "is not a day of the calendar".to_owned(),
+            (Some(_), Some(order)) => {
+                format!("is not a day of the calendar with `date_order: {}`", order.name())
+            }
+            (Some(_), None) => "needs `date_order: dmy`, `mdy` or `ymd`".to_owned(),
+        }
+    }
+}
+
+/// Whether a text is a time with an offset, in any form.
+pub(super) fn has_offset(text: &[u8]) -> bool {
+    match Written::scan(text) {
+        Some(written) => written.date.is_some() && written.offset.is_some(),
+        None => text.len() > "20260302T08Z".len() && PARSER.parse_timestamp(text).is_ok(),
+    }
+}
+
+fn nanoseconds(time: Timestamp) -> Result<i64, String> {
+    i64::try_from(time.as_nanosecond()).map_err(|_| OUT_OF_RANGE.to_owned())
+}
+
+/// A decimal number with a point or a comma, times `unit`; without what is left behind the point.
+fn scaled(text: &[u8], unit: i64) -> Option<i64> {
+    let (sign, digits) = match text {
+        [b'-', rest @ ..] => (-1, rest),
+        [b'+', rest @ ..] => (1, rest),
+        _ => (1, text),
+    };
+    let (digits, exponent) = match digits.iter().position(|byte| matches!(byte, b'e' | b'E')) {
+        Some(at) => (&digits[..at], std::str::from_utf8(&digits[at + 1..]).ok()?.parse::<i8>().ok()?),
+        None => (digits, 0),
+    };
+    let (mut total, mut decimals, mut has_digits) = (0_i128, None, false);
+    for byte in digits {
+        match (byte, decimals) {
+            // Programs write seconds with the noise of their arithmetic, as `0.30000000000000004`.
+            (b'0'..=b'9', Some(18..)) => {}
+            (b'0'..=b'9', _) if total < i128::MAX / 100 => {
+                total = total * 10 + i128::from(byte - b'0');
+                (decimals, has_digits) = (decimals.map(|decimals| decimals + 1), true);
+            }
+            (b'.' | b',', None) => decimals = Some(0_i32),
+            _ => return None,
+        }
+    }
+    let power = i32::from(exponent) - decimals.unwrap_or(0);
+    let (total, scale) =
+        (total.checked_mul(sign * i128::from(unit))?, 10_i128.checked_pow(power.unsigned_abs())?);
+    i64::try_from(if power < 0 { total / scale } else { total.checked_mul(scale)? })
+        .ok()
+        .filter(|_| has_digits)
+}
+
+/// What the clock showed at a serial day. It is rounded to the millisecond, or to the second if it has too few decimals
+/// to tell milliseconds.
+fn excel(text: &[u8]) -> Option<i64> {
+    const UNIX_EPOCH: i64 = 25_569 * DAY;
+    let decimals = text.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
+    let step = if decimals > 8 { 1_000_000 } else { SECOND };
+    scaled(text, DAY)?.checked_sub(UNIX_EPOCH - step / 2)?.div_euclid(step).checked_mul(step)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(format: Format, zone: Option<&str>, text: &str) -> Option<i64> {
+        let clock = Clock { format, order: None, zone: zone.and_then(NamedZone::parse), since: 0 };
+        clock.read(text.as_bytes(), false, &mut History::default()).ok()
+    }
+
+    fn utc(text: &str) -> Option<i64> {
+        crate::parameters::rfc3339(text)
+    }
+
+    #[test]
+    fn times_follow_a_pattern() {
+        let read = |pattern: &str, text| {
+            let format = Format::Pattern { pattern: pattern.to_owned(), has_offset: pattern.contains("%z") };
+            read(format, Some("Europe/Berlin"), text)
+        };
+        assert_eq!(read("%d.%m.%Y %H:%M", "16.02.2026 06:00"), utc("2026-02-16T05:00:00Z"));
+        assert_eq!(read("%m/%d/%Y %I:%M %p", "02/16/2026 06:00 PM"), utc("2026-02-16T17:00:00Z"));
+        assert_eq!(read("%d.%m.%Y %H:%M %z", "16.02.2026 06:00 +0200"), utc("2026-02-16T04:00:00Z"));
+        assert_eq!(read("%d.%m.%Y %H:%M", "02/16/2026 06:00"), None);
+    }
+
+    #[test]
+    fn counted_times_are_read_exactly() {
+        let read = |name: &str, text: &str| read(Format::from_name(name).unwrap(), Some("UTC"), text);
+        assert_eq!(read("epoch_s", "1767225600.123456789"), Some(1_767_225_600_123_456_789));
+        assert_eq!(read("epoch_s", "-0.5"), Some(-500_000_000));
+        assert_eq!(read("epoch_s", "1.7672256E+09"), Some(1_767_225_600_000_000_000));
+        assert_eq!(read("epoch_ms", "1767225600123.5"), Some(1_767_225_600_123_500_000));
+        assert_eq!(read("epoch_ns", "-9223372036854775808"), Some(i64::MIN));
+        assert_eq!(read("epoch_s", "0.30000000000000004"), Some(300_000_000));
+        assert_eq!(read("excel", "46083.340278"), utc("2026-03-02T08:10:00Z"));
+        for wrong in ["", "-", ".", "1.000000000x", "99999999999", "1-2"] {
+            assert_eq!(read("epoch_s", wrong), None, "{wrong:?}");
+        }
+        assert_eq!(read("rfc3339", "2500-01-01T00:00:00Z"), None);
+    }
+
+    #[test]
+    fn a_time_without_an_offset_is_that_of_the_zone() {
+        let read = |zone, text| read(Format::Written, zone, text);
+        let berlin = Some("Europe/Berlin");
+        assert_eq!(read(berlin, "2026-02-16 06:00:00"), utc("2026-02-16T05:00:00Z"));
+        assert_eq!(read(berlin, "2026-07-16T06:00"), utc("2026-07-16T04:00:00Z"));
+        assert_eq!(read(berlin, "2026-07-16T06:00:00Z"), utc("2026-07-16T06:00:00Z"));
+        assert_eq!(read(None, "2026-07-16T06:00:00+02:00[Europe/Berlin]"), utc("2026-07-16T04:00:00Z"));
+        for offset in ["+02:00", "GMT+02:00", "UTC+2", "Etc/GMT-2"] {
+            assert_eq!(read(Some(offset), "2026-02-16 06:00"), utc("2026-02-16T04:00:00Z"), "{offset}");
+        }
+        assert_eq!(read(berlin, "2026-03-29 02:30:00"), None);
+        assert_eq!(read(None, "2026-02-16 06:00"), None);
+    }
+}

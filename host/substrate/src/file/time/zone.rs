@@ -1,0 +1,213 @@
+//! Time zones as files and manifests name them, and what a zone's clock showed as a moment.
+
+use jiff::Timestamp;
+use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
+
+use super::written::{DAY, SECOND};
+
+/// Abbreviations that stand for one offset, in minutes. Those of North America are left out: `CST` and `PST` are used in
+/// Asia too, and a file must not be placed in summer and left unplaced in winter.
+#[rustfmt::skip]
+const ABBREVIATIONS: &[(&str, i32)] = &[
+    ("UTC", 0), ("GMT", 0), ("WET", 0), ("WEST", 60), ("CET", 60), ("CEST", 120), ("MEZ", 60), ("MESZ", 120), ("EET", 120),
+    ("EEST", 180), ("SAST", 120), ("HKT", 480), ("SGT", 480), ("JST", 540), ("KST", 540), ("AWST", 480), ("AEST", 600),
+    ("AEDT", 660), ("NZST", 720), ("NZDT", 780),
+];
+
+/// Seconds ahead of UTC of `+02:00`, `-0530`, `GMT+2`, `UTC` or an abbreviation that is unambiguous.
+pub(super) fn offset_of(text: &[u8]) -> Option<i32> {
+    let rest = match text {
+        [b'+' | b'-', ..] => text,
+        _ => match ABBREVIATIONS.iter().find(|(name, _)| name.as_bytes() == text) {
+            Some((_, minutes)) => return Some(minutes * 60),
+            None => text.strip_prefix(b"UTC").or_else(|| text.strip_prefix(b"GMT"))?.trim_ascii_start(),
+        },
+    };
+    let (sign, rest) = match rest {
+        [b'+', rest @ ..] => (1, rest),
+        [b'-', rest @ ..] => (-1, rest),
+        _ => return None,
+    };
+    // Go writes `+0100 CET`.
+    let rest = &rest[..rest.iter().rposition(u8::is_ascii_digit)? + 1];
+    let (hours, minutes) = match rest {
+        [_] | [_, _] => (rest, &b"0"[..]),
+        [hours @ .., b':', _, _] | [hours @ .., _, _] if (1..=2).contains(&hours.len()) => {
+            (hours, &rest[rest.len() - 2..])
+        }
+        _ => return None,
+    };
+    let number = |digits: &[u8]| {
+        digits
+            .iter()
+            .try_fold(0, |sum, digit| digit.is_ascii_digit().then(|| sum * 10 + i32::from(digit - b'0')))
+    };
+    let (hours, minutes) = (number(hours)?, number(minutes)?);
+    (hours < 24 && minutes < 60).then_some(sign * (hours * 60 + minutes) * 60)
+}
+
+/// A zone with the name under which `time_zone` takes it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::file) struct NamedZone {
+    pub(in crate::file) name: String,
+    zone: TimeZone,
+}
+
+impl NamedZone {
+    pub(in crate::file) fn utc() -> Self {
+        Self { name: "UTC".to_owned(), zone: TimeZone::UTC }
+    }
+
+    /// A name of the IANA database, or an offset.
+    pub(in crate::file) fn parse(name: &str) -> Option<Self> {
+        let named = TimeZone::get(name).ok().map(|zone| Self { name: name.to_owned(), zone });
+        named.or_else(|| Self::fixed(offset_of(name.trim().as_bytes())?))
+    }
+
+    fn fixed(seconds: i32) -> Option<Self> {
+        let (sign, minutes) = (if seconds < 0 { '-' } else { '+' }, seconds.abs() / 60);
+        let name = format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60);
+        let zone = TimeZone::fixed(Offset::from_seconds(seconds).ok()?);
+        Some(if seconds == 0 { Self::utc() } else { Self { name, zone } })
+    }
+
+    /// The zone that a text mentions, such as `Date Time, GMT+02:00`. An IANA name comes before an offset, which is only
+    /// that of one season.
+    pub(in crate::file) fn mentioned_in(text: &str) -> Option<Self> {
+        let text = text.replace('−', "-").replace("+ ", "+").replace("T +", "T+").replace("C +", "C+");
+        let text = text.replace("T -", "T-").replace("C -", "C-");
+        let words =
+            || text.split(|letter: char| !(letter.is_ascii_alphanumeric() || "/_+-:".contains(letter)));
+        let named = words()
+            .filter(|word| word.contains('/'))
+            .find_map(|word| Self::parse(word).filter(|zone| zone.name == word));
+        named.or_else(|| {
+            let mut offsets = words().flat_map(|word| word.split(['_', '/'])).filter_map(|word| {
+                let upper = word.to_ascii_uppercase();
+                // Other abbreviations count only in capitals: `west` and `wet` are words.
+                let word = upper.find("UTC").or_else(|| upper.find("GMT")).map_or(word, |at| &upper[at..]);
+                let word = word.trim_end_matches(':');
+                let is_bare_number = word.starts_with(['+', '-']) && word.len() < "+0200".len();
+                offset_of(word.as_bytes()).filter(|_| !is_bare_number)
+            });
+            // In `UTC offset: +02:00` the offset counts.
+            let first = offsets.next()?;
+            Self::fixed(if first == 0 { offsets.next().unwrap_or(0) } else { first })
+        })
+    }
+
+    /// The offset that a name such as `Etc/GMT+2` really has: its sign is the reverse of the usual one.
+    pub(in crate::file) fn reversed_offset(&self) -> Option<String> {
+        let offset = offset_of(self.name.to_ascii_uppercase().strip_prefix("ETC/")?.as_bytes())?;
+        Self::fixed(-offset).filter(|_| offset != 0).map(|zone| zone.name)
+    }
+}
+
+/// Why a time that a clock showed is no moment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Unplaced {
+    Skipped,
+    ShownTwice,
+    OutOfRange,
+}
+
+/// Places the times of consecutive rows in a zone. The rows before a time settle the hour that a clock shows twice.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Placer {
+    /// A local day in which the clock does not change, and its offset in nanoseconds. It saves a look-up for each row.
+    plain_day: Option<(i64, i64)>,
+    previous: Option<i64>,
+    /// The last step between two rows that was not zero.
+    step: Option<i64>,
+}
+
+impl Placer {
+    pub(super) fn place(&mut self, zone: &NamedZone, shown: i64) -> Result<i64, Unplaced> {
+        let day = shown.div_euclid(DAY);
+        let moment = match self.plain_day {
+            Some((known, offset)) if known == day => shown.checked_sub(offset).ok_or(Unplaced::OutOfRange)?,
+            _ => self.look_up(&zone.zone, shown, day)?,
+        };
+        if let Some(previous) = self.previous.replace(moment).filter(|previous| *previous != moment) {
+            self.step = Some(moment.saturating_sub(previous));
+        }
+        Ok(moment)
+    }
+
+    fn look_up(&mut self, zone: &TimeZone, shown: i64, day: i64) -> Result<i64, Unplaced> {
+        let offset_at = |shown: i128| {
+            let clock = TimeZone::UTC.to_datetime(Timestamp::from_nanosecond(shown).ok()?);
+            Some(zone.to_ambiguous_timestamp(clock).offset())
+        };
+        let nanoseconds = |offset: Offset| i64::from(offset.seconds()) * SECOND;
+        let moment = |offset| shown.checked_sub(nanoseconds(offset)).ok_or(Unplaced::OutOfRange);
+        let here = offset_at(shown.into());
+        match here.ok_or(Unplaced::OutOfRange)? {
+            AmbiguousOffset::Unambiguous { offset } => {
+                let midnight = i128::from(day) * i128::from(DAY);
+                if offset_at(midnight) == here && offset_at(midnight + i128::from(DAY) - 1) == here {
+                    self.plain_day = Some((day, nanoseconds(offset)));
+                }
+                moment(offset)
+            }
+            AmbiguousOffset::Gap { .. } => Err(Unplaced::Skipped),
+            AmbiguousOffset::Fold { before, after } => self.choose(moment(before)?, moment(after)?),
+        }
+    }
+
+    /// The moment that continues the last step exactly, else the first one that keeps the rows in their order.
+    fn choose(&self, earlier: i64, later: i64) -> Result<i64, Unplaced> {
+        let previous = self.previous.ok_or(Unplaced::ShownTwice)?;
+        let expected = self.step.map(|step| previous.saturating_add(step));
+        let in_order = match self.step.map_or(previous <= earlier, |step| step > 0) {
+            true => [earlier, later].into_iter().find(|moment| *moment >= previous),
+            false => [later, earlier].into_iter().find(|moment| *moment <= previous),
+        };
+        expected.filter(|moment| [earlier, later].contains(moment)).or(in_order).ok_or(Unplaced::ShownTwice)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn zones_that_texts_mention() {
+        for (text, zone) in [
+            ("Date Time, GMT+02:00", Some("+02:00")),
+            ("Date Time, GMT -0400", Some("-04:00")),
+            ("Date-Time (CEST)", Some("+02:00")),
+            ("time_utc", Some("UTC")),
+            ("Time (UTC+5:30)", Some("+05:30")),
+            ("UTC offset: +13:00", Some("+13:00")),
+            ("Time zone: Europe/Berlin (UTC+01:00)", Some("Europe/Berlin")),
+            ("Date/Time (CST)", None),
+            ("time west", None),
+            ("Time -1", None),
+        ] {
+            assert_eq!(NamedZone::mentioned_in(text).map(|zone| zone.name).as_deref(), zone, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_order_of_rows_settles_the_repeated_hour() {
+        const MINUTE: i64 = 60 * SECOND;
+        // 2026-10-25, when the clocks of Berlin go back from 03:00 to 02:00.
+        const MIDNIGHT: i64 = 20_751 * DAY;
+        let berlin = NamedZone::parse("Europe/Berlin").unwrap();
+        let place = |minutes: &[i64]| {
+            let mut placer = Placer::default();
+            let place = |minute: &i64| placer.place(&berlin, MIDNIGHT + minute * MINUTE);
+            minutes
+                .iter()
+                .map(place)
+                .map(|moment| Ok((moment? - MIDNIGHT) / MINUTE))
+                .collect::<Result<Vec<_>, _>>()
+        };
+        assert_eq!(place(&[90, 120, 150, 120, 150, 180]), Ok(vec![-30, 0, 30, 60, 90, 120]));
+        assert_eq!(place(&[180, 150, 120, 150, 120, 90]), Ok(vec![120, 90, 60, 30, 0, -30]), "newest first");
+        assert_eq!(place(&[0, 60, 120, 120, 180]), Ok(vec![-120, -60, 0, 60, 120]), "hourly");
+        assert_eq!(place(&[60, 110, 125, 140, 125]), Ok(vec![-60, -10, 5, 20, 65]), "irregular");
+        assert_eq!(place(&[150, 180]), Err(Unplaced::ShownTwice));
+    }
+}

@@ -1,0 +1,228 @@
+//! The text of one field as a value: a number with or without a unit, a placeholder or an overload.
+
+use crate::units::{self, OVERLOAD};
+
+/// What a field of a numeric column can hold.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Value {
+    Empty,
+    /// A text that stands for a missing reading.
+    Placeholder,
+    /// [`OVERLOAD`] with its sign.
+    Overload(f64),
+    /// A finite number, and the unit that follows it.
+    Number(f64, Option<&'static str>),
+    Other,
+}
+
+/// Texts for a missing reading, in lower case and without spaces. Any run of dashes, stars or question marks is one too.
+#[rustfmt::skip]
+const PLACEHOLDERS: &[&str] = &[
+    "nan", "-nan", "+nan", "na", "n/a", "n.a.", "#n/a", "#nv", "<na>", "nat", "null", "(null)", "none", "nil", "undefined",
+    "unavailable", "unknown", "missing", "nodata", "novalue", "nc", "\\n",
+];
+#[rustfmt::skip]
+const TOO_HIGH: &[&str] = &[
+    "hi", "high", "ol", "+ol", "o.l", "o.l.", "over", "ovr", "overload", "overrange", "overflow", "outofrange", "inf", "+inf",
+    "infinity", "+infinity", "∞", "+∞", "+++", "++++", "+++++", "hhh", "hhhh", "hh.h",
+];
+const TOO_LOW: &[&str] = &[
+    "lo",
+    "low",
+    "-ol",
+    "under",
+    "underrange",
+    "underflow",
+    "-inf",
+    "-infinity",
+    "-∞",
+    "lll",
+    "llll",
+    "ll.l",
+];
+
+impl Value {
+    /// Reads a field without surrounding space. `mark` is the decimal mark.
+    pub(super) fn of(text: &[u8], mark: u8) -> Self {
+        // No number or placeholder is longer.
+        const LONGEST: usize = 400;
+        if text.is_empty() {
+            return Self::Empty;
+        }
+        if let Some(number) = short_decimal(text, mark) {
+            return Self::Number(number, None);
+        }
+        if text.len() > LONGEST || text.contains(&b':') {
+            return Self::Other;
+        }
+        let text = String::from_utf8_lossy(text).replace(['−', '–', '—'], "-");
+        let text = text.trim();
+        if let Some((number, unit)) = measured(text, mark) {
+            return if number.is_finite() {
+                Self::Number(number, unit)
+            } else {
+                Self::Overload(OVERLOAD.copysign(number))
+            };
+        }
+        let bound = |signs: [char; 2]| {
+            text.strip_prefix(signs)
+                .and_then(|rest| measured(rest.trim_start_matches(['=', ' ']), mark))
+                .is_some()
+        };
+        let word = text.to_lowercase().replace([' ', '_'], "");
+        if TOO_HIGH.contains(&word.as_str()) || bound(['>', '≥']) {
+            Self::Overload(OVERLOAD)
+        } else if TOO_LOW.contains(&word.as_str()) || bound(['<', '≤']) {
+            Self::Overload(-OVERLOAD)
+        } else if PLACEHOLDERS.contains(&word.as_str()) || word.chars().all(|letter| "-*?.,".contains(letter))
+        {
+            Self::Placeholder
+        } else {
+            Self::Other
+        }
+    }
+}
+
+/// A number, and the unit that follows it. The other decimal mark is refused: it separates thousands, or is a mistake.
+fn measured(text: &str, mark: u8) -> Option<(f64, Option<&'static str>)> {
+    let is_of_number =
+        |letter: char| letter.is_ascii_digit() || letter == char::from(mark) || "+-eE".contains(letter);
+    let (digits, rest) = text.split_at(text.find(|letter| !is_of_number(letter)).unwrap_or(text.len()));
+    let number = digits.replace(',', ".").parse().ok()?;
+    // `12A` and `3C` are labels.
+    let is_label = rest.len() == 1 && rest != "%" && !digits.contains(char::from(mark));
+    match rest {
+        "" => Some((number, None)),
+        _ if is_label => None,
+        _ => Some((number, Some(units::spelled(rest)?))),
+    }
+}
+
+/// A finite number.
+pub(super) fn number(text: &[u8]) -> Option<f64> {
+    if let Some(number) = short_decimal(text, b'.') {
+        return Some(number);
+    }
+    std::str::from_utf8(text).ok()?.parse().ok().filter(|number: &f64| number.is_finite())
+}
+
+/// The quick way for decimals of few digits and no exponent: both the digits and the power of ten are exact in a
+/// double, so that one division rounds correctly (Clinger 1990). `None` if the text is anything else, even if it only
+/// has space around it.
+#[inline]
+pub(super) fn short_decimal(text: &[u8], mark: u8) -> Option<f64> {
+    const POWERS: [f64; 16] =
+        [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15];
+    let (is_negative, digits) = match text {
+        [b'-', rest @ ..] => (true, rest),
+        _ => (false, text),
+    };
+    // Fifteen digits are below 2^53; one byte more for the point.
+    if digits.len() > 16 {
+        return None;
+    }
+    let mut mantissa: u64 = 0;
+    let mut point = None;
+    for (position, byte) in digits.iter().enumerate() {
+        let digit = byte.wrapping_sub(b'0');
+        if digit < 10 {
+            mantissa = mantissa * 10 + u64::from(digit);
+        } else if *byte == mark && point.is_none() {
+            point = Some(position);
+        } else {
+            return None;
+        }
+    }
+    let count = digits.len() - usize::from(point.is_some());
+    if count == 0 || count > 15 {
+        return None;
+    }
+    #[allow(clippy::cast_precision_loss)]
+    let mantissa = mantissa as f64;
+    let magnitude = point.map_or(mantissa, |position| mantissa / POWERS[digits.len() - position - 1]);
+    Some(if is_negative { -magnitude } else { magnitude })
+}
+
+/// The quick way for integers of few digits. `None` if the text is anything else, even if it only has space around it.
+#[inline]
+pub(super) fn short_integer(text: &[u8]) -> Option<i64> {
+    let (is_negative, digits) = match text {
+        [b'-', rest @ ..] => (true, rest),
+        _ => (false, text),
+    };
+    // Eighteen digits fit.
+    if digits.is_empty() || digits.len() > 18 {
+        return None;
+    }
+    let mut magnitude: i64 = 0;
+    for byte in digits {
+        let digit = byte.wrapping_sub(b'0');
+        if digit >= 10 {
+            return None;
+        }
+        magnitude = magnitude * 10 + i64::from(digit);
+    }
+    Some(if is_negative { -magnitude } else { magnitude })
+}
+
+pub(super) fn integer(text: &[u8]) -> Option<i64> {
+    short_integer(text).or_else(|| std::str::from_utf8(text).ok()?.parse().ok())
+}
+
+pub(super) fn boolean(text: &[u8]) -> Option<bool> {
+    if text.eq_ignore_ascii_case(b"true") {
+        Some(true)
+    } else if text.eq_ignore_ascii_case(b"false") {
+        Some(false)
+    } else {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn what_loggers_write_in_a_column_of_numbers() {
+        let all = |texts: &[&str], expected| {
+            for text in texts {
+                assert_eq!(Value::of(text.as_bytes(), b'.'), expected, "{text}");
+            }
+        };
+        all(&["-4.5", "−4.5", "-45e-1", "-04.50"], Value::Number(-4.5, None));
+        all(&["4.6 °C", "+4.6°C", "4.6C", "4.6\u{a0}℃"], Value::Number(4.6, Some("Cel")));
+        all(&["---", "--.-", "NaN", "NAN", "#N/A", "unavailable", "No data"], Value::Placeholder);
+        all(&["Hi", "OL", ">70", "> 70 °C", "Inf", "1e999", "OVER RANGE"], Value::Overload(OVERLOAD));
+        all(&["Lo", "<-40", "-INF"], Value::Overload(-OVERLOAD));
+        all(&["ERR", "4,6", "4.6*", "12A", "1 234", "#DIV/0!", "4.6.1"], Value::Other);
+    }
+
+    #[test]
+    fn numbers_may_have_a_comma() {
+        assert_eq!(Value::of(b"-5,25", b','), Value::Number(-5.25, None));
+        assert_eq!(Value::of(b"1,5E+3 Pa", b','), Value::Number(1500.0, Some("Pa")));
+        for ambiguous in ["1.234,5", "1.234", "1,2,3"] {
+            assert_eq!(Value::of(ambiguous.as_bytes(), b','), Value::Other, "{ambiguous}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_number_reads_as_the_standard_library_reads_it(text in "-?[0-9]{0,17}\\.?[0-9]{0,17}(e-?[0-9]{1,3})?") {
+            let expected = text.parse::<f64>().ok().filter(|number| number.is_finite());
+            prop_assert_eq!(number(text.as_bytes()).map(f64::to_bits), expected.map(f64::to_bits));
+        }
+
+        #[test]
+        fn a_short_integer_reads_as_the_standard_library_reads_it(text in "[-+]?[0-9]{0,20}[ .]?") {
+            if let Some(integer) = short_integer(text.as_bytes()) {
+                prop_assert_eq!(Ok(integer), text.parse());
+            } else {
+                prop_assert!(text.len() > 18 || text.starts_with('+') || text.parse::<i64>().is_err());
+            }
+        }
+    }
+}
