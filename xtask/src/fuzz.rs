@@ -27,6 +27,8 @@ enum Target {
     Ledger,
     /// Expressions: coverage-guided, as axioms and formulas, run on odd readings.
     Expression,
+    /// Exports of loggers: coverage-guided, the detection and the reading.
+    Table,
     /// Expressions made of pieces of the language.
     Expressions,
     /// Policies, sent to a running host by its administrator.
@@ -51,6 +53,7 @@ pub(crate) fn run_fuzz(repository: &Path, arguments: &Arguments) -> anyhow::Resu
         }
         Target::Ledger => guided(repository, "ledger", &[], arguments.seconds),
         Target::Expression => guided(repository, "expression", &[], arguments.seconds),
+        Target::Table => guided(repository, "table", &["tests/fuzz/exports"], arguments.seconds),
         Target::Expressions => against_a_host(repository, "expressions", arguments.seconds),
         Target::Policies => against_a_host(repository, "policies", arguments.seconds),
         Target::Requests => against_a_host(repository, "requests", arguments.seconds),
@@ -103,13 +106,16 @@ fn against_a_host(repository: &Path, test: &str, seconds: u64) -> anyhow::Result
     run(&mut fuzz)
 }
 
-/// The manifests in a folder and the folders in it.
+/// The manifests and exports in a folder and the folders in it.
 fn texts(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for path in std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
         if path.is_dir() {
             found.extend(texts(&path));
-        } else if path.extension().is_some_and(|ending| ending == "yaml" || ending == "json") {
+        } else if path
+            .extension()
+            .is_some_and(|ending| ["yaml", "json", "csv", "jsonl"].iter().any(|known| ending == *known))
+        {
             found.push(path);
         }
     }

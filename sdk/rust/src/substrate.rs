@@ -90,7 +90,8 @@ impl ColumnInfo {
         let found = only(&|_| true)
             .or_else(|| NAMES[..2].iter().find_map(|usual| only(&|name| name == *usual)))
             .or_else(|| NAMES[..2].iter().find_map(|usual| only(&|name| name.eq_ignore_ascii_case(usual))))
-            .or_else(|| only(&|name| mentions(name, "utc")));
+            .or_else(|| only(&|name| mentions(name, "utc")))
+            .or_else(|| only(&|name| NAMES.contains(&name.trim_matches('_'))));
         if found.is_none() && !all.is_empty() {
             let message = format!("several columns hold times, so name the one to use: {}", all.join(", "));
             return Err(crate::Error::invalid("/time", message));

@@ -180,7 +180,11 @@ impl Delimited {
             } else if self.layout.repeats(record) {
                 self.skipped.repeated_header += 1;
             } else {
-                return Ok(Some(self.layout.shape.is_remark(record, self.is_apart)));
+                let is_remark = self.layout.shape.is_remark(record, self.is_apart);
+                if !(is_remark && record.get(0).starts_with(b"# ")) {
+                    return Ok(Some(is_remark));
+                }
+                self.skipped.blank += 1;
             }
         }
         Ok(None)

@@ -103,6 +103,15 @@ impl JsonLines {
             self.skipped.blank += 1;
         }
         let (line, number) = (self.lines.line(), self.lines.number());
+        if !line.trim_ascii().starts_with(b"{") {
+            return Err(malformed(
+                number,
+                format_args!(
+                    "{} is not a JSON object; each line must hold one",
+                    shown(&String::from_utf8_lossy(line))
+                ),
+            ));
+        }
         let strict;
         let object = match serde_json::from_slice(line) {
             Ok(object) => Ok(object),

@@ -65,13 +65,11 @@ impl FileRecords {
         let names = dialect.columns.iter().map(|column| column.info.name.as_str());
         let positions: Vec<usize> =
             selected.iter().filter_map(|name| position_of(name, names.clone())).collect();
-        let reads_labels =
-            positions.iter().any(|column| dialect.columns[*column].info.kind == ColumnType::Text);
+        let reads_labels = selected.is_empty()
+            || positions.iter().any(|column| dialect.columns[*column].info.kind == ColumnType::Text);
         let memory = |column: &Column| {
-            let reads_units =
-                selected.is_empty() || column.unit_column.is_some_and(|units| positions.contains(&units));
             let mut memory = Memory::default();
-            memory.ignores_unit_column = reads_units || (reads_labels && column.info.unit.is_none());
+            memory.ignores_unit_column = reads_labels && column.info.unit.is_none();
             memory
         };
         let memories = RefCell::new(dialect.columns.iter().map(memory).collect());

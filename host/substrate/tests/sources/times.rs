@@ -31,6 +31,7 @@ fn the_order_of_a_date_follows_from_the_dates() {
     assert_eq!(first("Time", &["03/03/2026 08:00", "03/03/2026 09:00"]), "2026-03-03T08:00:00Z");
     assert_eq!(first("Time", &["02.03.2026 08:00", "02.03.2026 09:00"]), "2026-03-02T08:00:00Z");
     assert_eq!(first("Time", &["15/11/24 08:00", "15/11/24 09:00"]), "2024-11-15T08:00:00Z");
+    assert_eq!(first("Time (DD/MM/YYYY)", &["02/03/2026 08:00"]), "2026-03-02T08:00:00Z");
     // Midnight leads to the next day.
     assert_eq!(
         first("Time", &["04.08.21 23:00", "04.08.21 23:30", "04.09.21 00:00"]),

@@ -153,7 +153,7 @@ impl Evidence<'_> {
         let mut votes = Votes::default();
         votes.see(text.as_bytes(), false, line);
         let order = match self.options.order {
-            None => votes.decide("the preamble", assumptions)?,
+            None => votes.decide("the preamble", None, assumptions)?,
             given => given,
         };
         let start = Written::scan(text.as_bytes()).and_then(|written| {

@@ -249,7 +249,9 @@ impl Table<'_> {
         for (column, units) in
             units::unit_columns(&self.sample, &self.columns, |column| values.contains(&column))
         {
-            self.columns[column].unit_column = Some(units);
+            // What the first pushed rows look like must not change how later ones are read.
+            let is_fixed = self.origin == Origin::Live && self.columns[column].is_declared;
+            self.columns[column].unit_column = Some(units).filter(|_| !is_fixed);
         }
         let Some(unit) = self.layout.and_then(|layout| units::of_preamble(&layout.preamble)) else { return };
         for column in &values {
@@ -357,8 +359,11 @@ impl Table<'_> {
         let Self { sample, layout, origin, .. } = self;
         let (options, Column { info, is_declared, .. }) =
             (&self.options.times, &self.columns[times.columns[0]]);
+        let below = layout.iter().flat_map(|layout| &layout.unit_rows).map(|row| row.text(times.columns[0]));
+        let stated = names::date_order(&info.name)
+            .or_else(|| below.into_iter().find_map(|text| names::date_order(&text)));
         let order = votes
-            .decide(&format!("column {}", shown(&info.name)), &mut description.assumptions)?
+            .decide(&format!("column {}", shown(&info.name)), stated, &mut description.assumptions)?
             .or(options.order);
         Evidence {
             times,

@@ -368,6 +368,10 @@ impl<'a> Reading<'a> {
             .chain(units.iter().map(|(name, _)| name))
             .chain(join.iter().flatten())
             .collect();
+        let may_be_time = |column: usize| match self.shape.time {
+            Some(_) => self.shape.looks.get(column) == Some(&Look::Time),
+            None => column == 0,
+        };
         candidates.into_iter().max_by_key(|position| {
             let line = &self.lines[*position];
             let texts: Vec<_> = (0..line.looks.len()).map(|column| line.record.text(column)).collect();
@@ -382,7 +386,12 @@ impl<'a> Reading<'a> {
                     .filter(|name| position_of(name, texts.iter().map(|text| &**text)).is_some())
                     .count(),
                 line.looks.len() > 1 || self.filled() == 1,
-                texts.get(self.shape.time.unwrap_or(0)).map_or(0, |name| names::likeness_to_time(name)),
+                texts
+                    .iter()
+                    .enumerate()
+                    .filter(|(column, _)| may_be_time(*column))
+                    .map(|(_, name)| names::likeness_to_time(name))
+                    .max(),
                 line.values() == 0,
                 !self.is_unit_row(line),
                 (0..self.shape.looks.len()).filter(is_used).count(),

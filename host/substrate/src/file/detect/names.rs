@@ -1,5 +1,6 @@
 //! What the name of a column says: its unit, and whether it holds times or units.
 
+use crate::file::time::written::DateOrder;
 use crate::units::{self, CELSIUS, FAHRENHEIT};
 
 /// The words of a name in lower case. `dateTime`, `date_time` and `Date/Time` have the same two.
@@ -44,7 +45,8 @@ pub(super) fn is_time(name: &str) -> bool {
     let is_core = |word: &String| TIME_WORDS.contains(&word.as_str()) || word == "ts";
     let is_known =
         |word: &String| is_core(word) || QUALIFIERS.contains(&word.as_str()) || count_of(word).is_some();
-    (words.iter().any(is_core) && words.iter().all(is_known)) || words == ["x", "value"]
+    (words.iter().any(is_core) && words.iter().all(is_known))
+        || matches!(words.join(" ").as_str(), "x value" | "seconds" | "millis" | "milliseconds")
 }
 
 /// How surely a text is the name of a column of times, from 0 to 2. `TS` may also stand in a row of units.
@@ -79,6 +81,16 @@ fn count_of(word: &str) -> Option<&'static str> {
         "d" | "days" => "days",
         _ => return None,
     })
+}
+
+/// The order of a pattern in a name, as in `Time (DD/MM/YYYY)`.
+pub(super) fn date_order(name: &str) -> Option<DateOrder> {
+    let words = words(name);
+    let initial = |word: &String| {
+        matches!(word.as_str(), "d" | "dd" | "m" | "mm" | "yy" | "yyyy").then(|| word.chars().next())?
+    };
+    let initials: String = words.iter().filter_map(initial).take(3).collect();
+    DateOrder::ALL.into_iter().find(|order| order.name() == initials)
 }
 
 /// The names of the columns from a year down to a second.
@@ -125,6 +137,7 @@ pub(super) fn unit(name: &str) -> Option<&'static str> {
         .or_else(|| temperature_in(name))
         .or_else(|| {
             let last = name.trim().rsplit([' ', '_', '/']).next().and_then(clear).filter(|code| *code == "%");
+            let last = last.or(name.trim().ends_with('%').then_some("%"));
             let scale = words(name).pop().filter(|_| is_temperature(name) && !name.contains('/'));
             last.or_else(|| units::spelled(&scale?).filter(|code| units::is_temperature(code)))
         })

@@ -70,10 +70,11 @@ impl Votes {
         self.first.is_some() && self.winner().is_none()
     }
 
-    /// `None` if every date shows its own order.
+    /// `None` if every date shows its own order. `stated` is the order that the header gives.
     pub(super) fn decide(
         &self,
         column: &str,
+        stated: Option<DateOrder>,
         assumptions: &mut Vec<String>,
     ) -> Result<Option<DateOrder>, Refusal> {
         let Some((date, text, line)) = &self.first else { return Ok(None) };
@@ -86,6 +87,9 @@ impl Votes {
                 ));
             }
             return Ok(Some(DateOrder::ALL[order]));
+        }
+        if self.left().any(|order| Some(DateOrder::ALL[order]) == stated) {
+            return Ok(stated);
         }
         if date.is_dotted() {
             assumptions.push(format!("Dates such as {text} are read with the day first."));

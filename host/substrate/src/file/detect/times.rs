@@ -1,6 +1,7 @@
 //! Which columns hold times, and which of them has the time of each row.
 
 use std::collections::HashSet;
+use std::ops::Range;
 
 use jiff::fmt::strtime;
 
@@ -16,6 +17,10 @@ use crate::parameters::shown;
 
 /// Cells of a column that are looked at for times.
 const LOOKED_AT: usize = 100;
+/// Seconds from 1970 to 2001 and to 2100.
+const EPOCHS: Range<f64> = 1e9..4.1e9;
+/// The serial days of 2000 and 2100 in a spreadsheet.
+const SERIALS: Range<f64> = 36_526.0..73_051.0;
 
 /// What most cells of a column are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -110,6 +115,12 @@ impl Search<'_> {
             if self.mostly(column, |text| strtime::parse(pattern, text).is_ok()))
     }
 
+    /// Whether the cells are whole serial days, or begin with one.
+    fn has_serial_days(&self, column: usize) -> bool {
+        let day = |text: &[u8]| number(text.split(|byte| *byte == b' ').next()?);
+        self.mostly(column, |text| day(text).is_some_and(|day| SERIALS.contains(&day) && day.fract() == 0.0))
+    }
+
     /// The columns that together make the time, if no single one has it: a date and a time of day, or numbers from a year
     /// downwards.
     pub(super) fn parts(&self) -> Vec<usize> {
@@ -129,7 +140,9 @@ impl Search<'_> {
         let date = with(Holds::Dates)
             .find(|column| names::is_time(self.name(*column)))
             .or(with(Holds::Dates).next());
-        if let Some(date) = date
+        let serial =
+            || self.open().find(|column| names::is_time(self.name(*column)) && self.has_serial_days(*column));
+        if let Some(date) = date.or_else(serial)
             && let Some(clock) =
                 with(Holds::Clocks).find(|clock| *clock > date).or(with(Holds::Clocks).next())
         {
@@ -191,6 +204,14 @@ impl Search<'_> {
                 }
                 columns.extend(with(Holds::Moments));
                 self.add_local(&mut columns);
+                if columns.is_empty()
+                    && given.is_none()
+                    && self.has_joined
+                    && self.has_serial_days(self.columns.len() - 1)
+                {
+                    columns.push(self.columns.len() - 1);
+                    counted = Some(("excel", false));
+                }
                 if columns.is_empty() && given.is_none() && self.is_record() {
                     let mut candidates = self.open().filter(|column| names::may_be_epoch(self.name(*column)));
                     if let Some((column, found)) = candidates
@@ -286,9 +307,6 @@ impl Search<'_> {
         has_start: bool,
         assumptions: &mut Vec<String>,
     ) -> Option<(&'static str, bool)> {
-        /// Seconds from 1970 to 2001 and to 2100, and the serial days of 2000 and 2100.
-        const EPOCHS: std::ops::Range<f64> = 1e9..4.1e9;
-        const SERIALS: std::ops::Range<f64> = 36_526.0..73_051.0;
         let (name, mut values) = (self.name(column), self.values(column)?);
         let rises = self.rises(column);
         values.sort_by(f64::total_cmp);
@@ -310,6 +328,12 @@ impl Search<'_> {
             && SERIALS.contains(&values[0])
             && SERIALS.contains(&middle)
         {
+            if values.iter().all(|value| value.fract() == 0.0)
+                && !self.columns[column].is_declared
+                && !self.dates_are_times(column, assumptions)
+            {
+                return None;
+            }
             assumptions.push(format!(
                 "The numbers in {} are read as the serial days of a spreadsheet.",
                 shown(name)
@@ -375,7 +399,7 @@ impl Search<'_> {
         holds.iter().find_map(|(column, holds)| {
             let name = shown(self.name(*column));
             let is_named = names::is_time(self.name(*column));
-            if is_named && self.rises(*column) && self.sample.rows.len() > 2 {
+            if is_named && self.rises(*column) && !self.has_serial_days(*column) && self.sample.rows.len() > 2 {
                 let message = format!(
                     "column {name} counts time, and nothing says from when; write the start, as `since: 2026-02-16T06:00:00Z`. {ESCAPE} `number`"
                 );
@@ -385,6 +409,9 @@ impl Search<'_> {
             let has_digits = |text: &[u8]| text.iter().filter(|byte| byte.is_ascii_digit()).count() >= 4;
             let advice = match holds {
                 Holds::Clocks => "with no date; add a column with the date, or `join` the columns that have it",
+                Holds::Other if self.columns.len() == 1 && self.name(0).contains([',', ';']) => {
+                    "as each whole line is one field; remove the quotes around the lines"
+                }
                 Holds::Other if is_textual => "in an unknown form; give a pattern, as `timestamp_format: \"%d.%m.%Y %H:%M\"`",
                 _ => return None,
             };

@@ -4,13 +4,15 @@ use super::{Sample, names};
 use crate::file::delimited::Layout;
 use crate::file::dialect::Column;
 use crate::file::record::Record;
+use crate::file::shape::Look;
 use crate::units;
 
 /// The unit of each column from its name, a row of units, or a line of the preamble that has a field for each column.
 pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option<&'static str>> {
     let (below, above) = layout.map_or((&[][..], &[][..]), |layout| (&layout.unit_rows, &layout.preamble));
     let is_aligned = |(position, line): &(usize, &Record)| {
-        let is_last = position + 1 == above.len() && line.len() >= names.len();
+        let has_numbers = (0..line.len()).any(|field| Look::of(line.trimmed(field)) == Look::Number);
+        let is_last = position + 1 == above.len() && line.len() >= names.len() && !has_numbers;
         is_last || (line.filled() > 2 && names::mentions_units(&line.text(0)))
     };
     let aligned: Vec<&Record> = above.iter().enumerate().filter(is_aligned).map(|(_, line)| line).collect();

@@ -72,7 +72,7 @@ pub(super) struct History(Placer);
 
 static PARSER: DateTimeParser = DateTimeParser::new();
 
-const NO_TIME: &str = "is not a time";
+const NO_TIME: &str = "is not a time; remove the line, or pass over it with `skip_rows` or `comment`";
 const OUT_OF_RANGE: &str = "is not a time of the years 1678 to 2261";
 
 impl Clock {
@@ -212,6 +212,13 @@ fn scaled(text: &[u8], unit: i64) -> Option<i64> {
 /// to tell milliseconds.
 fn excel(text: &[u8]) -> Option<i64> {
     const UNIX_EPOCH: i64 = 25_569 * DAY;
+    // A column with the time of day may be joined to it.
+    if let Some(space) = text.iter().position(|byte| *byte == b' ') {
+        let clock = Written::scan(&text[space + 1..])
+            .filter(|time| time.date.is_none() && time.offset.is_none())?
+            .clock?;
+        return (scaled(&text[..space], 1)?.checked_mul(DAY)?.checked_sub(UNIX_EPOCH))?.checked_add(clock);
+    }
     let decimals = text.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
     let step = if decimals > 8 { 1_000_000 } else { SECOND };
     scaled(text, DAY)?.checked_sub(UNIX_EPOCH - step / 2)?.div_euclid(step).checked_mul(step)

@@ -302,7 +302,9 @@ impl<'a> Cursor<'a> {
             is_there.then(|| cursor.digits(2)).flatten().map(|(number, _)| number)
         };
         let minute = self.attempt(part).or((self.is_joined && follows_date).then_some(0))?;
-        let second = self.attempt(part);
+        let second = self.attempt(part).or_else(|| {
+            self.attempt(|cursor| cursor.take(b'\'').then(|| cursor.digits(2))?.map(|(second, _)| second))
+        });
         let mut fraction = 0;
         if second.is_some() && matches!(self.text[self.at..], [b'.' | b',' | b':', b'0'..=b'9', ..]) {
             self.at += 1;
@@ -364,6 +366,7 @@ mod tests {
             ("20260302T140500Z", None),
             ("20260302140500", None),
             ("2026 3 2 14 5", None),
+            ("2026/03/02 14:05'00", None),
             ("2026年3月2日 14:05", None),
             ("02.03.2026, 14:05", Some(Dmy)),
             ("3/2/26 2:05:00 PM", Some(Mdy)),
