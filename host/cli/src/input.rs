@@ -4,6 +4,8 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
+use inquisitor_folder::Folder;
+use inquisitor_manifest::Parsed;
 use inquisitor_manifest::spec::Parameters;
 
 /// Most bytes that are read from a file or standard input.
@@ -14,6 +16,15 @@ pub(crate) struct Text {
     pub(crate) name: String,
     pub(crate) text: String,
     pub(crate) folder: PathBuf,
+}
+
+impl Text {
+    /// The text as a manifest. Its patterns match the files of this machine.
+    pub(crate) fn parsed(&self) -> Parsed {
+        let names = |folder: &str| Folder::open(&self.folder.join(folder)).and_then(|folder| folder.names());
+        inquisitor_manifest::parse(&self.name, &self.text)
+            .with_files(|folder| names(folder).unwrap_or_default())
+    }
 }
 
 /// Read a text file, or standard input for `-`.

@@ -118,8 +118,22 @@ fn of_strangers(bytes: &[u8], on_terminal: bool) -> Cow<'_, [u8]> {
 ///
 /// # Errors
 /// If standard output is closed.
-pub(crate) fn finding(global: &Global, summary: &inquisitor_report::Summary<'_>) -> anyhow::Result<()> {
-    text(&inquisitor_report::console_summary(summary, width(), color_stdout(global)))
+pub(crate) fn finding(
+    global: &Global,
+    summary: &inquisitor_report::Summary<'_>,
+    order: inquisitor_report::Order,
+) -> anyhow::Result<()> {
+    text(&inquisitor_report::console_summary_in(order, summary, width(), color_stdout(global)))
+}
+
+/// Write a file that the user asked for, and say so.
+///
+/// # Errors
+/// If it cannot be written.
+pub(crate) fn write_file(path: &std::path::Path, bytes: &[u8]) -> anyhow::Result<()> {
+    std::fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))?;
+    note(&format!("wrote {}", path.display()));
+    Ok(())
 }
 
 /// Print the final error of a command as a document for programs, unless a document was already printed. `problem` is

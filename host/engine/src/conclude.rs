@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use inquisitor_findings::files::FileRead;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_manifest::plan::Plan;
@@ -240,6 +241,7 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
                 outcome: outcome.to_owned(),
                 message,
                 readings,
+                files: state.map(files_read).unwrap_or_default(),
             }
         })
         .collect()
@@ -272,6 +274,12 @@ fn outcome(state: &StepState) -> (&'static str, Option<String>, usize) {
     told.extend(message.map(|message| format!("the last: {message}")));
     let message = if told.is_empty() { None } else { Some(told.join("; ")) };
     (outcome, message, readings)
+}
+
+/// How the latest round of a step read its files.
+fn files_read(state: &StepState) -> Vec<FileRead> {
+    let latest = state.record.as_ref().or(state.history.last().map(|(_, record)| record));
+    latest.map(|record| record.files.clone()).unwrap_or_default()
 }
 
 fn is_completed(record: &StepRecord) -> bool {

@@ -71,7 +71,7 @@ impl Run<'_> {
                 std::mem::take(&mut self.calls).cancel();
                 let _ends_calls = self.calls.clone().drop_guard();
                 self.signals = self.signals.while_ending();
-                let is_read_once = self.inquiry.plan.reads_rows_once();
+                let is_read_once = self.inquiry.plan.sources().any(Substrate::is_read_once);
                 let read = tokio::select! {
                     read = self.read_last_rows(standing) => Some(read),
                     () = self.drain_deadline(), if is_read_once => None,
@@ -103,17 +103,19 @@ impl Run<'_> {
     /// Read the rows that came after the last round. The finding must see them.
     async fn read_last_rows(&self, standing: &mut Standing) -> Result<Option<Stop>, EngineError> {
         let plan = &self.inquiry.plan;
-        let has_rows = |step: &PlannedStep| match plan.substrate {
-            None | Some(Substrate::Brought { .. } | Substrate::Synthetic { .. }) => false,
+        let has_rows = |step: &PlannedStep| match plan.source_of_step(step) {
             Some(Substrate::Stream { .. }) => keeps_listening(plan, step),
-            Some(_) => plan.probe_interval(step).is_some(),
+            Some(source) if source.is_read_again() || source.is_read_once() => {
+                plan.probe_interval(step).is_some()
+            }
+            _ => false,
         };
         let mut readers: Vec<usize> =
             (0..plan.steps.len()).filter(|step| has_rows(&plan.steps[*step])).collect();
         if readers.is_empty() {
             return Ok(None);
         }
-        if matches!(plan.substrate, Some(Substrate::Push { .. })) {
+        if plan.pushed_source().is_some() {
             // From here on the journal refuses rows, also if the inquiry ends because its time is over.
             let end = Command::Cancel { inquiry: self.inquiry.id.clone(), at: now() };
             self.engine.accept("refusing further rows", end).await?;

@@ -79,8 +79,8 @@ pub(crate) struct History {
     times: HashMap<i64, usize>,
     /// How many rounds of each step are kept.
     kept: BTreeMap<usize, usize>,
-    /// Whether each round reads the whole source.
-    rereads: bool,
+    /// For each step, whether each of its rounds reads the whole source.
+    rereads: Vec<bool>,
     /// Most rounds that are kept of one step.
     depth: usize,
     /// Memory in bytes that the readings take.
@@ -110,10 +110,11 @@ impl History {
             forgotten: BTreeMap::new(),
             times: HashMap::new(),
             kept: BTreeMap::new(),
-            rereads: matches!(
-                plan.substrate,
-                Some(Substrate::File { .. } | Substrate::Api { .. } | Substrate::Database { .. })
-            ),
+            rereads: plan
+                .steps
+                .iter()
+                .map(|step| plan.source_of_step(step).is_some_and(Substrate::is_read_again))
+                .collect(),
             depth,
             memory_of_readings: 0,
             kept_with: 0,
@@ -140,7 +141,8 @@ impl History {
 
     pub(crate) fn push(&mut self, round: Round) {
         let Round { position, number, outcome, broken_at } = round;
-        let before = self.rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
+        let rereads = self.rereads.get(position) == Some(&true);
+        let before = rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
         let before = before.flatten().map(|index| &self.observed[index]);
         if let Some(time) = broken_at {
             let (_, beginning) = self.broken.entry(position).or_insert((time, Beginning::default()));
@@ -296,21 +298,30 @@ impl History {
             let step = plan.steps.get(*position).filter(|step| counts(step))?;
             step.action.instrument().map(str::to_owned)
         };
+        if self.since.is_none() {
+            return;
+        }
         let settled = self.memory.settled();
-        let too_early =
-            self.forgotten.iter().filter(|(_, time)| Some(**time) > settled).map(|(step, _)| step);
-        let broken = self.broken.keys();
-        let (lost, unread): (Vec<_>, Vec<_>) = match plan.substrate {
-            _ if self.since.is_none() => return,
-            Some(Substrate::Push { .. }) => (too_early.collect(), Vec::new()),
-            Some(Substrate::Stream { .. }) => (too_early.chain(broken).collect(), Vec::new()),
-            // The next answer may no longer have the row that could not be read.
-            Some(Substrate::Api { .. } | Substrate::Database { .. }) => (broken.collect(), Vec::new()),
-            Some(Substrate::File { .. }) => broken
-                .filter(|step| self.mended.get(step) != Some(&true))
-                .partition(|step| self.mended.contains_key(step)),
-            Some(Substrate::Brought { .. } | Substrate::Synthetic { .. }) | None => return,
-        };
+        let (mut lost, mut unread) = (Vec::new(), Vec::new());
+        for step in self.forgotten.keys().chain(self.broken.keys()) {
+            let Some(source) = plan.steps.get(*step).and_then(|step| plan.source_of_step(step)) else {
+                continue;
+            };
+            let is_too_early = self.forgotten.get(step).is_some_and(|time| Some(*time) > settled);
+            let is_broken = self.broken.contains_key(step);
+            match source {
+                Substrate::Push { .. } if is_too_early => lost.push(step),
+                Substrate::Stream { .. } if is_too_early || is_broken => lost.push(step),
+                // The next answer may no longer have the row that could not be read.
+                Substrate::Api { .. } | Substrate::Database { .. } if is_broken => lost.push(step),
+                _ if is_broken && source.reads_host_files() => match self.mended.get(step) {
+                    Some(true) => {}
+                    Some(false) => lost.push(step),
+                    None => unread.push(step),
+                },
+                _ => {}
+            }
+        }
         for instrument in lost.into_iter().filter_map(instrument) {
             self.is_news |= self.memory.lost.insert(instrument);
         }

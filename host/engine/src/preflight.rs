@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use inquisitor_manifest::plan::{Action, PlannedStep};
-use inquisitor_manifest::spec::PreflightCheck;
+use inquisitor_manifest::spec::{PreflightCheck, Substrate};
 use inquisitor_runtime::outcome::Failure;
 use tokio_util::sync::CancellationToken;
 
@@ -28,7 +28,11 @@ impl Engine {
         for check in &inquiry.plan.preflight {
             match check {
                 PreflightCheck::InstrumentAvailability => self.instruments_open(inquiry, cancel).await?,
-                PreflightCheck::SubstrateAccessibility => self.substrate_opens(inquiry).await?,
+                PreflightCheck::SubstrateAccessibility => {
+                    for source in inquiry.plan.sources() {
+                        self.source_opens(inquiry, source).await?;
+                    }
+                }
                 PreflightCheck::RateLimitCapacity => self.has_capacity(inquiry)?,
             }
         }
@@ -64,13 +68,15 @@ impl Engine {
         Ok(())
     }
 
-    async fn substrate_opens(&self, inquiry: &Inquiry) -> Result<(), String> {
+    async fn source_opens(&self, inquiry: &Inquiry, source: &Substrate) -> Result<(), String> {
         let failed = |failure: Failure| format!("substrate_accessibility: {failure}");
         let patience = self.limits(inquiry).wall;
-        let fetched =
-            self.fetch(inquiry, ("preflight", 0), Wanted::Access, patience).await.map_err(failed)?;
+        let fetched = self
+            .fetch(inquiry, Some(source), ("preflight", 0), Wanted::Access, patience)
+            .await
+            .map_err(failed)?;
         let mut resolver = self.resolver(inquiry);
-        let opened = self.open_data(inquiry, "", 0, &mut resolver, fetched);
+        let opened = self.open_data(inquiry, source, ("", 0), &mut resolver, fetched);
         let opened = tokio::time::timeout(patience, opened).await;
         let too_long = |_| "substrate_accessibility: it takes too long to open".to_owned();
         opened.map_err(too_long)?.map(|_| ()).map_err(failed)

@@ -43,6 +43,7 @@ mod display;
 mod dissent;
 mod duplicates;
 pub mod estimate;
+pub mod files;
 pub mod finding;
 pub mod format;
 mod groups;

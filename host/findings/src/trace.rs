@@ -92,7 +92,9 @@ pub(crate) fn traces(
         .zip(&spacings)
         .filter_map(|(rows, spacing)| {
             let instrument = table.instrument(*rows.first()?);
-            let max_gap = max_gap(instrument).unwrap_or(by_default);
+            let of_record = spacing.filter(|_| table.reads_record[instrument as usize]);
+            let of_record = of_record.map(|interval| INTERVALS_SEEN.saturating_mul(interval));
+            let max_gap = max_gap(instrument).or(of_record).unwrap_or(by_default);
             let mut excluded: Vec<i64> = Vec::new();
             let mut points = Vec::with_capacity(rows.len());
             // Excluded readings since the last point, and the time of the last of them.
@@ -130,15 +132,8 @@ pub(crate) fn traces(
             }
             let (mut first, mut last) = (time(rows.first()?), time(rows.last()?));
             if let Some((from, until)) = table.records.get(&(instrument, quantity)) {
-                // If the record is longer than its readings, the ends were lost.
-                if *from < first {
-                    excluded.insert(0, *from);
-                    first = *from;
-                }
-                if *until > last {
-                    excluded.push(*until);
-                    last = *until;
-                }
+                // Rows without a value belong to the record, and `max_gap` judges the time that they span.
+                (first, last) = (first.min(*from), last.max(*until));
             }
             Some(Trace {
                 instrument,

@@ -105,6 +105,8 @@ pub trait Catalogue {
 pub enum ParameterOwner {
     /// `substrate.source`.
     Substrate,
+    /// The `source` of an item of `instruments`.
+    Source(usize),
     /// An item of `analysis.statistical`.
     Test(usize),
     /// An item of `analysis.visualizations`.

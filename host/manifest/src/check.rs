@@ -2,7 +2,7 @@
 //! types, numbers out of range, unknown words. [`crate::rules`] checks whether values fit together.
 
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, list, quote};
-use crate::shape::{Forms, Object, Others, Shape, Spelling, Tagged, TextRule, Words};
+use crate::shape::{Forms, Object, Others, Shape, Tagged, TextRule, Words};
 use crate::source::Span;
 use crate::text_rule::{check_secrets, suggest};
 use crate::tree::{At, Path, Scalar};
@@ -10,7 +10,6 @@ use crate::{secret, units};
 
 /// Gathers what is wrong with a document.
 pub(crate) struct Checker<'a> {
-    pub(crate) spelling: Spelling,
     pub(crate) diagnostics: &'a mut Diagnostics,
 }
 
@@ -50,6 +49,7 @@ impl Checker<'_> {
                     self.wrong_type(at, path, words);
                 }
             }
+            Shape::Shorthand { short, long } => self.check(at, path, if at.is_map() { long } else { short }),
             Shape::Tagged(tagged) => self.tagged(at, path, tagged),
             Shape::Forms(forms) => self.forms(at, path, forms),
         }
@@ -97,7 +97,7 @@ impl Checker<'_> {
             self.secrets(at, path, text);
         } else if secret::text_has_secret(text) {
             let message = format!("{} is taken literally here", quote(text));
-            let help = "secrets are resolved in parameters, in headers, in identities, in substrate.source.path and in destinations' paths";
+            let help = "secrets are resolved in parameters, in headers, in identities, in the paths of sources and in destinations' paths";
             self.push(at, Code::MisplacedSecret, at.span(), path, message, Some(help.to_owned()));
         }
         if let Err(fault) = rule.check(text) {
@@ -331,7 +331,7 @@ impl Checker<'_> {
             }
         }
         for field in object.fields {
-            if field.need.in_spelling(self.spelling) && at.get(field.name).is_none() {
+            if field.is_required && at.get(field.name).is_none() {
                 self.missing(at, path, field.name, field.about);
             }
         }

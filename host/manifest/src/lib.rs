@@ -17,6 +17,7 @@ mod format;
 mod lower;
 mod parameters_schema;
 mod parsed;
+pub mod pattern;
 pub mod plan;
 mod problem;
 mod render;
@@ -37,7 +38,7 @@ pub use catalogue::{
     Catalogue, ParameterOwner, PluginInfo, PluginReference, Quantity, ReferenceError, ResolveError, Selector,
     WantedCapability, resolve_among,
 };
-pub use compile::{MAX_EDGES, Validated, compile, validate};
+pub use compile::{MAX_EDGES, Validated, compile, validate, validate_parsed};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};
 pub use format::{API_VERSION, MIN_PROBE_INTERVAL, RESOURCE_KIND};
 pub use parameters_schema::ParametersSchema;

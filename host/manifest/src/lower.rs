@@ -8,12 +8,13 @@ use serde::de::IntoDeserializer;
 use serde::de::value::Error as WordError;
 
 use crate::check::{read_duration, read_seconds, read_size};
+use crate::pattern::{self, unique};
 use crate::shape::Spelling;
 use crate::spec::{
     AddedHeaders, Allowance, Analysis, Arbitration, Artifact, ArtifactFormat, Axiom, Belief, Calibration,
     CalibrationPoint, Capabilities, Center, DEFAULT_RISK, DEFAULT_TRANSITION_TIME, DecisionRule, Derived,
     Destination, Execution, Falsification, FileGrant, Instrument, KineticBound, Limits, MAX_HISTORY,
-    MAX_WORKERS, Manifest, Metadata, Notice, Parameters, Phase, Protocol, ProtocolKind, Reporting,
+    MAX_WORKERS, Manifest, Metadata, NamedFile, Notice, Parameters, Phase, Protocol, ProtocolKind, Reporting,
     Requirement, StateRange, StatisticalTest, Step, Substrate, Trust, Visualization,
 };
 use crate::tree::At;
@@ -25,30 +26,37 @@ const DEFAULT_DECIDE_AT: f64 = 0.95;
 /// The default phases of the Kubernetes spelling. The last two are only used if they have something to do.
 const DEFAULT_PHASES: [&str; 4] = ["initialization", "execution", "analysis", "reporting"];
 
-/// The manifest of a body. `resource` is the whole document in the Kubernetes spelling.
-pub(crate) fn manifest(body: At<'_>, resource: Option<At<'_>>) -> Manifest {
+/// Hex digits of the text's digest in the default id of a manifest.
+const ID_DIGITS: usize = 12;
+/// Instruments that the default name of a manifest lists.
+const NAMED_INSTRUMENTS: usize = 3;
+
+/// The manifest of a body. `resource` is the whole document in the Kubernetes spelling, and `digest` that of its text.
+pub(crate) fn manifest(body: At<'_>, resource: Option<At<'_>>, digest: &str) -> Manifest {
     let spelling = if resource.is_some() { Spelling::Kubernetes } else { Spelling::Wrapped };
     let resource_metadata = resource.and_then(|resource| resource.get("metadata"));
     let resource_name = resource_metadata.and_then(|metadata| text(metadata, "name"));
-    let id = text(body, "id").or_else(|| resource_name.clone()).unwrap_or_default();
+    let id = text(body, "id").or_else(|| resource_name.clone());
+    let instruments = instruments(body);
+    let name = text(body, "name").or(resource_name).or_else(|| id.clone());
     let protocol = protocol(body, spelling);
     let mut manifest = Manifest {
         version: text(body, "version").unwrap_or_else(|| "1.0.0".to_owned()),
-        name: text(body, "name").or(resource_name).unwrap_or_else(|| id.clone()),
-        id,
+        name: name.unwrap_or_else(|| default_name(&instruments)),
+        id: id.unwrap_or_else(|| format!("inquiry-{}", digest.get(..ID_DIGITS).unwrap_or(digest))),
         tenant: text(body, "tenant"),
         kind: text(body, "kind"),
         metadata: metadata(body.get("metadata"), resource_metadata),
         execution: execution(body.get("execution"), protocol.kind),
         protocol,
         substrate: body.at(&["substrate", "source"]).and_then(substrate),
-        instruments: instruments(body, spelling),
+        instruments,
         preflight: items(body.at(&["validation", "preflight_checks"])).filter_map(word).collect(),
         falsification: Falsification {
             axioms: items(body.at(&["falsification", "axioms"])).filter_map(axiom).collect(),
         },
         arbitration: arbitration(body.get("arbitration")),
-        requirements: items(body.get("requirements")).filter_map(requirement).collect(),
+        requirements: requirements(body),
         derived: items(body.get("derived")).filter_map(derived).collect(),
         belief: body.get("belief").and_then(belief),
         analysis: analysis(body.get("analysis")),
@@ -62,6 +70,14 @@ pub(crate) fn manifest(body: At<'_>, resource: Option<At<'_>>) -> Manifest {
         manifest.execution.history = manifest.execution.history.max(needed);
     }
     manifest
+}
+
+fn default_name(instruments: &[Instrument]) -> String {
+    let named: Vec<&str> = instruments.iter().take(NAMED_INSTRUMENTS).map(|one| one.id.as_str()).collect();
+    match instruments.len() - named.len() {
+        0 => named.join(", "),
+        more => format!("{} and {more} more", named.join(", ")),
+    }
 }
 
 fn text(at: At<'_>, key: &str) -> Option<String> {
@@ -120,7 +136,11 @@ fn protocol(body: At<'_>, spelling: Spelling) -> Protocol {
             kind: word_of(at, "type").unwrap_or(ProtocolKind::Hybrid),
             phases: items(at.get("phases")).filter_map(phase).collect(),
         },
-        None if spelling == Spelling::Kubernetes => {
+        None if spelling == Spelling::Wrapped => Protocol {
+            kind: ProtocolKind::Hybrid,
+            phases: vec![Phase { name: "execution".to_owned(), steps: None }],
+        },
+        None => {
             let wanted = |name: &&str| match *name {
                 "analysis" | "reporting" => body.get(name).is_some(),
                 _ => true,
@@ -131,7 +151,6 @@ fn protocol(body: At<'_>, spelling: Spelling) -> Protocol {
                 phases: phases.map(|name| Phase { name: (*name).to_owned(), steps: None }).collect(),
             }
         }
-        None => Protocol { kind: ProtocolKind::Hybrid, phases: Vec::new() },
     }
 }
 
@@ -157,6 +176,9 @@ fn step(at: At<'_>) -> Step {
 }
 
 fn substrate(at: At<'_>) -> Option<Substrate> {
+    if !at.is_map() {
+        return files(at, Parameters::new());
+    }
     match at.get("type")?.text()? {
         "synthetic" => {
             Some(Substrate::Synthetic { generator: text(at, "generator")?, parameters: parameters(at) })
@@ -165,25 +187,35 @@ fn substrate(at: At<'_>) -> Option<Substrate> {
         "database" => Some(Substrate::Database { url: text(at, "url")?, parameters: parameters(at) }),
         "stream" => Some(Substrate::Stream { url: text(at, "url")?, parameters: parameters(at) }),
         "push" => Some(Substrate::Push { parameters: parameters(at) }),
-        "file" => Some(Substrate::File { path: text(at, "path")?, parameters: parameters(at) }),
+        "file" => files(at.get("path")?, parameters(at)),
         _ => None,
     }
 }
 
-fn instruments(body: At<'_>, spelling: Spelling) -> Vec<Instrument> {
+/// The source of one path, or of a list of paths.
+fn files(paths: At<'_>, parameters: Parameters) -> Option<Substrate> {
+    let paths = paths.text().into_iter().chain(paths.items().filter_map(At::text));
+    let files: Vec<NamedFile> = paths.map(|path| NamedFile::of_host(path.to_owned())).collect();
+    (!files.is_empty()).then(|| Substrate::of_files(files, parameters))
+}
+
+fn instruments(body: At<'_>) -> Vec<Instrument> {
     let declared = body.get("instruments");
     let mut taken: BTreeSet<String> = items(declared).filter_map(|at| text(at, "id")).collect();
     items(declared)
         .map(|at| {
             let kind = text(at, "type").unwrap_or_default();
-            let id = match text(at, "id") {
-                Some(id) => id,
-                None if spelling == Spelling::Kubernetes => unique(&kind, &mut taken),
-                None => String::new(),
+            let source = at.get("source").and_then(substrate);
+            let file = match &source {
+                Some(Substrate::File { path, .. }) if !pattern::is_pattern(path) => pattern::id_of(path),
+                _ => None,
             };
+            let plugin = || kind.split('@').next().unwrap_or_default().to_owned();
+            let id = text(at, "id").unwrap_or_else(|| unique(&file.unwrap_or_else(plugin), &mut taken));
             Instrument {
                 kind,
                 id,
+                source,
                 provider: text(at, "provider").unwrap_or_else(|| "internal".to_owned()),
                 parameters: parameters(at),
                 probe_interval: at.get("probeInterval").and_then(read_duration),
@@ -192,18 +224,6 @@ fn instruments(body: At<'_>, spelling: Spelling) -> Vec<Instrument> {
             }
         })
         .collect()
-}
-
-/// The plugin's name without version or digest, made unique with `-2`, `-3`, …
-fn unique(kind: &str, taken: &mut BTreeSet<String>) -> String {
-    let name = kind.split('@').next().unwrap_or_default();
-    let mut id = name.to_owned();
-    let mut count = 1;
-    while !taken.insert(id.clone()) {
-        count += 1;
-        id = format!("{name}-{count}");
-    }
-    id
 }
 
 fn calibrations(at: At<'_>) -> Vec<Calibration> {
@@ -290,10 +310,17 @@ fn arbitration(at: Option<At<'_>>) -> Arbitration {
     }
 }
 
-fn requirement(at: At<'_>) -> Option<Requirement> {
+fn requirements(body: At<'_>) -> Vec<Requirement> {
+    let declared = body.get("requirements");
+    let mut taken: BTreeSet<String> = items(declared).filter_map(|at| text(at, "id")).collect();
+    items(declared).filter_map(|at| requirement(at, &mut taken)).collect()
+}
+
+fn requirement(at: At<'_>, taken: &mut BTreeSet<String>) -> Option<Requirement> {
+    let quantity = text(at, "quantity")?;
     Some(Requirement {
-        id: text(at, "id")?,
-        quantity: text(at, "quantity")?,
+        id: text(at, "id").unwrap_or_else(|| unique(&quantity, taken)),
+        quantity,
         unit: text(at, "unit"),
         min: number(at, "min"),
         max: number(at, "max"),
@@ -301,6 +328,7 @@ fn requirement(at: At<'_>) -> Option<Requirement> {
         instruments: texts(at, "instruments"),
         from: instant(at, "from"),
         until: instant(at, "until"),
+        period: word_of(at, "period").unwrap_or_default(),
         max_gap: at.get("max_gap").and_then(read_duration),
         allow: items(at.get("allow")).map(allowance).collect(),
         decision: decision(at.get("decision")),

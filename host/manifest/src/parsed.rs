@@ -1,5 +1,7 @@
 //! A manifest's text, as far as the parser understood it.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use sha2::{Digest, Sha256};
 
 use crate::check::Checker;
@@ -8,9 +10,9 @@ use crate::format::{BODY, RESOURCE, RESOURCE_KIND, WRAPPER};
 use crate::rules::Rules;
 use crate::shape::{Shape, Spelling};
 use crate::source::{Source, Span};
-use crate::spec::Manifest;
+use crate::spec::{Manifest, Substrate};
 use crate::tree::{At, Document, Path, Tree};
-use crate::{lower, secret, yaml};
+use crate::{lower, pattern, secret, yaml};
 
 /// A manifest's text with what was understood of it and what is wrong with it.
 #[derive(Debug, Clone)]
@@ -25,6 +27,8 @@ pub struct Parsed {
     source: Source,
     tree: Tree,
     layout: Layout,
+    /// The files that each pattern matches, in order.
+    matches: BTreeMap<String, Vec<String>>,
 }
 
 /// Where the manifest's body is in the document.
@@ -104,7 +108,7 @@ pub fn parse(name: &str, text: &str) -> Parsed {
         return Parsed::failed(source, digest, diagnostics);
     };
     let layout = Layout::of(root);
-    let mut checker = Checker { spelling: layout.spelling(), diagnostics: &mut diagnostics };
+    let mut checker = Checker { diagnostics: &mut diagnostics };
     let whole = match layout {
         Layout::Wrapped => &WRAPPER,
         Layout::Bare => &BODY,
@@ -113,14 +117,14 @@ pub fn parse(name: &str, text: &str) -> Parsed {
     checker.check(root, &Path::Root, &Shape::Object(whole));
     let manifest = layout.body(root).filter(|body| body.is_map()).map(|body| {
         let resource = (layout == Layout::Kubernetes).then_some(root);
-        let manifest = lower::manifest(body, resource);
+        let manifest = lower::manifest(body, resource, &digest);
         let root_path = Path::Root;
         let path = layout.key().map_or(root_path, |key| root_path.key(key));
         Rules { manifest: &manifest, diagnostics: &mut diagnostics }.check(body, &path);
         manifest
     });
     diagnostics.sort();
-    Parsed { manifest, diagnostics, digest, source, tree, layout }
+    Parsed { manifest, diagnostics, digest, source, tree, layout, matches: BTreeMap::new() }
 }
 
 impl Layout {
@@ -162,7 +166,38 @@ impl Layout {
 impl Parsed {
     fn failed(source: Source, digest: String, mut diagnostics: Diagnostics) -> Self {
         diagnostics.sort();
-        Self { manifest: None, diagnostics, digest, source, tree: Tree::default(), layout: Layout::Bare }
+        let (tree, matches) = (Tree::default(), BTreeMap::new());
+        Self { manifest: None, diagnostics, digest, source, tree, layout: Layout::Bare, matches }
+    }
+
+    /// Find the files that the manifest's patterns match. `list` returns the names of the files in a folder, given as it is
+    /// written in the manifest: empty, or with a slash at its end. Without this call, no pattern matches a file.
+    #[must_use]
+    pub fn with_files(mut self, mut list: impl FnMut(&str) -> Vec<String>) -> Self {
+        let mut folders: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let files = self.manifest.iter().flat_map(Manifest::sources).flat_map(Substrate::files);
+        let patterns: BTreeSet<String> =
+            files.map(|file| file.path).filter(|path| pattern::is_pattern(path)).collect();
+        for path in patterns.into_iter().take(pattern::MAX_PATTERNS) {
+            let folder = pattern::folder_of(&path);
+            let names = folders.entry(folder.to_owned()).or_insert_with(|| list(folder));
+            let matching = pattern::matching(&path, names);
+            self.matches.insert(path, matching);
+        }
+        self
+    }
+
+    /// The files that a path stands for: those that match it if it is a pattern, or else the path itself. `None` for a
+    /// pattern that was not looked up.
+    pub(crate) fn files_of(&self, path: &str) -> Option<Vec<String>> {
+        if pattern::is_pattern(path) { self.matches.get(path).cloned() } else { Some(vec![path.to_owned()]) }
+    }
+
+    /// The path of every file that the manifest's sources read.
+    pub fn files(&self) -> BTreeSet<String> {
+        let named = self.manifest.iter().flat_map(Manifest::sources).flat_map(Substrate::files);
+        let named = named.map(|file| file.path).filter(|path| !pattern::is_pattern(path));
+        named.chain(self.matches.values().flatten().cloned()).collect()
     }
 
     /// The manifest, if it has no errors. Warnings are allowed.
@@ -259,13 +294,17 @@ impl Parsed {
                     self.gather_secrets(at, path, &Shape::Object(object), found);
                 }
             }
-            Shape::List { item, .. } => {
+            Shape::Shorthand { short, long } => {
+                self.gather_secrets(at, path, if at.is_map() { long } else { short }, found);
+            }
+            Shape::OneOrMany { item, .. } if !at.is_list() => self.gather_secrets(at, path, item, found),
+            Shape::List { item, .. } | Shape::OneOrMany { item, .. } => {
                 for (index, at) in at.items().enumerate() {
                     self.gather_secrets(at, &path.index(index), item, found);
                 }
             }
-            // Axioms, calibrations and maps of names hold neither parameters nor paths.
-            Shape::Forms(_) | Shape::Map { .. } | Shape::OneOrMany { .. } => {}
+            // Axioms and maps of names hold neither parameters nor paths.
+            Shape::Forms(_) | Shape::Map { .. } => {}
             Shape::Text(_) | Shape::Words(_) | Shape::Integer { .. } | Shape::Number { .. } => {}
             Shape::Boolean | Shape::Size | Shape::Duration { .. } | Shape::Seconds => {}
         }

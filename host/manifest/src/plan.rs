@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::spec::{
     Analysis, Arbitration, Belief, Calibration, Capabilities, Derived, Execution, Falsification, Limits,
-    Notice, Parameters, PreflightCheck, Reporting, Requirement, Substrate,
+    Notice, Parameters, PreflightCheck, Reporting, Requirement, SentContent, Substrate,
 };
 
 /// A compiled inquiry.
@@ -30,7 +30,7 @@ pub struct Plan {
     pub instruments: BTreeMap<String, PlannedInstrument>,
     /// Steps in a topological order: a step depends only on steps before it.
     pub steps: Vec<PlannedStep>,
-    /// Where the data come from.
+    /// The source of every instrument that has none of its own. Ask [`Plan::source_of`] what an instrument reads.
     pub substrate: Option<Substrate>,
     /// Concurrency, retries, time limits.
     pub execution: Execution,
@@ -75,24 +75,53 @@ pub fn memory_of(json: &[u8]) -> usize {
 }
 
 impl Plan {
-    /// Whether each row of the substrate comes only once. A file, an API or a database can be asked again.
-    pub fn reads_rows_once(&self) -> bool {
-        matches!(self.substrate, Some(Substrate::Push { .. } | Substrate::Stream { .. }))
+    /// The source that an instrument reads: its own, or else the substrate.
+    pub fn source_of<'a>(&'a self, instrument: &'a PlannedInstrument) -> Option<&'a Substrate> {
+        instrument.source.as_ref().or(self.substrate.as_ref())
     }
 
-    /// SHA-256 of each blob that must be there to run the plan, ascending: its components, and the file that came
+    /// The source that the instrument with this id reads.
+    pub fn source_of_id(&self, id: &str) -> Option<&Substrate> {
+        self.instruments.get(id).and_then(|one| one.source.as_ref()).or(self.substrate.as_ref())
+    }
+
+    /// The source that a step reads; `None` if it has no instrument, or the instrument has no source.
+    pub fn source_of_step(&self, step: &PlannedStep) -> Option<&Substrate> {
+        self.source_of_id(step.action.instrument()?)
+    }
+
+    /// Every source: the substrate, then those of the instruments.
+    pub fn sources(&self) -> impl Iterator<Item = &Substrate> {
+        self.substrate.iter().chain(self.instruments.values().filter_map(|one| one.source.as_ref()))
+    }
+
+    /// Like [`Plan::sources`], to change them.
+    pub fn sources_mut(&mut self) -> impl Iterator<Item = &mut Substrate> {
+        self.substrate.iter_mut().chain(self.instruments.values_mut().filter_map(|one| one.source.as_mut()))
+    }
+
+    /// The source whose rows are pushed to the inquiry. If several instruments have one, they are equal.
+    pub fn pushed_source(&self) -> Option<&Substrate> {
+        self.sources().find(|source| matches!(source, Substrate::Push { .. }))
+    }
+
+    /// SHA-256 of each blob that must be there to run the plan, ascending: its components, and the files that came
     /// with the manifest.
     pub fn blobs(&self) -> BTreeSet<&String> {
         let components = self.instruments.values().map(|instrument| &instrument.digest);
-        components.chain(self.brought_file()).collect()
+        components.chain(self.sources().flat_map(Substrate::blobs)).collect()
     }
 
-    /// SHA-256 of the file that came with the manifest, if any.
-    pub fn brought_file(&self) -> Option<&String> {
-        match &self.substrate {
-            Some(Substrate::Brought { blob, .. }) => Some(blob),
-            _ => None,
-        }
+    /// The files that came with the manifest, by path.
+    pub fn sent_files(&self) -> BTreeMap<String, SentContent> {
+        self.sources().flat_map(Substrate::files).filter_map(|file| Some((file.path, file.sent?))).collect()
+    }
+
+    /// Whether the plan has a field that data format 2 lacks. A member that reads only that format would ignore the field.
+    pub fn needs_format_3(&self) -> bool {
+        matches!(self.substrate, Some(Substrate::Files { .. }))
+            || self.instruments.values().any(|instrument| instrument.source.is_some())
+            || self.requirements.iter().any(|asked| !asked.period.is_whole())
     }
 
     /// Whether an instrument is observed again and again. Then the inquiry runs until somebody ends it.
@@ -114,13 +143,16 @@ impl Plan {
 
     /// Whether an instrument reads the data source or a device. All others make up their readings.
     pub fn reads_something(&self, instrument: &PlannedInstrument) -> bool {
-        self.substrate.is_some() || self.reaches_a_network(instrument)
+        self.source_of(instrument).is_some() || self.reaches_a_network(instrument)
     }
 
     /// Instruments that can read nothing but the data source.
     pub fn readers_of_the_source(&self) -> BTreeSet<&str> {
         let readers = self.instruments.iter().filter(|(_, instrument)| !self.reaches_a_network(instrument));
-        readers.filter(|_| self.substrate.is_some()).map(|(id, _)| id.as_str()).collect()
+        readers
+            .filter(|(_, instrument)| self.source_of(instrument).is_some())
+            .map(|(id, _)| id.as_str())
+            .collect()
     }
 
     /// Instruments that read the same as another one: the same rows of the data source, or the same device. Each is
@@ -141,7 +173,9 @@ impl Plan {
                 continue;
             }
             let parameters = without_accuracy(&instrument.parameters);
-            let what = json!([instrument.digest, parameters, steps, instrument.capabilities]).to_string();
+            let source = instrument.source.as_ref().filter(|own| Some(*own) != self.substrate.as_ref());
+            let what =
+                json!([instrument.digest, parameters, steps, instrument.capabilities, source]).to_string();
             if let Some(first) = seen.get(&what) {
                 duplicates.insert(id, *first);
             } else {
@@ -156,8 +190,7 @@ impl Plan {
         let own = self.instruments.values().map(|instrument| &instrument.capabilities);
         let own = own.filter(|own| !own.is_empty());
         let mut all = own.fold(self.capabilities.clone(), |all, own| all.and(own));
-        let source =
-            self.substrate.iter().filter_map(|source| Some((source.authority()?, source.is_of_http())));
+        let source = self.sources().filter_map(|source| Some((source.authority()?, source.is_of_http())));
         let notices = self.notify.iter().filter_map(|notice| Some((notice.authority()?, true)));
         let stores = self.reporting.destinations.iter().filter_map(|store| Some((store.authority()?, true)));
         for (authority, is_of_http) in source.chain(notices).chain(stores) {
@@ -179,6 +212,9 @@ pub struct PlannedInstrument {
     pub version: String,
     /// SHA-256 of the component, lower-case hex.
     pub digest: String,
+    /// Its own source, which replaces [`Plan::substrate`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<Substrate>,
     /// Parameters of the session. May hold secret references, never secrets.
     pub parameters: Parameters,
     /// The line of the manifest in which the instrument's script begins, if it has one.

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, nearest, quote};
-use crate::spec::{Instrument, Manifest, Method, Substrate};
+use crate::pattern;
+use crate::spec::{Instrument, MAX_INSTRUMENTS, Manifest, Method, Substrate};
 use crate::text_rule::suggest;
 use crate::tree::{At, Path};
 
@@ -41,7 +42,7 @@ pub(crate) struct Rules<'a> {
     pub(crate) diagnostics: &'a mut Diagnostics,
 }
 
-impl Rules<'_> {
+impl<'m> Rules<'m> {
     pub(crate) fn check(&mut self, body: At<'_>, path: &Path<'_>) {
         self.instruments(body, path);
         self.protocol(body, path);
@@ -55,11 +56,7 @@ impl Rules<'_> {
         if let Some(at) = body.get("arbitration") {
             self.arbitration(at, &path.key("arbitration"));
         }
-        if let Some(source) = body.at(&["substrate", "source", "type"]) {
-            let path = path.key("substrate");
-            let path = path.key("source");
-            self.pushed(source, &path.key("type"));
-        }
+        self.pushed(body, path);
         if let Some(history) = body.at(&["execution", "history"]) {
             let path = path.key("execution");
             self.history(history, &path.key("history"));
@@ -242,7 +239,10 @@ impl Rules<'_> {
         let Some(faulty_at) = at.get("max_faulty") else { return };
         let needed = arbitration.method.instruments_needed(arbitration.max_faulty);
         let declared = self.manifest.instruments.len() as u64;
-        if declared < needed && declared > 0 {
+        // A pattern stands for any number of instruments.
+        let is_pattern =
+            |source: &Substrate| matches!(source, Substrate::File { path, .. } if pattern::is_pattern(path));
+        if declared < needed && declared > 0 && !self.manifest.sources().any(is_pattern) {
             let method = at.get("method").and_then(At::text).unwrap_or("mandel_paule");
             let message = format!(
                 "{method} with max_faulty {} needs at least {needed} instruments; {declared} declared",
@@ -254,13 +254,44 @@ impl Rules<'_> {
     }
 
     /// Pushed data arrive during the inquiry, so only instruments that are observed again and again can read them.
-    fn pushed(&mut self, at: At<'_>, path: &Path<'_>) {
-        let is_pushed = matches!(self.manifest.substrate, Some(Substrate::Push { .. }));
-        let observes = |instrument: &Instrument| instrument.probe_interval.is_some();
-        if is_pushed && !self.manifest.instruments.iter().any(observes) {
-            let message = "nobody reads what is pushed: no instrument has a probeInterval".to_owned();
-            let help = "give the instruments that read it one, as `probeInterval: 10s`".to_owned();
-            self.push(at, Code::Conflict, path, message, Some(help));
+    /// Rows are sent to the inquiry as a whole, so all its sources of this type must be the same.
+    fn pushed(&mut self, body: At<'_>, path: &Path<'_>) {
+        let manifest = self.manifest;
+        let (substrate, instruments) = (path.key("substrate"), path.key("instruments"));
+        let mut first = None;
+        let mut check = |source: Option<&'m Substrate>, owner: Option<At<'_>>, path: &Path<'_>| {
+            let Some(source @ Substrate::Push { .. }) = source else { return };
+            let Some(at) = owner.and_then(|owner| owner.at(&["source", "type"])) else { return };
+            let reads = |instrument: &Instrument| {
+                instrument.probe_interval.is_some() && manifest.source_of(instrument) == Some(source)
+            };
+            let (message, help) = if *first.get_or_insert(source) != source {
+                (
+                    "an inquiry has only one source of the type `push`",
+                    "write the same parameters in each of them",
+                )
+            } else if !manifest.instruments.iter().any(reads) {
+                (
+                    "nobody reads what is pushed: no instrument has a probeInterval",
+                    "give the instruments that read it one, as `probeInterval: 10s`",
+                )
+            } else {
+                return;
+            };
+            self.push(
+                at,
+                Code::Conflict,
+                &path.key("source").key("type"),
+                message.to_owned(),
+                Some(help.to_owned()),
+            );
+        };
+        check(manifest.substrate.as_ref(), body.get("substrate"), &substrate);
+        let declared = body.get("instruments").into_iter().flat_map(At::items);
+        for (index, (instrument, at)) in
+            manifest.instruments.iter().zip(declared).take(MAX_INSTRUMENTS).enumerate()
+        {
+            check(instrument.source.as_ref(), Some(at), &instruments.index(index));
         }
     }
 
@@ -379,6 +410,7 @@ impl Rules<'_> {
             self.range(requirement, &path);
             self.groups(requirement, "instruments", &path);
             self.period(requirement, &path);
+            self.recorded_period(requirement, &path);
             self.allowances(requirement, &path);
             if let Some(rule) = requirement.at(&["decision", "rule"])
                 && rule.text() == Some("simple_acceptance")
@@ -405,6 +437,16 @@ impl Rules<'_> {
             let span = until_at.span();
             let found = Diagnostic::new(until_at.source(), Code::Conflict, span, path.key("until"), message);
             self.diagnostics.push(found.related(from_at.source(), from_at.span(), "it begins here"));
+        }
+    }
+
+    /// A continuous inquiry is judged from its submission on, whatever its instruments have recorded.
+    fn recorded_period(&mut self, requirement: At<'_>, path: &Path<'_>) {
+        let Some(at) = requirement.get("period").filter(|at| at.text() == Some("recorded")) else { return };
+        if self.manifest.instruments.iter().any(|instrument| instrument.probe_interval.is_some()) {
+            let message = "`recorded` is for finished records, and this inquiry is continuous".to_owned();
+            let help = "leave out `period`, or every `probeInterval`".to_owned();
+            self.push(at, Code::Conflict, &path.key("period"), message, Some(help));
         }
     }
 

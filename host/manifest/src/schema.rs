@@ -8,15 +8,15 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use crate::format::{BODY, RESOURCE, WRAPPER};
-use crate::shape::{Field, Forms, MAX_NAME, Need, Object, Others, Shape, Spelling, Tagged, TextRule, Words};
+use crate::shape::{Field, Forms, MAX_NAME, Object, Others, Shape, Tagged, TextRule, Words};
 use crate::units::{DURATION_PATTERN, SIZE_PATTERN};
 
 /// JSON Schema of a manifest in either spelling.
 pub fn schema() -> Value {
     let mut writer = Writer { definitions: BTreeMap::new() };
-    let wrapped = writer.reference(&WRAPPER, Spelling::Wrapped);
-    let bare = writer.reference(&BODY, Spelling::Wrapped);
-    let resource = writer.reference(&RESOURCE, Spelling::Kubernetes);
+    let wrapped = writer.reference(&WRAPPER);
+    let bare = writer.reference(&BODY);
+    let resource = writer.reference(&RESOURCE);
     let definitions: Map<String, Value> = writer.definitions.into_iter().collect();
     json!({
         "$schema": "https://json-schema.org/draft/2020-12/schema",
@@ -37,33 +37,24 @@ struct Writer {
 
 impl Writer {
     /// A reference to an object's definition. Writes the definition if it is missing.
-    fn reference(&mut self, object: &Object, spelling: Spelling) -> Value {
-        let name = match spelling {
-            Spelling::Kubernetes if object.name != RESOURCE.name && differs(object) => {
-                format!("{}-in-resource", object.name)
-            }
-            _ => object.name.to_owned(),
-        };
+    fn reference(&mut self, object: &Object) -> Value {
+        let name = object.name.to_owned();
         if !self.definitions.contains_key(&name) {
             self.definitions.insert(name.clone(), Value::Null);
-            let definition = self.object(object, spelling);
+            let definition = self.object(object);
             self.definitions.insert(name.clone(), definition);
         }
         json!({ "$ref": format!("#/$defs/{name}") })
     }
 
-    fn object(&mut self, object: &Object, spelling: Spelling) -> Value {
+    fn object(&mut self, object: &Object) -> Value {
         let mut properties = Map::new();
         for field in object.fields {
-            properties.insert(field.name.to_owned(), self.field(field, spelling));
+            properties.insert(field.name.to_owned(), self.field(field));
         }
-        let required: Vec<&str> = object
-            .fields
-            .iter()
-            .filter(|field| field.need.in_spelling(spelling))
-            .map(|field| field.name)
-            .collect();
-        let rest = object.rest.map_or(Value::Bool(false), |rest| self.shape(rest, spelling));
+        let required: Vec<&str> =
+            object.fields.iter().filter(|field| field.is_required).map(|field| field.name).collect();
+        let rest = object.rest.map_or(Value::Bool(false), |rest| self.shape(rest));
         let mut definition = json!({
             "description": object.about,
             "type": "object",
@@ -79,15 +70,15 @@ impl Writer {
         definition
     }
 
-    fn field(&mut self, field: &Field, spelling: Spelling) -> Value {
-        let mut schema = self.shape(&field.shape, spelling);
+    fn field(&mut self, field: &Field) -> Value {
+        let mut schema = self.shape(&field.shape);
         if let Value::Object(fields) = &mut schema {
             fields.insert("description".to_owned(), json!(field.about));
         }
         schema
     }
 
-    fn shape(&mut self, shape: &Shape, spelling: Spelling) -> Value {
+    fn shape(&mut self, shape: &Shape) -> Value {
         match shape {
             Shape::Text(rule) => text(*rule),
             Shape::Words(words) => vocabulary(words),
@@ -116,10 +107,9 @@ impl Writer {
                 "anyOf": [{ "type": "string", "pattern": DURATION_PATTERN }, { "type": "integer", "minimum": 1 }],
             }),
             Shape::Parameters => json!({ "type": "object" }),
-            Shape::Object(object) => self.reference(object, spelling),
+            Shape::Object(object) => self.reference(object),
             Shape::List { item, min, max } => {
-                let mut schema =
-                    json!({ "type": "array", "items": self.shape(item, spelling), "maxItems": max });
+                let mut schema = json!({ "type": "array", "items": self.shape(item), "maxItems": max });
                 if *min > 0 {
                     schema["minItems"] = json!(min);
                 }
@@ -127,50 +117,32 @@ impl Writer {
             }
             Shape::OneOrMany { item, max } => json!({
                 "anyOf": [
-                    self.shape(item, spelling),
-                    { "type": "array", "items": self.shape(item, spelling), "minItems": 1, "maxItems": max },
+                    self.shape(item),
+                    { "type": "array", "items": self.shape(item), "minItems": 1, "maxItems": max },
                 ],
             }),
             Shape::Map { value, max } => json!({
-                "type": "object", "additionalProperties": self.shape(value, spelling), "maxProperties": max,
+                "type": "object", "additionalProperties": self.shape(value), "maxProperties": max,
             }),
             Shape::TextOr(rule, object, _) => {
-                json!({ "anyOf": [text(*rule), self.reference(object, spelling)] })
+                json!({ "anyOf": [text(*rule), self.reference(object)] })
             }
-            Shape::Tagged(tagged) => self.tagged(tagged, spelling),
-            Shape::Forms(forms) => self.forms(forms, spelling),
+            Shape::Shorthand { short, long } => json!({
+                "if": { "type": "object" }, "then": self.shape(long), "else": self.shape(short),
+            }),
+            Shape::Tagged(tagged) => self.tagged(tagged),
+            Shape::Forms(forms) => self.forms(forms),
         }
     }
 
-    fn tagged(&mut self, tagged: &Tagged, spelling: Spelling) -> Value {
-        let kinds: Vec<Value> =
-            tagged.known.iter().map(|(_, object)| self.reference(object, spelling)).collect();
+    fn tagged(&mut self, tagged: &Tagged) -> Value {
+        let kinds: Vec<Value> = tagged.known.iter().map(|(_, object)| self.reference(object)).collect();
         json!({ "oneOf": kinds })
     }
 
-    fn forms(&mut self, forms: &Forms, spelling: Spelling) -> Value {
-        let forms: Vec<Value> =
-            forms.forms.iter().map(|form| self.reference(form.object, spelling)).collect();
+    fn forms(&mut self, forms: &Forms) -> Value {
+        let forms: Vec<Value> = forms.forms.iter().map(|form| self.reference(form.object)).collect();
         json!({ "oneOf": forms })
-    }
-}
-
-/// Whether the two spellings require different fields of an object, or of any object in it.
-fn differs(object: &Object) -> bool {
-    object.fields.iter().any(|field| field.need == Need::RequiredWhenWrapped || shape_differs(&field.shape))
-}
-
-fn shape_differs(shape: &Shape) -> bool {
-    match shape {
-        Shape::Object(object) | Shape::TextOr(_, object, _) => differs(object),
-        Shape::List { item, .. } | Shape::OneOrMany { item, .. } => shape_differs(item),
-        Shape::Map { value, .. } => shape_differs(value),
-        Shape::Tagged(tagged) => tagged.known.iter().any(|(_, object)| differs(object)),
-        Shape::Forms(forms) => forms.forms.iter().any(|form| differs(form.object)),
-        Shape::Text(_) | Shape::Words(_) | Shape::Integer { .. } | Shape::Number { .. } | Shape::Boolean => {
-            false
-        }
-        Shape::Size | Shape::Duration { .. } | Shape::Seconds | Shape::Parameters => false,
     }
 }
 

@@ -32,6 +32,8 @@ pub(crate) enum Shape {
     Map { value: &'static Shape, max: usize },
     /// A text, or an object. The last field describes both in words.
     TextOr(TextRule, &'static Object, &'static str),
+    /// An object of the shape `long`, or anything else as the shorthand `short`.
+    Shorthand { short: &'static Shape, long: &'static Shape },
     /// An object whose kind is given by the value of one field.
     Tagged(&'static Tagged),
     /// An object whose kind follows from which fields it has.
@@ -118,19 +120,9 @@ pub(crate) struct Field {
     /// What it holds.
     pub(crate) shape: Shape,
     /// Whether it must be there.
-    pub(crate) need: Need,
+    pub(crate) is_required: bool,
     /// What it means.
     pub(crate) about: &'static str,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Need {
-    /// Always.
-    Required,
-    /// Required in the wrapped spelling. The Kubernetes spelling has a default.
-    RequiredWhenWrapped,
-    /// Never.
-    Optional,
 }
 
 /// Objects told apart by the value of a field.
@@ -163,14 +155,4 @@ pub enum Spelling {
     Wrapped,
     /// As a resource with `apiVersion`, `kind`, `metadata` and `spec`.
     Kubernetes,
-}
-
-impl Need {
-    pub(crate) fn in_spelling(self, spelling: Spelling) -> bool {
-        match self {
-            Self::Required => true,
-            Self::RequiredWhenWrapped => spelling == Spelling::Wrapped,
-            Self::Optional => false,
-        }
-    }
 }

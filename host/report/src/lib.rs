@@ -13,11 +13,13 @@
 pub mod chart;
 mod console;
 pub mod document;
+mod files;
 mod json;
 mod parameters;
 mod reports;
 mod text;
 
+use inquisitor_findings::files::FileRead;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_manifest::ParameterProblem;
@@ -26,7 +28,7 @@ use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, 
 use serde::Serialize;
 
 pub use crate::chart::{chart, check_chart};
-pub use crate::console::console_summary;
+pub use crate::console::{Order, console_summary, console_summary_in};
 pub use crate::text::printable;
 
 /// Why there is no report or chart.
@@ -57,6 +59,9 @@ pub struct StepOutcome {
     pub message: Option<String>,
     /// Number of its readings.
     pub readings: usize,
+    /// How it read each file of its source.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<FileRead>,
 }
 
 impl StepOutcome {

@@ -84,6 +84,17 @@ pub(crate) struct App {
 }
 
 impl App {
+    /// The names of the files in a folder of this host that a tenant may read, for the patterns of its manifests.
+    pub(crate) fn readable_files(&self, tenant: &str, folder: &str) -> Vec<String> {
+        let registry = self.conductor.registry();
+        let Some(tenant) = registry.tenant(tenant) else { return Vec::new() };
+        inquisitor_engine::confine::readable_files(
+            folder,
+            self.config.base_dir(),
+            &tenant.policy.substrate_files,
+        )
+    }
+
     /// The plugins.
     ///
     /// # Errors

@@ -27,6 +27,7 @@ pub mod synthetic;
 pub mod table;
 mod units;
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -141,6 +142,7 @@ pub fn open(
         }
         // Only a host has these, because it received or fetched them.
         Substrate::Brought { path, .. } => Err(OpenError::NotFound { path: path.clone() }),
+        Substrate::Files { .. } => Err(not_one_file()),
         Substrate::Push { .. } => Err(OpenError::NotFound { path: push::NAME.to_owned() }),
         Substrate::Api { url, .. } | Substrate::Database { url, .. } | Substrate::Stream { url, .. } => {
             Err(OpenError::NotFound { path: url.clone() })
@@ -234,6 +236,7 @@ pub fn read_rows(
         Substrate::Api { parameters, .. } => (api::NAME, api::of_file(parameters)),
         Substrate::Database { parameters, .. } => (database::NAME, database::of_file(parameters)),
         Substrate::Stream { parameters, .. } => (stream::NAME, stream::of_file(parameters)),
+        Substrate::Files { .. } => return Err(not_one_file()),
         Substrate::Synthetic { generator, .. } => {
             return Err(OpenError::NotFound { path: generator.clone() });
         }
@@ -245,6 +248,12 @@ pub fn read_rows(
     }
 }
 
+/// The caller opens each file of a list, and joins them with [`concatenate`].
+fn not_one_file() -> OpenError {
+    let message = "a list of files is read only in an inquiry; name one file".to_owned();
+    OpenError::Parameters(vec![ParameterProblem { pointer: "/path".to_owned(), message }])
+}
+
 /// What is wrong with a substrate as the manifest gives it, without opening anything. Empty if all is right.
 pub fn check_parameters(substrate: &Substrate) -> Vec<ParameterProblem> {
     match substrate {
@@ -254,6 +263,13 @@ pub fn check_parameters(substrate: &Substrate) -> Vec<ParameterProblem> {
                 Ok(None) => file::check(path, parameters, Origin::Finished).err().unwrap_or_default(),
                 Err(problems) => problems,
             }
+        }
+        Substrate::Files { files, parameters } => {
+            // Only the extension of a path matters here.
+            let mut seen = BTreeSet::new();
+            let kinds = files.iter().filter(|file| seen.insert(Path::new(&file.path).extension()));
+            let mut problems = kinds.map(|file| check_parameters(&file.clone().source(parameters.clone())));
+            problems.find(|problems| !problems.is_empty()).unwrap_or_default()
         }
         Substrate::Push { parameters } => push::check(parameters),
         Substrate::Api { parameters, .. } => api::check(parameters),

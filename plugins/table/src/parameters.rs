@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_columns::substrate::{named, unit_or};
 use inquisitor_sdk::{ColumnInfo, ColumnType, Error, Value, is_quantity_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -171,8 +172,8 @@ pub(crate) struct ValueColumn {
 pub(crate) struct Plan<'a> {
     pub(crate) values: Vec<ValueColumn>,
     pub(crate) time: Option<String>,
-    pub(crate) uncertainty: Option<&'a Uncertainty>,
-    pub(crate) conditions: &'a BTreeMap<String, Wanted>,
+    pub(crate) uncertainty: Option<Uncertainty>,
+    pub(crate) conditions: BTreeMap<String, &'a Wanted>,
     /// A column that may name the sensor of each row, although the parameters do not mention it.
     pub(crate) label: Option<String>,
     pub(crate) confidence: f64,
@@ -192,16 +193,18 @@ impl<'a> Plan<'a> {
             .collect::<Result<Vec<_>, _>>()?;
         let time = match &parameters.time {
             Some(name) => {
-                let column = find(columns, name, "/time")?;
+                let column = named(columns, name, "/time")?;
                 if column.kind != ColumnType::Timestamp {
                     return Err(Error::invalid("/time", column.no_times()));
                 }
-                Some(name.clone())
+                Some(column.name.clone())
             }
             None => ColumnInfo::of_times(columns)?.map(str::to_owned),
         };
-        if let Some(Uncertainty::Column(name)) = &parameters.uncertainty {
-            let column = find(columns, name, "/uncertainty")?;
+        let mut uncertainty = parameters.uncertainty.clone();
+        if let Some(Uncertainty::Column(name)) = &mut uncertainty {
+            let column = named(columns, name, "/uncertainty")?;
+            name.clone_from(&column.name);
             if !is_numeric(column.kind) {
                 return Err(Error::invalid("/uncertainty", not_of(column, "numbers")));
             }
@@ -225,19 +228,23 @@ impl<'a> Plan<'a> {
                 ),
             ));
         }
-        for name in parameters.conditions.keys() {
-            find(columns, name, &format!("/where/{}", name.replace('~', "~0").replace('/', "~1")))?;
+        let mut conditions = BTreeMap::new();
+        for (name, wanted) in &parameters.conditions {
+            let pointer = format!("/where/{}", name.replace('~', "~0").replace('/', "~1"));
+            if conditions.insert(named(columns, name, &pointer)?.name.clone(), wanted).is_some() {
+                return Err(Error::invalid(pointer, "names the same column as another condition"));
+            }
         }
         let is_label = |column: &&ColumnInfo| {
             let is_used = values.iter().any(|value| value.name == column.name);
-            column.kind == ColumnType::Text && !is_used && !parameters.conditions.contains_key(&column.name)
+            column.kind == ColumnType::Text && !is_used && !conditions.contains_key(&column.name)
         };
         Ok(Self {
             label: columns.iter().find(is_label).map(|column| column.name.clone()),
             values,
             time,
-            uncertainty: parameters.uncertainty.as_ref(),
-            conditions: &parameters.conditions,
+            uncertainty,
+            conditions,
             confidence: parameters.confidence,
         })
     }
@@ -249,7 +256,7 @@ fn value_column(
     name: &str,
     pointer: &str,
 ) -> Result<ValueColumn, Error> {
-    let column = find(columns, name, pointer)?;
+    let column = named(columns, name, pointer)?;
     if matches!(column.kind, ColumnType::Bytes | ColumnType::Timestamp) {
         return Err(Error::invalid(pointer, not_of(column, "numbers, integers, booleans or texts")));
     }
@@ -258,13 +265,7 @@ fn value_column(
         && unit != "1"
         && !is_numeric(column.kind)
     {
-        return Err(Error::invalid(
-            pointer,
-            format!(
-                "{}, and `unit` is {unit}; where numbers are written as `5,2`, the source needs `decimal: comma`",
-                not_of(column, "numbers")
-            ),
-        ));
+        return Err(Error::invalid(pointer, format!("{}, and `unit` is {unit}", not_of(column, "numbers"))));
     }
     let quantity = parameters.quantity.clone().unwrap_or_else(|| name.to_owned());
     if !is_quantity_name(&quantity) {
@@ -275,28 +276,12 @@ fn value_column(
             ),
         ));
     }
-    if let (Some(unit), Some(declared)) = (&parameters.unit, &column.unit)
-        && unit != declared
-    {
-        let message = format!(
-            "the source says that column `{name}` is in `{declared}`, and `unit` says `{unit}`; leave out the wrong one: values are converted \
-             where they are compared"
-        );
-        return Err(Error::invalid("/unit", message));
-    }
-    let unit = parameters.unit.clone().or_else(|| column.unit.clone()).unwrap_or_else(|| "1".to_owned());
-    Ok(ValueColumn { name: name.to_owned(), kind: column.kind, quantity, unit })
+    let unit = unit_or(column, parameters.unit.as_deref())?.unwrap_or("1").to_owned();
+    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, quantity, unit })
 }
 
 pub(crate) fn is_numeric(kind: ColumnType) -> bool {
     matches!(kind, ColumnType::Number | ColumnType::Integer)
-}
-
-fn find<'c>(columns: &'c [ColumnInfo], name: &str, pointer: &str) -> Result<&'c ColumnInfo, Error> {
-    columns.iter().find(|column| column.name == name).ok_or_else(|| {
-        let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
-        Error::invalid(pointer, format!("the substrate has no column `{name}`; it has {}", names.join(", ")))
-    })
 }
 
 fn not_of(column: &ColumnInfo, wanted: &str) -> String {

@@ -34,7 +34,7 @@ fn is_series(column: &ValueColumn, plan: &Plan<'_>) -> bool {
 
 pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Error> {
     let mut selection = Selection::columns(selected(plan));
-    for (column, wanted) in plan.conditions {
+    for (column, wanted) in &plan.conditions {
         selection = selection.where_equal(column.as_str(), wanted.value());
     }
     let mut observation = context.observation();
@@ -78,7 +78,7 @@ pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Er
 fn selected<'p>(plan: &'p Plan<'_>) -> Vec<&'p str> {
     let mut names: Vec<&str> = plan.values.iter().map(|column| column.name.as_str()).collect();
     names.extend(plan.time.as_deref());
-    if let Some(Uncertainty::Column(name)) = plan.uncertainty {
+    if let Some(Uncertainty::Column(name)) = &plan.uncertainty {
         names.push(name);
     }
     let mut seen = Vec::new();
@@ -95,7 +95,7 @@ impl Output<'_> {
     fn extend(&mut self, batch: &Batch, plan: &Plan<'_>) -> Result<(), Error> {
         let values = batch.f64_column(&self.column.name)?;
         let times = plan.time.as_deref().map(|name| batch.time_column(name)).transpose()?;
-        let uncertainties = match plan.uncertainty {
+        let uncertainties = match &plan.uncertainty {
             Some(Uncertainty::Column(name)) => Some(batch.f64_column(name)?),
             _ => None,
         };
@@ -238,7 +238,7 @@ impl Output<'_> {
             .of_record(self.silence)
             .uncertainties(self.uncertainties)
             .confidence(plan.confidence);
-        if let Some(Uncertainty::Constant(uncertainty)) = plan.uncertainty {
+        if let Some(Uncertainty::Constant(uncertainty)) = &plan.uncertainty {
             series = series.uncertainty(*uncertainty);
         }
         if plan.values.len() > 1 {

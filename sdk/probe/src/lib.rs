@@ -25,6 +25,7 @@
 mod parameters;
 mod response;
 
+use inquisitor_columns::substrate::{measuring, named, unit_or};
 use inquisitor_sdk::{
     Calibration, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection, Series, Value, log,
 };
@@ -62,8 +63,8 @@ pub struct Probe {
 
 /// Where the true values come from.
 enum Origin {
-    /// A column with its unit, and the column of its times.
-    Column { name: String, unit: String, time: Option<String> },
+    /// A column with its unit, the column of its times, and the column that names the sensor of each row.
+    Column { name: String, unit: String, time: Option<String>, sensor: Option<String> },
     /// The values are simulated.
     Simulation,
 }
@@ -100,7 +101,9 @@ impl Probe {
     /// Points to the parameter that does not fit the substrate; errors of the substrate.
     pub fn observe(&self, context: &Context) -> Result<Observation, Error> {
         match self.origin(context)? {
-            Origin::Column { name, unit, time } => self.measure(&name, &unit, time.as_deref(), context),
+            Origin::Column { name, unit, time, sensor } => {
+                self.measure(&name, &unit, time.as_deref(), sensor.as_deref(), context)
+            }
             Origin::Simulation => self.simulate(context),
         }
     }
@@ -118,34 +121,28 @@ impl Probe {
                 None => Ok(Origin::Simulation),
             };
         };
-        let name = parameters.column.as_deref().unwrap_or(self.kind.quantity);
-        let column = find(&columns, name, "/column")?;
+        let column = match &parameters.column {
+            Some(name) => named(&columns, name, "/column")?,
+            None => measuring(&columns, self.kind.quantity, self.kind.unit, "/column")?,
+        };
         if !matches!(column.kind, ColumnType::Number | ColumnType::Integer) {
             return Err(Error::invalid("/column", not_of(column, "numbers")));
         }
         let time = match &parameters.time {
             Some(time) => {
-                let column = find(&columns, time, "/time")?;
+                let column = named(&columns, time, "/time")?;
                 if column.kind != ColumnType::Timestamp {
                     return Err(Error::invalid("/time", not_of(column, "timestamps")));
                 }
-                Some(time.clone())
+                Some(column.name.clone())
             }
             None => ColumnInfo::of_times(&columns)?.map(str::to_owned),
         };
-        if parameters.sensor.is_some() {
-            find(&columns, parameters.sensor_column(), "/sensor")?;
-        }
-        if let (Some(unit), Some(declared)) = (&parameters.unit, &column.unit)
-            && unit != declared
-        {
-            let message = format!(
-                "column `{name}` is in `{declared}`, and `unit` says `{unit}`; leave out the wrong one"
-            );
-            return Err(Error::invalid("/unit", message));
-        }
-        let unit = parameters.unit.as_deref().or(column.unit.as_deref()).unwrap_or(self.kind.unit);
-        Ok(Origin::Column { name: name.to_owned(), unit: unit.to_owned(), time })
+        let sensor =
+            parameters.sensor.as_ref().map(|_| named(&columns, parameters.sensor_column(), "/sensor"));
+        let sensor = sensor.transpose()?.map(|column| column.name.clone());
+        let unit = unit_or(column, parameters.unit.as_deref())?.unwrap_or(self.kind.unit);
+        Ok(Origin::Column { name: column.name.clone(), unit: unit.to_owned(), time, sensor })
     }
 
     fn measure(
@@ -153,12 +150,13 @@ impl Probe {
         name: &str,
         unit: &str,
         time: Option<&str>,
+        sensor_column: Option<&str>,
         context: &Context,
     ) -> Result<Observation, Error> {
         let mut selection = Selection::columns([name].into_iter().chain(time));
-        if let Some(sensor) = &self.parameters.sensor {
-            self.each_row_names_its_sensor(name, context)?;
-            selection = selection.where_equal(self.parameters.sensor_column(), sensor.as_str());
+        if let Some((column, sensor)) = sensor_column.zip(self.parameters.sensor.as_ref()) {
+            Self::each_row_names_its_sensor(name, column, context)?;
+            selection = selection.where_equal(column, sensor.as_str());
         }
         let mut random = context.random();
         let (mut values, mut times, mut absent) = (Vec::new(), Vec::new(), 0_u64);
@@ -218,8 +216,7 @@ impl Probe {
     }
 
     /// Tables for people often name a sensor only in the first row of its block. Which rows below are its own would be a guess.
-    fn each_row_names_its_sensor(&self, name: &str, context: &Context) -> Result<(), Error> {
-        let sensor = self.parameters.sensor_column();
+    fn each_row_names_its_sensor(name: &str, sensor: &str, context: &Context) -> Result<(), Error> {
         let mut row = 0;
         for batch in context.substrate().rows(&Selection::columns([name, sensor]))?.batch_rows(BATCH_ROWS) {
             let batch = batch?;
@@ -259,13 +256,6 @@ impl Probe {
         observation.push(reading)?;
         Ok(observation)
     }
-}
-
-fn find<'c>(columns: &'c [ColumnInfo], name: &str, pointer: &str) -> Result<&'c ColumnInfo, Error> {
-    columns.iter().find(|column| column.name == name).ok_or_else(|| {
-        let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
-        Error::invalid(pointer, format!("the substrate has no column `{name}`; it has {}", names.join(", ")))
-    })
 }
 
 fn not_of(column: &ColumnInfo, wanted: &str) -> String {

@@ -20,7 +20,7 @@ pub enum Source {
 pub struct Parameters {
     /// `substrate` or `simulated`. By default the substrate where the inquiry has one, else a simulation.
     pub source: Option<Source>,
-    /// The substrate's column to read. By default the one that is named like the quantity.
+    /// The substrate's column to read. By default the one whose name or unit says that it holds the quantity.
     pub column: Option<String>,
     /// The substrate's column of times. By default `time` or `timestamp`, else the only one of
     /// timestamps.

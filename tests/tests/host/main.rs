@@ -4,6 +4,7 @@
 
 mod awkward;
 mod backup;
+mod check;
 mod cli;
 mod client;
 mod cluster;
@@ -12,6 +13,7 @@ mod crash;
 mod devices;
 mod engine;
 mod examples;
+mod exports;
 mod formats;
 mod installed;
 mod metrics;

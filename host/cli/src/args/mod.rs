@@ -1,6 +1,7 @@
 //! The command line: names, defaults and help. What a command does is in `commands/`.
 
 pub(crate) mod backup;
+pub(crate) mod check;
 pub(crate) mod client;
 pub(crate) mod context;
 pub(crate) mod example;
@@ -15,6 +16,7 @@ use std::path::PathBuf;
 use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand, ValueEnum, ValueHint};
 
 use backup::BackupCommand;
+use check::Check;
 use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
@@ -27,7 +29,7 @@ use serve::Serve;
 #[derive(Debug, Parser)]
 #[command(name = "inquisitor", version, about, max_term_width = 100, arg_required_else_help = true)]
 #[command(
-    after_help = "Exit codes of `run` and of `submit --watch`: 0 verified, 1 error, 2 usage, 3 inconclusive, 4 falsified."
+    after_help = "Exit codes of `check`, `run` and `submit --watch`: 0 verified, 1 error, 2 usage, 3 inconclusive, 4 falsified."
 )]
 pub(crate) struct Cli {
     #[command(flatten)]
@@ -141,6 +143,7 @@ pub(crate) enum LogFormat {
 /// What to do. A command whose options are a type of its own is described there.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    Check(Box<Check>),
     Run(Run),
     Validate(Validate),
     Example(Example),

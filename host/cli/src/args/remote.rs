@@ -104,8 +104,8 @@ impl Remote {
         if said("server") && from_environment("context") {
             self.context = None;
         }
-        if names_folder(matches) {
-            // `--data-dir` wins over a server or context in the environment.
+        if names_folder(matches) || names(matches) == ["check"] {
+            // `--data-dir` wins over a server or context in the environment. `check` uploads files only when it is told to.
             self.server.take_if(|_| from_environment("server"));
             self.context.take_if(|_| from_environment("context"));
         }

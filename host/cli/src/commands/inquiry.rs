@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use inquisitor_findings::format::significant;
-use inquisitor_report::printable;
+use inquisitor_report::{Order, printable};
 use inquisitor_server::api::artifacts::Artifacts;
 use inquisitor_server::api::inquiries::{
     FindingDocument, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary, StepLogs,
@@ -121,7 +121,7 @@ async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<()> 
     if let Some(finding) = details.finding.as_ref().or(interim) {
         let note = if details.finding.is_none() { "\nThe finding so far:\n" } else { "" };
         print::text(note)?;
-        watch::show_finding(global, &details, finding, None)?;
+        watch::show_finding(global, &details, finding, None, Order::VerdictFirst)?;
     }
     Ok(())
 }
@@ -279,7 +279,7 @@ async fn findings(global: &Global, client: &Client, id: &str) -> anyhow::Result<
         let details: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
         let provenance = &document.provenance;
         let checkpoint = Some((provenance.checkpoint.size, provenance.checkpoint.root.as_str()));
-        watch::show_finding(global, &details, &document.finding, checkpoint)?;
+        watch::show_finding(global, &details, &document.finding, checkpoint, Order::VerdictFirst)?;
         if let Some(index) = provenance.index {
             print::text(&format!("Proof    inquisitor ledger prove {index}"))?;
         }
@@ -426,14 +426,19 @@ fn is_plain_name(name: &str) -> bool {
         && printable(name) == name
 }
 
-/// Download a file. It appears only when it is complete.
+/// Download an artifact into a folder, under its own name.
 async fn fetch(client: &Client, id: &str, name: &str, dir: &Path) -> anyhow::Result<()> {
     if !is_plain_name(name) {
         bail!("the host has an artifact `{}`, which is no name of a file", printable(name));
     }
+    download(client, id, name, &dir.join(name)).await
+}
+
+/// Download an artifact to `path`. The file appears only when it is complete.
+pub(super) async fn download(client: &Client, id: &str, name: &str, path: &Path) -> anyhow::Result<()> {
     let request = client.request(Method::GET, &["v1", "inquiries", id, "artifacts", name], &[])?;
     let mut response = client.open(&request).await?;
-    let path = dir.join(name);
+    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let cannot = || format!("cannot write {}", path.display());
     let mut file = tempfile::NamedTempFile::new_in(dir).with_context(cannot)?;
     let mut size = 0;
@@ -444,7 +449,7 @@ async fn fetch(client: &Client, id: &str, name: &str, dir: &Path) -> anyhow::Res
         }
         file.write_all(&chunk).with_context(cannot)?;
     }
-    file.persist(&path).with_context(cannot)?;
+    file.persist(path).with_context(cannot)?;
     print::note(&format!("wrote {}", path.display()));
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! One file for each subcommand.
 
 mod backup;
+mod check;
 mod completions;
 mod context;
 mod example;
@@ -36,6 +37,7 @@ use crate::settings::Settings;
 pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
     let (global, remote) = (&cli.global, &cli.remote);
     match &cli.command {
+        Command::Check(check) => block_on(check::run(global, settings, remote, check))?,
         Command::Run(run) => block_on(run::run(global, settings, run))?,
         Command::Validate(validate) => block_on(validate::run(global, settings, validate))?,
         Command::Example(args) => example::run(global, args),

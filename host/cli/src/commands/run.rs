@@ -11,7 +11,7 @@ use inquisitor_engine::journal::{Abort, Checkpoint, Inquiry, InquiryId, Journal,
 use inquisitor_engine::secrets::AllowedSecrets;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_report::{StepOutcome, Summary};
+use inquisitor_report::{Order, StepOutcome, Summary};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
@@ -23,6 +23,25 @@ use crate::{exit, host, input, print, progress};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest)?;
+    execute(global, settings, args, manifest, Delivery { order: Order::VerdictFirst, report: None }).await
+}
+
+/// How the results of a run reach the user.
+#[derive(Clone, Copy)]
+pub(super) struct Delivery<'a> {
+    pub(super) order: Order,
+    /// The file for the manifest's first artifact.
+    pub(super) report: Option<&'a Path>,
+}
+
+/// Run a manifest that was already read, and show its finding.
+pub(super) async fn execute(
+    global: &Global,
+    settings: &Settings,
+    args: &Run,
+    manifest: input::Text,
+    delivery: Delivery<'_>,
+) -> anyhow::Result<ExitCode> {
     let runtime = host::runtime(args.sources.cache_dir.as_deref(), settings)?;
     let catalogue = host::catalogue(&runtime, &args.sources, settings).await?;
     let validated = validate::checked(&runtime, &catalogue, &manifest).await;
@@ -66,7 +85,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> any
     let outcome = drive(&host.engine, &host.conductor, submission, args.quiet).await;
     let shown = match outcome {
         Ok(Some(driven)) => {
-            let shown = show(global, artifact_dir.map(PathBuf::as_path), &host.conductor, &driven).await;
+            let shown =
+                show(global, artifact_dir.map(PathBuf::as_path), delivery, &host.conductor, &driven).await;
             let steps = outcomes(&driven.inquiry);
             let color = print::color_stderr(global);
             if let Some(failures) = validate::failed_scripts(&validated.parsed, &steps, color) {
@@ -197,6 +217,7 @@ struct Document<'a> {
 async fn show(
     global: &Global,
     artifact_dir: Option<&Path>,
+    delivery: Delivery<'_>,
     conductor: &Conductor,
     driven: &Driven,
 ) -> anyhow::Result<ExitCode> {
@@ -217,7 +238,7 @@ async fn show(
         print::document(global.output, &document)?;
     }
     match &inquiry.status {
-        Status::Concluded { finding, .. } => {
+        Status::Concluded { finding, artifacts, .. } => {
             if global.output == Output::Text {
                 let summary = Summary {
                     inquiry: &inquiry.id,
@@ -227,9 +248,12 @@ async fn show(
                     checkpoint: Some((ledger.size, ledger.root.as_str())),
                     steps: &steps,
                 };
-                print::finding(global, &summary)?;
+                print::finding(global, &summary, delivery.order)?;
             }
             // After the finding, so that an error with the files cannot hide it.
+            if let Some((file, (_, digest))) = delivery.report.zip(artifacts.first()) {
+                print::write_file(file, &conductor.artifact(&inquiry.id, digest).await?)?;
+            }
             if let Some(folder) = artifact_dir {
                 write_artifacts(conductor, inquiry, folder).await?;
             }
@@ -264,10 +288,7 @@ async fn write_artifacts(conductor: &Conductor, inquiry: &Inquiry, folder: &Path
     std::fs::create_dir_all(&folder)
         .with_context(|| format!("cannot make the folder {}", folder.display()))?;
     for (name, digest) in artifacts {
-        let bytes = conductor.artifact(&inquiry.id, digest).await?;
-        let file = folder.join(name);
-        std::fs::write(&file, bytes).with_context(|| format!("cannot write {}", file.display()))?;
-        print::note(&format!("wrote {}", file.display()));
+        print::write_file(&folder.join(name), &conductor.artifact(&inquiry.id, digest).await?)?;
     }
     Ok(())
 }

@@ -1,13 +1,15 @@
 //! `inquisitor submit`: sends an inquiry to a host. Repeating the command does not create it twice.
 
+use std::collections::BTreeMap;
+use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use inquisitor_folder::Folder;
-use inquisitor_manifest::spec::Substrate;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Style};
+use inquisitor_report::{Order, printable};
 use inquisitor_server::api::inquiries::{SubmittedInquiry, ValidationReport};
 use inquisitor_substrate::table::unfinished;
 use reqwest::Method;
@@ -30,53 +32,74 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest)?;
     let client = Client::new(remote, settings)?;
-    let path: &[&str] = if args.dry_run { &["v1", "inquiries", "validate"] } else { &["v1", "inquiries"] };
-    let file = if args.no_file { None } else { named_file(&manifest)? };
-    let mut request = request(&client, &manifest, path, &[])?;
-    if let Some(file) = &file {
-        request = with_file(request, &manifest, file)?;
-    }
-    if !args.dry_run {
-        let key = args.idempotency_key.clone().unwrap_or_else(|| uuid::Uuid::new_v4().to_string());
-        request = request.header(HeaderName::from_static("idempotency-key"), &key)?;
-    }
-    let answer = match client.answer(&request).await {
-        Ok(answer) => answer,
-        Err(error) => return refused(global, &manifest, error),
-    };
+    let files = if args.no_file { Files::new() } else { named_files(&manifest)? };
     if args.dry_run {
-        return validated(global, &manifest, &answer);
+        let request = request(&client, &manifest, &["v1", "inquiries", "validate"], &[])?;
+        return match client.answer(&with_files(request, &manifest, &files)?).await {
+            Ok(answer) => validated(global, &manifest, &answer),
+            Err(error) => refused(global, &manifest, error),
+        };
     }
-    let submitted: SubmittedInquiry = answer.typed()?;
-    if let (Some(sent), Some(arrived)) = (&file, &submitted.file) {
-        let sha256 = inquisitor_manifest::digest(&sent.content);
-        if sha256 != arrived.sha256 {
-            bail!(
-                "`{}` was changed on its way: cancel inquiry {}, and submit it again",
-                sent.path,
-                submitted.inquiry.id
-            );
+    let sent =
+        match send(global, &client, &manifest, &files, args.idempotency_key.clone(), args.quiet).await? {
+            Ok(sent) => sent,
+            Err(refused) => return Ok(refused),
+        };
+    if args.watch {
+        if !args.quiet && !sent.is_replayed {
+            print::note(&format!("inquiry {}", sent.id));
         }
-        if !args.quiet {
-            print::note(&format!("with {} ({})", sent.path, print::bytes(sent.content.len() as u64)));
+        return Ok(watch::to_its_end(global, &client, &sent.id, args.quiet, Order::VerdictFirst).await?.code);
+    }
+    print::result(global.output, &sent.answer, || Ok(sent.id.clone()))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// An inquiry that a host has accepted.
+pub(super) struct Sent {
+    pub(super) id: String,
+    /// Whether an earlier submission with the same idempotency key made it.
+    is_replayed: bool,
+    answer: Value,
+}
+
+/// Submit a manifest with its files. If the host refuses it for its mistakes, they are printed, and the inner error is the
+/// exit code.
+pub(super) async fn send(
+    global: &Global,
+    client: &Client,
+    manifest: &input::Text,
+    files: &Files,
+    idempotency_key: Option<String>,
+    quiet: bool,
+) -> anyhow::Result<Result<Sent, ExitCode>> {
+    let key = idempotency_key.unwrap_or_else(|| uuid::Uuid::new_v4().to_string());
+    let request = with_files(request(client, manifest, &["v1", "inquiries"], &[])?, manifest, files)?;
+    let answer = match client.answer(&request.header(HeaderName::from_static("idempotency-key"), &key)?).await
+    {
+        Ok(answer) => answer,
+        Err(error) => return refused(global, manifest, error).map(Err),
+    };
+    let submitted: SubmittedInquiry = answer.typed()?;
+    let id = submitted.inquiry.id;
+    // An older host answers only with `file`.
+    let arrived = if submitted.files.is_empty() { Vec::from_iter(submitted.file) } else { submitted.files };
+    for ((path, content), arrived) in files.iter().zip(&arrived) {
+        if inquisitor_manifest::digest(content) != arrived.sha256 {
+            bail!("`{path}` was changed on its way: cancel inquiry {id}, and submit it again");
+        }
+        if !quiet {
+            print::note(&printable(&format!("with {path} ({})", print::bytes(content.len() as u64))));
         }
     }
     if !submitted.warnings.is_empty() {
-        print::note(&rendered(&manifest, submitted.warnings, print::color_stderr(global)));
+        print::note(&rendered(manifest, submitted.warnings, print::color_stderr(global)));
     }
-    let id = &submitted.inquiry.id;
-    let replayed = answer.header("idempotent-replayed") == Some("true");
-    if replayed {
+    let is_replayed = answer.header("idempotent-replayed") == Some("true");
+    if is_replayed {
         print::note(&format!("it was submitted before, as inquiry {id}"));
     }
-    if args.watch {
-        if !args.quiet && !replayed {
-            print::note(&format!("inquiry {id}"));
-        }
-        return watch::to_its_end(global, &client, id, args.quiet).await;
-    }
-    print::result(global.output, &answer.value, || Ok(id.clone()))?;
-    Ok(ExitCode::SUCCESS)
+    Ok(Ok(Sent { id, is_replayed, answer: answer.value }))
 }
 
 /// A request with a manifest. The host creates nothing twice, so it may be retried.
@@ -91,55 +114,62 @@ pub(super) fn request(
     Ok(request.body(content_type, manifest.text.clone().into_bytes()).safe_to_repeat())
 }
 
-/// Largest file that is sent along, in bytes. A host may accept less.
-const MAX_FILE: u64 = 256 << 20;
+/// Bytes of all files that are sent along. A host may accept less.
+const MAX_FILES_BYTES: u64 = 256 << 20;
 
-/// A file that is sent along.
-struct File {
-    /// Path as written in the manifest.
-    path: String,
-    content: Vec<u8>,
+/// The content of each file that is sent along, by its path in the manifest.
+pub(super) type Files = BTreeMap<String, Vec<u8>>;
+
+/// The data files that the manifest names or matches, if they lie in the manifest's folder or below. Files elsewhere are not
+/// sent: the manifest may come from a stranger and name any file of this machine.
+fn named_files(manifest: &input::Text) -> anyhow::Result<Files> {
+    let mut files = Files::new();
+    let Ok(folder) = Folder::open(&manifest.folder) else { return Ok(files) };
+    for path in manifest.parsed().files() {
+        let Ok(file) = folder.file(Path::new(&path)) else { continue };
+        if let Some(why) = unfinished(&path, |log| folder.file(Path::new(log)).ok()) {
+            bail!(why);
+        }
+        attach(&mut files, path, file)?;
+    }
+    Ok(files)
 }
 
-/// The data file that the manifest names, if it lies in the manifest's folder or below. Files elsewhere are not sent:
-/// the manifest may come from a stranger and name any file of this machine.
-fn named_file(manifest: &input::Text) -> anyhow::Result<Option<File>> {
-    let parsed = inquisitor_manifest::parse(&manifest.name, &manifest.text);
-    let Some(Substrate::File { path, .. }) = parsed.manifest.and_then(|manifest| manifest.substrate) else {
-        return Ok(None);
-    };
-    let Ok(folder) = Folder::open(&manifest.folder) else { return Ok(None) };
-    let Ok(file) = folder.file(Path::new(&path)) else { return Ok(None) };
-    if let Some(why) = unfinished(&path, |log| folder.file(Path::new(log)).ok()) {
-        bail!(why);
-    }
+/// Add a file to those that are sent along.
+pub(super) fn attach(files: &mut Files, path: String, file: File) -> anyhow::Result<()> {
+    let room = MAX_FILES_BYTES - files.values().map(|content| content.len() as u64).sum::<u64>();
     let mut content = Vec::new();
-    file.take(MAX_FILE + 1).read_to_end(&mut content).with_context(|| format!("cannot read {path}"))?;
-    if content.len() as u64 > MAX_FILE {
+    file.take(room + 1).read_to_end(&mut content).with_context(|| format!("cannot read {path}"))?;
+    if content.len() as u64 > room {
         bail!(
-            "{path} is larger than {}: give it to the host, and send the manifest with --no-file",
-            print::bytes(MAX_FILE)
+            "with {path} the files are larger than {}: give them to the host, and submit the manifest with --no-file",
+            print::bytes(MAX_FILES_BYTES)
         );
     }
-    Ok(Some(File { path, content }))
+    files.insert(path, content);
+    Ok(())
 }
 
-/// The manifest and a file as a form (RFC 7578).
-fn with_file(request: Request, manifest: &input::Text, file: &File) -> anyhow::Result<Request> {
-    // Random, so that it occurs neither in the manifest nor in the file.
+/// The manifest and its files as a form (RFC 7578). Without files, the request stays as it is.
+fn with_files(request: Request, manifest: &input::Text, files: &Files) -> anyhow::Result<Request> {
+    if files.is_empty() {
+        return Ok(request);
+    }
+    // Random, so that it occurs neither in the manifest nor in a file.
     let boundary = uuid::Uuid::new_v4().simple().to_string();
-    // Escaped in the same way as browsers do.
-    let name = file.path.replace('"', "%22").replace('\r', "%0D").replace('\n', "%0A");
-    let part = |name: &str| format!("--{boundary}\r\nContent-Disposition: form-data; name={name}\r\n\r\n");
-    let body = [
-        part("\"manifest\"").as_bytes(),
-        manifest.text.as_bytes(),
-        b"\r\n",
-        part(&format!("\"file\"; filename=\"{name}\"")).as_bytes(),
-        &file.content,
-        format!("\r\n--{boundary}--\r\n").as_bytes(),
-    ]
-    .concat();
+    let mut body = Vec::new();
+    let mut part = |name: &str, content: &[u8]| {
+        body.extend(format!("--{boundary}\r\nContent-Disposition: form-data; name={name}\r\n\r\n").bytes());
+        body.extend(content);
+        body.extend(b"\r\n");
+    };
+    part("\"manifest\"", manifest.text.as_bytes());
+    for (path, content) in files {
+        // Escaped in the same way as browsers do.
+        let name = path.replace('"', "%22").replace('\r', "%0D").replace('\n', "%0A");
+        part(&format!("\"file\"; filename=\"{name}\""), content);
+    }
+    body.extend(format!("--{boundary}--\r\n").bytes());
     request
         .body("multipart/form-data", body)
         .header(CONTENT_TYPE, &format!("multipart/form-data; boundary={boundary}"))
@@ -158,7 +188,7 @@ pub(super) fn refused(
         Ok(diagnostics) if !diagnostics.is_empty() => {
             print::note(&rendered(manifest, diagnostics, print::color_stderr(global)));
             if let Some(request) = &problem.request {
-                print::note(&format!("request {}", inquisitor_report::printable(request)));
+                print::note(&format!("request {}", printable(request)));
             }
             if global.output != Output::Text {
                 print::document(global.output, &json!({ "error": problem.title, "problem": problem }))?;

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use inquisitor_engine::catalogue::Catalogue;
 use inquisitor_engine::gating::DEFAULT_TENANT;
-use inquisitor_manifest::{Code, Diagnostic, Diagnostics, Parsed, Style, Validated, render, validate};
+use inquisitor_manifest::{Code, Diagnostic, Diagnostics, Parsed, Style, Validated, render, validate_parsed};
 use inquisitor_report::StepOutcome;
 use inquisitor_runtime::Runtime;
 use serde::Serialize;
@@ -79,10 +79,10 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Validate) -
 
 /// Validates a manifest against the plugins of this machine.
 pub(crate) async fn checked(runtime: &Runtime, catalogue: &Catalogue, manifest: &input::Text) -> Validated {
-    let mut validated = validate(&manifest.name, &manifest.text, catalogue);
+    let mut validated = validate_parsed(manifest.parsed(), catalogue);
     if validated.diagnostics.has(Code::PluginNotLoaded) {
         host::load_used(catalogue, runtime, &validated).await;
-        validated = validate(&manifest.name, &manifest.text, catalogue);
+        validated = validate_parsed(validated.parsed, catalogue);
     }
     catalogue.check_scripts(runtime, DEFAULT_TENANT, validated).await
 }

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::process::ExitCode;
 
-use inquisitor_report::{StepOutcome, Summary};
+use inquisitor_report::{Order, StepOutcome, Summary};
 use inquisitor_runtime::request::LogLevel;
 use inquisitor_server::api::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
 use inquisitor_server::api::inquiries::{FindingDocument, InquiryDetails};
@@ -15,13 +15,22 @@ use crate::client::{Answer, Client, Following, HostEvent};
 use crate::progress::{self, Progress};
 use crate::{exit, print};
 
-/// Follow an inquiry to its end and print its finding. Returns the exit code of its verdict.
+/// How an inquiry that was followed has ended.
+pub(crate) struct Ended {
+    /// The exit code of its verdict.
+    pub(crate) code: ExitCode,
+    /// The names of its reports and charts.
+    pub(crate) artifacts: Vec<String>,
+}
+
+/// Follow an inquiry to its end and print its finding.
 pub(crate) async fn to_its_end(
     global: &Global,
     client: &Client,
     id: &str,
     quiet: bool,
-) -> anyhow::Result<ExitCode> {
+    order: Order,
+) -> anyhow::Result<Ended> {
     let display = progress::display(quiet);
     let followed = async {
         let details: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
@@ -47,14 +56,20 @@ pub(crate) async fn to_its_end(
         print::note(&format!(
             "the inquiry goes on; `inquisitor inquiry events {id} --follow` follows it again"
         ));
-        return Ok(ExitCode::from(exit::INTERRUPTED));
+        return Ok(Ended { code: ExitCode::from(exit::INTERRUPTED), artifacts: Vec::new() });
     }
     let answer = client.get(&["v1", "inquiries", id], &[]).await?;
-    conclusion(global, client, &answer).await
+    let code = conclusion(global, client, &answer, order).await?;
+    Ok(Ended { code, artifacts: answer.typed::<InquiryDetails>()?.artifacts })
 }
 
 /// Print the finding of an ended inquiry, or the reason why it has none.
-async fn conclusion(global: &Global, client: &Client, answer: &Answer) -> anyhow::Result<ExitCode> {
+async fn conclusion(
+    global: &Global,
+    client: &Client,
+    answer: &Answer,
+    order: Order,
+) -> anyhow::Result<ExitCode> {
     let details: InquiryDetails = answer.typed()?;
     if global.output != Output::Text {
         print::document(global.output, &answer.value)?;
@@ -75,7 +90,7 @@ async fn conclusion(global: &Global, client: &Client, answer: &Answer) -> anyhow
             client.get(&["v1", "inquiries", &details.inquiry.id, "findings"], &[]).await?.typed()?;
         let checkpoint = &document.provenance.checkpoint;
         let checkpoint = Some((checkpoint.size, checkpoint.root.as_str()));
-        show_finding(global, &details, finding, checkpoint)?;
+        show_finding(global, &details, finding, checkpoint, order)?;
     }
     Ok(exit::of(finding.verdict))
 }
@@ -86,6 +101,7 @@ pub(crate) fn show_finding(
     details: &InquiryDetails,
     finding: &inquisitor_findings::finding::Finding,
     checkpoint: Option<(u64, &str)>,
+    order: Order,
 ) -> anyhow::Result<()> {
     let steps: Vec<StepOutcome> = details
         .step_details
@@ -98,6 +114,7 @@ pub(crate) fn show_finding(
             outcome: step.outcome.clone(),
             message: step.message.clone(),
             readings: step.readings,
+            files: step.files.clone(),
         })
         .collect();
     print::finding(
@@ -110,6 +127,7 @@ pub(crate) fn show_finding(
             checkpoint,
             steps: &steps,
         },
+        order,
     )
 }
 

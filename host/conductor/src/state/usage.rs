@@ -105,8 +105,8 @@ fn size_of(view: &View, blobs: &Blobs, id: &str, manifest: &str) -> Result<u64> 
         let plan: PlanRow = decode("a plan", &plan)?;
         // Without components: uploaded ones count once, for the tenant that uploaded them.
         let plan: Plan = decode_json("a plan", &plan.plan)?;
-        if let Some(file) = plan.brought_file() {
-            bytes += blob(digest(file)?)?;
+        for sent in plan.sent_files().values() {
+            bytes += blob(digest(&sent.blob)?)?;
         }
     }
     let reading: Option<PushCursorRow> = view.row(Table::PushCursor, id.as_bytes())?;

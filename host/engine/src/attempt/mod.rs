@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use http::Request;
+use inquisitor_findings::files::FileRead;
 use inquisitor_findings::reading::Observation;
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, PlannedInstrument, PlannedStep};
@@ -76,6 +77,8 @@ struct Held {
     memory: Option<Share>,
     /// As in [`StepRecord::data_written`], whether the instrument reads the data or not.
     data_written: Option<i64>,
+    /// As in [`StepRecord::files`].
+    files: Vec<FileRead>,
 }
 
 impl Engine {
@@ -103,7 +106,7 @@ impl Engine {
             Some(report) => {
                 let data_written = held.data_written.filter(|_| report.usage.rows > 0);
                 let record = self.keep(&attempt.inquiry.bounds.tenant, report, started).await?;
-                Ok(StepRecord { data_written, ..record })
+                Ok(StepRecord { data_written, files: held.files, ..record })
             }
         }
     }
@@ -157,16 +160,21 @@ impl Engine {
         self.wait_for_breaker(instrument, &of, patience).await?;
         // Fetch before taking a place: an API may be slow.
         let wanted = if call.parameters.is_some() { Wanted::Rows(attempt.round) } else { Wanted::Access };
-        let fetched = self.fetch(inquiry, (&attempt.step.name, attempt.deaths), wanted, patience).await?;
+        let source = inquiry.plan.source_of(instrument);
+        let fetched =
+            self.fetch(inquiry, source, (&attempt.step.name, attempt.deaths), wanted, patience).await?;
         let _room = match fetched {
             Some(_) => None,
-            None => self.place_for_table(inquiry).await,
+            None => self.place_for_table(inquiry, source).await,
         };
         let _place = self.calls.wait(Some(&of.tenant), 1).await;
         let prepared = tokio::time::timeout(patience, self.prepare(attempt, instrument, call, fetched)).await;
         let prepared = prepared.map_err(|_| Failure::WallLimit { limit_ms: milliseconds(patience) })??;
         held.data_written = prepared.data_written();
-        let mut report = self.call_prepared(attempt, instrument, prepared, &mut held.memory, called).await;
+        let mut report = self.call_prepared(attempt, instrument, &prepared, &mut held.memory, called).await;
+        if let (Ok(observation), Some(data)) = (&report.result, &prepared.data) {
+            held.files = data.files_read(observation);
+        }
         if let (Err(failure), Some(first)) = (&mut report.result, instrument.script_line) {
             in_manifest(failure, first);
         }
@@ -215,7 +223,7 @@ impl Engine {
         &self,
         attempt: &Attempt<'_>,
         instrument: &PlannedInstrument,
-        prepared: Prepared,
+        prepared: &Prepared,
         memory: &mut Option<Share>,
         called: &mut Option<Instant>,
     ) -> Report {
@@ -234,7 +242,7 @@ impl Engine {
             if let Some(little) =
                 self.first_run_memory.limits(&of, plugin.description().minimum_memory, limits)
             {
-                let report = self.call_within(little, attempt, &plugin, &prepared, memory, called).await;
+                let report = self.call_within(little, attempt, &plugin, prepared, memory, called).await;
                 if !self.first_run_memory.wants_more(&of, &report) {
                     return report;
                 }
@@ -242,7 +250,7 @@ impl Engine {
                 *memory = None;
             }
         }
-        self.call_within(limits.clone(), attempt, &plugin, &prepared, memory, called).await
+        self.call_within(limits.clone(), attempt, &plugin, prepared, memory, called).await
     }
 
     /// Call the instrument within these limits, when there is memory for them.
@@ -386,6 +394,7 @@ impl Engine {
             },
             memory: None,
             data_written: None,
+            files: Vec::new(),
             denials,
             started,
             ended: now(),

@@ -25,7 +25,7 @@ pub(super) struct Prepared {
     pub(super) step_parameters: Option<Parameters>,
     /// Secrets that the parameters hold, to be struck out of what comes back.
     pub(super) secrets: Secrets,
-    data: Option<OpenData>,
+    pub(super) data: Option<OpenData>,
 }
 
 impl Prepared {
@@ -53,9 +53,13 @@ impl Engine {
         let parameters = resolver.parameters(&instrument.parameters).map_err(invalid("/parameters"))?;
         let step_parameters = call.parameters.map(|parameters| resolver.parameters(parameters)).transpose();
         let step_parameters = step_parameters.map_err(invalid("/parameters"))?;
-        let data = self
-            .open_data(attempt.inquiry, &attempt.step.name, attempt.round, &mut resolver, fetched)
-            .await?;
+        let data = match plan.source_of(instrument) {
+            None => None,
+            Some(source) => {
+                let turn = (attempt.step.name.as_str(), attempt.round);
+                Some(self.open_data(attempt.inquiry, source, turn, &mut resolver, fetched).await?)
+            }
+        };
         let capabilities = plan.capabilities.and(&instrument.capabilities);
         let headers = capabilities.headers.iter().map(|added| resolver.headers(added));
         let headers = headers.collect::<Result<Vec<_>, _>>().map_err(invalid("/capabilities/http"))?;

@@ -111,9 +111,11 @@ impl inquisitor_manifest::Catalogue for View {
     }
 
     fn check_parameters(&self, manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
-        let substrate = manifest.substrate.iter().flat_map(|substrate| {
-            let problems = inquisitor_substrate::check_parameters(substrate);
-            problems.into_iter().map(|problem| (ParameterOwner::Substrate, problem))
+        let own = manifest.instruments.iter().enumerate();
+        let own = own.filter_map(|(index, one)| Some((ParameterOwner::Source(index), one.source.as_ref()?)));
+        let sources = manifest.substrate.iter().map(|source| (ParameterOwner::Substrate, source)).chain(own);
+        let substrate = sources.flat_map(|(owner, source)| {
+            inquisitor_substrate::check_parameters(source).into_iter().map(move |problem| (owner, problem))
         });
         let tests = manifest.analysis.statistical.iter().enumerate().flat_map(|(index, test)| {
             let problems = inquisitor_findings::analysis::check_parameters(test);

@@ -110,13 +110,16 @@ impl Engine {
         let mut add = |field: String, refused: Option<Refusal>| {
             problems.extend(refused.and_then(|refusal| refusal.now(field)));
         };
-        if let Some(Substrate::File { path, .. }) = &plan.substrate
-            && *origin != Origin::Local
-            && let Some(path) = literal(path)
-        {
-            let base_dir = self.substrate_folder(origin, base_dir);
-            let opened = substrate_file(&path, base_dir, bounds.substrate_files.as_ref());
-            add("substrate.source.path".to_owned(), opened.err());
+        let own =
+            plan.instruments.iter().map(|(id, one)| (format!("instruments[{id}]"), one.source.as_ref()));
+        let sources = [("substrate".to_owned(), plan.substrate.as_ref())].into_iter().chain(own);
+        for (owner, source) in sources.filter(|_| *origin != Origin::Local) {
+            let of_host = source.into_iter().flat_map(Substrate::files).filter(|file| file.sent.is_none());
+            for path in of_host.filter_map(|file| literal(&file.path)) {
+                let base_dir = self.substrate_folder(origin, base_dir);
+                let opened = substrate_file(&path, base_dir, bounds.substrate_files.as_ref());
+                add(format!("{owner}.source.path"), opened.err());
+            }
         }
         for (index, destination) in plan.reporting.destinations.iter().enumerate() {
             let Destination::File { path, .. } = destination else { continue };
@@ -203,6 +206,17 @@ pub fn open_grant(grant: &FileGrant, roots: &[FileGrant]) -> Result<FolderGrant,
     let folder = Folder::open(Path::new(&root.path)).and_then(|root| root.enter(&rest));
     let folder = folder.map_err(|error| Refusal::of(path, &error))?;
     Ok(FolderGrant { path: path.clone(), folder, read_only: *read_only })
+}
+
+/// The names of the files in `folder` that a tenant may read, for the patterns of a manifest. `allowed` is the tenant's
+/// `substrate_files`. The result never reveals any other file.
+pub fn readable_files(folder: &str, base_dir: Option<&Path>, allowed: &BTreeSet<String>) -> Vec<String> {
+    let Some(base) = base_dir else { return Vec::new() };
+    let listed =
+        Folder::open(base).and_then(|root| root.within(&relative_to(base, Path::new(folder)))?.names());
+    let mut names = listed.unwrap_or_default();
+    names.retain(|name| substrate_file(&format!("{folder}{name}"), base_dir, Some(allowed)).is_ok());
+    names
 }
 
 /// Open the file of a substrate. It must lie in `base_dir`, and there in what `allowed` names.

@@ -48,11 +48,14 @@ const MAX_KEPT_BYTES: u64 = 16 << 20;
 /// How long an answer is kept that nobody asks for.
 const KEPT_FOR: Duration = Duration::from_secs(3600);
 
-/// The last answers of one page that have a version, by inquiry.
+/// The last answers of one page that have a version.
 pub(super) struct Versions {
-    all: Mutex<HashMap<String, Version>>,
+    all: Mutex<HashMap<Asker, Version>>,
     places: Shares,
 }
+
+/// The id of an inquiry, and the digest of one of its sources.
+type Asker = (String, String);
 
 struct Version {
     tag: HeaderValue,
@@ -68,32 +71,32 @@ impl Default for Versions {
 }
 
 impl Versions {
-    fn get(&self, inquiry: &str) -> Option<(HeaderValue, File)> {
+    fn get(&self, asker: &Asker) -> Option<(HeaderValue, File)> {
         let mut versions = self.all();
-        let version = versions.get_mut(inquiry)?;
+        let version = versions.get_mut(asker)?;
         version.used = Instant::now();
         Some((version.tag.clone(), version.rows.try_clone().ok()?))
     }
 
-    fn keep(&self, inquiry: &Inquiry, tag: HeaderValue, rows: &File) {
+    fn keep(&self, inquiry: &Inquiry, asker: &Asker, tag: HeaderValue, rows: &File) {
         let is_small = rows.metadata().is_ok_and(|metadata| metadata.len() <= MAX_KEPT_BYTES);
         let mut versions = self.all();
-        versions.retain(|of, version| version.used.elapsed() < KEPT_FOR && *of != inquiry.id);
+        versions.retain(|of, version| version.used.elapsed() < KEPT_FOR && of != asker);
         if is_small
             && let Ok(rows) = rows.try_clone()
             && let Ok(share) = self.places.take(Some(&inquiry.bounds.tenant), 1, "answers")
         {
             let version = Version { tag, rows, used: Instant::now(), _share: share };
-            versions.insert(inquiry.id.clone(), version);
+            versions.insert(asker.clone(), version);
         }
     }
 
     /// Forget what an inquiry was answered that has ended.
     pub(super) fn forget(&self, inquiry: &str) {
-        self.all().remove(inquiry);
+        self.all().retain(|(of, _), _| of != inquiry);
     }
 
-    fn all(&self) -> MutexGuard<'_, HashMap<String, Version>> {
+    fn all(&self) -> MutexGuard<'_, HashMap<Asker, Version>> {
         self.all.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -118,7 +121,9 @@ impl Engine {
         let api = Api::new(parameters).map_err(|problems| invalid(ParameterProblem::list(&problems)))?;
         let headers = HostHeaders::new(authority.clone(), api.headers.clone(), secrets.used());
         let grants = self.grants_of_host(inquiry, authority, vec![headers.map_err(invalid)?]);
-        self.pages(inquiry, url, &resolved, api, grants.map_err(of_url)?).await
+        let source = serde_json::to_vec(&(&resolved, parameters)).unwrap_or_default();
+        let asker = (inquiry.id.clone(), inquisitor_manifest::digest(&source));
+        self.pages((inquiry, &asker), url, &resolved, api, grants.map_err(of_url)?).await
     }
 
     /// What the host itself may reach for an inquiry: this authority alone.
@@ -146,7 +151,7 @@ impl Engine {
     /// `shown` is the address as the manifest has it: in the other one may be secrets.
     async fn pages(
         &self,
-        inquiry: &Inquiry,
+        (inquiry, asker): (&Inquiry, &Asker),
         shown: &str,
         url: &str,
         api: Api,
@@ -158,7 +163,7 @@ impl Engine {
             url = signed(Method::Get, url, keys);
         }
         let mut shown = shown.to_owned();
-        let mut known = self.fetched.versions.get(&inquiry.id);
+        let mut known = self.fetched.versions.get(asker);
         let mut rows = tempfile::tempfile().map_err(unavailable)?;
         for page in 0..MAX_PAGES {
             let mut answer = loop {
@@ -209,7 +214,7 @@ impl Engine {
             let Some(next) = next else {
                 rows.rewind().map_err(unavailable)?;
                 if let (0, Some(tag)) = (page, answer.head.headers().get(ETAG)) {
-                    self.fetched.versions.keep(inquiry, tag.clone(), &rows);
+                    self.fetched.versions.keep(inquiry, asker, tag.clone(), &rows);
                 }
                 return Ok(rows);
             };

@@ -41,6 +41,7 @@ impl Engine {
             | Substrate::Database { .. }
             | Substrate::Stream { .. }
             | Substrate::File { .. }
+            | Substrate::Files { .. }
             | Substrate::Synthetic { .. } => return Ok(None),
         };
         let parts = parts.map_err(unavailable)?;

@@ -2,6 +2,7 @@
 //! API, a database or a message broker, or generated data.
 
 mod api;
+mod described;
 mod kept;
 mod mysql;
 mod postgres;
@@ -15,8 +16,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_folder::Folder;
-use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_manifest::{ParameterProblem, secret};
 use inquisitor_runtime::client::{self, Encryption};
 use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::Trust;
@@ -56,8 +57,10 @@ pub(crate) struct OpenData {
     pub(crate) source: Arc<dyn Source>,
     /// When the data were written, if they are a file that somebody gave.
     pub(crate) written: Option<i64>,
+    /// Each file of the source, with its path as the manifest has it.
+    files: Vec<(String, Arc<dyn Source>)>,
     _place: Option<Share>,
-    _stops: StopsWork,
+    _stops: Vec<StopsWork>,
 }
 
 /// Rows that another server answered with.
@@ -106,6 +109,7 @@ impl Engine {
     pub(crate) async fn fetch(
         &self,
         inquiry: &Inquiry,
+        source: Option<&Substrate>,
         (step, deaths): (&str, u32),
         wanted: Wanted,
         patience: Duration,
@@ -114,7 +118,7 @@ impl Engine {
             substrate @ (Substrate::Api { url, parameters }
             | Substrate::Database { url, parameters }
             | Substrate::Stream { url, parameters }),
-        ) = &inquiry.plan.substrate
+        ) = source
         else {
             return Ok(None);
         };
@@ -154,10 +158,13 @@ impl Engine {
         }
     }
 
-    /// A place for reading a file whose rows are written to the disk first, as of a database. `None` if the inquiry reads no such file.
-    pub(crate) async fn place_for_table(&self, inquiry: &Inquiry) -> Option<Share> {
-        let table = inquisitor_substrate::table(inquiry.plan.substrate.as_ref()?).ok()?;
-        table?;
+    /// A place for reading a file whose rows are written to the disk first, as of a database. `None` if the source has no such file.
+    pub(crate) async fn place_for_table(
+        &self,
+        inquiry: &Inquiry,
+        source: Option<&Substrate>,
+    ) -> Option<Share> {
+        parts(source?).find(|part| matches!(inquisitor_substrate::table(part), Ok(Some(_))))?;
         Some(self.fetched.places.wait(Some(&inquiry.bounds.tenant), 1).await)
     }
 
@@ -177,46 +184,53 @@ impl Engine {
         client::connect(grants, authority, encryption, PATIENCE).await
     }
 
-    /// Open the inquiry's data. The resolver notes the secrets that its path and parameters refer to. `step` is the name of the
-    /// step that reads the data; empty for the preflight check.
+    /// Open a source. The resolver notes the secrets that its paths and parameters refer to. `step` is the name of the step
+    /// that reads the data; empty for the preflight check.
     pub(crate) async fn open_data(
         &self,
         inquiry: &Inquiry,
-        step: &str,
-        round: u32,
+        source: &Substrate,
+        (step, round): (&str, u32),
         secrets: &mut Resolver<'_>,
         fetched: Option<Fetched>,
-    ) -> Result<Option<OpenData>, Failure> {
-        let Some(mut substrate) = inquiry.plan.substrate.clone() else { return Ok(None) };
-        if let Substrate::File { path, .. } = &mut substrate {
-            *path = secrets.text(path).map_err(|message| Failure::InvalidParameters {
-                pointer: "/substrate/source/path".to_owned(),
-                message,
+    ) -> Result<OpenData, Failure> {
+        let (mut rows, mut place) = (None, None);
+        if let Some(fetched) = fetched {
+            secrets.add(fetched.secrets);
+            (rows, place) = (Some(fetched.rows), Some(fetched.place));
+        } else if let Substrate::Files { files, .. } = source {
+            // All of them stay open until the step ends.
+            let descriptors =
+                self.runtime.files().take(Some(&inquiry.bounds.tenant), files.len(), "open files");
+            place = Some(descriptors.map_err(unavailable)?);
+        }
+        let (mut sources, mut stops, mut written) = (Vec::new(), Vec::new(), None);
+        for part in parts(source) {
+            let part = with_secrets(part, secrets)?;
+            let kept = match rows.take() {
+                None => self.kept(&part, inquiry, step).await?,
+                fetched => fetched,
+            };
+            let opened = self.open(inquiry, part, kept, round).await;
+            let (source, stop, modified) = opened.map_err(|mut failure| {
+                strike_failure(&mut failure, &secrets.used());
+                failure
             })?;
+            sources.push(source);
+            stops.push(stop);
+            written = written.max(modified);
         }
-        match &mut substrate {
-            // `fetch` resolves these parameters itself.
-            Substrate::Api { .. } | Substrate::Database { .. } | Substrate::Stream { .. } => {}
-            Substrate::File { parameters, .. }
-            | Substrate::Brought { parameters, .. }
-            | Substrate::Push { parameters }
-            | Substrate::Synthetic { parameters, .. } => {
-                *parameters = secrets.parameters(parameters).map_err(invalid)?;
-            }
-        }
-        let (kept, place) = match fetched {
-            Some(Fetched { rows, secrets: asked_with, place }) => {
-                secrets.add(asked_with);
-                (Some(rows), Some(place))
-            }
-            None => (self.kept(&substrate, inquiry, step).await?, None),
+        let paths = source.files().into_iter().map(|file| file.path);
+        let mut files: Vec<_> = paths.zip(sources.iter().cloned()).collect();
+        let whole = match sources.as_slice() {
+            [only] => only.clone(),
+            _ => inquisitor_substrate::concatenate(files.clone()).map_err(not_open)?,
         };
-        let opened = self.open(inquiry, substrate, kept, round).await;
-        let (source, stops, written) = opened.map_err(|mut failure| {
-            strike_failure(&mut failure, &secrets.used());
-            failure
-        })?;
-        Ok(Some(OpenData { source, written, _place: place, _stops: stops }))
+        // The description of a file may repeat its parameters.
+        if !secret::names_in(source.parameters()).is_empty() {
+            files.clear();
+        }
+        Ok(OpenData { source: whole, written, files, _place: place, _stops: stops })
     }
 
     /// The data, what ends reading them, and when they were written. `kept` is the file with the data, if the host already has it.
@@ -296,6 +310,38 @@ impl Engine {
         }
         Ok(file)
     }
+}
+
+/// What is opened for a source: each file of a list, or else the source itself.
+fn parts(source: &Substrate) -> Box<dyn Iterator<Item = Substrate> + Send + '_> {
+    match source {
+        Substrate::Files { files, parameters } => {
+            Box::new(files.iter().map(|file| file.clone().source(parameters.clone())))
+        }
+        other => Box::new(std::iter::once(other.clone())),
+    }
+}
+
+/// The source with the secrets that its path and parameters refer to.
+fn with_secrets(mut source: Substrate, secrets: &mut Resolver<'_>) -> Result<Substrate, Failure> {
+    if let Substrate::File { path, .. } = &mut source {
+        *path = secrets.text(path).map_err(|message| Failure::InvalidParameters {
+            pointer: "/substrate/source/path".to_owned(),
+            message,
+        })?;
+    }
+    match &mut source {
+        // `fetch` resolves these parameters itself.
+        Substrate::Api { .. } | Substrate::Database { .. } | Substrate::Stream { .. } => {}
+        Substrate::File { parameters, .. }
+        | Substrate::Files { parameters, .. }
+        | Substrate::Brought { parameters, .. }
+        | Substrate::Push { parameters }
+        | Substrate::Synthetic { parameters, .. } => {
+            *parameters = secrets.parameters(parameters).map_err(invalid)?;
+        }
+    }
+    Ok(source)
 }
 
 /// When a file was written, in nanoseconds since the Unix epoch.

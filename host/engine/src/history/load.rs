@@ -15,7 +15,7 @@ use crate::journal::{Inquiry, StepRecord, StepResult};
 fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
     let StepResult::Failed(failure) = &record.result else { return false };
     let rows_came = record.usage.peak_memory > 0
-        || plan.reads_rows_once()
+        || plan.source_of_step(step).is_some_and(Substrate::is_read_once)
         || matches!(failure, Failure::Failed { message } if message.starts_with(UNREADABLE_ROW));
     // An instrument with grants of its own probably failed at its device, unless it has taken rows.
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
@@ -45,11 +45,18 @@ impl Engine {
     /// Positions of the steps that failed to read rows which have reached the host. Messages of a round that is under way look
     /// the same, so they count only once the inquiry `has_ended`.
     pub(crate) async fn behind(&self, inquiry: &Inquiry, has_ended: bool) -> Result<Vec<usize>, EngineError> {
-        Ok(match inquiry.plan.substrate {
-            Some(Substrate::Push { .. }) => self.journal.behind(&inquiry.id).await?,
-            Some(Substrate::Stream { .. }) if has_ended => self.listeners.behind(&inquiry.id),
-            _ => Vec::new(),
-        })
+        let plan = &inquiry.plan;
+        let source = |position: &usize| plan.source_of_step(plan.steps.get(*position)?);
+        let mut behind = Vec::new();
+        if plan.pushed_source().is_some() {
+            behind = self.journal.behind(&inquiry.id).await?;
+            // The journal counts pushed rows for every step, also for those with another source.
+            behind.retain(|position| source(position) == plan.pushed_source());
+        }
+        if has_ended {
+            behind.extend(self.listeners.behind(&inquiry.id));
+        }
+        Ok(behind)
     }
 
     /// Read the history of an inquiry from the journal.

@@ -1,6 +1,7 @@
 //! What is recorded of each attempt at a step.
 
 use inquisitor_findings::Memory;
+use inquisitor_findings::files::FileRead;
 use inquisitor_findings::reading::Observation;
 use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::{LogLine, Transcript, Usage};
@@ -32,6 +33,9 @@ pub struct StepRecord {
     /// later. `None` if they are from elsewhere.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_written: Option<i64>,
+    /// How each file was read that the readings are from. No finding depends on this, so older members may ignore it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<FileRead>,
     /// Nanoseconds since the Unix epoch.
     pub started: i64,
     /// Nanoseconds since the Unix epoch.
@@ -50,6 +54,7 @@ impl StepRecord {
             denials: Vec::new(),
             memory: None,
             data_written: None,
+            files: Vec::new(),
             started,
             ended,
         }

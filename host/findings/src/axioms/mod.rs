@@ -391,6 +391,11 @@ fn intake<'a>(
         }
         let Some(to) = units[table.quantity[i] as usize] else {
             let fits = match declared.get(quantity) {
+                Some(unit) if from == "1" => {
+                    format!(
+                        "a reading has a unit; if it is {unit}, write `unit: {unit}` in the instrument's parameters"
+                    )
+                }
                 Some(unit) => {
                     format!("unit is a UCUM code that converts to {unit}, which the manifest names")
                 }

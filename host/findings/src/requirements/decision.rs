@@ -45,15 +45,17 @@ pub(super) fn conclude(
     }
     let judgement = Judgement::of(limits, tally);
     let accuracy_is_known = tally.accuracy_is_known;
+    // Simple acceptance judges the readings as shown.
+    let lacks_accuracy = !accuracy_is_known && limits.risk.is_some();
     let extremes = tally.least.zip(tally.greatest);
     let may_be_differences = extremes
         .is_some_and(|(least, greatest)| limits.may_be_differences(least.value, greatest.value, unit));
     let decision = if may_be_differences {
         Decision::Undecided
-    } else if judgement.violates && (accuracy_is_known || limits.risk.is_none()) {
+    } else if judgement.violates && !lacks_accuracy {
         Decision::DoesNotConform
     } else if judgement.conforms
-        && accuracy_is_known
+        && !lacks_accuracy
         && tally.unassessed == 0
         && tally.possibly_true == 0
         && tally.late == 0
@@ -83,7 +85,7 @@ pub(super) fn conclude(
         }
         reasons.extend(why);
     }
-    if !accuracy_is_known {
+    if lacks_accuracy {
         reasons.push(
             "not all of its readings have a known accuracy, so nothing bounds how wrong it is: state one, or a `calibration` \
              that covers them"
@@ -279,7 +281,8 @@ impl Judgement {
                     1.0 - risk / crate::numeric::count(usize::try_from(tally.samples).unwrap_or(usize::MAX)),
                     f64::INFINITY,
                 );
-                let noise = chance.max(0.0) * tally.noise();
+                // Rows without times are no course, so their differences are no noise.
+                let noise = if tally.assessed > 0 { chance.max(0.0) * tally.noise() } else { 0.0 };
                 let within = sides().map(|(side, of)| 1.0 - probability_beyond(side.worst_read, of, noise));
                 // Noise may move one reading beyond a limit, but not [`RUN`] of them in a row.
                 let lasts = tally.longest_run() >= RUN;

@@ -196,6 +196,7 @@ mod tests {
             instruments: Vec::new(),
             from: None,
             until: None,
+            period: Default::default(),
             max_gap: None,
             allow: vec![Allowance {
                 up_to: Some(15.0),

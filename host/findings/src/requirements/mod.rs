@@ -32,7 +32,7 @@ mod untimely;
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_manifest::spec::{Axiom, Requirement, SETTLING_ROUNDS, Subject};
+use inquisitor_manifest::spec::{Axiom, Extent, Requirement, SETTLING_ROUNDS, Subject, Substrate};
 
 use self::course::{Course, Period, Step};
 use self::decision::{conclude, unseen};
@@ -46,6 +46,7 @@ use crate::axioms::{Judged, refutes};
 use crate::dissent::{self, AllowedError, Dissent, has_near};
 use crate::estimate::Estimator;
 use crate::finding::{Decision, RequirementFinding};
+use crate::format;
 use crate::reading::StepFailure;
 use crate::table::Table;
 use crate::trace::{LONGEST_GAP, Point, SAME_MOMENT, Trace, rounded, rounding_of_all, traces};
@@ -137,6 +138,29 @@ pub(crate) fn listed<'p>(plan: &'p Plan, table: &Table<'p>, quantity: &'p str) -
     let listed: BTreeSet<&str> =
         asked.flat_map(|asked| &asked.instruments).map(|id| table.witness(quantity, id)).collect();
     if listed.is_empty() { measuring(plan, table, quantity, &[]).into_iter().collect() } else { listed }
+}
+
+/// The period of a subject with these records. With `period: recorded`, an end that the requirement leaves open is that of
+/// the time which all records cover.
+fn recorded<'t>(asked: &Requirement, whole: Period, records: impl Iterator<Item = &'t Trace>) -> Period {
+    let common = records.map(|trace| trace.span).reduce(|a, b| (a.0.max(b.0), a.1.min(b.1)));
+    let Some((first, last)) = common.filter(|_| asked.period == Extent::Recorded) else { return whole };
+    let (from, until) = (asked.from.unwrap_or(first), asked.until.unwrap_or(last));
+    if from <= until { Period { from, until, ..whole } } else { whole }
+}
+
+/// Sentences about a subject's period that starts later or ends earlier than the whole one, by more than `max_gap`.
+fn shorter_than(whole: Period, own: Period, max_gap: u64) -> impl Iterator<Item = String> {
+    let ends = [("starts", "late", whole.from, own.from), ("ends", "early", whole.until, own.until)];
+    ends.into_iter().filter(move |(.., whole, own)| whole.abs_diff(*own) > max_gap).map(
+        |(verb, how, whole, own)| {
+            format!(
+                "its record {verb} {} {how}, at {}",
+                format::elapsed(whole.abs_diff(own)),
+                format::time(own)
+            )
+        },
+    )
 }
 
 impl Evidence<'_, '_> {
@@ -264,8 +288,9 @@ impl Evidence<'_, '_> {
                 let id = self.table.instruments[trace.instrument as usize];
                 name == CONSENSUS || id == self.table.witness(&asked.quantity, name)
             };
-            let (mut kept, mut tally) =
-                course.summarize(&limits, period, before(name), &self.table.instruments);
+            let own = recorded(asked, period, seen.iter().filter(is_its));
+            let earlier = known.get(name).cloned().unwrap_or_else(|| Tally::new(&limits, own.from));
+            let (mut kept, mut tally) = course.summarize(&limits, own, earlier, &self.table.instruments);
             for trace in seen.iter().filter(is_its) {
                 let judging = Judging { plan: self.plan, table: self.table, trace, limits: &limits, period };
                 let late = judging.late(&memory.called, &memory.heard)
@@ -286,10 +311,20 @@ impl Evidence<'_, '_> {
                 self.unknown_value(memory, &asked.quantity, |id| witnesses.contains(&id), tolerated)
                     .filter(|_| answer.decision == Decision::Conforms)
             };
-            if let Some(why) = witnesses.iter().find_map(|id| memory.unjudged(id)).or_else(failed) {
+            let lacks_times = || {
+                let is_untimed = |trace: &Trace| {
+                    trace.between_readings.is_none() && trace.points.len() > 1 && self.reads_rows(trace)
+                };
+                (asked.max_gap.is_some() && seen.iter().filter(is_its).any(is_untimed))
+                    .then(|| "its rows have no times, so `max_gap` cannot be checked".to_owned())
+            };
+            if let Some(why) =
+                witnesses.iter().find_map(|id| memory.unjudged(id)).or_else(failed).or_else(lacks_times)
+            {
                 answer.decision = answer.decision.max(Decision::Undecided);
                 answer.reasons.push(why);
             }
+            answer.reasons.extend(shorter_than(period, own, course.max_gap));
             finding.subjects.push(answer);
             courses.insert(name.to_owned(), kept);
         };
@@ -315,8 +350,12 @@ impl Evidence<'_, '_> {
                 let trace =
                     seen.iter().find(|trace| self.table.instruments[trace.instrument as usize] == witness);
                 let course = match trace {
-                    // Repeated readings of one moment: their mean is the value.
-                    Some(one) if one.between_readings.is_none() && one.points.len() > 1 => {
+                    // A device's repeated readings of one moment: their mean is the value.
+                    Some(one)
+                        if one.between_readings.is_none()
+                            && one.points.len() > 1
+                            && !self.reads_rows(one) =>
+                    {
                         let one = std::slice::from_ref(one);
                         self.consensus_course(number, one, &[witness], &limits, &BTreeSet::new())
                     }
@@ -329,6 +368,14 @@ impl Evidence<'_, '_> {
         finding.decision =
             finding.subjects.iter().map(|subject| subject.decision).max().unwrap_or(Decision::Undecided);
         (finding, courses)
+    }
+
+    /// Whether the readings are rows of a table. Each row is a thing or a moment of its own, also if it has no time.
+    fn reads_rows(&self, trace: &Trace) -> bool {
+        let instrument = trace.instrument as usize;
+        let is_table = |source: &Substrate| source.is_read_again() || !source.blobs().is_empty();
+        self.table.reads_record[instrument]
+            && self.plan.source_of_id(self.table.instruments[instrument]).is_some_and(is_table)
     }
 
     /// The instruments that must each answer for a place of their own. This includes copies of other instruments.

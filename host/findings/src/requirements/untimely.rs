@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
 
 use super::course::{Course, Period};
 use super::limits::Limits;
@@ -41,8 +42,8 @@ impl Judging<'_, '_> {
         let (called, is_doubtful) = (called.get(id).copied(), self.doubt());
         let is_known = |point: &&Point| Some(self.table.observed(point.row).time) <= called;
         // A file may be read again. Without any of the judged readings, only those after all of them are certainly new.
-        let can_compare =
-            self.plan.reads_rows_once() || self.trace.points.iter().any(|point| is_known(&point));
+        let can_compare = self.plan.source_of_id(id).is_some_and(Substrate::is_read_once)
+            || self.trace.points.iter().any(|point| is_known(&point));
         let new_after = heard.get(id).copied().filter(|_| !can_compare);
         let is_late = |moment: &&[Point]| {
             let known = || moment.iter().filter(is_known).map(|point| point.value);

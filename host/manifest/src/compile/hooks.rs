@@ -79,7 +79,11 @@ impl<'a> Compiler<'a> {
     }
 
     fn refused_parameter(&mut self, owner: ParameterOwner, problem: &ParameterProblem) {
+        let is_source = matches!(owner, ParameterOwner::Source(_));
         let (keys, item): (&[&str], Option<(usize, usize)>) = match owner {
+            ParameterOwner::Source(index) => {
+                (&["instruments"], Some((index, self.manifest.instruments.len())))
+            }
             ParameterOwner::Substrate => (&["substrate", "source"], None),
             ParameterOwner::Test(index) => {
                 (&["analysis", "statistical"], Some((index, self.manifest.analysis.statistical.len())))
@@ -103,6 +107,10 @@ impl<'a> Compiler<'a> {
             }
             owner = owner.and_then(|list| list.items().nth(index));
             path = format!("{path}[{index}]");
+        }
+        if is_source {
+            owner = owner.and_then(|instrument| instrument.get("source"));
+            path.push_str(".source");
         }
         let at = owner.map(|owner| owner.pointer(&problem.pointer));
         let path = format!("{path}{}", path_of(owner, &problem.pointer));

@@ -8,10 +8,9 @@ use serde_json::Value;
 use super::Compiler;
 use crate::catalogue::{PluginInfo, PluginReference, ResolveError, WantedCapability};
 use crate::diagnostic::{Code, Diagnostic, list, nearest, quote};
-use crate::parsed::Parsed;
 use crate::plan::{ANY_QUANTITY, Plan, PlannedInstrument};
 use crate::shape::TextRule;
-use crate::spec::{Capabilities, Manifest, Parameters};
+use crate::spec::{Capabilities, Parameters};
 use crate::tree::At;
 
 /// The plugin of each instrument, in the manifest's order; `None` if it could not be resolved.
@@ -44,6 +43,31 @@ impl<'a> Compiler<'a> {
             resolved.push(plugin);
         }
         resolved
+    }
+
+    /// The instruments of the plan.
+    pub(super) fn planned(&self, resolved: &Resolved) -> BTreeMap<String, PlannedInstrument> {
+        let mut planned = BTreeMap::new();
+        for (index, (instrument, plugin)) in self.manifest.instruments.iter().zip(resolved).enumerate() {
+            let Some(plugin) = plugin else { continue };
+            let script = plugin.parameters_schema.script();
+            for member in &self.members[index] {
+                let one = PlannedInstrument {
+                    plugin: plugin.name.clone(),
+                    version: plugin.version.clone(),
+                    digest: plugin.digest.clone(),
+                    source: member.source.clone(),
+                    parameters: instrument.parameters.clone(),
+                    script_line: script.and_then(|parameter| self.parsed.script_line(index, parameter)),
+                    probe_interval: instrument.probe_interval,
+                    calibrations: instrument.calibrations.clone(),
+                    quantities: plugin.quantities.iter().map(|quantity| quantity.name.clone()).collect(),
+                    capabilities: instrument.capabilities.clone(),
+                };
+                planned.insert(member.id.clone(), one);
+            }
+        }
+        planned
     }
 
     fn unresolved(&mut self, at: Option<At<'a>>, index: usize, error: &ResolveError) {
@@ -254,30 +278,4 @@ fn servers(parameters: &Parameters) -> Vec<String> {
 fn say_size(bytes: u64) -> String {
     const MEBIBYTE: u64 = 1 << 20;
     if bytes < MEBIBYTE { format!("{bytes}") } else { format!("{}MiB", bytes.div_ceil(MEBIBYTE)) }
-}
-
-pub(super) fn planned(
-    parsed: &Parsed,
-    manifest: &Manifest,
-    resolved: &Resolved,
-) -> BTreeMap<String, PlannedInstrument> {
-    let pairs = manifest.instruments.iter().zip(resolved).enumerate();
-    pairs
-        .filter_map(|(index, (instrument, plugin))| {
-            let plugin = plugin.as_ref()?;
-            let script = plugin.parameters_schema.script();
-            let planned = PlannedInstrument {
-                plugin: plugin.name.clone(),
-                version: plugin.version.clone(),
-                digest: plugin.digest.clone(),
-                parameters: instrument.parameters.clone(),
-                script_line: script.and_then(|parameter| parsed.script_line(index, parameter)),
-                probe_interval: instrument.probe_interval,
-                calibrations: instrument.calibrations.clone(),
-                quantities: plugin.quantities.iter().map(|quantity| quantity.name.clone()).collect(),
-                capabilities: instrument.capabilities.clone(),
-            };
-            Some((instrument.id.clone(), planned))
-        })
-        .collect()
 }

@@ -8,6 +8,7 @@ mod instruments;
 mod order;
 mod parameters;
 mod questions;
+mod sources;
 mod steps;
 
 use crate::catalogue::Catalogue;
@@ -35,6 +36,10 @@ pub(crate) struct Compiler<'a> {
     pub(crate) diagnostics: Diagnostics,
     /// Bytes of the expressions and formulas that were judged.
     pub(crate) judged: usize,
+    /// For each declared instrument, the instruments of the plan that it stands for.
+    pub(crate) members: Vec<Vec<sources::Member>>,
+    /// Bytes of memory that the members of patterns take.
+    pub(crate) copied: usize,
 }
 
 /// Compile a manifest. The diagnostics are those that compiling adds; [`Parsed::diagnostics`] holds the others. There
@@ -43,8 +48,16 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     let Some(manifest) = &parsed.manifest else {
         return (None, Diagnostics::default());
     };
-    let mut compiler =
-        Compiler { parsed, manifest, catalogue, diagnostics: Diagnostics::default(), judged: 0 };
+    let mut compiler = Compiler {
+        parsed,
+        manifest,
+        catalogue,
+        diagnostics: Diagnostics::default(),
+        judged: 0,
+        members: Vec::new(),
+        copied: 0,
+    };
+    let substrate = compiler.expand_sources();
     let resolved = compiler.instruments();
     compiler.check_parameters(&resolved);
     compiler.ask_catalogue();
@@ -55,6 +68,11 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
         compiler.diagnostics.sort();
         return (None, compiler.diagnostics);
     }
+    let (mut requirements, mut analysis) = (manifest.requirements.clone(), manifest.analysis.clone());
+    let listed = requirements.iter_mut().map(|asked| &mut asked.instruments);
+    listed
+        .chain(analysis.statistical.iter_mut().map(|test| &mut test.groups))
+        .for_each(|ids| compiler.expand_ids(ids));
     let plan = steps.map(|steps| Plan {
         manifest_id: manifest.id.clone(),
         name: manifest.name.clone(),
@@ -62,17 +80,17 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
         tenant: manifest.tenant.clone(),
         kind: manifest.kind.clone(),
         tags: manifest.metadata.tags.clone(),
-        instruments: instruments::planned(parsed, manifest, &resolved),
+        instruments: compiler.planned(&resolved),
         steps,
-        substrate: manifest.substrate.clone(),
+        substrate,
         execution: manifest.execution.clone(),
         preflight: manifest.preflight.clone(),
         falsification: manifest.falsification.clone(),
         arbitration: manifest.arbitration.clone(),
-        requirements: manifest.requirements.clone(),
+        requirements,
         derived: manifest.derived.clone(),
         belief: manifest.belief.clone(),
-        analysis: manifest.analysis.clone(),
+        analysis,
         reporting: manifest.reporting.clone(),
         notify: manifest.notify.clone(),
         limits: manifest.limits.clone(),
@@ -98,7 +116,11 @@ pub struct Validated {
 
 /// Parse and compile in one.
 pub fn validate(name: &str, text: &str, catalogue: &dyn Catalogue) -> Validated {
-    let parsed = parse(name, text);
+    validate_parsed(parse(name, text), catalogue)
+}
+
+/// Compile a parsed manifest, and merge the diagnostics of both stages.
+pub fn validate_parsed(parsed: Parsed, catalogue: &dyn Catalogue) -> Validated {
     let (plan, found) = compile(&parsed, catalogue);
     let diagnostics = parsed.diagnostics.clone().merged(found);
     Validated { parsed, plan, diagnostics }

@@ -95,7 +95,8 @@ impl<'a> Compiler<'a> {
                         measure the same, or list one of them under `instruments`";
             self.complain(at, path, Code::MissingField, message, Some(help.to_owned()));
         }
-        self.quorum(at, path, asked, measuring.len());
+        let members = measuring.iter().map(|(id, _)| self.members_of(id).len()).sum();
+        self.quorum(at, path, asked, members);
         let undeclared = measuring.iter().any(|(_, plugin)| !declares(plugin, &asked.quantity));
         if asked.instruments.is_empty() && undeclared && measuring.len() > 1 {
             let message = format!(

@@ -80,13 +80,6 @@ impl Source<'_> {
     fn instrument(&self) -> Option<&str> {
         self.step.and_then(|(_, step)| step.instrument.as_deref())
     }
-
-    fn parts(&self, instruments: usize) -> usize {
-        match (self.work.rank(), self.instrument()) {
-            (Rank::Observe, None) => instruments,
-            _ => 1,
-        }
-    }
 }
 
 impl<'a> Compiler<'a> {
@@ -97,7 +90,6 @@ impl<'a> Compiler<'a> {
             self.note_ignored(source);
         }
         self.note_late(&sources);
-        let instruments = self.manifest.instruments.len();
         let names: HashMap<&str, usize> = sources
             .iter()
             .enumerate()
@@ -109,7 +101,7 @@ impl<'a> Compiler<'a> {
             .map(|source| Unit {
                 rank: source.work.rank(),
                 phase: source.phase_index,
-                parts: source.parts(instruments),
+                parts: self.parts(source),
                 after: source
                     .step
                     .iter()
@@ -149,6 +141,15 @@ impl<'a> Compiler<'a> {
             }
         }
         self.unique(&sources, &steps, &owners).then_some(steps)
+    }
+
+    /// How many steps of the plan a unit becomes.
+    fn parts(&self, source: &Source<'_>) -> usize {
+        match (source.work.rank(), source.instrument()) {
+            (Rank::Observe, None) => self.members.iter().map(Vec::len).sum(),
+            (Rank::Observe, Some(id)) => self.members_of(id).len(),
+            _ => 1,
+        }
     }
 
     fn sources(&mut self) -> Vec<Source<'a>> {
@@ -321,7 +322,7 @@ impl<'a> Compiler<'a> {
     fn check_size(&mut self, sources: &[Source<'a>]) {
         let (mut steps, mut memory) = (0_usize, 0_usize);
         for source in sources {
-            let parts = source.parts(self.manifest.instruments.len());
+            let parts = self.parts(source);
             let parameters = source.step.and_then(|(_, step)| serde_json::to_vec(&step.parameters).ok());
             steps = steps.saturating_add(parts);
             memory = memory.saturating_add(memory_of(&parameters.unwrap_or_default()).saturating_mul(parts));
@@ -344,7 +345,6 @@ impl<'a> Compiler<'a> {
 
     /// Names and actions of the steps that a unit becomes.
     fn expand(&self, source: &Source<'a>) -> Vec<(String, Action)> {
-        let manifest = self.manifest;
         let action = |instrument: &str| match source.work {
             Work::SelfTest => Action::SelfTest { instrument: instrument.to_owned() },
             Work::Observe { counts } => Action::Observe {
@@ -357,13 +357,14 @@ impl<'a> Compiler<'a> {
             Work::Close => Action::Close,
         };
         let name = source.name();
-        match (source.work.rank(), source.instrument()) {
-            (Rank::Observe, None) => manifest
-                .instruments
-                .iter()
-                .map(|instrument| (format!("{name}/{}", instrument.id), action(&instrument.id)))
-                .collect(),
-            (_, instrument) => vec![(name.to_owned(), action(instrument.unwrap_or_default()))],
+        let ids = match (source.work.rank(), source.instrument()) {
+            (Rank::Observe, None) => self.members.iter().flatten().map(|member| member.id.as_str()).collect(),
+            (Rank::Observe, Some(id)) => self.members_of(id),
+            _ => return vec![(name.to_owned(), action(""))],
+        };
+        match ids.as_slice() {
+            [only] if source.instrument().is_some() => vec![(name.to_owned(), action(only))],
+            _ => ids.into_iter().map(|id| (format!("{name}/{id}"), action(id))).collect(),
         }
     }
 

@@ -8,8 +8,8 @@ mod sources;
 use self::access::{CAPABILITIES, LIMITS, NETWORK};
 use self::questions::{ARBITRATION, BELIEF, DERIVED_ITEM, FALSIFICATION, REQUIREMENT_ITEM};
 use self::reports::{ANALYSIS, REPORTING};
-use self::sources::{NOTICE_ITEM, SUBSTRATE};
-use crate::shape::{Field, Need, Object, Others, Shape, TextRule, Words};
+use self::sources::{NOTICE_ITEM, SOURCE, SUBSTRATE};
+use crate::shape::{Field, Object, Others, Shape, TextRule, Words};
 use crate::spec::{MAX_HISTORY, MAX_INSTRUMENTS, MAX_STEPS, MAX_WORKERS};
 
 /// `apiVersion` of the Kubernetes spelling.
@@ -36,15 +36,11 @@ const MAX_NOTICES: usize = 8;
 const MAX_STATES: usize = 32;
 
 const fn required(name: &'static str, shape: Shape, about: &'static str) -> Field {
-    Field { name, shape, need: Need::Required, about }
+    Field { name, shape, is_required: true, about }
 }
 
 const fn optional(name: &'static str, shape: Shape, about: &'static str) -> Field {
-    Field { name, shape, need: Need::Optional, about }
-}
-
-const fn required_when_wrapped(name: &'static str, shape: Shape, about: &'static str) -> Field {
-    Field { name, shape, need: Need::RequiredWhenWrapped, about }
+    Field { name, shape, is_required: false, about }
 }
 
 const fn object(name: &'static str, about: &'static str, fields: &'static [Field]) -> Object {
@@ -105,22 +101,30 @@ pub(crate) static BODY: Object = object(
     "manifest",
     "What an inquiry asks for.",
     &[
-        required_when_wrapped(
-            "version",
-            Shape::Text(TextRule::Version),
-            "Version of the schema, `1.0` or `1.0.0`.",
+        optional("version", Shape::Text(TextRule::Version), "Version of the schema, `1.0` or `1.0.0`."),
+        optional(
+            "id",
+            NAME,
+            "Identifier, unique among a tenant's manifests; by default made from the digest of the text.",
         ),
-        required_when_wrapped("id", NAME, "Identifier, unique among a tenant's manifests."),
-        required_when_wrapped("name", NAME, "Name for people."),
+        optional("name", NAME, "Name for people; by default the id, or else the ids of the instruments."),
         optional("tenant", NAME, "The tenant that asks; the key's own where none is named."),
         optional(
             "kind",
             NAME,
             "The type of inquiry, which a tenant's policy allows or not, as `COMPLIANCE`.",
         ),
-        required_when_wrapped("metadata", Shape::Object(&METADATA), "Author, time, description, tags."),
-        required_when_wrapped("protocol", Shape::Object(&PROTOCOL), "What to do, in which order."),
-        optional("substrate", Shape::Object(&SUBSTRATE), "Where the data come from."),
+        optional("metadata", Shape::Object(&METADATA), "Author, time, description, tags."),
+        optional(
+            "protocol",
+            Shape::Object(&PROTOCOL),
+            "What to do, in which order; by default each instrument is observed once.",
+        ),
+        optional(
+            "substrate",
+            Shape::Object(&SUBSTRATE),
+            "Where the data come from, unless an instrument has its own `source`.",
+        ),
         required(
             "instruments",
             Shape::List { item: &INSTRUMENT_ITEM, min: 1, max: MAX_INSTRUMENTS },
@@ -153,7 +157,7 @@ static METADATA: Object = object(
     "metadata",
     "Who made the manifest and what for.",
     &[
-        required_when_wrapped("author", NAME, "Author."),
+        optional("author", NAME, "Author."),
         optional("created", Shape::Text(TextRule::Time), "Time of creation, RFC 3339."),
         optional("description", ANY, "What the inquiry is for."),
         optional("tags", list_of(&NAME_ITEM, MAX_TAGS), "Tags for search."),
@@ -216,7 +220,12 @@ static INSTRUMENT: Object = object(
             Shape::Text(TextRule::Plugin),
             "An installed plugin: `name`, `name@version` or `name@sha256:…`.",
         ),
-        required_when_wrapped("id", NAME, "Unique in the manifest."),
+        optional(
+            "id",
+            NAME,
+            "Unique in the manifest; by default the name of its file, or else of its plugin.",
+        ),
+        optional("source", SOURCE, "Where its data come from, in place of `substrate.source`."),
         optional("provider", Shape::Text(TextRule::Provider), "Where the plugin comes from; `internal`."),
         optional(
             "parameters",

@@ -105,7 +105,7 @@ static REQUIREMENT: Object = Object {
     name: "requirement",
     about: "What must hold of a quantity over a period.",
     fields: &[
-        required("id", NAME, "Unique in the manifest."),
+        optional("id", NAME, "Unique in the manifest; by default the name of the quantity."),
         QUANTITY,
         UNIT,
         optional("min", ANY_NUMBER, "Smallest value that conforms."),
@@ -123,9 +123,14 @@ static REQUIREMENT: Object = Object {
         optional("from", Shape::Text(TextRule::Date), "Beginning of the period; the first reading."),
         optional("until", Shape::Text(TextRule::Date), "End of the period; the last reading, or now."),
         optional(
+            "period",
+            Shape::Words(&PERIODS),
+            "The period where `from` or `until` is missing. `whole`: from the first reading of any instrument to the last. `recorded`: each instrument is judged over its own record.",
+        ),
+        optional(
             "max_gap",
             Shape::Duration { min: 1 },
-            "Longest time between two readings that counts as seen; three sampling intervals, at most 1 h.",
+            "Longest time between two readings that counts as seen; three sampling intervals.",
         ),
         optional("allow", list_of(&ALLOWANCE_ITEM, MAX_REQUIREMENTS), "Excursions that are permitted."),
         optional("decision", Shape::Object(&DECISION), "How measurement uncertainty enters the decision."),
@@ -134,6 +139,7 @@ static REQUIREMENT: Object = Object {
     one_of: &["min", "max"],
 };
 static SUBJECTS: Words = closed("subject of a requirement", &["each_instrument", "consensus"]);
+static PERIODS: Words = closed("period", &["whole", "recorded"]);
 static ALLOWANCE_ITEM: Shape = Shape::Object(&ALLOWANCE);
 static ALLOWANCE: Object = Object {
     name: "allowance",

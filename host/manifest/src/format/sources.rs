@@ -2,6 +2,7 @@
 
 use super::{NAME, closed, list_of, object, optional, required};
 use crate::shape::{Object, Shape, Tagged, TextRule, Words};
+use crate::spec::MAX_FILES;
 
 pub(super) static NOTICE_ITEM: Shape = Shape::Object(&NOTICE);
 static NOTICE: Object = object(
@@ -16,11 +17,14 @@ static NOTICE: Object = object(
 static VERDICT_ITEM: Shape = Shape::Words(&VERDICTS);
 static VERDICTS: Words = closed("verdict", &["VERIFIED", "FALSIFIED", "INCONCLUSIVE", "MEASURED"]);
 
-pub(super) static SUBSTRATE: Object = object(
-    "substrate",
-    "Where the data come from.",
-    &[required("source", Shape::Tagged(&SOURCES), "The source.")],
-);
+pub(super) static SUBSTRATE: Object =
+    object("substrate", "Where the data come from.", &[required("source", SOURCE, "The source.")]);
+/// A source. A path or a list of paths is short for a source of the type `file`.
+pub(super) const SOURCE: Shape = Shape::Shorthand { short: &PATHS_ITEM, long: &SOURCE_OBJECT };
+const PATHS: Shape = Shape::OneOrMany { item: &PATH, max: MAX_FILES };
+static PATHS_ITEM: Shape = PATHS;
+static PATH: Shape = Shape::Text(TextRule::Location);
+static SOURCE_OBJECT: Shape = Shape::Tagged(&SOURCES);
 static SOURCES: Tagged = Tagged {
     what: "source type",
     tag: "type",
@@ -51,8 +55,8 @@ static FILE_SOURCE: Object = object(
         required("type", Shape::Words(&FILE), "The type of source."),
         required(
             "path",
-            Shape::Text(TextRule::Location),
-            "Path, absolute or relative to the manifest's folder.",
+            PATHS,
+            "Path, absolute or relative to the manifest's folder. A list of files is one record. A pattern such as `logger-*.csv` makes one instrument for each file.",
         ),
         optional("parameters", Shape::Parameters, "Format, delimiter, header, types."),
     ],

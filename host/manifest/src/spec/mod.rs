@@ -23,6 +23,9 @@ pub const MAX_STEPS: usize = 20_000;
 /// Instruments of a manifest.
 pub const MAX_INSTRUMENTS: usize = 1000;
 
+/// Files of one source, and files that are sent with one submission.
+pub const MAX_FILES: usize = 1000;
+
 /// Parameters of an instrument, a step, a source: a JSON object whose schema belongs to its consumer.
 pub type Parameters = Map<String, Value>;
 
@@ -43,7 +46,7 @@ pub struct Manifest {
     pub metadata: Metadata,
     /// What to do, in which order.
     pub protocol: Protocol,
-    /// Where the data come from; `None` if the instruments have their own.
+    /// The source of every instrument that has none of its own.
     pub substrate: Option<Substrate>,
     /// The instruments; at least one, ids unique.
     pub instruments: Vec<Instrument>,
@@ -73,10 +76,22 @@ pub struct Manifest {
     pub capabilities: Capabilities,
 }
 
+impl Manifest {
+    /// The source that an instrument reads: its own, or else the substrate.
+    pub fn source_of<'a>(&'a self, instrument: &'a Instrument) -> Option<&'a Substrate> {
+        instrument.source.as_ref().or(self.substrate.as_ref())
+    }
+
+    /// Every source as written: the substrate, then those of the instruments.
+    pub fn sources(&self) -> impl Iterator<Item = &Substrate> {
+        self.substrate.iter().chain(self.instruments.iter().filter_map(|one| one.source.as_ref()))
+    }
+}
+
 /// Who made the manifest and what for.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Metadata {
-    /// Author; required in the wrapped spelling, empty where the Kubernetes spelling names none.
+    /// Author; empty if the manifest names none.
     pub author: String,
     /// RFC 3339 time of creation, as written.
     pub created: Option<String>,
@@ -149,6 +164,9 @@ pub struct Instrument {
     pub id: String,
     /// Where the plugin comes from; `internal` is the host's own catalogue.
     pub provider: String,
+    /// Its own source, which replaces [`Manifest::substrate`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<Substrate>,
     /// Parameters of the session.
     pub parameters: Parameters,
     /// Interval in nanoseconds at which a continuous inquiry observes it.

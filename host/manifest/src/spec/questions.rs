@@ -132,6 +132,9 @@ pub struct Requirement {
     pub from: Option<i64>,
     /// End of the period. `None` is the last reading; in a continuous inquiry, the present.
     pub until: Option<i64>,
+    /// Where the period begins and ends if `from` or `until` is missing.
+    #[serde(default, skip_serializing_if = "Extent::is_whole")]
+    pub period: Extent,
     /// Longest time between two readings that leaves no gap in the record, in nanoseconds. `None` derives it from the
     /// sampling interval.
     pub max_gap: Option<u64>,
@@ -139,6 +142,24 @@ pub struct Requirement {
     pub allow: Vec<Allowance>,
     /// How measurement uncertainty enters the decision.
     pub decision: DecisionRule,
+}
+
+/// The period of a requirement that states no `from` or `until`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Extent {
+    /// From the first reading of any instrument to the last. Every instrument must cover all of it.
+    #[default]
+    Whole,
+    /// Each instrument's own record. For a consensus, the time that all records have in common.
+    Recorded,
+}
+
+impl Extent {
+    /// Whether this is the default.
+    pub fn is_whole(&self) -> bool {
+        *self == Self::Whole
+    }
 }
 
 /// What a requirement applies to.

@@ -59,9 +59,115 @@ pub enum Substrate {
         /// Format, delimiter, header, types.
         parameters: Parameters,
     },
+    /// Several files that are read one after another as one record.
+    Files {
+        /// The files, in the manifest's order.
+        files: Vec<NamedFile>,
+        /// Format, delimiter, header, types. They apply to each file.
+        parameters: Parameters,
+    },
+}
+
+/// One file of a source.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedFile {
+    /// Path as written in the manifest.
+    pub path: String,
+    /// Its content, if it came with the submission. Otherwise it is a file of the host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sent: Option<SentContent>,
+}
+
+/// The content of a file that came with a submission.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SentContent {
+    /// SHA-256 of the content, lower-case hex.
+    pub sha256: String,
+    /// The blob that holds the content.
+    pub blob: String,
+}
+
+impl NamedFile {
+    /// A file of the host.
+    pub fn of_host(path: String) -> Self {
+        Self { path, sent: None }
+    }
+
+    /// A source that reads only this file.
+    pub fn source(self, parameters: Parameters) -> Substrate {
+        match self.sent {
+            None => Substrate::File { path: self.path, parameters },
+            Some(SentContent { sha256, blob }) => {
+                Substrate::Brought { path: self.path, sha256, blob, parameters }
+            }
+        }
+    }
 }
 
 impl Substrate {
+    /// A source that reads these files as one record.
+    pub fn of_files(mut files: Vec<NamedFile>, parameters: Parameters) -> Self {
+        match files.len() {
+            1 => files.remove(0).source(parameters),
+            _ => Self::Files { files, parameters },
+        }
+    }
+
+    /// The files that it reads; empty if it is of another type.
+    pub fn files(&self) -> Vec<NamedFile> {
+        match self {
+            Self::File { path, .. } => vec![NamedFile::of_host(path.clone())],
+            Self::Brought { path, sha256, blob, .. } => {
+                let sent = SentContent { sha256: sha256.clone(), blob: blob.clone() };
+                vec![NamedFile { path: path.clone(), sent: Some(sent) }]
+            }
+            Self::Files { files, .. } => files.clone(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The blobs of its files that came with the submission.
+    pub fn blobs(&self) -> Vec<&String> {
+        match self {
+            Self::Brought { blob, .. } => vec![blob],
+            Self::Files { files, .. } => {
+                files.iter().filter_map(|file| Some(&file.sent.as_ref()?.blob)).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether it reads a file of the host, which may change between two rounds.
+    pub fn reads_host_files(&self) -> bool {
+        match self {
+            Self::Files { files, .. } => files.iter().any(|file| file.sent.is_none()),
+            other => matches!(other, Self::File { .. }),
+        }
+    }
+
+    /// Whether each round reads all rows again, and may find other ones.
+    pub fn is_read_again(&self) -> bool {
+        self.reads_host_files() || matches!(self, Self::Api { .. } | Self::Database { .. })
+    }
+
+    /// Whether each row comes only once.
+    pub fn is_read_once(&self) -> bool {
+        matches!(self, Self::Push { .. } | Self::Stream { .. })
+    }
+
+    /// Its parameters.
+    pub fn parameters(&self) -> &Parameters {
+        let (Self::Synthetic { parameters, .. }
+        | Self::File { parameters, .. }
+        | Self::Api { parameters, .. }
+        | Self::Database { parameters, .. }
+        | Self::Stream { parameters, .. }
+        | Self::Push { parameters }
+        | Self::Brought { parameters, .. }
+        | Self::Files { parameters, .. }) = self;
+        parameters
+    }
+
     /// `host:port` that the host itself has to reach for the data.
     pub fn authority(&self) -> Option<String> {
         match self {

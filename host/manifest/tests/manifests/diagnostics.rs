@@ -139,7 +139,7 @@ fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
         (Code::UnknownValue, "apiVersion: v2\nkind: InquiryManifest\nmetadata: { name: a }\nspec: { instruments: [{ type: rfid }] }".into(), "apiVersion", "v2", "apparatus.wadelabs.io/v1"),
         (Code::UnknownField, good_with("arbitraton: {}"), "arbitraton", "arbitraton", "did you mean `arbitration`?"),
         (Code::UnknownField, good_with("falsification: { axioms: [{ quantity: temperature, min: 1, of: mean }] }"), "falsification.axioms[0].of", "of", "known are"),
-        (Code::MissingField, good_but("id: a\n", ""), "id", "version: \"1.0.0\"", "`id` is missing"),
+        (Code::MissingField, good_with("requirements: [{ max: 8 }]"), "requirements[0].quantity", "{ max: 8 }", "`quantity` is missing"),
         (Code::MissingField, good_with("falsification: { axioms: [{ quantity: temperature }] }"), "falsification.axioms[0]", "{ quantity: temperature }", "needs one of min, max"),
         (Code::WrongType, good_but("\"1.0.0\"", "1.0"), "version", "1.0", "put it in quotes"),
         (Code::WrongType, good_with("analysis:"), "analysis", "analysis", "found nothing"),

@@ -61,9 +61,9 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
     let cases: Vec<(&str, Value, bool)> = vec![
         ("/version", json!("2.0"), false),
         ("/version", json!(1.0), false),
-        ("/version", Value::Null, false),
+        ("/version", Value::Null, true),
         ("/id", json!(""), false),
-        ("/metadata/author", Value::Null, false),
+        ("/metadata/author", Value::Null, true),
         ("/metadata/editor", json!("x"), false),
         ("/protocol/type", json!("serial"), false),
         ("/protocol/phases", json!([]), false),
@@ -74,8 +74,13 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
         ("/substrate/source/type", json!("kafka"), false),
         ("/substrate/source", json!({ "type": "synthetic", "generator": "echo" }), true),
         ("/substrate/source", json!({ "type": "synthetic", "path": "x" }), false),
+        ("/substrate/source", json!("a.csv"), true),
+        ("/instruments/0/source", json!(["a.csv", "b.csv"]), true),
+        ("/instruments/0/source", json!({ "type": "file", "path": ["a.csv"] }), true),
+        ("/instruments/0/source", json!({ "path": "a.csv" }), false),
+        ("/instruments/0/source", json!([]), false),
         ("/instruments", json!([]), false),
-        ("/instruments/0/id", Value::Null, false),
+        ("/instruments/0/id", Value::Null, true),
         ("/instruments/0/provider", json!("docker"), false),
         ("/instruments/0/probeInterval", json!(30), true),
         ("/instruments/0/probeInterval", json!("30"), false),
@@ -199,12 +204,11 @@ fn every_field_of_the_schema_is_known_to_the_parser_and_the_other_way_round() {
         "s3-destination",
         "observe",
     ];
-    let in_resource = definitions.keys().filter(|name| name.ends_with("-in-resource")).count();
-    assert_eq!(definitions.len(), seen + elsewhere.len() + in_resource);
+    assert_eq!(definitions.len(), seen + elsewhere.len());
 }
 
 #[test]
-fn what_each_spelling_requires_differs() {
+fn every_spelling_requires_only_instruments() {
     let validator = validator();
     let minimal = json!({
         "apiVersion": "apparatus.wadelabs.io/v1", "kind": "InquiryManifest",
@@ -212,7 +216,8 @@ fn what_each_spelling_requires_differs() {
     });
     assert!(validator.is_valid(&minimal));
     assert!(validate("r", &minimal.to_string(), &Installed::new()).plan.is_some());
-    assert!(!validator.is_valid(&json!({ "manifest": minimal["spec"] })));
-    assert!(!validator.is_valid(&minimal["spec"]));
+    assert!(validator.is_valid(&json!({ "manifest": minimal["spec"] })));
+    assert!(validator.is_valid(&minimal["spec"]));
+    assert!(!validator.is_valid(&json!({ "name": "no instruments" })));
     assert!(!validator.is_valid(&changed(minimal, "/kind", json!("Pod"))));
 }

@@ -11,4 +11,5 @@ mod common;
 mod diagnostics;
 mod json_schema;
 mod properties;
+mod sources;
 mod spellings;

@@ -15,7 +15,8 @@ pub(super) fn requirements(page: &mut Page, finding: &Finding) {
     page.section("Requirements", "least and greatest value ± expanded uncertainty (95 %)");
     for asked in finding.requirements.iter().take(MAX_LINES) {
         let limits = printable(&answer::limits(asked)).into_owned();
-        let question = format!("{}: {} {limits}", name(&asked.id), name(&asked.quantity));
+        let id = if asked.id == asked.quantity { String::new() } else { format!("{}: ", name(&asked.id)) };
+        let question = format!("{id}{} {limits}", name(&asked.quantity));
         page.line(INDENT, 2 * INDENT, &[plain(question)]);
         // The worst first, since the others may not be listed.
         let mut subjects: Vec<&SubjectFinding> = asked.subjects.iter().collect();

@@ -10,6 +10,7 @@ use inquisitor_findings::finding::Verdict;
 
 use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, Page, plain};
 use crate::Summary;
+use crate::files::{self, Account};
 use crate::text::{self, count, printable};
 use unicode_width::UnicodeWidthStr;
 
@@ -24,8 +25,27 @@ const MAX_ANSWERS: usize = 3;
 /// longer stays whole). Colours are ANSI sequences, and only used if `color` is set; nothing is said by colour alone.
 /// No text of a manifest or a plugin can bring in a control character.
 pub fn console_summary(input: &Summary<'_>, width: usize, color: bool) -> String {
+    console_summary_in(Order::VerdictFirst, input, width, color)
+}
+
+/// Where a summary says how the files were read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Order {
+    /// After the figures. The user chose how to read the files, in a manifest.
+    VerdictFirst,
+    /// Before the verdict. The user has yet to see how the files were understood.
+    FilesFirst,
+}
+
+/// Like [`console_summary`], in the given order.
+pub fn console_summary_in(order: Order, input: &Summary<'_>, width: usize, color: bool) -> String {
     let mut page = Page { text: String::new(), width: width.clamp(MIN_WIDTH, MAX_WIDTH), color };
     let finding = input.finding;
+    let accounts = files::accounts(input.steps);
+    if order == Order::FilesFirst && !accounts.is_empty() {
+        files_read(&mut page, &accounts);
+        page.text.push('\n');
+    }
     head(&mut page, input);
     answers::requirements(&mut page, finding);
     answers::belief(&mut page, input);
@@ -36,8 +56,22 @@ pub fn console_summary(input: &Summary<'_>, width: usize, color: bool) -> String
     troubles::exclusions(&mut page, finding);
     troubles::failures(&mut page, input.steps);
     troubles::missing_rounds(&mut page, input.steps);
+    if order == Order::VerdictFirst && !accounts.is_empty() {
+        page.text.push('\n');
+        files_read(&mut page, &accounts);
+    }
     foot(&mut page, input);
     page.text
+}
+
+fn files_read(page: &mut Page, accounts: &[Account<'_>]) {
+    for account in accounts {
+        let path = (BOLD, format!("Read {}:", printable(account.path)));
+        page.line(0, INDENT, &[path, plain(format!(" {}", printable(&account.summary)))]);
+        for note in &account.notes {
+            page.line(INDENT, 2 * INDENT, &[(DOUBTFUL, format!("! {}", printable(note)))]);
+        }
+    }
 }
 
 fn head(page: &mut Page, input: &Summary<'_>) {

@@ -1,14 +1,17 @@
 //! The evidence for the answer: rules and the readings that they excluded, steps, the data source, and how to check it
 //! all.
 
+use std::collections::BTreeSet;
+
 use inquisitor_findings::answer::difference_unit;
 use inquisitor_findings::finding::Exclusion;
 use inquisitor_findings::{axioms, format};
-use inquisitor_manifest::spec::{Axiom, Substrate};
+use inquisitor_manifest::spec::{Axiom, NamedFile, Substrate};
 
 use super::{heading, section, table};
 use crate::ReportInput;
 use crate::document::Block;
+use crate::files;
 use crate::text::count;
 
 /// How many readings were excluded, by which rule, and whether they speak against the answer.
@@ -145,21 +148,36 @@ pub(super) fn steps(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
     section(blocks, "Steps", &header, rows);
 }
 
-pub(super) fn source(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
-    let text = match &input.plan.substrate {
-        None => return,
-        Some(Substrate::Synthetic { generator, .. }) => format!("Rows of the generator {generator}."),
-        Some(Substrate::File { path, .. }) => format!("The file {path}."),
-        Some(Substrate::Api { url, .. }) => format!("Rows that {url} answered."),
-        Some(Substrate::Database { url, .. }) => format!("Rows of a query that {url} answered."),
-        Some(Substrate::Stream { url, .. }) => format!("Messages that {url} passed on."),
-        Some(Substrate::Push { .. }) => "Rows that were pushed while it ran.".to_owned(),
-        Some(Substrate::Brought { path, sha256, .. }) => {
-            format!("The file {path}, which came with the submission (SHA-256 {sha256}).")
+/// Where the data came from, and how each file was read.
+pub(super) fn sources(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
+    let accounts = files::accounts(input.steps);
+    let file = |file: &NamedFile| {
+        let mut sentence = format!("The file {}", file.path);
+        if let Some(sent) = &file.sent {
+            sentence += &format!(", which came with the submission (SHA-256 {})", sent.sha256);
         }
+        if let Some(account) = accounts.iter().find(|account| account.path == file.path) {
+            sentence += &format!(": {}", account.summary);
+            account.notes.iter().for_each(|note| sentence += &format!("; {}", note.trim_end_matches('.')));
+        }
+        sentence + "."
     };
-    blocks.push(heading("Data source"));
-    blocks.push(Block::Paragraph(text));
+    let sentences = input.plan.sources().flat_map(|source| match source {
+        Substrate::Synthetic { generator, .. } => vec![format!("Rows of the generator {generator}.")],
+        Substrate::Api { url, .. } => vec![format!("Rows that {url} answered.")],
+        Substrate::Database { url, .. } => vec![format!("Rows of a query that {url} answered.")],
+        Substrate::Stream { url, .. } => vec![format!("Messages that {url} passed on.")],
+        Substrate::Push { .. } => vec!["Rows that were pushed while it ran.".to_owned()],
+        Substrate::File { .. } | Substrate::Brought { .. } | Substrate::Files { .. } => {
+            source.files().iter().map(file).collect()
+        }
+    });
+    let mut seen = BTreeSet::new();
+    let sentences: Vec<String> = sentences.filter(|sentence| seen.insert(sentence.clone())).collect();
+    if !sentences.is_empty() {
+        blocks.push(heading(if sentences.len() == 1 { "Data source" } else { "Data sources" }));
+        blocks.extend(sentences.into_iter().map(Block::Paragraph));
+    }
 }
 
 pub(super) fn provenance(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {

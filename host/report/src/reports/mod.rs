@@ -54,7 +54,7 @@ pub(crate) fn detailed_report(
     instruments::calibrations(&mut blocks, input, numbers.observed());
     instruments::plugins(&mut blocks, input);
     evidence::steps(&mut blocks, input);
-    evidence::source(&mut blocks, input);
+    evidence::sources(&mut blocks, input);
     evidence::provenance(&mut blocks, input);
     Ok(Document { title: title.to_owned(), blocks })
 }
@@ -73,6 +73,7 @@ pub(crate) fn compliance_report(
     figures::courses(&mut blocks, finding, numbers)?;
     answers::belief(&mut blocks, input);
     evidence::excluded(&mut blocks, input);
+    evidence::sources(&mut blocks, input);
     instruments::calibrations(&mut blocks, input, numbers.observed());
     figures::estimates(&mut blocks, finding);
     figures::derived(&mut blocks, finding);

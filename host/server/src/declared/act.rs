@@ -1,6 +1,7 @@
 //! Submits and ends inquiries of declared files. No key is involved, but the tenant's policy applies.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use inquisitor_engine::Submission;
 use inquisitor_engine::gating::{Origin, Role};
@@ -57,7 +58,7 @@ impl Deputy {
     /// Submit a file. `after` is the ended inquiry of the same text that this one follows.
     pub(super) async fn submit(
         &self,
-        app: &App,
+        app: &Arc<App>,
         directory: &Path,
         file: &str,
         wanted: &Wanted,
@@ -113,15 +114,15 @@ fn is_of_quota(problem: &Problem) -> bool {
 }
 
 /// The text and its plan. `None` if the text is no longer the one that was planned for, or cannot be run.
-async fn read_again(app: &App, directory: &Path, file: &str, wanted: &Wanted) -> Option<(String, Plan)> {
+async fn read_again(app: &Arc<App>, directory: &Path, file: &str, wanted: &Wanted) -> Option<(String, Plan)> {
     let (directory, file, digest) = (directory.to_owned(), file.to_owned(), wanted.digest.clone());
-    let (registry, catalogue) = (app.conductor.registry(), app.catalogue.clone());
+    let (registry, app) = (app.conductor.registry(), app.clone());
     let read = tokio::task::spawn_blocking(move || {
         let Content::Bytes(bytes) = files::read(&directory, &file) else { return None };
         if inquisitor_manifest::digest(&bytes) != digest {
             return None;
         }
-        let (_, plan) = check(&file, &bytes, &registry, &catalogue);
+        let (_, plan) = check(&file, &bytes, &registry, &app);
         Some((String::from_utf8(bytes).ok()?, plan?))
     });
     read.await.ok().flatten()

@@ -1,12 +1,12 @@
 //! Checks a declared file: what it wants, or what is wrong with it.
 
 use inquisitor_conductor::Registry;
-use inquisitor_engine::catalogue::Catalogue;
 use inquisitor_engine::gating::DEFAULT_TENANT;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Style, compile, parse_bytes, render};
 
 use super::plan::Wanted;
+use crate::app::App;
 
 /// Diagnostics that are kept of a file; the rest are counted.
 const KEPT_DIAGNOSTICS: usize = 20;
@@ -51,19 +51,16 @@ impl Checked {
 }
 
 /// Parse and compile a file with the plugins of the tenant that it names. The plan is `None` if the file cannot be run.
-pub(super) fn check(
-    name: &str,
-    bytes: &[u8],
-    registry: &Registry,
-    catalogue: &Catalogue,
-) -> (Checked, Option<Plan>) {
+pub(super) fn check(name: &str, bytes: &[u8], registry: &Registry, app: &App) -> (Checked, Option<Plan>) {
     let parsed = parse_bytes(name, bytes);
     let tenant = parsed
         .manifest
         .as_ref()
         .map(|manifest| manifest.tenant.clone().unwrap_or_else(|| DEFAULT_TENANT.to_owned()));
     let unknown = tenant.as_deref().filter(|tenant| registry.tenant(tenant).is_none());
-    let view = catalogue.visible_to(tenant.as_deref().unwrap_or(DEFAULT_TENANT));
+    let viewer = tenant.as_deref().unwrap_or(DEFAULT_TENANT);
+    let parsed = parsed.with_files(|folder| app.readable_files(viewer, folder));
+    let view = app.catalogue.visible_to(viewer);
     let (plan, found) = compile(&parsed, &view);
     let diagnostics = parsed.diagnostics.clone().merged(found);
     let wanted = match (&plan, unknown) {

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use inquisitor_conductor::Registry;
-use inquisitor_engine::catalogue::Catalogue;
 
 use super::check::{Checked, check};
 use super::files::{self, Content};
+use crate::app::App;
 
 pub(super) struct Found {
     pub(super) names: files::Names,
@@ -25,7 +25,7 @@ pub(super) fn read(
     directory: &Path,
     known: &BTreeMap<String, Checked>,
     registry: &Registry,
-    catalogue: &Catalogue,
+    app: &App,
 ) -> Result<Found, String> {
     let names = files::names(directory)?;
     let mut found = Found { names, checks: BTreeMap::new(), validations: Vec::new() };
@@ -45,7 +45,7 @@ pub(super) fn read(
                         before.clone()
                     }
                     _ => {
-                        let (checked, _) = check(name, &bytes, registry, catalogue);
+                        let (checked, _) = check(name, &bytes, registry, app);
                         if before.is_none() {
                             found.validations.push(checked.wanted.is_ok());
                         }

@@ -153,7 +153,7 @@ impl Reconciler {
         let read = tokio::task::spawn_blocking(move || {
             // Watch first, so that a change during the read causes another read.
             watch.follow(&directory);
-            let found = look::read(&directory, &before, &registry, &app.catalogue);
+            let found = look::read(&directory, &before, &registry, &app);
             (watch, found)
         });
         let read = read.await;

@@ -287,30 +287,23 @@ fn secrets_of_plugins(plan: &Plan) -> Vec<(&PlannedInstrument, String)> {
     let names = |(instrument, parameters)| {
         secret::names_in(parameters).into_iter().map(move |name| (instrument, name))
     };
-    // Every instrument may read the substrate, and its parameters may be in the rows.
-    let of_substrate = match &plan.substrate {
-        None => BTreeSet::new(),
-        Some(
-            Substrate::Synthetic { parameters, .. }
-            | Substrate::File { parameters, .. }
-            | Substrate::Brought { parameters, .. }
-            | Substrate::Push { parameters },
-        ) => secret::names_in(parameters),
+    // An instrument may read its source, and the source's parameters may be in the rows.
+    let of_source = |source: &Substrate| match source {
         // A query, a topic or a pointer can be written so that the rows or an error have the secrets.
-        Some(
-            Substrate::Api { parameters, .. }
-            | Substrate::Database { parameters, .. }
-            | Substrate::Stream { parameters, .. },
-        ) => {
+        Substrate::Api { parameters, .. }
+        | Substrate::Database { parameters, .. }
+        | Substrate::Stream { parameters, .. } => {
             let mut parameters = parameters.clone();
             parameters.retain(|name, _| !HOST_ONLY.contains(&name.as_str()));
             secret::names_in(&parameters)
         }
+        other => secret::names_in(other.parameters()),
     };
-    let given = plan
-        .instruments
-        .values()
-        .flat_map(|instrument| of_substrate.iter().map(move |name| (instrument, name.clone())));
+    let of_substrate = plan.substrate.as_ref().map(of_source).unwrap_or_default();
+    let given = plan.instruments.values().flat_map(|instrument| {
+        let names = instrument.source.as_ref().map_or_else(|| of_substrate.clone(), of_source);
+        names.into_iter().map(move |name| (instrument, name))
+    });
     of_sessions.chain(of_steps).flat_map(names).chain(given).collect()
 }
 
@@ -330,17 +323,21 @@ fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
     for trust in asked.trust.iter().chain(&asked.tls) {
         add(names_in_text(trust.identity.as_deref().unwrap_or_default()), Some(trust.to.clone()));
     }
-    let of_source = match &plan.substrate {
-        Some(Substrate::File { path, .. }) => names_in_text(path),
-        Some(Substrate::Api { url, parameters }) => &names_in_text(url) | &secret::names_in(parameters),
-        Some(Substrate::Database { parameters, .. } | Substrate::Stream { parameters, .. }) => HOST_ONLY
-            .iter()
-            .filter_map(|name| parameters.get(*name)?.as_str())
-            .flat_map(names_in_text)
-            .collect(),
-        _ => BTreeSet::new(),
-    };
-    add(of_source, plan.substrate.as_ref().and_then(Substrate::authority));
+    for source in plan.sources() {
+        let names = match source {
+            Substrate::Api { url, parameters } => &names_in_text(url) | &secret::names_in(parameters),
+            Substrate::Database { parameters, .. } | Substrate::Stream { parameters, .. } => HOST_ONLY
+                .iter()
+                .filter_map(|name| parameters.get(*name)?.as_str())
+                .flat_map(names_in_text)
+                .collect(),
+            other => {
+                let of_host = other.files().into_iter().filter(|file| file.sent.is_none());
+                of_host.flat_map(|file| names_in_text(&file.path)).collect()
+            }
+        };
+        add(names, source.authority());
+    }
     for notice in &plan.notify {
         add(names_in_text(&notice.url), notice.authority());
         add(names_in_text(notice.secret.as_deref().unwrap_or_default()), notice.authority());

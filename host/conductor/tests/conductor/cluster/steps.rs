@@ -93,6 +93,7 @@ fn observing(steps: usize, component: &str) -> Plan {
     let mut plan = plan("n", steps);
     plan.execution.max_workers = 8;
     let instrument = PlannedInstrument {
+        source: None,
         plugin: "thermometer".into(),
         version: "1.0.0".into(),
         digest: component.into(),

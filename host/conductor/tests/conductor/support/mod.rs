@@ -92,6 +92,7 @@ pub fn continuous(history: u32, component: &str) -> Plan {
     let mut plan = plan("watch", 2);
     plan.execution.history = history;
     let instrument = PlannedInstrument {
+        source: None,
         plugin: "thermometer".into(),
         version: "1.0.0".into(),
         digest: component.into(),
@@ -270,6 +271,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         ended: 3_000_000_000,
         memory: None,
         data_written: None,
+        files: Vec::new(),
     }
 }
 

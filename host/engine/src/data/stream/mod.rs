@@ -36,7 +36,7 @@ type Message = (String, Bytes);
 
 /// Whether the host listens for a step between its rounds. With `rows`, a manifest asks for samples.
 pub(crate) fn keeps_listening(plan: &Plan, step: &PlannedStep) -> bool {
-    matches!(&plan.substrate, Some(Substrate::Stream { parameters, .. }) if !parameters.contains_key("rows"))
+    matches!(plan.source_of_step(step), Some(Substrate::Stream { parameters, .. }) if !parameters.contains_key("rows"))
         && plan.probe_interval(step).is_some()
 }
 

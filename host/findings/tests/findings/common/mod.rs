@@ -20,6 +20,7 @@ pub const START: i64 = 1_767_225_600 * SECOND;
 /// A plan that observes each instrument once, in this order, in a step named `observe-ID`.
 pub fn plan(instruments: &[&str]) -> Plan {
     let planned = PlannedInstrument {
+        source: None,
         plugin: "thermal".to_owned(),
         version: "1.0.0".to_owned(),
         digest: "0".repeat(64),
@@ -146,6 +147,7 @@ pub fn storage(of: Subject) -> Requirement {
         instruments: Vec::new(),
         from: None,
         until: None,
+        period: Default::default(),
         max_gap: None,
         allow: vec![Allowance {
             up_to: Some(15.0),

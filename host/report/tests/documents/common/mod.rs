@@ -55,6 +55,7 @@ impl Case {
                 outcome: if readings.is_some() { "completed" } else { "memory-limit" }.into(),
                 message: readings.is_none().then(|| MESSAGE.into()),
                 readings: readings.unwrap_or(0),
+                files: Vec::new(),
             }
         });
         let steps = steps.collect();
@@ -83,6 +84,7 @@ impl Case {
 /// A plan that observes each instrument once.
 fn plan(name: &str, instruments: &[&str]) -> Plan {
     let planned = PlannedInstrument {
+        source: None,
         plugin: "thermal".into(),
         version: "1.2.0".into(),
         digest: "ab".repeat(32),
@@ -203,6 +205,7 @@ fn shipment_plan() -> Plan {
         instruments: Vec::new(),
         from: None,
         until: None,
+        period: Default::default(),
         max_gap: Some(120 * MINUTE.unsigned_abs()),
         allow: Vec::new(),
         decision: DecisionRule::GuardBand { risk: DEFAULT_RISK },

@@ -1,13 +1,15 @@
-//! A submission as a form (RFC 7578): the manifest, and the file that it names.
+//! A submission as a form (RFC 7578): the manifest, and the files that it names.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 
 use bytes::Bytes;
 use futures::stream;
 use http::{HeaderMap, header};
 use inquisitor_engine::data;
+use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Substrate;
+use inquisitor_manifest::spec::{MAX_FILES, SentContent, Substrate};
 use multer::Multipart;
 use sha2::{Digest as _, Sha256};
 use utoipa::ToSchema;
@@ -24,20 +26,20 @@ pub(super) const FORM: &str = "multipart/form-data";
 pub(super) struct SubmissionForm {
     /// The manifest, as YAML or JSON.
     manifest: String,
-    /// The file that the manifest names as its substrate. `filename` is its path as written in the manifest.
+    /// A file that a source of the manifest names or matches. `filename` is its path as the manifest has it. Repeat this
+    /// part for each file.
     #[schema(value_type = Option<String>, format = Binary)]
     file: Option<Vec<u8>>,
 }
 
 pub(super) struct Sent {
     pub(super) manifest: Bytes,
-    pub(super) file: Option<SentFile>,
+    pub(super) files: SentFiles,
 }
 
-pub(super) struct SentFile {
-    path: String,
-    content: Bytes,
-}
+/// The content of each file, by its path.
+#[derive(Clone, Default)]
+pub(super) struct SentFiles(BTreeMap<String, Bytes>);
 
 impl Sent {
     /// Split a form into its parts. A body that is no form is the manifest itself.
@@ -45,19 +47,28 @@ impl Sent {
         let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let Some(content_type) = content_type.filter(|given| given.to_ascii_lowercase().starts_with(FORM))
         else {
-            return Ok(Self { manifest: body, file: None });
+            return Ok(Self { manifest: body, files: SentFiles::default() });
         };
         let wrong = |error: multer::Error| Problem::bad_request(format!("the form cannot be read: {error}"));
         let boundary = multer::parse_boundary(content_type).map_err(wrong)?;
         let mut form = Multipart::new(stream::iter([Ok::<_, Infallible>(body)]), boundary);
-        let (mut manifest, mut file) = (None, None);
+        let (mut manifest, mut files) = (None, BTreeMap::new());
         while let Some(part) = form.next_field().await.map_err(wrong)? {
             let name = part.name().unwrap_or_default().to_owned();
             let path = part.file_name().map(str::to_owned);
             let content = part.bytes().await.map_err(wrong)?;
             match (name.as_str(), path) {
                 ("manifest", _) if manifest.is_none() => manifest = Some(content),
-                ("file", Some(path)) if file.is_none() => file = Some(SentFile { path, content }),
+                ("file", Some(_)) if files.len() == MAX_FILES => {
+                    return Err(Problem::bad_request(format!("the form has more than {MAX_FILES} files")));
+                }
+                ("file", Some(path)) if files.contains_key(&path) => {
+                    return Err(Problem::bad_request(format!(
+                        "the form has the file `{}` twice",
+                        shortened(&path)
+                    )));
+                }
+                ("file", Some(path)) => drop(files.insert(path, content)),
                 ("file", None) => {
                     return Err(Problem::bad_request(
                         "the part `file` has no `filename`: write the path there as the manifest has it",
@@ -65,43 +76,58 @@ impl Sent {
                 }
                 _ => {
                     return Err(Problem::bad_request(format!(
-                        "the form has one part `manifest` and at most one `file`, and not another `{}`",
+                        "the form has one part `manifest` and a part `file` for each file, and not another `{}`",
                         shortened(&name)
                     )));
                 }
             }
         }
         let manifest = manifest.ok_or_else(|| Problem::bad_request("the form has no part `manifest`"))?;
-        Ok(Self { manifest, file })
+        Ok(Self { manifest, files: SentFiles(files) })
     }
 }
 
-impl SentFile {
-    /// Make the plan read this file instead of one on the host. Returns the bytes to store before the plan is submitted, and
-    /// what to tell the client.
-    pub(super) fn bring(self, plan: &mut Plan, tenant: &str) -> Result<(Vec<u8>, BroughtFile)> {
-        let named = match &plan.substrate {
-            Some(Substrate::File { path, parameters }) if *path == self.path => parameters.clone(),
-            Some(Substrate::File { path, .. }) => {
-                return Err(Problem::bad_request(format!(
-                    "the manifest names the file `{}`, and `{}` came with it; `filename` is the path as written there",
-                    shortened(path),
-                    shortened(&self.path)
-                )));
+impl SentFiles {
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The names of those that lie in a folder of the manifest.
+    pub(super) fn names_in(&self, folder: &str) -> Vec<String> {
+        self.0.keys().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
+    }
+
+    /// Make the plan read these files instead of those on the host. Returns, for each file, the bytes to store before the
+    /// plan is submitted, and what to tell the client.
+    pub(super) fn bring(self, plan: &mut Plan, tenant: &str) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
+        let named: BTreeSet<String> =
+            plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
+        if let Some(other) = self.0.keys().find(|path| !named.contains(*path)) {
+            let other = shortened(other);
+            return Err(Problem::bad_request(match named.first() {
+                None => format!("`{other}` came with a manifest whose substrate is no file"),
+                Some(path) => format!(
+                    "the manifest names the file `{}`, and `{other}` came with it; `filename` is the path as written there",
+                    shortened(path)
+                ),
+            }));
+        }
+        let (mut sent, mut brought) = (BTreeMap::new(), Vec::new());
+        for (path, content) in self.0 {
+            let kept = data::of_tenant(tenant, &content);
+            let sha256 = hex::encode(Sha256::digest(&content));
+            let blob = inquisitor_manifest::digest(&kept);
+            sent.insert(path.clone(), SentContent { sha256: sha256.clone(), blob });
+            brought.push((kept, BroughtFile { path, sha256, size: content.len() }));
+        }
+        for source in plan.sources_mut() {
+            let mut files = source.files();
+            if !files.is_empty() {
+                files.iter_mut().for_each(|file| file.sent = sent.get(&file.path).cloned());
+                *source = Substrate::of_files(files, source.parameters().clone());
             }
-            _ => {
-                return Err(Problem::bad_request(format!(
-                    "`{}` came with a manifest whose substrate is no file",
-                    shortened(&self.path)
-                )));
-            }
-        };
-        let kept = data::of_tenant(tenant, &self.content);
-        let sha256 = hex::encode(Sha256::digest(&self.content));
-        let file = BroughtFile { path: self.path.clone(), sha256: sha256.clone(), size: self.content.len() };
-        let blob = inquisitor_manifest::digest(&kept);
-        plan.substrate = Some(Substrate::Brought { path: self.path, sha256, blob, parameters: named });
-        Ok((kept, file))
+        }
+        Ok(brought)
     }
 }
 
@@ -120,15 +146,13 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_form_is_a_manifest_and_a_file() {
+    async fn a_form_is_a_manifest_and_its_files() {
         let manifest = part("name=\"manifest\"", "id: a");
         let file = part("name=\"file\"; filename=\"data/a.csv\"", "x,y");
-        let sent = read(&format!("{file}{manifest}--b--\n")).await.unwrap();
-        let brought = sent.file.unwrap();
-        assert_eq!(
-            (&sent.manifest[..], &brought.content[..], brought.path.as_str()),
-            (&b"id: a"[..], &b"x,y"[..], "data/a.csv")
-        );
+        let other = part("name=\"file\"; filename=\"b.csv\"", "z");
+        let sent = read(&format!("{file}{manifest}{other}--b--\n")).await.unwrap();
+        assert_eq!((&sent.manifest[..], &sent.files.0["data/a.csv"][..]), (&b"id: a"[..], &b"x,y"[..]));
+        assert_eq!([sent.files.names_in("data/"), sent.files.names_in("")], [["a.csv"], ["b.csv"]]);
         for wrong in [
             String::new(),
             "--b--\n".to_owned(),
@@ -147,6 +171,6 @@ mod tests {
     #[tokio::test]
     async fn a_body_that_is_no_form_is_the_manifest() {
         let sent = Sent::read(&HeaderMap::new(), Bytes::from_static(b"id: a")).await.unwrap();
-        assert!(sent.manifest == "id: a" && sent.file.is_none());
+        assert!(sent.manifest == "id: a" && sent.files.is_empty());
     }
 }

@@ -12,14 +12,13 @@ use inquisitor_engine::gating::Origin;
 use inquisitor_engine::journal::Journal as _;
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{Code, Diagnostic, Diagnostics, Severity, Validated, compile, parse_bytes};
+use inquisitor_manifest::{Code, Diagnostic, Diagnostics, Severity, Validated, parse_bytes, validate_parsed};
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::form::{FORM, Sent, SubmissionForm};
+use super::form::{FORM, Sent, SentFiles, SubmissionForm};
 use super::types::{BroughtFile, SubmittedInquiry, ValidationReport};
 use super::view;
 use crate::api::extract::{self, NoQuery, Query, expect_type};
@@ -68,7 +67,7 @@ pub(super) struct SubmitQuery {
         ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters, drawn by the client for each inquiry that it means."),
     ),
     request_body(
-        description = "The manifest, in either spelling; as a form together with the file that it names. Without a content type it is read as YAML.",
+        description = "The manifest, in either spelling; as a form together with the files that it names. Without a content type it is read as YAML.",
         content(
             (String = "application/yaml"),
             (String = "application/x-yaml"),
@@ -107,7 +106,7 @@ pub(super) async fn submit(
     }
     let (base_dir, bytes) = (app.config.base_dir(), checked.bytes());
     let Some(plan) = checked.plan else { return Err(invalid(&checked.diagnostics)) };
-    let (kept, file) = checked.brought.unzip();
+    let (kept, files): (Vec<_>, Vec<_>) = checked.brought.into_iter().unzip();
     let warnings =
         checked.diagnostics.iter().filter(|one| one.severity == Severity::Warning).cloned().collect();
     // Before the quota is asked: the first request may have used it up.
@@ -118,11 +117,11 @@ pub(super) async fn submit(
             .permit(&app, Action::InquirySubmit, &plan.manifest_id, Some(&checked.tenant))
             .await
             .map(drop)?;
-        return replay(&app, &earlier, warnings, file).await;
+        return replay(&app, &earlier, warnings, files).await;
     }
     let (permit, bounds) = admit(&app, &principal, &checked.tenant, &plan, base_dir, bytes).await?;
     let mut inquiry = view::new_inquiry(&plan, &checked.tenant, &principal.key);
-    if let Some(kept) = kept {
+    for kept in kept {
         app.conductor.put_blob(kept).await?;
     }
     let submission = Submission {
@@ -136,26 +135,26 @@ pub(super) async fn submit(
     };
     let submitted = app.engine.submit(submission).await?;
     if submitted.earlier {
-        return replay(&app, &submitted.inquiry, warnings, file).await;
+        return replay(&app, &submitted.inquiry, warnings, files).await;
     }
     app.dispatcher.wake(&submitted.inquiry);
     let location = [(header::LOCATION, format!("/v1/inquiries/{}", submitted.inquiry))];
     (inquiry.id, inquiry.submitted) = (submitted.inquiry, rfc3339(submitted.at));
-    Ok((StatusCode::CREATED, location, Json(SubmittedInquiry { inquiry, warnings, file })).into_response())
+    Ok((
+        StatusCode::CREATED,
+        location,
+        Json(SubmittedInquiry { inquiry, warnings, file: files.first().cloned(), files }),
+    )
+        .into_response())
 }
 
 /// The answer to a submission that has made the inquiry `id` before.
-async fn replay(
-    app: &App,
-    id: &str,
-    warnings: Vec<Diagnostic>,
-    file: Option<BroughtFile>,
-) -> Result<Response> {
+async fn replay(app: &App, id: &str, warnings: Vec<Diagnostic>, files: Vec<BroughtFile>) -> Result<Response> {
     app.dispatcher.wake(id);
     // Another member may know more about the earlier inquiry, so catch up first.
     app.conductor.linearize().await?;
-    let earlier = from_plan(app, id, |plan| plan.substrate).await?.flatten();
-    if data_of(earlier.as_ref()) != file.as_ref().map(|file| file.sha256.as_str()) {
+    let earlier = from_plan(app, id, |plan| plan.sent_files()).await?.unwrap_or_default();
+    if !earlier.values().map(|sent| &sent.sha256).eq(files.iter().map(|file| &file.sha256)) {
         let detail = format!("the idempotency key made inquiry {id} of other data");
         return Err(Problem::new(Kind::IdempotencyKeyReused, detail));
     }
@@ -163,7 +162,12 @@ async fn replay(
     let inquiry = view::summary(app.conductor.summary(id).await?.ok_or_else(missing)?);
     let location = [(header::LOCATION, format!("/v1/inquiries/{id}"))];
     let replayed = [(HeaderName::from_static("idempotent-replayed"), "true")];
-    Ok((location, replayed, Json(SubmittedInquiry { inquiry, warnings, file })).into_response())
+    Ok((
+        location,
+        replayed,
+        Json(SubmittedInquiry { inquiry, warnings, file: files.first().cloned(), files }),
+    )
+        .into_response())
 }
 
 /// Validate a manifest.
@@ -174,7 +178,7 @@ async fn replay(
     path = "/v1/inquiries/validate",
     tag = "inquiries",
     request_body(
-        description = "The manifest, in either spelling; as a form together with the file that it names. Without a content type it is read as YAML.",
+        description = "The manifest, in either spelling; as a form together with the files that it names. Without a content type it is read as YAML.",
         content(
             (String = "application/yaml"),
             (String = "application/x-yaml"),
@@ -202,28 +206,20 @@ async fn validate(
     Ok(Json(report(&app, checked).await?))
 }
 
-/// SHA-256 of the file that came with a plan.
-fn data_of(substrate: Option<&Substrate>) -> Option<&str> {
-    match substrate {
-        Some(Substrate::Brought { sha256, .. }) => Some(sha256),
-        _ => None,
-    }
-}
-
 /// A manifest that was read and compiled.
 struct Checked {
     tenant: String,
     text: String,
     plan: Option<Plan>,
     diagnostics: Diagnostics,
-    /// For a file that came with the manifest: the bytes to store, and what to tell the client.
-    brought: Option<(Vec<u8>, BroughtFile)>,
+    /// For each file that came with the manifest: the bytes to store, and what to tell the client.
+    brought: Vec<(Vec<u8>, BroughtFile)>,
 }
 
 impl Checked {
     /// Bytes that count against the tenant's quota at once.
     fn bytes(&self) -> usize {
-        self.text.len() + self.brought.as_ref().map_or(0, |(kept, _)| kept.len())
+        self.text.len() + self.brought.iter().map(|(kept, _)| kept.len()).sum::<usize>()
     }
 }
 
@@ -245,9 +241,11 @@ async fn check(app: &Arc<App>, principal: &Principal, headers: &HeaderMap, body:
         .any(|plugin| plugin.tenant.as_deref().is_none_or(|owner| principal.sees_tenant(owner)));
     let takes_long =
         bytes.len() > LARGE_MANIFEST || bytes.windows(7).any(|word| word == b"matches") || sees_uploads;
-    let Sent { manifest, file } = Sent::read(headers, bytes).await?;
-    let (shared, own) = (app.clone(), principal.clone());
-    let compile = move || compile_for(&shared, &own, &manifest);
+    let Sent { manifest, files } = Sent::read(headers, bytes).await?;
+    // A pattern may have to be looked up on the disk.
+    let takes_long = takes_long || manifest.iter().any(|byte| b"*?".contains(byte));
+    let (shared, own, sent) = (app.clone(), principal.clone(), files.clone());
+    let compile = move || compile_for(&shared, &own, &manifest, &sent);
     let again = compile.clone();
     let (mut tenant, mut validated) =
         if takes_long { in_turn(app, principal, compile).await? } else { compile() }?;
@@ -266,16 +264,16 @@ async fn check(app: &Arc<App>, principal: &Principal, headers: &HeaderMap, body:
     let Validated { parsed, plan, diagnostics } =
         catalogue.check_scripts(&app.runtime, &tenant, validated).await;
     let text = parsed.text().to_owned();
-    let checked = match (file, plan) {
-        (Some(file), Some(mut plan)) => {
+    let checked = match plan {
+        Some(mut plan) if !files.is_empty() => {
             let bring = move || {
-                let brought = file.bring(&mut plan, &tenant)?;
+                let brought = files.bring(&mut plan, &tenant)?;
                 Ok::<_, Problem>((tenant, plan, brought))
             };
             let (tenant, plan, brought) = off_thread(bring).await??;
-            Checked { tenant, text, plan: Some(plan), diagnostics, brought: Some(brought) }
+            Checked { tenant, text, plan: Some(plan), diagnostics, brought }
         }
-        (_, plan) => Checked { tenant, text, plan, diagnostics, brought: None },
+        plan => Checked { tenant, text, plan, diagnostics, brought: Vec::new() },
     };
     app.metrics.validation(checked.plan.is_some());
     Ok(checked)
@@ -313,14 +311,23 @@ fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
     })
 }
 
-/// The manifest's tenant, and the manifest compiled with the plugins that this tenant sees.
-fn compile_for(app: &App, principal: &Principal, bytes: &[u8]) -> Result<(String, Validated)> {
+/// The manifest's tenant, and the manifest compiled with the plugins that this tenant sees. A pattern matches the files
+/// that were sent from its folder. If none were, it matches the files of the host that the tenant may read.
+fn compile_for(
+    app: &App,
+    principal: &Principal,
+    bytes: &[u8],
+    sent: &SentFiles,
+) -> Result<(String, Validated)> {
     let parsed = parse_bytes(FILE, bytes);
     let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
     let tenant = tenant_of(app, principal, named)?;
-    let (plan, found) = compile(&parsed, &app.plugins()?.visible_to(&tenant));
-    let diagnostics = parsed.diagnostics.clone().merged(found);
-    Ok((tenant, Validated { parsed, plan, diagnostics }))
+    let parsed = parsed.with_files(|folder| match sent.names_in(folder) {
+        none if none.is_empty() => app.readable_files(&tenant, folder),
+        names => names,
+    });
+    let validated = validate_parsed(parsed, &app.plugins()?.visible_to(&tenant));
+    Ok((tenant, validated))
 }
 
 async fn report(app: &App, checked: Checked) -> Result<ValidationReport> {

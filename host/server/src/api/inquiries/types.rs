@@ -67,7 +67,10 @@ pub struct SubmittedInquiry {
     pub inquiry: InquirySummary,
     /// Warnings about the manifest.
     pub warnings: Vec<Diagnostic>,
-    /// The file that came with the manifest, as it arrived.
+    /// Every file that came with the manifest, as it arrived, sorted by path.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<BroughtFile>,
+    /// The first of `files`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<BroughtFile>,
 }
@@ -217,6 +220,10 @@ pub struct StepDetails {
     pub executor: Option<String>,
     /// Readings that the current round brought.
     pub readings: usize,
+    /// How the step read each file of its source: columns, units, rows, period, time zone and skipped lines.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub files: Vec<inquisitor_findings::files::FileRead>,
     /// When the attempt that runs, or else the last one, began (RFC 3339).
     pub started: Option<String>,
     /// When it ended (RFC 3339); `null` while it runs.

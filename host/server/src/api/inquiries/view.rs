@@ -239,6 +239,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, full_disk: Option<&str>, now: i64) 
             history: state.map_or(0, |state| state.history.len()),
             executor: state.map(|state| state.executor.clone()),
             readings: outcome.readings,
+            files: outcome.files,
             started: runs_since.unwrap_or(last.map(|record| record.started)).map(rfc3339),
             ended: last.filter(|_| runs_since.is_none()).map(|record| rfc3339(record.ended)),
             usage: last.filter(|record| record.transcript.is_some()).map(usage),

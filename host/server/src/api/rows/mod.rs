@@ -131,7 +131,7 @@ async fn keep(
     precision: Precision,
     bytes: Bytes,
 ) -> Result<Pushed> {
-    let substrate = from_plan(app, &inquiry, |plan| plan.substrate).await?;
+    let substrate = from_plan(app, &inquiry, |plan| plan.pushed_source().cloned()).await?;
     let Some(Substrate::Push { parameters }) = substrate.flatten() else {
         return Err(Problem::conflict("the inquiry takes no rows: its substrate is not of the type `push`"));
     };

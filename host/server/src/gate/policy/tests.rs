@@ -12,6 +12,7 @@ use super::*;
 
 fn plan() -> Plan {
     let instrument = PlannedInstrument {
+        source: None,
         plugin: "thermal-probe".into(),
         version: "1.2.0".into(),
         digest: "ab".repeat(32),

@@ -1,0 +1,127 @@
+//! Options of `inquisitor check`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args, ValueHint};
+
+use super::PluginSources;
+use crate::quantity::Period;
+
+/// Check that the readings in logger exports stayed within limits.
+///
+/// Reads text files (CSV and the like), workbooks and JSON lines as loggers write them. Each file is an instrument, and so is
+/// each sensor of a file that has a column of sensor names. The command writes a manifest and runs it like `inquisitor run`.
+/// With --server or --context, it submits the manifest and the files to that host.
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("limits").required(true).multiple(true))]
+#[command(after_help = "\
+Examples:
+  inquisitor check logger-*.csv --min 2 --max 8 --unit °C --accuracy 0.5 --report shipment.html
+  inquisitor check freezer.xlsx --max -15 --unit C --from 2026-03-02 --until 2026-03-09
+  inquisitor check mapping.csv --min 15 --max 25 --unit C --column 'Probe *' --save mapping.yaml
+
+Exit codes: 0 verified, 1 error, 2 usage or a question about a file, 3 inconclusive, 4 falsified.")]
+pub(crate) struct Check {
+    /// The exports.
+    #[arg(required = true, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) files: Vec<PathBuf>,
+
+    /// The lowest value that conforms.
+    #[arg(long, group = "limits", allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER")]
+    pub(crate) min: Option<f64>,
+
+    /// The highest value that conforms.
+    #[arg(long, group = "limits", allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER")]
+    pub(crate) max: Option<f64>,
+
+    /// The unit of the limits and the accuracy: °C, C, °F, %RH or a UCUM code. Values are converted from the unit that their
+    /// file states. A file that states none is taken to be in this unit. [default: the unit that the files state]
+    #[arg(long, value_parser = unit)]
+    pub(crate) unit: Option<Unit>,
+
+    /// The ± of the logger's data sheet. Without it, readings are judged as shown (simple acceptance).
+    #[arg(long, value_parser = accuracy, value_name = "NUMBER")]
+    pub(crate) accuracy: Option<f64>,
+
+    /// The loggers measure the same thing, so judge their combined value. By default each logger must conform.
+    #[arg(long)]
+    pub(crate) consensus: bool,
+
+    /// Write the compliance report to this file: .html, .md or .json.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) report: Option<PathBuf>,
+
+    /// Write the manifest to this file, with every detected option. `inquisitor run FILE` repeats the check.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) save: Option<PathBuf>,
+
+    /// The start of the period, as `2026-03-02 08:00` in the files' zone or with an offset. A date means the start of that day.
+    /// [default: each logger's first reading]
+    #[arg(long, value_name = "TIME", help_heading = PERIOD)]
+    pub(crate) from: Option<String>,
+
+    /// The end of the period, written like --from. [default: each logger's last reading]
+    #[arg(long, value_name = "TIME", help_heading = PERIOD)]
+    pub(crate) until: Option<String>,
+
+    /// The longest time between two readings that counts as seen, as `30min`. [default: three times the logger's interval]
+    #[arg(long, value_name = "DURATION", help_heading = PERIOD)]
+    pub(crate) max_gap: Option<Period>,
+
+    /// A column to read: its name, its number from 1, or a pattern such as 'Probe *'. Repeatable.
+    #[arg(long, value_name = "NAME", help_heading = READING)]
+    pub(crate) column: Vec<String>,
+
+    /// The zone of the loggers' clocks, as `Europe/Berlin` or `+02:00`. [default: the zone that the file states, or else the
+    /// times are taken as written]
+    #[arg(long, value_name = "ZONE", allow_hyphen_values = true, help_heading = READING)]
+    pub(crate) time_zone: Option<String>,
+
+    /// The order of day, month and year in dates such as 03/02/26.
+    #[arg(long, value_name = "ORDER", value_parser = ["dmy", "mdy", "ymd"], help_heading = READING)]
+    pub(crate) date_order: Option<String>,
+
+    /// The sheet of a workbook to read.
+    #[arg(long, value_name = "NAME", help_heading = READING)]
+    pub(crate) sheet: Option<String>,
+
+    /// Where the ledger and all records are kept. [default: a temporary folder]
+    #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath, help_heading = RUNNING)]
+    pub(crate) data_dir: Option<PathBuf>,
+
+    /// Show no progress.
+    #[arg(long, short, help_heading = RUNNING)]
+    pub(crate) quiet: bool,
+
+    #[command(flatten, next_help_heading = RUNNING)]
+    pub(crate) sources: PluginSources,
+}
+
+const PERIOD: &str = "Period";
+const READING: &str = "Where a file does not settle it";
+const RUNNING: &str = "Running";
+
+/// The unit of the limits.
+#[derive(Debug, Clone)]
+pub(crate) struct Unit {
+    /// Its UCUM code.
+    pub(crate) code: String,
+    /// Whether it was written as a relative humidity. UCUM has only `%` for that.
+    pub(crate) is_humidity: bool,
+}
+
+fn unit(text: &str) -> Result<Unit, String> {
+    let code = inquisitor_substrate::ucum_of(text)
+        .ok_or("write °C, C, °F, %RH, or a UCUM code such as kPa or mg")?;
+    Ok(Unit { is_humidity: code == "%" && text.trim() != "%", code })
+}
+
+fn finite(text: &str) -> Result<f64, String> {
+    let number = text.trim().parse().ok().filter(|number: &f64| number.is_finite());
+    number.ok_or_else(|| "write a number with a decimal point and no unit, as 2.5".to_owned())
+}
+
+fn accuracy(text: &str) -> Result<f64, String> {
+    let accuracy = finite(text.trim_start_matches('±'))?;
+    if accuracy < 0.0 { Err("write the ± without its sign, as 0.5".to_owned()) } else { Ok(accuracy) }
+}

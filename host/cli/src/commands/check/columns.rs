@@ -1,0 +1,140 @@
+//! Chooses the columns of an export that hold the readings.
+
+use inquisitor_columns::{Fit, Unit, best, fit, named};
+use inquisitor_findings::{format, units};
+use inquisitor_substrate::batch::{ColumnInfo, ColumnType};
+use wildmatch::WildMatch;
+
+use super::export::shell_word;
+use crate::args::check::Check;
+
+/// Quantities that a unit reveals, each with one of its units.
+const QUANTITIES: [(&str, &str); 4] =
+    [("temperature", "K"), ("pressure", "Pa"), ("mass", "g"), ("voltage", "V")];
+
+/// What the limits are about.
+pub(super) struct Wanted<'a> {
+    /// UCUM code of the limits, if the user gave one.
+    unit: Option<&'a str>,
+    pub(super) quantity: Option<&'static str>,
+}
+
+impl<'a> Wanted<'a> {
+    pub(super) fn of(args: &'a Check) -> Self {
+        let quantity = args
+            .unit
+            .as_ref()
+            .and_then(|unit| if unit.is_humidity { Some("humidity") } else { quantity_of(&unit.code) });
+        Self { unit: args.unit.as_ref().map(|unit| unit.code.as_str()), quantity }
+    }
+
+    /// How a unit that a file states compares with the wanted one.
+    pub(super) fn compare(&self, stated: Option<&str>) -> Unit {
+        match (stated, self.unit) {
+            (None, _) => Unit::Unknown,
+            (Some(stated), Some(wanted)) if !units::is_comparable(stated, wanted) => Unit::Differs,
+            (Some(_), _) => Unit::Fits,
+        }
+    }
+
+    pub(super) fn in_words(&self) -> String {
+        let unit = self.unit.map(|unit| format!(" in {}", format::unit(unit)));
+        format!("{}{}", self.quantity.unwrap_or("readings"), unit.unwrap_or_default())
+    }
+}
+
+/// The quantity that a unit measures, if it has a usual name.
+pub(super) fn quantity_of(unit: &str) -> Option<&'static str> {
+    QUANTITIES.into_iter().find(|(_, known)| units::is_comparable(unit, known)).map(|(quantity, _)| quantity)
+}
+
+pub(super) struct Choice<'c> {
+    pub(super) chosen: Vec<&'c ColumnInfo>,
+    /// Columns that might hold such readings too, but say so less clearly.
+    pub(super) passed_over: Vec<&'c str>,
+}
+
+/// What the user has to settle, and the options that do it.
+#[derive(Debug)]
+pub(super) struct Question {
+    pub(super) text: String,
+    pub(super) answers: Vec<String>,
+}
+
+/// The columns that `asked` names in this file. If it names none, the one column that fits best.
+pub(super) fn choose<'c>(
+    columns: &'c [ColumnInfo],
+    asked: &[String],
+    wanted: &Wanted<'_>,
+) -> Result<Choice<'c>, Question> {
+    let is_asked = |column: &&ColumnInfo| asked.iter().any(|name| called(columns, name).contains(column));
+    let chosen: Vec<&ColumnInfo> = columns.iter().filter(is_asked).collect();
+    let numeric: Vec<&ColumnInfo> = columns.iter().filter(|column| is_numeric(column)).collect();
+    for column in &chosen {
+        let unit = column.unit.as_deref();
+        let text = if !is_numeric(column) {
+            format!("the column \"{}\" does not hold numbers", column.name)
+        } else if wanted.compare(unit) == Unit::Differs {
+            let unit = format::unit(unit.unwrap_or_default());
+            format!(
+                "the column \"{}\" is in {unit}, and the limits are for {}",
+                column.name,
+                wanted.in_words()
+            )
+        } else {
+            continue;
+        };
+        return Err(Question { text, answers: Vec::new() });
+    }
+    if !chosen.is_empty() {
+        return Ok(Choice { chosen, passed_over: Vec::new() });
+    }
+    let fit_of =
+        |column: &&ColumnInfo| fit(&column.name, wanted.compare(column.unit.as_deref()), wanted.quantity);
+    let fits: Vec<Fit> = numeric.iter().map(fit_of).collect();
+    let option = |column: &&ColumnInfo| format!("--column {}", shell_word(&column.name));
+    let best: Vec<&ColumnInfo> = best(&fits).into_iter().map(|at| numeric[at]).collect();
+    match best.as_slice() {
+        [only] => {
+            let others =
+                numeric.iter().zip(&fits).filter(|(column, fit)| **fit != Fit::No && *column != only);
+            Ok(Choice { passed_over: others.map(|(column, _)| column.name.as_str()).collect(), chosen: best })
+        }
+        [] if numeric.is_empty() => {
+            Err(Question { text: "no column holds numbers".to_owned(), answers: Vec::new() })
+        }
+        [] => {
+            let possible =
+                numeric.iter().filter(|column| wanted.compare(column.unit.as_deref()) != Unit::Differs);
+            let text = format!("no column says that it holds {}", wanted.in_words());
+            Err(Question { text, answers: possible.map(option).collect() })
+        }
+        several => {
+            let mut answers: Vec<String> = several.iter().map(option).collect();
+            if several.iter().all(|column| column.unit == several[0].unit) {
+                answers.push(answers.join(" "));
+            }
+            let text = format!(
+                "{} columns may hold {}. Which of them should be checked?",
+                several.len(),
+                wanted.in_words()
+            );
+            Err(Question { text, answers })
+        }
+    }
+}
+
+/// The columns that a `--column` option means: by name, or else by number, or else as a pattern.
+pub(super) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c ColumnInfo> {
+    let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
+    let numbered = || wanted.parse::<usize>().ok()?.checked_sub(1);
+    if let Some(column) = named(&names, wanted).or_else(numbered).and_then(|at| columns.get(at)) {
+        return vec![column];
+    }
+    let pattern = WildMatch::new_case_insensitive(wanted);
+    columns.iter().filter(|column| is_numeric(column) && pattern.matches(&column.name)).collect()
+}
+
+fn is_numeric(column: &ColumnInfo) -> bool {
+    matches!(column.kind, ColumnType::Number | ColumnType::Integer)
+}

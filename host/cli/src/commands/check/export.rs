@@ -1,0 +1,161 @@
+//! One export: how it is read, and the records in it that become instruments.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_report::printable;
+use inquisitor_substrate::OpenError;
+use inquisitor_substrate::batch::{ColumnInfo, Source};
+use inquisitor_substrate::description::{Description, Zone};
+
+use super::columns::{self, Wanted};
+use super::sensors::{self, Sensor};
+use crate::args::check::Check;
+
+/// The processor time that reading a workbook may take.
+const WORKBOOK_TIME: Duration = Duration::from_secs(120);
+
+/// An open export.
+pub(super) struct Export {
+    pub(super) file: PathBuf,
+    /// Its path for messages.
+    pub(super) shown: String,
+    pub(super) description: Description,
+    pub(super) columns: Vec<ColumnInfo>,
+    pub(super) records: Vec<Record>,
+    /// What the user should know about the choices that were made.
+    pub(super) notes: Vec<String>,
+}
+
+/// The readings of one sensor in one column.
+pub(super) struct Record {
+    pub(super) column: String,
+    /// UCUM code, if the file states one.
+    pub(super) unit: Option<String>,
+    /// The labels that select the sensor's rows. Empty if the file has only one sensor.
+    pub(super) sensor: Sensor,
+}
+
+impl Export {
+    /// Open a file and find its records.
+    ///
+    /// # Errors
+    /// Why the file cannot be read, or the question that it leaves open. The text is safe to print.
+    pub(super) async fn open(file: &Path, args: &Check) -> Result<Self, String> {
+        let shown = printable(&file.display().to_string()).into_owned();
+        let mut notes = Vec::new();
+        let mut parameters = Parameters::new();
+        for (name, value) in [("date_order", &args.date_order), ("sheet", &args.sheet)] {
+            parameters.extend(value.as_deref().map(|value| (name.to_owned(), value.into())));
+        }
+        let mut source = open(file, &parameters).await;
+        if let Some(zone) = &args.time_zone {
+            let stated = source.as_ref().ok().and_then(|source| Some(source.description()?.zone));
+            if let Some(Zone::Named { name, .. }) = &stated {
+                notes
+                    .push(format!("the file states the zone {name}, and --time-zone {zone} is used instead"));
+            }
+            if !matches!(stated, Some(Zone::InEachTime | Zone::NoTimes)) {
+                parameters.insert("time_zone".to_owned(), zone.as_str().into());
+                source = open(file, &parameters).await;
+            }
+        }
+        let source = source.map_err(|error| refusal(&shown, error))?;
+        let unreadable = |error: &dyn std::fmt::Display| printable(&format!("{shown}: {error}")).into_owned();
+        let mut export = Self {
+            file: file.to_owned(),
+            description: source.description().unwrap_or_default(),
+            columns: source.columns().map_err(|error| unreadable(&error))?,
+            shown: shown.clone(),
+            records: Vec::new(),
+            notes,
+        };
+        let wanted = Wanted::of(args);
+        let choice = columns::choose(&export.columns, &args.column, &wanted)
+            .map_err(|question| export.question(&question.text, &question.answers))?;
+        if !choice.passed_over.is_empty() {
+            let names: Vec<String> = choice.passed_over.iter().map(|name| format!("\"{name}\"")).collect();
+            export.notes.push(format!("{} not read; --column chooses columns", names.join(", ")));
+        }
+        for column in choice.chosen {
+            let time = export.description.time_column.as_deref();
+            let found = sensors::records(source.as_ref(), &export.columns, column, time, &wanted);
+            export.records.extend(found.map_err(|error| unreadable(&error))?);
+        }
+        if export.records.is_empty() {
+            return Err(export.question(&format!("no sensor in it measures {}", wanted.in_words()), &[]));
+        }
+        Ok(export)
+    }
+
+    pub(super) fn has_column(&self, wanted: &str) -> bool {
+        !columns::called(&self.columns, wanted).is_empty()
+    }
+
+    /// A question about this file, with its first lines and the options that answer it.
+    pub(super) fn question(&self, text: &str, answers: &[String]) -> String {
+        question(&self.shown, text, &self.description.first_lines, answers)
+    }
+}
+
+async fn open(file: &Path, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {
+    let path = file.to_string_lossy().into_owned();
+    let (opened, _) = inquisitor_substrate::find(&path, Some(Path::new("")))?;
+    inquisitor_formats::open(opened, &Substrate::File { path, parameters: parameters.clone() }, WORKBOOK_TIME)
+        .await
+}
+
+/// The reader's refusal, with options of this command in place of the manifest's parameters.
+fn refusal(shown: &str, error: OpenError) -> String {
+    let option = |parameter: &str| {
+        ["date_order", "sheet", "time_zone"]
+            .contains(&parameter)
+            .then(|| format!("--{}", parameter.replace('_', "-")))
+    };
+    match error {
+        OpenError::Ambiguous { parameter, choices, message, first_lines, .. } => {
+            let answer = |choice: &String| Some(format!("{} {}", option(parameter)?, shell_word(choice)));
+            question(shown, &message, &first_lines, &choices.iter().filter_map(answer).collect::<Vec<_>>())
+        }
+        OpenError::Parameters(problems) => {
+            let lines = problems.iter().map(|problem| {
+                match option(problem.pointer.trim_start_matches("/parameters/")) {
+                    Some(option) => format!("{option}: {}", problem.message),
+                    None => problem.message.clone(),
+                }
+            });
+            question(shown, &lines.collect::<Vec<_>>().join("; "), &[], &[])
+        }
+        OpenError::Malformed { message, .. } => question(shown, &message, &[], &[]),
+        other => printable(&other.to_string()).into_owned(),
+    }
+}
+
+fn question(shown: &str, text: &str, first_lines: &[String], answers: &[String]) -> String {
+    let mut lines = vec![format!("{shown}: {text}")];
+    lines.extend(first_lines.iter().map(|line| format!("  | {line}")));
+    if !answers.is_empty() {
+        lines.push("  Add one of these to the command:".to_owned());
+        lines.extend(answers.iter().map(|answer| format!("    {answer}")));
+    }
+    lines.iter().map(|line| printable(line)).collect::<Vec<_>>().join("\n")
+}
+
+/// The text as one word of a shell command.
+pub(super) fn shell_word(text: &str) -> String {
+    let is_plain = !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "_./:+".contains(c));
+    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_column_name_stays_text_in_a_suggested_command() {
+        assert_eq!(shell_word("Temp_1"), "Temp_1");
+        assert_eq!(shell_word("it's $(x)"), r"'it'\''s $(x)'");
+    }
+}

@@ -1,0 +1,218 @@
+//! Writes the manifest of a check: one `table` instrument for each record, and one requirement.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::bail;
+use inquisitor_findings::{format, units};
+use inquisitor_manifest::{MAX_INSTRUMENTS, pattern, show_duration};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::columns::{Wanted, quantity_of};
+use super::export::{Export, Record};
+use super::outputs::Outputs;
+use super::period::moment;
+use crate::args::check::Check;
+
+/// Characters of an id that is made from the names of a file, a column and a sensor.
+const MAX_ID: usize = 120;
+/// Digits of an accuracy after its conversion. More would only show the rounding of the conversion.
+const ACCURACY_DIGITS: u8 = 12;
+
+#[derive(Serialize)]
+struct Manifest<'a> {
+    name: String,
+    instruments: Vec<Instrument<'a>>,
+    requirements: [Requirement<'a>; 1],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reporting: Option<Value>,
+}
+
+#[derive(Serialize)]
+struct Instrument<'a> {
+    id: String,
+    r#type: &'static str,
+    source: Source,
+    parameters: Table<'a>,
+}
+
+#[derive(Serialize)]
+struct Source {
+    r#type: &'static str,
+    path: String,
+    parameters: Value,
+}
+
+/// Parameters of the plugin `table`.
+#[derive(Serialize)]
+struct Table<'a> {
+    quantity: &'a str,
+    value: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    time: Option<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    r#where: BTreeMap<&'a str, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unit: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accuracy: Option<f64>,
+}
+
+#[derive(Serialize)]
+struct Requirement<'a> {
+    quantity: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unit: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    min: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max: Option<f64>,
+    of: &'static str,
+    instruments: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    period: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    from: Option<jiff::Timestamp>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    until: Option<jiff::Timestamp>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_gap: Option<String>,
+    decision: Value,
+}
+
+/// The manifest as YAML.
+pub(super) fn write(args: &Check, outputs: &Outputs, exports: &[Export]) -> anyhow::Result<String> {
+    let records =
+        || exports.iter().flat_map(|export| export.records.iter().map(move |record| (export, record)));
+    if records().count() > MAX_INSTRUMENTS {
+        bail!("the files hold {} records, and one check takes at most {MAX_INSTRUMENTS}", records().count());
+    }
+    let unit = unit(args, exports)?;
+    let named = || records().find_map(|(_, record)| inquisitor_columns::quantity_in(&record.column));
+    let quantity = Wanted::of(args).quantity.or_else(|| quantity_of(unit?)).or_else(named).unwrap_or("value");
+    let mut ids = BTreeSet::from(["consensus".to_owned()]);
+    let mut instruments = Vec::new();
+    for (export, record) in records() {
+        let own_unit = record.unit.as_deref().or(unit);
+        instruments.push(Instrument {
+            id: pattern::unique(&id(export, record, exports), &mut ids),
+            r#type: "table",
+            source: Source {
+                r#type: "file",
+                path: outputs.path_in_manifest(&export.file)?,
+                parameters: literals(export.description.parameters.clone().into()),
+            },
+            parameters: Table {
+                quantity,
+                value: literal(&record.column),
+                time: export.description.time_column.as_deref().map(literal),
+                r#where: record
+                    .sensor
+                    .iter()
+                    .map(|(column, label)| (column.as_str(), literal(label)))
+                    .collect(),
+                unit: own_unit,
+                accuracy: args.accuracy.map(|accuracy| converted(accuracy, unit, own_unit)).transpose()?,
+            },
+        });
+    }
+    let bound = |option, text: &Option<String>| {
+        text.as_deref().map(|text| moment(option, text, args, exports)).transpose()
+    };
+    let (from, until) = (bound("--from", &args.from)?, bound("--until", &args.until)?);
+    if let Some((from, until)) = from.zip(until).filter(|(from, until)| from >= until) {
+        bail!("--until {until} is not after --from {from}");
+    }
+    if args.consensus && instruments.len() < 2 {
+        bail!("--consensus needs several loggers, and the files hold one");
+    }
+    let rule = if args.accuracy.is_some() { "guard_band" } else { "simple_acceptance" };
+    let requirement = Requirement {
+        quantity,
+        unit,
+        min: args.min,
+        max: args.max,
+        of: if args.consensus { "consensus" } else { "each_instrument" },
+        instruments: instruments.iter().map(|instrument| instrument.id.clone()).collect(),
+        period: (from.is_none() || until.is_none()).then_some("recorded"),
+        from,
+        until,
+        max_gap: args.max_gap.map(|gap| show_duration(u64::try_from(gap.0.as_nanos()).unwrap_or(u64::MAX))),
+        decision: serde_json::json!({ "rule": rule }),
+    };
+    let report =
+        |(_, format)| serde_json::json!({ "artifacts": [{ "type": "compliance_report", "format": format }] });
+    let manifest = Manifest {
+        name: name(exports),
+        instruments,
+        requirements: [requirement],
+        reporting: outputs.report.clone().map(report),
+    };
+    Ok(serde_saphyr::to_string(&manifest)?)
+}
+
+/// The unit of the limits: that of `--unit`, or else the one that all files state.
+fn unit<'a>(args: &'a Check, exports: &'a [Export]) -> anyhow::Result<Option<&'a str>> {
+    if let Some(unit) = &args.unit {
+        return Ok(Some(&unit.code));
+    }
+    let records = exports.iter().flat_map(|export| &export.records);
+    let stated: BTreeSet<&str> = records.filter_map(|record| record.unit.as_deref()).collect();
+    if stated.len() > 1 {
+        let stated: Vec<String> = stated.into_iter().map(format::unit).collect();
+        bail!("the readings are in {}; say which unit the limits are in, with --unit", stated.join(" and "));
+    }
+    Ok(stated.first().copied())
+}
+
+/// An accuracy in the unit of a file's readings.
+fn converted(accuracy: f64, from: Option<&str>, to: Option<&str>) -> anyhow::Result<f64> {
+    let Some((from, to)) = from.zip(to).filter(|(from, to)| from != to) else { return Ok(accuracy) };
+    let converted = units::convert_uncertainty(0.0, accuracy, from, to)?;
+    Ok(format::significant(converted, ACCURACY_DIGITS).parse().unwrap_or(converted))
+}
+
+/// The id of a record: as much of its file's, column's and sensor's name as tells it from the others.
+fn id(export: &Export, record: &Record, all: &[Export]) -> String {
+    let stem = |export: &Export| pattern::id_of(&export.shown).unwrap_or_else(|| "logger".to_owned());
+    let mut parts: Vec<String> = record.sensor.values().cloned().collect();
+    if export.records.iter().any(|other| other.column != record.column) {
+        parts.push(record.column.clone());
+    }
+    if all.iter().filter(|other| stem(other) == stem(export)).count() > 1 {
+        parts.insert(0, export.shown.clone());
+    } else if all.len() > 1 || parts.is_empty() {
+        parts.insert(0, stem(export));
+    }
+    as_name(&parts.join("/"))
+}
+
+fn name(exports: &[Export]) -> String {
+    match exports {
+        [only] => format!("Check of {}", as_name(pattern::name_of(&only.shown))),
+        several => format!("Check of {} files", several.len()),
+    }
+}
+
+/// A text as a manifest accepts it for a name. Of a long text, the beginning and the end are kept.
+fn as_name(text: &str) -> String {
+    let all: Vec<char> = inquisitor_report::printable(text).replace("${", "$ {").chars().collect();
+    if all.len() <= MAX_ID {
+        return all.into_iter().collect();
+    }
+    all[..MAX_ID / 2].iter().chain(&['…']).chain(&all[all.len() - MAX_ID / 2..]).collect()
+}
+
+/// A text that the manifest takes as it is, and never as a reference to a secret.
+pub(super) fn literal(text: &str) -> String {
+    text.replace("${", "$${")
+}
+
+fn literals(value: Value) -> Value {
+    match value {
+        Value::String(text) => literal(&text).into(),
+        Value::Array(items) => items.into_iter().map(literals).collect(),
+        Value::Object(fields) => fields.into_iter().map(|(name, value)| (name, literals(value))).collect(),
+        other => other,
+    }
+}

@@ -1,0 +1,63 @@
+//! The files that `check` writes, and the paths by which its manifest names the exports.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, bail};
+
+use crate::args::check::Check;
+
+/// Where the results go. Checked first, so that a long check does not fail at its end.
+pub(super) struct Outputs {
+    /// The report's file, and its `format` in the manifest.
+    pub(super) report: Option<(PathBuf, &'static str)>,
+    /// The folder where the manifest's relative paths start.
+    pub(super) folder: PathBuf,
+}
+
+impl Outputs {
+    pub(super) fn new(args: &Check) -> anyhow::Result<Self> {
+        for (option, path) in [("--report", &args.report), ("--save", &args.save)] {
+            let Some(path) = path else { continue };
+            if !folder_of(path)?.is_dir() || path.is_dir() {
+                bail!("{option} {}: name a file in a folder that exists", path.display());
+            }
+            let real = |path: &Path| std::fs::canonicalize(path).ok();
+            if real(path)
+                .is_some_and(|output| args.files.iter().any(|input| real(input).as_ref() == Some(&output)))
+            {
+                bail!("{option} {} would overwrite one of the files to check", path.display());
+            }
+        }
+        if args.report.is_some() && args.report == args.save {
+            bail!("--report and --save name the same file");
+        }
+        let report =
+            args.report.as_ref().map(|path| anyhow::Ok((path.clone(), format_of(path)?))).transpose()?;
+        Ok(Self { report, folder: folder_of(args.save.as_deref().unwrap_or(Path::new("manifest")))? })
+    }
+
+    /// The path of an export as the manifest has it: relative if it lies in or below the manifest's folder.
+    pub(super) fn path_in_manifest(&self, file: &Path) -> anyhow::Result<String> {
+        let absolute = std::path::absolute(file)?;
+        let path = absolute.strip_prefix(&self.folder).unwrap_or(&absolute);
+        let path = path
+            .to_str()
+            .with_context(|| format!("the name {} is not UTF-8; rename the file", file.display()))?;
+        Ok(super::manifest::literal(path))
+    }
+}
+
+fn folder_of(file: &Path) -> anyhow::Result<PathBuf> {
+    let absolute = std::path::absolute(file).with_context(|| format!("cannot find {}", file.display()))?;
+    Ok(absolute.parent().unwrap_or(&absolute).to_owned())
+}
+
+fn format_of(report: &Path) -> anyhow::Result<&'static str> {
+    let extension = report.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+    Ok(match extension.as_str() {
+        "html" | "htm" => "html",
+        "md" | "markdown" => "markdown",
+        "json" => "json",
+        _ => bail!("--report {}: the name must end in .html, .md or .json", report.display()),
+    })
+}

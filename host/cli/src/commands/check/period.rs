@@ -1,0 +1,52 @@
+//! Turns `--from` and `--until` into moments.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context as _, bail};
+use inquisitor_substrate::description::Zone;
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::fmt::temporal::DateTimeParser;
+
+use super::export::Export;
+use crate::args::check::Check;
+use crate::print;
+
+/// The moment that `text` names. A time without an offset is in the zone of `--time-zone`, or else of the files.
+pub(super) fn moment(
+    option: &str,
+    text: &str,
+    args: &Check,
+    exports: &[Export],
+) -> anyhow::Result<Timestamp> {
+    if let Ok(moment) = text.parse() {
+        return Ok(moment);
+    }
+    let Ok(local) = text.parse::<DateTime>() else {
+        bail!("{option} {text}: write the time as 2026-03-02, '2026-03-02 08:00' or 2026-03-02T08:00+01:00");
+    };
+    let zones: BTreeSet<&str> = match &args.time_zone {
+        // A file that uses this zone has its name in the standard spelling.
+        Some(zone) => BTreeSet::from([exports.iter().find_map(zone_of).unwrap_or(zone)]),
+        None => exports.iter().map(|export| zone_of(export).unwrap_or("UTC")).collect(),
+    };
+    let [name] = zones.iter().collect::<Vec<_>>()[..] else {
+        bail!("{option} {text}: the files are in different zones; add the offset, as {local}+01:00");
+    };
+    if args.time_zone.is_none() && exports.iter().any(|export| export.description.zone == Zone::InEachTime) {
+        print::note(&format!("note: {option} {text} has no offset, and is taken as UTC"));
+    }
+    let zone = DateTimeParser::new()
+        .parse_time_zone(name)
+        .with_context(|| format!("there is no time zone {name}"))?;
+    zone.to_ambiguous_timestamp(local).unambiguous().ok().with_context(|| {
+        format!("{option} {text}: the clocks of {name} skipped or repeated this time; add the offset, as {local}+01:00")
+    })
+}
+
+fn zone_of(export: &Export) -> Option<&str> {
+    match &export.description.zone {
+        Zone::Named { name, .. } => Some(name),
+        Zone::NoTimes | Zone::AsWritten | Zone::InEachTime => None,
+    }
+}

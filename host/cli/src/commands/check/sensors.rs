@@ -1,0 +1,217 @@
+//! Finds the sensors of a file in long form, where a column says which sensor each row is from.
+//!
+//! A column of labels names sensors if every reading has a label, and if either
+//! - its name says so (`sensor`, `device`, `channel`), and the records of its labels overlap in time; or
+//! - several rows have the same time, and its labels tell them apart.
+//!
+//! A column whose label changes along one record, such as a status or a shipment's location, does neither.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use inquisitor_columns::{Fit, fit, names_sensors};
+use inquisitor_manifest::MAX_INSTRUMENTS;
+use inquisitor_substrate::batch::{
+    Batch, Column, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source,
+    SourceError,
+};
+
+use super::columns::Wanted;
+use super::export::Record;
+
+/// Rows at the start of a file in which repeated times are looked for.
+const SAMPLE_ROWS: usize = 8192;
+
+/// The label of a sensor in each column that names sensors.
+pub(super) type Sensor = BTreeMap<String, String>;
+
+/// The first and the last time of the rows with each combination of labels.
+type Spans = BTreeMap<Vec<String>, (i64, i64)>;
+
+/// A row that has a reading: its time, and its label in each column that is looked at.
+struct Row {
+    time: i64,
+    labels: Vec<String>,
+}
+
+/// The records in one column of readings. Sensors that measure another quantity are left out.
+pub(super) fn records(
+    source: &dyn Source,
+    columns: &[ColumnInfo],
+    value: &ColumnInfo,
+    time: Option<&str>,
+    wanted: &Wanted<'_>,
+) -> Result<Vec<Record>, SourceError> {
+    let sensors = time.map(|time| Table { source, time, value: &value.name }.sensors(columns)).transpose()?;
+    let mut records = Vec::new();
+    for sensor in sensors.unwrap_or_else(|| vec![Sensor::new()]) {
+        let unit = match &value.unit {
+            None if !sensor.is_empty() => unit_of(source, &value.name, &sensor)?,
+            unit => unit.clone(),
+        };
+        let stated = wanted.compare(unit.as_deref());
+        // A label such as `Probe No. 2` or `Alarm cabinet` is still a sensor, so only the quantity that it mentions counts.
+        let mentioned = sensor.values().find_map(|label| inquisitor_columns::quantity_in(label));
+        if fit(mentioned.unwrap_or_default(), stated, wanted.quantity) != Fit::No {
+            records.push(Record { column: value.name.clone(), unit, sensor });
+        }
+    }
+    Ok(records)
+}
+
+/// The unit of one sensor's rows, where a column of units has different kinds of them.
+fn unit_of(source: &dyn Source, value: &str, sensor: &Sensor) -> Result<Option<String>, SourceError> {
+    let where_equal = conditions(sensor.iter().map(|(column, label)| (column.as_str(), label)));
+    let mut rows = source.open(&Selection { columns: vec![value.to_owned()], where_equal, from_row: 0 })?;
+    while rows.next(MAX_BATCH_ROWS)?.is_some() {}
+    Ok(source.description().and_then(|description| description.columns_read.into_iter().next()?.unit))
+}
+
+struct Table<'a> {
+    source: &'a dyn Source,
+    time: &'a str,
+    value: &'a str,
+}
+
+impl Table<'_> {
+    /// Every sensor of the file. A file in wide form has one, without labels.
+    fn sensors(&self, columns: &[ColumnInfo]) -> Result<Vec<Sensor>, SourceError> {
+        let mut names = self.label_columns(columns)?;
+        while !names.is_empty() {
+            let mut spans = Spans::new();
+            self.each_row(&names, |Row { time, labels }| {
+                let span = spans.entry(labels).or_insert((time, time));
+                *span = (span.0.min(time), span.1.max(time));
+                spans.len() <= MAX_INSTRUMENTS
+            })?;
+            let distinct = |at: usize| distinct_labels(&spans, at);
+            let has_blank = |at: &usize| spans.keys().any(|labels| labels[*at].is_empty());
+            // With too many sensors, the column with the most labels is a row number.
+            let counter =
+                || (0..names.len()).max_by_key(|at| distinct(*at)).filter(|_| spans.len() > MAX_INSTRUMENTS);
+            if let Some(at) = (0..names.len()).find(has_blank).or_else(counter) {
+                names.remove(at);
+                continue;
+            }
+            self.merge_spellings(&names, &mut spans)?;
+            let distinct = |at: usize| distinct_labels(&spans, at);
+            let mut periods: Vec<(i64, i64)> = spans.values().copied().collect();
+            periods.sort_unstable();
+            if !periods.windows(2).any(|pair| pair[1].0 <= pair[0].1) {
+                break;
+            }
+            // One column is enough if it tells all sensors apart.
+            let kept: Vec<usize> = match (0..names.len()).find(|at| distinct(*at) == spans.len()) {
+                Some(at) => vec![at],
+                None => (0..names.len()).filter(|at| distinct(*at) > 1).collect(),
+            };
+            let sensor = |labels: &Vec<String>| {
+                kept.iter().map(|at| (names[*at].to_owned(), labels[*at].clone())).collect()
+            };
+            return Ok(spans.keys().map(sensor).collect());
+        }
+        Ok(vec![Sensor::new()])
+    }
+
+    /// Merge labels that differ in case if the source selects the same rows for them. The earliest spelling stays.
+    fn merge_spellings(&self, names: &[&str], spans: &mut Spans) -> Result<(), SourceError> {
+        let lower = |labels: &[String]| labels.join("\n").to_lowercase();
+        let mut all: Vec<_> = std::mem::take(spans).into_iter().collect();
+        all.sort_by_cached_key(|(labels, span)| (lower(labels), *span));
+        for spellings in all.chunk_by(|a, b| lower(&a.0) == lower(&b.0)) {
+            let mut by_first_row = BTreeMap::new();
+            for (labels, (from, until)) in spellings {
+                let first_row = if spellings.len() > 1 { self.first_row(names, labels)? } else { None };
+                let kept: &Vec<String> = by_first_row.entry(first_row).or_insert(labels);
+                let span = spans.entry(kept.clone()).or_insert((*from, *until));
+                span.1 = span.1.max(*until);
+            }
+        }
+        Ok(())
+    }
+
+    /// The position of the first row that these labels select.
+    fn first_row(&self, names: &[&str], labels: &[String]) -> Result<Option<u64>, SourceError> {
+        let where_equal = conditions(names.iter().copied().zip(labels));
+        let mut rows =
+            self.source.open(&Selection { columns: vec![self.time.to_owned()], where_equal, from_row: 0 })?;
+        while let Some(batch) = rows.next(1)? {
+            if batch.rows > 0 {
+                return Ok(Some(batch.first_row));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The columns that may name sensors, by their names and by the first rows.
+    fn label_columns<'c>(&self, columns: &'c [ColumnInfo]) -> Result<Vec<&'c str>, SourceError> {
+        let may_hold_labels = |column: &&ColumnInfo| match column.kind {
+            ColumnType::Text => true,
+            ColumnType::Integer | ColumnType::Number => column.unit.is_none() && names_sensors(&column.name),
+            _ => false,
+        };
+        let names = columns.iter().filter(may_hold_labels).map(|column| column.name.as_str());
+        let names: Vec<&str> = names.filter(|name| *name != self.value).collect();
+        let mut sample = Vec::new();
+        if !names.is_empty() {
+            self.each_row(&names, |row| {
+                sample.push(row);
+                sample.len() < SAMPLE_ROWS
+            })?;
+        }
+        let count =
+            |key: &dyn Fn(&Row) -> (i64, Option<&str>)| sample.iter().map(key).collect::<HashSet<_>>().len();
+        let times = count(&|row| (row.time, None));
+        let is_label = |at: &usize| {
+            let is_named = names_sensors(names[*at]);
+            let repeats = 2 * count(&|row| (0, Some(&row.labels[*at]))) <= sample.len();
+            let separates =
+                times < sample.len() && count(&|row| (row.time, Some(&row.labels[*at]))) == sample.len();
+            sample.iter().all(|row| !row.labels[*at].is_empty()) && repeats && (is_named || separates)
+        };
+        let mut found: Vec<&str> = (0..names.len()).filter(is_label).map(|at| names[at]).collect();
+        found.sort_by_key(|name| !names_sensors(name));
+        Ok(found)
+    }
+
+    /// Call `visit` with each row that has a time and a reading, until it returns false.
+    fn each_row(&self, labels: &[&str], mut visit: impl FnMut(Row) -> bool) -> Result<(), SourceError> {
+        let columns = [self.time, self.value].iter().chain(labels).map(|name| (*name).to_owned()).collect();
+        let mut rows = self.source.open(&Selection { columns, ..Selection::default() })?;
+        while let Some(Batch { rows: count, columns, .. }) = rows.next(SAMPLE_ROWS)? {
+            let [times, values, labels @ ..] = columns.as_slice() else { continue };
+            let ColumnValues::Timestamp(moments) = &times.values else { continue };
+            for row in (0..count).filter(|row| is_present(times, *row) && is_present(values, *row)) {
+                if !visit(Row {
+                    time: moments[row],
+                    labels: labels.iter().map(|column| label(column, row)).collect(),
+                }) {
+                    return Ok(());
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn distinct_labels(spans: &Spans, column: usize) -> usize {
+    spans.keys().map(|labels| &labels[column]).collect::<BTreeSet<_>>().len()
+}
+
+fn conditions<'a>(labels: impl Iterator<Item = (&'a str, &'a String)>) -> Vec<(String, Scalar)> {
+    labels.map(|(column, label)| (column.to_owned(), Scalar::Text(label.clone()))).collect()
+}
+
+fn is_present(column: &Column, row: usize) -> bool {
+    column.present.as_ref().is_none_or(|bits| bits[row / 8] >> (row % 8) & 1 == 1)
+}
+
+fn label(column: &Column, row: usize) -> String {
+    match &column.values {
+        _ if !is_present(column, row) => String::new(),
+        ColumnValues::Text(texts) => texts[row].trim().to_owned(),
+        ColumnValues::Integer(integers) => integers[row].to_string(),
+        // A whole number may name a sensor. A number with a fraction is a reading.
+        ColumnValues::Number(numbers) if numbers[row].fract() == 0.0 => numbers[row].to_string(),
+        _ => String::new(),
+    }
+}

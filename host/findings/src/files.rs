@@ -1,0 +1,79 @@
+//! How the files of an inquiry were read. People check this against their files; no finding depends on it.
+
+use serde::{Deserialize, Serialize};
+
+/// How one step read one file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileRead {
+    /// Path as written in the manifest.
+    pub path: String,
+    /// The numeric columns that the instrument read.
+    pub columns: Vec<ColumnRead>,
+    /// Data rows of the file, whether the instrument selected them or not.
+    pub rows: u64,
+    /// First and last time of the selected rows, in nanoseconds since the Unix epoch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<(i64, i64)>,
+    /// The time zone of its times.
+    pub zone: Zone,
+    /// Lines that hold no data: the preamble, rows of units, blank lines, repeated headers and the trailer.
+    pub skipped_lines: u64,
+    /// What the reader assumed, in sentences.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub assumptions: Vec<String>,
+    /// The labels in the columns by which the instrument selected its rows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub labels: Vec<Label>,
+}
+
+/// One numeric column, counted over the selected rows.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ColumnRead {
+    /// Its name.
+    pub name: String,
+    /// UCUM code of its unit, if the source states one.
+    pub unit: Option<String>,
+    /// The unit that the instrument gave its readings, if that is another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taken_as: Option<String>,
+    /// Cells with a value.
+    pub values: u64,
+    /// Empty cells, such as those of event rows.
+    pub empty: u64,
+    /// Cells with a placeholder such as `---`. They are missing readings.
+    pub missing: u64,
+    /// The lines of the first few placeholders.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_lines: Vec<u64>,
+    /// Cells that say that the value was beyond the instrument's range, such as `Hi`.
+    pub overloads: u64,
+}
+
+/// The time zone of the times in a file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Zone {
+    /// The file has no times.
+    NoTimes,
+    /// Nothing states a zone. The times are taken as written, and shown as UTC.
+    AsWritten,
+    /// Each time has its own offset, or counts from a known moment.
+    OwnOffset,
+    /// The zone or offset that the file states.
+    Stated(String),
+    /// The zone or offset that the manifest gives.
+    Given(String),
+}
+
+/// The rows with one label in a column.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Label {
+    /// Name of the column.
+    pub column: String,
+    /// The label.
+    pub label: String,
+    /// How many rows have it.
+    pub rows: u64,
+    /// Whether the instrument selected it.
+    pub is_selected: bool,
+}

@@ -1,0 +1,89 @@
+//! Patterns of file names, such as `loggers/*.csv`, and the instrument ids that files give.
+
+use std::collections::BTreeSet;
+
+use wildmatch::WildMatch;
+
+use crate::secret;
+use crate::shape::TextRule;
+use crate::spec::{MAX_FILES, MAX_INSTRUMENTS};
+
+/// Different patterns in one manifest. Each one is compared with every name in its folder.
+pub(crate) const MAX_PATTERNS: usize = 64;
+
+/// Whether the file name in a path has the wildcard `*` or `?`. A path with a secret reference is never a pattern.
+pub(crate) fn is_pattern(path: &str) -> bool {
+    name_of(path).contains(['*', '?']) && !secret::text_has_secret(path)
+}
+
+/// The folder of a path as it is written: empty, or with a slash at its end.
+pub fn folder_of(path: &str) -> &str {
+    path.rfind('/').map_or("", |slash| &path[..=slash])
+}
+
+/// The file name in a path.
+pub fn name_of(path: &str) -> &str {
+    &path[folder_of(path).len()..]
+}
+
+/// The sorted paths of the files that match, given the names in the pattern's folder. As in a shell, a wildcard does not
+/// match a leading dot. The result has at most one path more than a source may have.
+pub(crate) fn matching(pattern: &str, names: &[String]) -> Vec<String> {
+    let (folder, pattern) = (folder_of(pattern), name_of(pattern));
+    let wildcards = WildMatch::new(pattern);
+    let fits = |name: &&String| {
+        // A name must not become a secret reference.
+        wildcards.matches(name) && name.starts_with('.') == pattern.starts_with('.') && !name.contains("${")
+    };
+    let mut names: Vec<&String> = names.iter().filter(fits).collect();
+    names.sort_unstable();
+    names.into_iter().take(MAX_FILES + 1).map(|name| format!("{folder}{name}")).collect()
+}
+
+/// The id of an instrument that reads this file: its name without extension. `None` if that cannot be an id.
+pub fn id_of(path: &str) -> Option<String> {
+    let name = name_of(path);
+    let name = name.strip_suffix(".gz").unwrap_or(name);
+    let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
+    let is_id = TextRule::Name.check(stem).is_ok() && stem != "consensus" && !stem.contains("${");
+    is_id.then(|| stem.to_owned())
+}
+
+/// The name, made unique among `taken` with `-2`, `-3`, …, and added to them.
+pub fn unique(name: &str, taken: &mut BTreeSet<String>) -> String {
+    let mut id = name.to_owned();
+    // A longer list is refused anyway, and counting through all of it would take quadratic time.
+    let mut count = if taken.len() > MAX_INSTRUMENTS { taken.len() } else { 1 };
+    while !taken.insert(id.clone()) {
+        count += 1;
+        id = format!("{name}-{count}");
+    }
+    id
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pattern_matches_visible_files_in_order() {
+        let names = ["b.csv", "a.csv", "._a.csv", "a.txt", "${KEY}.csv"].map(str::to_owned);
+        assert_eq!(matching("data/*.csv", &names), ["data/a.csv", "data/b.csv"]);
+        assert_eq!(matching("?.txt", &names), ["a.txt"]);
+    }
+
+    #[test]
+    fn only_the_file_name_may_have_wildcards() {
+        assert!(is_pattern("data/*.csv") && is_pattern("logger-?.csv"));
+        assert!(!is_pattern("*/a.csv") && !is_pattern("${FOLDER}/*.csv") && !is_pattern("a [1].csv"));
+    }
+
+    #[test]
+    fn a_file_gives_its_name_without_extension() {
+        let ids = ["data/door.csv", "door.csv.gz", "door", ".csv", "consensus.csv"].map(id_of);
+        assert_eq!(
+            ids.each_ref().map(Option::as_deref),
+            [Some("door"), Some("door"), Some("door"), None, None]
+        );
+    }
+}

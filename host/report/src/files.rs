@@ -1,0 +1,146 @@
+//! What was read from each file, in sentences. Several instruments may read one file; their accounts are merged.
+
+use std::collections::BTreeSet;
+
+use inquisitor_findings::files::{ColumnRead, FileRead, Label, Zone};
+use inquisitor_findings::format;
+
+use crate::StepOutcome;
+use crate::text;
+
+/// Columns, labels or line numbers that a sentence lists. The others are counted.
+const MAX_LISTED: usize = 5;
+
+/// What was read from one file.
+pub(crate) struct Account<'a> {
+    pub(crate) path: &'a str,
+    /// Columns, units, rows, period, zone and skipped lines.
+    pub(crate) summary: String,
+    /// What needs attention: assumptions, missing readings, and rows that no instrument selected.
+    pub(crate) notes: Vec<String>,
+}
+
+/// One account for each file, in the order of the steps.
+pub(crate) fn accounts(steps: &[StepOutcome]) -> Vec<Account<'_>> {
+    let mut files: Vec<Vec<&FileRead>> = Vec::new();
+    for read in steps.iter().flat_map(|step| &step.files) {
+        match files.iter_mut().find(|reads| reads[0].path == read.path) {
+            // An instrument that is observed twice reads the same rows again.
+            Some(reads) if reads.contains(&read) => {}
+            Some(reads) => reads.push(read),
+            None => files.push(vec![read]),
+        }
+    }
+    files.iter().map(|reads| account(reads)).collect()
+}
+
+fn account<'a>(reads: &[&'a FileRead]) -> Account<'a> {
+    let (first, columns) = (reads[0], merged_columns(reads));
+    let labels = || reads.iter().flat_map(|read| &read.labels);
+    let selected: BTreeSet<(&str, &str)> = labels().filter(|one| one.is_selected).map(key).collect();
+
+    let mut parts = Vec::new();
+    if !columns.is_empty() {
+        parts.push(listed(columns.iter().map(column_in_words)));
+    }
+    if !selected.is_empty() {
+        parts.push(format!("for {}", listed(selected.iter().map(|(_, label)| quoted(label)))));
+    }
+    parts.push(count(first.rows, "row", "rows"));
+    let periods = reads.iter().filter_map(|read| read.period);
+    let period = periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
+    parts.extend(period.map(|(from, until)| text::span(from, until)));
+    parts.push(match &first.zone {
+        Zone::NoTimes => "no times".to_owned(),
+        Zone::AsWritten => "no time zone (times taken as written, shown as UTC)".to_owned(),
+        Zone::OwnOffset => "times with their own zone".to_owned(),
+        Zone::Stated(zone) => format!("zone {zone} from the file"),
+        Zone::Given(zone) => format!("zone {zone}"),
+    });
+    parts.push(format!("{} skipped", count(first.skipped_lines, "line", "lines")));
+
+    let mut notes = first.assumptions.clone();
+    notes.extend(columns.iter().flat_map(cells_without_value));
+    let mut seen = selected.clone();
+    let others: Vec<&Label> = labels().filter(|one| seen.insert(key(one))).collect();
+    // An instrument without a selection reads every row.
+    if !others.is_empty() && reads.iter().all(|read| !read.labels.is_empty()) {
+        let rows = |one: &&Label| {
+            format!(
+                "{} with {} in {}",
+                count(one.rows, "row", "rows"),
+                quoted(&one.label),
+                quoted(&one.column)
+            )
+        };
+        notes.push(format!("no instrument selected {}", listed(others.iter().map(rows))));
+    }
+    Account { path: &first.path, summary: parts.join(", "), notes }
+}
+
+fn key(label: &Label) -> (&str, &str) {
+    (&label.column, &label.label)
+}
+
+/// The columns of all reads, with the counts of equal columns added up.
+fn merged_columns(reads: &[&FileRead]) -> Vec<ColumnRead> {
+    let mut merged: Vec<ColumnRead> = Vec::new();
+    for column in reads.iter().flat_map(|read| &read.columns) {
+        let is_same =
+            |known: &&mut ColumnRead| known.name == column.name && known.taken_as == column.taken_as;
+        let Some(known) = merged.iter_mut().find(is_same) else {
+            merged.push(column.clone());
+            continue;
+        };
+        known.empty += column.empty;
+        known.missing += column.missing;
+        known.overloads += column.overloads;
+        known.missing_lines.extend(&column.missing_lines);
+        known.missing_lines.sort_unstable();
+    }
+    merged
+}
+
+fn column_in_words(column: &ColumnRead) -> String {
+    let name = quoted(&column.name);
+    match (column.unit.as_deref().map(format::unit), column.taken_as.as_deref().map(format::unit)) {
+        (Some(unit), None) => format!("{name} in {unit}"),
+        (Some(unit), Some(taken)) => format!("{name} (stated in {unit}, taken as {taken})"),
+        (None, Some(taken)) => format!("{name} (no unit stated, taken as {taken})"),
+        (None, None) => format!("{name} (no unit stated)"),
+    }
+}
+
+fn cells_without_value(column: &ColumnRead) -> Vec<String> {
+    let name = quoted(&column.name);
+    let mut notes = Vec::new();
+    if column.missing > 0 {
+        let shown: Vec<String> = column.missing_lines.iter().take(MAX_LISTED).map(u64::to_string).collect();
+        let lines = if column.missing == 1 { "line" } else { "lines" };
+        let more = if column.missing > shown.len() as u64 { ", …" } else { "" };
+        let missing = count(column.missing, "missing reading", "missing readings");
+        notes.push(format!("{name} has {missing} ({lines} {}{more})", shown.join(", ")));
+    }
+    if column.empty > 0 {
+        notes.push(format!("{name} is empty in {}", count(column.empty, "row", "rows")));
+    }
+    if column.overloads > 0 {
+        let readings = count(column.overloads, "reading", "readings");
+        notes.push(format!("{name} has {readings} beyond the instrument's range"));
+    }
+    notes
+}
+
+fn quoted(text: &str) -> String {
+    format!("\"{text}\"")
+}
+
+fn count(number: u64, one: &str, many: &str) -> String {
+    text::count(usize::try_from(number).unwrap_or(usize::MAX), one, many)
+}
+
+fn listed(items: impl ExactSizeIterator<Item = String>) -> String {
+    let more = items.len().saturating_sub(MAX_LISTED);
+    let named = items.take(MAX_LISTED).collect::<Vec<_>>().join(", ");
+    if more == 0 { named } else { format!("{named} and {more} more") }
+}

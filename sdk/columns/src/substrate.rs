@@ -1,0 +1,77 @@
+//! The same rules for an instrument's substrate, with errors that point to its parameters.
+
+use inquisitor_sdk::{ColumnInfo, ColumnType, Error};
+
+use crate::{Unit, best, fit};
+
+/// The scales of temperature. A value such as 5 is plausible on each, so a wrong one would go unnoticed.
+const TEMPERATURES: [&str; 3] = ["Cel", "[degF]", "K"];
+
+/// The column called `name`. Case, spaces and a unit after the name are ignored if only one column fits.
+///
+/// # Errors
+/// An invalid parameter at `pointer`, with the names of all columns.
+pub fn named<'c>(columns: &'c [ColumnInfo], name: &str, pointer: &str) -> Result<&'c ColumnInfo, Error> {
+    let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
+    crate::named(&names, name).map(|at| &columns[at]).ok_or_else(|| {
+        Error::invalid(pointer, format!("the substrate has no column `{name}`; it has {}", names.join(", ")))
+    })
+}
+
+/// The column that measures `quantity`: the one with exactly this name, or else the numeric column that fits best by
+/// its name and unit. `unit` is the UCUM code in which the quantity is usually given.
+///
+/// # Errors
+/// An invalid parameter at `pointer`, if no column fits or several do.
+pub fn measuring<'c>(
+    columns: &'c [ColumnInfo],
+    quantity: &str,
+    unit: &str,
+    pointer: &str,
+) -> Result<&'c ColumnInfo, Error> {
+    if let Some(exact) = columns.iter().find(|column| column.name == quantity) {
+        return Ok(exact);
+    }
+    let is_numeric = |column: &&ColumnInfo| matches!(column.kind, ColumnType::Number | ColumnType::Integer);
+    let numeric: Vec<&ColumnInfo> = columns.iter().filter(is_numeric).collect();
+    let fit_of = |column: &&ColumnInfo| {
+        let stated = match column.unit.as_deref() {
+            None => Unit::Unknown,
+            Some(own) if own == unit || are_temperatures(own, unit) => Unit::Fits,
+            Some(_) => Unit::Differs,
+        };
+        fit(&column.name, stated, Some(quantity))
+    };
+    match best(&numeric.iter().map(fit_of).collect::<Vec<_>>()).as_slice() {
+        [] => named(columns, quantity, pointer),
+        [only] => Ok(numeric[*only]),
+        several => {
+            let names: Vec<String> = several.iter().map(|at| format!("`{}`", numeric[*at].name)).collect();
+            let message =
+                format!("several columns may hold the {quantity}, so name one: {}", names.join(", "));
+            Err(Error::invalid(pointer, message))
+        }
+    }
+}
+
+/// The unit of a column's values: `given`, or else the one that the source states.
+///
+/// # Errors
+/// An invalid parameter `/unit`, if `given` and the source name different scales of temperature.
+pub fn unit_or<'a>(column: &'a ColumnInfo, given: Option<&'a str>) -> Result<Option<&'a str>, Error> {
+    match (given, column.unit.as_deref()) {
+        (Some(given), Some(stated)) if given != stated && are_temperatures(given, stated) => {
+            let name = &column.name;
+            let message = format!(
+                "the source says that column `{name}` is in `{stated}`, and `unit` says `{given}`; leave out the wrong one: \
+                 values are converted where they are compared"
+            );
+            Err(Error::invalid("/unit", message))
+        }
+        (given, stated) => Ok(given.or(stated)),
+    }
+}
+
+fn are_temperatures(one: &str, other: &str) -> bool {
+    TEMPERATURES.contains(&one) && TEMPERATURES.contains(&other)
+}

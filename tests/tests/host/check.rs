@@ -1,0 +1,209 @@
+//! `inquisitor check`: from exports and limits to a finding.
+
+use inquisitor_tests::server::{API_KEY, Server, ended};
+use inquisitor_tests::{Ended, inquisitor};
+use serde_json::Value;
+
+const FRIDGE: &str = "--min 2 --max 8 --unit °C --accuracy 0.5";
+
+/// A folder of exports.
+struct Desk(tempfile::TempDir);
+
+impl Desk {
+    fn new() -> Self {
+        Self(tempfile::tempdir().unwrap())
+    }
+
+    fn file(self, name: &str, text: &str) -> Self {
+        std::fs::write(self.0.path().join(name), text).unwrap();
+        self
+    }
+
+    /// A logger that reads every ten minutes on 2 March 2026, from this hour on.
+    fn logger(self, name: &str, column: &str, hour: usize, values: &[f64]) -> Self {
+        let row =
+            |(at, value): (usize, &f64)| format!("2026-03-02 {:02}:{}0,{value:.1}\n", hour + at / 6, at % 6);
+        self.file(name, &format!("Time,{column}\n{}", values.iter().enumerate().map(row).collect::<String>()))
+    }
+
+    fn run(&self, words: &str) -> Ended {
+        ended(inquisitor().current_dir(self.0.path()).env("INQUISITOR_KEY", API_KEY).args(words.split(' ')))
+    }
+
+    fn requirement(&self, words: &str) -> Value {
+        let ended = self.run(&format!("{words} --output json"));
+        assert!([0, 3, 4].contains(&ended.code), "{}", ended.stderr);
+        ended.json()["finding"]["requirements"][0].clone()
+    }
+
+    fn read(&self, name: &str) -> String {
+        std::fs::read_to_string(self.0.path().join(name)).unwrap()
+    }
+}
+
+fn decisions(requirement: &Value) -> Vec<(&str, &str)> {
+    let subjects = requirement["subjects"].as_array().unwrap().iter();
+    subjects.map(|one| (one["subject"].as_str().unwrap(), one["decision"].as_str().unwrap())).collect()
+}
+
+/// The output without its last lines, which name the inquiry and the ledger's root.
+fn stable(ended: &Ended) -> &str {
+    ended.stdout.split("\nInquiry ").next().unwrap()
+}
+
+fn shipment() -> Desk {
+    Desk::new()
+        .logger("logger-a.csv", "Temp (°C)", 8, &[4.6, 4.8, 5.1, 4.9, 4.7, 4.5, 4.8, 5.0, 5.3, 5.9, 6.4, 6.6])
+        .logger(
+            "logger-b.csv",
+            "Temp (°F)",
+            8,
+            &[39.2, 39.5, 40.1, 41.0, 46.4, 53.6, 50.0, 44.6, 42.8, 41.0, 40.1, 39.9],
+        )
+        .logger("logger-c.csv", "Reading", 9, &[5.2, 5.1, 5.3, 5.6, 5.4, 5.2])
+}
+
+#[test]
+fn three_exports_and_their_limits_give_a_verdict_and_a_report() {
+    let desk = shipment();
+    let ended =
+        desk.run(&format!("check logger-a.csv logger-b.csv logger-c.csv {FRIDGE} --report shipment.html"));
+    assert_eq!(ended.code, 4, "{}", ended.stderr);
+    insta::assert_snapshot!(stable(&ended));
+    let report = desk.read("shipment.html");
+    assert!(report.contains("FALSIFIED") && report.contains("times taken as written"), "{report}");
+}
+
+#[test]
+fn each_logger_is_judged_over_its_own_record_unless_a_period_is_given() {
+    let (desk, both) = (shipment(), format!("check logger-a.csv logger-c.csv {FRIDGE}"));
+    let own = desk.requirement(&both);
+    assert_eq!(decisions(&own), [("logger-a", "conforms"), ("logger-c", "conforms")]);
+    assert!(own["subjects"][1]["reasons"].to_string().contains("starts 1 h late"), "{own:#}");
+    let given = desk.requirement(&format!("{both} --from 2026-03-02T08:00"));
+    assert_eq!(decisions(&given), [("logger-a", "conforms"), ("logger-c", "undecided")]);
+}
+
+#[test]
+fn a_consensus_is_judged_over_the_time_that_all_loggers_recorded() {
+    let desk = Desk::new().logger("a.csv", "Temp", 8, &[5.0, 5.1, 5.0, 5.2, 5.1, 5.0, 5.1, 5.2, 5.1]).logger(
+        "b.csv",
+        "Temp",
+        9,
+        &[5.1, 5.3, 5.0],
+    );
+    assert_eq!(
+        decisions(&desk.requirement(&format!("check a.csv b.csv {FRIDGE} --consensus"))),
+        [("consensus", "conforms")]
+    );
+}
+
+#[test]
+fn without_an_accuracy_the_readings_are_judged_as_shown() {
+    let desk = Desk::new().logger("a.csv", "Temp", 8, &[7.5, 7.9, 8.0]);
+    let shown = desk.run("check a.csv --min 2 --max 8 --unit C");
+    assert_eq!(shown.code, 0, "{}", shown.stdout);
+    assert!(
+        shown.stdout.split_whitespace().collect::<Vec<_>>().join(" ").contains("simple acceptance"),
+        "{}",
+        shown.stdout
+    );
+    assert_eq!(desk.run(&format!("check a.csv {FRIDGE}")).code, 3);
+}
+
+#[test]
+fn the_saved_manifest_repeats_the_check() {
+    let desk = shipment();
+    let checked = desk.run(&format!("check logger-b.csv {FRIDGE} --save b.yaml --output json")).json();
+    insta::assert_snapshot!(desk.read("b.yaml"));
+    let repeated = desk.run("run b.yaml --output json").json();
+    assert_eq!(checked["finding"], repeated["finding"]);
+    assert_eq!(checked["manifest_digest"], repeated["manifest_digest"]);
+}
+
+#[test]
+fn two_columns_that_fit_are_a_question() {
+    let rows = "Time,Top (°C),Bottom (°C),RH (%)\n2026-03-02 08:00,4.5,3.0,50\n2026-03-02 08:10,4.6,0.5,51\n";
+    let desk = Desk::new().file("a.csv", rows);
+    let asked = desk.run(&format!("check a.csv {FRIDGE}"));
+    assert_eq!((asked.code, asked.stdout.as_str()), (2, ""));
+    insta::assert_snapshot!(asked.stderr);
+    assert_eq!(
+        decisions(&desk.requirement(&format!("check a.csv {FRIDGE} --column top"))),
+        [("a", "conforms")]
+    );
+    let both = desk.requirement(&format!("check a.csv {FRIDGE} --column 2 --column B*"));
+    assert_eq!(decisions(&both), [("Top (°C)", "conforms"), ("Bottom (°C)", "does not conform")]);
+    assert_eq!(desk.requirement("check a.csv --max 60 --unit %RH")["quantity"], "humidity");
+}
+
+#[test]
+fn dates_that_fit_two_orders_are_a_question() {
+    let desk = Desk::new().file("a.csv", "Time,Temp\n03/02/2026 08:00,4.5\n03/02/2026 08:10,4.6\n");
+    let asked = desk.run(&format!("check a.csv {FRIDGE}"));
+    assert_eq!(asked.code, 2);
+    assert!(
+        asked.stderr.contains("--date-order dmy") && asked.stderr.contains("03/02/2026 08:10,4.6"),
+        "{}",
+        asked.stderr
+    );
+    let answered = desk.requirement(&format!("check a.csv {FRIDGE} --date-order mdy --time-zone -05:00"));
+    assert_eq!(inquisitor_findings::format::time(answered["from"].as_i64().unwrap()), "2026-03-02T13:00:00Z");
+}
+
+#[test]
+fn each_sensor_of_a_file_in_long_form_is_an_instrument() {
+    let rows = |column: &str| {
+        let row =
+            |minute| format!("2026-03-02 08:{minute}0,door,4\n2026-03-02 08:{minute}0,back,{minute}.0\n");
+        format!("Time,{column},Value\n{}2026-03-02 08:40,Door ,5\n", [0, 1, 2, 3].map(row).concat())
+    };
+    for column in ["Sensor", "Ort"] {
+        let requirement =
+            Desk::new().file("a.csv", &rows(column)).requirement(&format!("check a.csv {FRIDGE}"));
+        assert_eq!(decisions(&requirement), [("back", "does not conform"), ("door", "conforms")], "{column}");
+        assert_eq!(requirement["subjects"][1]["greatest"]["value"], 5.0);
+    }
+}
+
+#[test]
+fn a_label_that_changes_along_one_record_hides_no_gap() {
+    let rows = "Time,Location,Temp\n2026-03-02 08:00,store,4\n2026-03-02 08:10,store,4\n2026-03-02 15:00,truck,5\n2026-03-02 15:10,truck,5\n";
+    let requirement = Desk::new().file("a.csv", rows).requirement(&format!("check a.csv {FRIDGE}"));
+    assert_eq!(decisions(&requirement), [("a", "undecided")]);
+}
+
+#[test]
+fn names_stay_text_in_the_manifest_and_on_the_terminal() {
+    let desk = Desk::new().logger("${HOME}:#.csv", "Temp ${PATH} \u{1b}[31m: <b>", 8, &[4.0, 5.0]);
+    let ended = desk.run(&format!("check ${{HOME}}:#.csv {FRIDGE} --report r.html"));
+    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    assert!(!ended.stdout.contains('\u{1b}') && !desk.read("r.html").contains("<b>"));
+}
+
+#[test]
+fn mistakes_in_the_options_are_refused_before_anything_is_written() {
+    let desk = shipment();
+    for (options, told) in [
+        ("--min 8 --max 2", "--min 8 is above --max 2"),
+        ("--max 8 --save logger-a.csv", "would overwrite"),
+        ("--max 8 --report a.docx", "must end in"),
+        ("--max 8 --column Humidity", "there is no column \"Humidity\""),
+        ("--max 8 --unit kPa", "no column says that it holds pressure"),
+        ("--max 8 --from yesterday", "write the time as"),
+        ("logger-b.csv --max 8", "with --unit"),
+        ("missing.csv --max 8", "there is no file `missing.csv`"),
+    ] {
+        let ended = desk.run(&format!("check logger-a.csv {options}"));
+        assert!(ended.code == 2 && ended.stderr.contains(told), "{options}: {}", ended.stderr);
+    }
+}
+
+#[test]
+fn with_a_server_the_files_are_submitted_and_the_report_comes_back() {
+    let (desk, host) = (shipment(), Server::start());
+    let words = format!("check logger-a.csv logger-b.csv {FRIDGE} --report r.md");
+    let (here, there) = (desk.run(&words), desk.run(&format!("{words} --server {}", host.url())));
+    assert_eq!((there.code, stable(&there)), (4, stable(&here)), "{}", there.stderr);
+    assert!(desk.read("r.md").contains("came with the submission"));
+}
