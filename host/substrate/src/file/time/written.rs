@@ -93,6 +93,9 @@ impl Written {
     /// If `is_joined`, the text was made of several columns, so that spaces may separate all its numbers.
     pub(in crate::file) fn scan_parts(text: &[u8], is_joined: bool) -> Option<Self> {
         const LONGEST: usize = 80;
+        if let Some(usual) = Self::scan_usual(text) {
+            return Some(usual);
+        }
         if text.len() > LONGEST {
             return None;
         }
@@ -121,6 +124,28 @@ impl Written {
             rest => Some(offset_of(rest)?),
         };
         Some(Self { date, clock, offset })
+    }
+
+    /// The quick way for the most common form: `2026-03-02 08:00:00`, or the same with `T` and `Z`.
+    #[inline]
+    fn scan_usual(text: &[u8]) -> Option<Self> {
+        let (text, rest) = text.split_first_chunk::<19>()?;
+        let is_usual =
+            matches!([text[4], text[7], text[10], text[13], text[16]], [b'-', b'-', b'T' | b' ', b':', b':']);
+        if !is_usual || !matches!(rest, [] | [b'Z']) {
+            return None;
+        }
+        let two = |at: usize| {
+            let (tens, ones) = (text[at].wrapping_sub(b'0'), text[at + 1].wrapping_sub(b'0'));
+            (tens < 10 && ones < 10).then(|| u32::from(tens) * 10 + u32::from(ones))
+        };
+        let numbers = [two(0)? * 100 + two(2)?, two(5)?, two(8)?];
+        let (hour, minute, second) = (two(11)?, two(14)?, two(17)?);
+        (numbers[0] >= 1000 && hour < 24 && minute < 60 && second < 60).then(|| Self {
+            date: Some(Date { numbers, order: Some(DateOrder::Ymd), ends_with_year: false, has_dots: false }),
+            clock: Some(i64::from((hour * 60 + minute) * 60 + second) * SECOND),
+            offset: rest.first().map(|_| 0),
+        })
     }
 
     /// What the clock showed, as nanoseconds since 1970. A date alone is its midnight.
