@@ -25,8 +25,8 @@ use inquisitor_manifest::spec::{Belief, StateRange};
 use statrs::distribution::{ContinuousCDF, Normal};
 
 pub(crate) use self::departures::{Covered, Departures};
+use crate::course::thin;
 use crate::coverage;
-use crate::estimate::thin;
 use crate::finding::{BeliefFinding, Departure, Moment};
 use crate::numeric::{self, Sum, count, sum};
 use crate::series::{self, MOST_SCATTER};

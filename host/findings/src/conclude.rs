@@ -13,8 +13,9 @@ use crate::belief;
 use crate::believing::believe;
 use crate::calibration::{self, Calibrations};
 use crate::categorical;
+use crate::course::thin;
 use crate::derived;
-use crate::estimate::{Estimated, Estimator, MAX_COURSE, thin};
+use crate::estimate::{Estimated, Estimator, MAX_COURSE};
 use crate::finding::{
     Decision, Finding, InstrumentSummary, LatestReading, Silence, Spot, Undetermined, Verdict,
 };
@@ -84,8 +85,15 @@ fn draw(
     let calibrations = Calibrations::new(plan, &table, &units);
     let mut judged = axioms::judge(plan, &mut table, &units, &calibrations, stop);
     judged.notes.extend(calibrations.notes.iter().cloned());
-    let groups = group(&table, |row| table.numeric[row as usize] && judged.survives(row));
-    let estimator = Estimator { table: &table, calibrations: &calibrations, arbitration: &plan.arbitration };
+    let is_grouped = !plan.analysis.statistical.is_empty() || !plan.derived.is_empty();
+    let is_usable = |row| table.numeric[row as usize] && judged.survives(row);
+    let groups = if is_grouped { group(&table, is_usable) } else { Vec::new() };
+    let estimator = Estimator {
+        table: &table,
+        calibrations: &calibrations,
+        arbitration: &plan.arbitration,
+        keeps_course: plan.belief.is_some() || !plan.derived.is_empty(),
+    };
     let (estimated, mut undetermined) = estimate_all(plan, &estimator, &units, &judged);
     undetermined.extend(missing(plan, &table, failures));
     let tests = analysis::run_all(plan, &table, &units, &groups, &estimated);

@@ -31,9 +31,11 @@ pub(crate) fn step(readings: &[f64]) -> f64 {
     }
     let mut values = readings.to_vec();
     values.sort_unstable_by(f64::total_cmp);
-    let runs = || values.chunk_by(|a, b| a == b);
-    let all: Vec<f64> = runs().map(|run| run[0]).collect();
-    let repeated: Vec<f64> = runs().filter(|run| run.len() > 1).map(|run| run[0]).collect();
+    let runs = values.chunk_by(|a, b| a == b);
+    let repeated: Vec<f64> = runs.filter(|run| run.len() > 1).map(|run| run[0]).collect();
+    let mut all = values;
+    all.dedup();
+    all.shrink_to_fit();
     // A few values that were filled in by hand, or interpolated, do not make a display finer.
     let has_strays = (1..=readings.len() / READINGS_PER_STRAY).contains(&(all.len() - repeated.len()));
     step_of(&all, readings).max(if has_strays { step_of(&repeated, readings) } else { 0.0 })
@@ -44,13 +46,13 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     let steps = || values.windows(2).map(|pair| pair[1] - pair[0]);
     let Some(step) = steps().reduce(f64::min) else { return 0.0 };
     let is_multiple = |distance: f64| (distance / step - (distance / step).round()).abs() < 1e-3;
-    // A load that is switched on and off jumps.
-    let changes = readings.windows(2).map(|pair| (pair[1] - pair[0]).abs());
-    let changes: Vec<f64> = changes.filter(|change| *change > 0.0).collect();
-    let is_slow = numeric::median(&changes).is_some_and(|change| change < 1.5 * step);
     if !steps().all(is_multiple) {
         return 0.0;
     }
+    // A load that is switched on and off jumps.
+    let mut changes: Vec<f64> = readings.windows(2).map(|pair| (pair[1] - pair[0]).abs()).collect();
+    changes.retain(|change| *change > 0.0);
+    let is_slow = numeric::into_median(changes).is_some_and(|change| change < 1.5 * step);
     let is_long = readings.len() >= MIN_LONG
         && values.len() >= MIN_VALUES
         && values.len() <= readings.len() / COMES_AGAIN;

@@ -16,15 +16,17 @@
 //! The estimate is the mean over the record. It has no interval if the course still drifts, or if no accuracy is stated
 //! and the readings are all the same. The latest, the least and the greatest value are always given.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::spec::Arbitration;
 
 use crate::arbitration::{self, Combined, Input, Quorum, Refusal, heterogeneity};
 use crate::calibration::Calibrations;
+use crate::course::Course;
 use crate::coverage::{self, Uncertainty};
 use crate::finding::{BudgetLine, Contribution, Estimate, Moment, Source, Spot};
-use crate::numeric::{self, count, mean};
+use crate::numeric::{self, count, mean, mean_of};
 use crate::over_time::{mean_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::table::{Row, Table};
@@ -47,6 +49,8 @@ pub(crate) struct Estimator<'t, 'a> {
     pub(crate) table: &'t Table<'a>,
     pub(crate) calibrations: &'t Calibrations<'t>,
     pub(crate) arbitration: &'t Arbitration,
+    /// Whether [`Estimated::course`] is needed. It takes more memory than the readings.
+    pub(crate) keeps_course: bool,
 }
 
 /// An estimate with its course as it was computed, before thinning.
@@ -63,8 +67,10 @@ pub(crate) struct Estimated {
     pub(crate) accuracies: BTreeMap<u32, f64>,
     /// The input behind each of the estimate's contributions, in the same order.
     pub(crate) inputs: Vec<Input>,
-    /// Every moment that could be arbitrated, in time order.
+    /// Every moment that could be arbitrated, in time order. Empty without [`Estimator::keeps_course`].
     pub(crate) course: Vec<Moment>,
+    /// Number of moments that could be arbitrated.
+    pub(crate) moments: usize,
     /// Number of moments that could not be arbitrated.
     pub(crate) moments_without: usize,
 }
@@ -112,19 +118,20 @@ impl Estimator<'_, '_> {
         }
         let quorum = Quorum::new(listed.max(traces.len()), self.arbitration.max_faulty);
         let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
+        // Each instrument that shows whole degrees reads 6 °C where it is 6.4 °C, so more of them know it no better.
+        let rounding = trace::rounding_of_means(self.table, &traces);
         let aligned = Aligned::of(&traces);
-        let mut course: Vec<Moment> =
-            self.course(&aligned, &traces, &errors, quorum, 0).into_iter().flatten().collect();
+        let mut course = Course::at(&aligned.times);
+        self.course(&aligned, &traces, &errors, quorum, 0, |moment| course.push(moment));
         // There is no course if each instrument was read only once, or if common moments do not link the instruments.
         let is_course = course.len() >= MIN_COURSE
             && traces.iter().any(|trace| trace.between_readings.is_some())
             && aligned.is_connected();
-        let (inputs, in_time, moments_without) = if is_course {
-            let (inputs, in_time) = distances(&traces, &errors, &aligned);
-            (inputs, in_time, aligned.times.len() - course.len())
+        let (inputs, in_time) = if is_course {
+            distances(&traces, &errors, &aligned)
         } else {
-            course.clear();
-            (repeated(&traces, &errors), Ok(Uncertainty::NONE), 0)
+            course = Course::default();
+            (repeated(&traces, &errors), Ok(Uncertainty::NONE))
         };
         let combined = match arbitration::combine(self.arbitration.method, &inputs, quorum) {
             // The value stands, but without an interval.
@@ -134,8 +141,6 @@ impl Estimator<'_, '_> {
             combined => combined.map(|combined| (combined, None)),
         };
         let (mut combined, no_interval) = combined?;
-        // Each instrument that shows whole degrees reads 6 °C where it is 6.4 °C, so more of them know it no better.
-        let rounding = trace::rounding_of_means(self.table, &traces);
         let budget = self.budget(&traces, &errors, &inputs, &combined, in_time.ok(), rounding);
         combined.uncertainty = with_rounding(combined.uncertainty, rounding);
         let no_interval = no_interval.or_else(|| in_time.err().map(|error| error.to_string()));
@@ -143,21 +148,21 @@ impl Estimator<'_, '_> {
         // the course is known. Welch and Satterthwaite's formula alone would let the better known part dominate.
         let with_course = |in_time| combined.uncertainty.and(in_time).wider(combined.uncertainty);
         let uncertainty = in_time.ok().filter(|_| no_interval.is_none()).map(with_course);
-        let seen: Vec<(i64, f64)> = if course.is_empty() {
-            traces.iter().flat_map(|trace| trace.points.iter().map(|p| (p.time, p.value))).collect()
-        } else {
-            course.iter().map(|moment| (moment.time, moment.value)).collect()
+        let seen = || {
+            let without_course = if course.is_empty() { traces.as_slice() } else { &[] };
+            let points = without_course.iter().flat_map(|trace| &trace.points);
+            course.points().chain(points.map(|point| (point.time, point.value)))
         };
         // The first of equal values.
-        let least = seen.iter().min_by(|a, b| a.1.total_cmp(&b.1).then(a.0.cmp(&b.0))).copied();
-        let greatest = seen.iter().max_by(|a, b| a.1.total_cmp(&b.1).then(b.0.cmp(&a.0))).copied();
+        let least = seen().min_by(|a, b| a.1.total_cmp(&b.1).then(a.0.cmp(&b.0)));
+        let greatest = seen().max_by(|a, b| a.1.total_cmp(&b.1).then(b.0.cmp(&a.0)));
         if no_interval.is_some()
             && !course.is_empty()
             && !(least.map_or(f64::NAN, |least| least.1)..=greatest.map_or(f64::NAN, |greatest| greatest.1))
                 .contains(&combined.value)
         {
             // An instrument that is outvoted at each moment moves the mean of all, which no interval covers here.
-            let (times, values): (Vec<i64>, Vec<f64>) = seen.iter().copied().unzip();
+            let (times, values): (Vec<i64>, Vec<f64>) = course.points().unzip();
             let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
             combined.value = mean_over_time(&times, &values, max_gap);
         }
@@ -182,7 +187,7 @@ impl Estimator<'_, '_> {
             ))
             .to_owned(),
             readings: traces.iter().map(|trace| trace.points.len()).sum(),
-            latest: spot(seen.iter().max_by_key(|point| point.0).copied()),
+            latest: spot(seen().max_by_key(|point| point.0)),
             least: spot(least),
             greatest: spot(greatest),
             accuracy_is_known: errors
@@ -192,7 +197,7 @@ impl Estimator<'_, '_> {
             contributions: self.contributions(&traces, &inputs, &combined),
             heterogeneity: heterogeneity::between(&inputs),
             budget,
-            course: thin(&course, MAX_COURSE),
+            course: course.thin(MAX_COURSE),
         };
         let shared = arbitration::shared_by_reference(&inputs, &combined.weights);
         let accuracies = traces
@@ -203,23 +208,34 @@ impl Estimator<'_, '_> {
             .collect();
         let is_scatter_alone = traces.len() == 1 && errors[0].stated.is_none();
         let lasting = if is_scatter_alone { Uncertainty::known(rounding) } else { combined.uncertainty };
-        Ok(Estimated { estimate, uncertainty, lasting, shared, accuracies, inputs, course, moments_without })
+        let (moments, moments_without) = (course.len(), course.without());
+        let course =
+            if self.keeps_course { (0..moments).map(|i| course.moment(i)).collect() } else { Vec::new() };
+        Ok(Estimated {
+            estimate,
+            uncertainty,
+            lasting,
+            shared,
+            accuracies,
+            inputs,
+            course,
+            moments,
+            moments_without,
+        })
     }
 
     pub(crate) fn errors(&self, quantity: u32, trace: &Trace) -> Errors {
         let table = self.table;
         let rows = || trace.points.iter().map(|point| point.row as usize);
-        let stated: Vec<f64> = rows().map(|row| table.uncertainty[row]).collect();
         let reference = self.calibrations.reference(trace.instrument, quantity);
-        let shared = reference.filter(|_| !table.shared.is_empty()).map(|reference| {
-            (reference, mean(&rows().map(|row| table.shared[row]).collect::<Vec<_>>()).unwrap_or(0.0))
-        });
-        let confidences: Vec<f64> = rows().map(|row| table.confidence[row]).collect();
+        let shared = reference
+            .filter(|_| !table.shared.is_empty())
+            .map(|reference| (reference, mean_of(rows().map(|row| table.shared[row])).unwrap_or(0.0)));
         Errors {
             // If one reading has no accuracy, that of the others says nothing about it, and the mean is unknown.
-            stated: mean(&stated).filter(|stated| !stated.is_nan()),
+            stated: mean_of(rows().map(|row| table.uncertainty[row])).filter(|stated| !stated.is_nan()),
             shared,
-            confidence: mean(&confidences).unwrap_or(0.0).clamp(0.0, 1.0),
+            confidence: mean_of(rows().map(|row| table.confidence[row])).unwrap_or(0.0).clamp(0.0, 1.0),
         }
     }
 
@@ -230,7 +246,7 @@ impl Estimator<'_, '_> {
         (own, self.table.shared.get(row as usize).copied().unwrap_or(0.0))
     }
 
-    /// The arbitration of each moment; `None` if fewer than `needed` instruments have a value, or if arbitration fails.
+    /// Passes the arbitration of each moment to `take`; `None` if fewer than `needed` instruments have a value, or if arbitration fails.
     fn course(
         &self,
         aligned: &Aligned,
@@ -238,7 +254,8 @@ impl Estimator<'_, '_> {
         errors: &[Errors],
         quorum: Quorum,
         needed: usize,
-    ) -> Vec<Option<Moment>> {
+        take: impl FnMut(Option<Moment>),
+    ) {
         let scatters = traces.iter().zip(&aligned.values).zip(errors).map(|((trace, values), errors)| {
             if trace.between_readings.is_none() && trace.points.len() > 1 {
                 // Repeated readings of one moment, of which the mean counts.
@@ -283,7 +300,7 @@ impl Estimator<'_, '_> {
                 instruments: inputs.len(),
             })
         };
-        aligned.times.iter().enumerate().map(moment).collect()
+        aligned.times.iter().enumerate().map(moment).for_each(take);
     }
 
     /// The standard uncertainty that an instrument states at each of the times; `None` if it is constant.
@@ -305,8 +322,11 @@ impl Estimator<'_, '_> {
     ) -> Vec<(i64, Option<Moment>)> {
         let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
         let aligned = Aligned::with_lost(traces);
-        let course = self.course(&aligned, traces, &errors, quorum, needed);
-        aligned.times.into_iter().zip(course).collect()
+        let mut moments = Vec::with_capacity(aligned.times.len());
+        self.course(&aligned, traces, &errors, quorum, needed, |moment| {
+            moments.push((aligned.times[moments.len()], moment));
+        });
+        moments
     }
 
     fn contributions(&self, traces: &[Trace], inputs: &[Input], combined: &Combined) -> Vec<Contribution> {
@@ -419,7 +439,10 @@ fn distances(
     aligned: &Aligned,
 ) -> (Vec<Input>, Result<Uncertainty, TooShort>) {
     let common = common_course(aligned);
-    let seen: Vec<f64> = common.iter().copied().filter(|value| !value.is_nan()).collect();
+    let mut seen = Cow::Borrowed(&*common);
+    if seen.iter().any(|value| value.is_nan()) {
+        seen.to_mut().retain(|value| !value.is_nan());
+    }
     let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
     let center = mean_over_time(&aligned.times, &common, max_gap);
     let in_time = match series::of_mean(&seen, true) {
@@ -452,7 +475,7 @@ fn distances(
         .map(|(values, errors)| {
             let apart: Vec<f64> = values
                 .iter()
-                .zip(&common)
+                .zip(common.iter())
                 .map(|(value, common)| value - common)
                 .filter(|distance| !distance.is_nan())
                 .collect();
@@ -474,10 +497,10 @@ fn distances(
 
 /// The common course: at each moment the mean of the instruments, after each is moved by its mean distance from the
 /// others. A plain mean would jump whenever an instrument pauses.
-fn common_course(aligned: &Aligned) -> Vec<f64> {
+fn common_course(aligned: &Aligned) -> Cow<'_, [f64]> {
     let values = &aligned.values;
     if let [only] = values.as_slice() {
-        return only.clone();
+        return only.into();
     }
     let mean_without = |distances: &[f64]| -> Vec<f64> {
         let at = |i: usize| {
@@ -493,7 +516,7 @@ fn common_course(aligned: &Aligned) -> Vec<f64> {
     let mut distances = vec![0.0; values.len()];
     let mut common = mean_without(&distances);
     if !values.iter().flatten().any(|value| value.is_nan()) {
-        return common;
+        return common.into();
     }
     for _ in 0..MAX_SWEEPS {
         let apart = |values: &Vec<f64>| {
@@ -511,7 +534,7 @@ fn common_course(aligned: &Aligned) -> Vec<f64> {
             break;
         }
     }
-    common
+    common.into()
 }
 
 /// The standard deviation of one value.
@@ -525,56 +548,16 @@ fn plain_scatter(values: &[f64]) -> Option<Uncertainty> {
 /// mean square successive difference", Ann. Math. Statist. 12, 153–162). `None` for fewer than three readings.
 fn repeatability(values: &[f64]) -> Option<Uncertainty> {
     let pairs = values.windows(2).map(|pair| (pair[1] - pair[0]).powi(2)).filter(|square| !square.is_nan());
-    let squares: Vec<f64> = pairs.collect();
-    (squares.len() >= 2).then(|| Uncertainty {
-        standard: (numeric::sum(squares.iter().copied()) / (2.0 * count(squares.len()))).sqrt(),
-        degrees_of_freedom: count(squares.len()),
+    let n = pairs.clone().count();
+    (n >= 2).then(|| Uncertainty {
+        standard: (numeric::sum(pairs) / (2.0 * count(n))).sqrt(),
+        degrees_of_freedom: count(n),
     })
-}
-
-/// At most `most` moments: the lowest and the highest of each of equal stretches, so that no extreme is lost.
-pub(crate) fn thin(course: &[Moment], most: usize) -> Vec<Moment> {
-    if course.len() <= most {
-        return course.to_vec();
-    }
-    let stretches = (most / 2).max(1);
-    let mut thinned = Vec::with_capacity(2 * stretches);
-    for stretch in 0..stretches {
-        let from = stretch * course.len() / stretches;
-        let until = (stretch + 1) * course.len() / stretches;
-        let part = &course[from..until];
-        let by_value = |a: &(usize, &Moment), b: &(usize, &Moment)| a.1.value.total_cmp(&b.1.value);
-        let lowest = part.iter().enumerate().min_by(by_value).map(|(i, _)| i);
-        let highest = part.iter().enumerate().max_by(by_value).map(|(i, _)| i);
-        if let (Some(a), Some(b)) = (lowest, highest) {
-            thinned.push(part[a.min(b)]);
-            if a != b {
-                thinned.push(part[a.max(b)]);
-            }
-        }
-    }
-    thinned
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn moment(time: i64, value: f64) -> Moment {
-        Moment { time, value, standard_uncertainty: 0.1, degrees_of_freedom: None, instruments: 1 }
-    }
-
-    #[test]
-    fn thinning_keeps_extremes_and_order() {
-        let mut course: Vec<Moment> = (0..10_000).map(|i| moment(i, 5.0)).collect();
-        course[4321].value = 50.0;
-        course[8765].value = -50.0;
-        let thinned = thin(&course, 100);
-        assert!(thinned.len() <= 100);
-        assert!(thinned.iter().any(|m| m.value == 50.0) && thinned.iter().any(|m| m.value == -50.0));
-        assert!(thinned.windows(2).all(|pair| pair[0].time < pair[1].time));
-        assert_eq!(thin(&course[..100], 100), course[..100]);
-    }
 
     #[test]
     fn a_slow_course_is_no_scatter() {

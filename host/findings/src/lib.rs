@@ -23,6 +23,7 @@
 //! | [`answer`], `reasons` | put the answer and its reasons into sentences |
 //! | [`coverage`], [`series`], [`units`], [`mod@format`], [`numeric`] | helpers for the other modules |
 //! | `table`, `trace`, `groups` | all readings in columns; those of one instrument over time; those of one moment |
+//! | `column`, `course` | a compact list of numbers; the moments of an estimate in such lists |
 //! | `display`, `staggered` | the step of an instrument's display; two instruments that pass for one |
 //!
 //! Uncertainties are standard uncertainties (k = 1) in the sense of the GUM (JCGM 100:2008), whose clauses are cited where
@@ -36,7 +37,9 @@ pub mod belief;
 mod believing;
 mod calibration;
 mod categorical;
+mod column;
 mod conclude;
+mod course;
 pub mod coverage;
 mod derived;
 mod display;

@@ -59,12 +59,17 @@ pub fn count(n: usize) -> f64 {
 /// Arithmetic mean; `None` without values. The mean deviation from a first mean is added, which makes the result exact
 /// to about the last digit.
 pub fn mean(values: &[f64]) -> Option<f64> {
-    if values.is_empty() {
+    mean_of(values.iter().copied())
+}
+
+/// As [`mean`], for values that are not in a slice.
+pub(crate) fn mean_of(values: impl ExactSizeIterator<Item = f64> + Clone) -> Option<f64> {
+    if values.len() == 0 {
         return None;
     }
     let n = count(values.len());
-    let first = sum(values.iter().copied()) / n;
-    Some(first + sum(values.iter().map(|value| value - first)) / n)
+    let first = sum(values.clone()) / n;
+    Some(first + sum(values.map(|value| value - first)) / n)
 }
 
 /// Mean and sum of squared deviations from it.
@@ -115,9 +120,20 @@ pub fn median_of_sorted(sorted: &[f64]) -> Option<f64> {
 
 /// Median; `None` without values.
 pub fn median(values: &[f64]) -> Option<f64> {
-    let mut sorted = values.to_vec();
-    sorted.sort_unstable_by(f64::total_cmp);
-    median_of_sorted(&sorted)
+    into_median(values.to_vec())
+}
+
+/// As [`median`], without a copy.
+pub(crate) fn into_median(mut values: Vec<f64>) -> Option<f64> {
+    let n = values.len();
+    if n == 0 {
+        return None;
+    }
+    let (below, upper, _) = values.select_nth_unstable_by(n / 2, f64::total_cmp);
+    if n % 2 == 1 {
+        return Some(*upper);
+    }
+    Some(midpoint(below.iter().copied().max_by(f64::total_cmp)?, *upper))
 }
 
 /// The middle of two numbers. Rounding never moves it outside of the two.

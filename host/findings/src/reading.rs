@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Subject;
 use serde::{Deserialize, Serialize};
 
 /// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1, 7.2.1.4). It may have
@@ -9,6 +11,11 @@ use serde::{Deserialize, Serialize};
 pub(crate) fn is_overload(value: f64) -> bool {
     (value.abs() / 9.9e37 - 1.0).abs() < 1e-6
 }
+
+/// Bytes that a reading takes while a finding is drawn, whatever the plan asks.
+const READING: usize = 256;
+/// The same for a row of a series, if the plan asks only whether one instrument's readings lie within limits.
+const PLAIN_ROW: usize = 72;
 
 /// One typed value.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -101,7 +108,6 @@ impl Observation {
 
     /// Memory in bytes that the readings take while a finding is drawn from them, as an estimate.
     pub fn memory(&self) -> usize {
-        const READING: usize = 256;
         let text = |value: &Value| match value {
             Value::Text(text) => text.len(),
             Value::Bytes(bytes) => bytes.len(),
@@ -113,6 +119,19 @@ impl Observation {
         let readings = self.readings.iter().map(|one| text(&one.value) + described(&one.attributes));
         let series = self.series.iter().map(|one| described(&one.attributes));
         READING * self.len() + readings.chain(series).sum::<usize>()
+    }
+
+    /// As [`Self::memory`], but closer, because the plan is known.
+    pub fn memory_under(&self, plan: &Plan) -> usize {
+        let is_plain = plan.instruments.len() == 1
+            && plan.instruments.values().all(|planned| planned.calibrations.is_empty())
+            && plan.requirements.iter().all(|asked| asked.of != Some(Subject::Consensus))
+            && plan.falsification.axioms.is_empty()
+            && plan.belief.is_none()
+            && plan.derived.is_empty()
+            && plan.analysis.statistical.is_empty();
+        let plain = self.series.iter().filter(|series| is_plain && series.uncertainties.len() <= 1);
+        self.memory() - (READING - PLAIN_ROW) * plain.map(|series| series.values.len()).sum::<usize>()
     }
 
     /// Whether there are no readings.

@@ -35,9 +35,13 @@ pub(crate) struct ReasonInput<'t, 'a> {
 pub(crate) fn all(told: &ReasonInput<'_, '_>) -> Vec<String> {
     let mut reasons = Vec::new();
     silence(told, &mut reasons);
-    if told.table.len() == 0 {
-        let had_some =
-            told.finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
+    let had_some =
+        told.finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
+    // If failed steps are why there is no reading, they come first.
+    let has_only_failed = told.table.len() == 0 && !had_some && !told.failures.is_empty();
+    if has_only_failed {
+        failures(told, &mut reasons);
+    } else if told.table.len() == 0 {
         reasons.push(
             if had_some { "the kept rounds have no reading" } else { "there is no reading" }.to_owned(),
         );
@@ -53,7 +57,9 @@ pub(crate) fn all(told: &ReasonInput<'_, '_>) -> Vec<String> {
     more(told.estimated.len(), "quantities were determined", &mut reasons);
     derived(told.finding, &mut reasons);
     exclusions(told, &mut reasons);
-    failures(told, &mut reasons);
+    if !has_only_failed {
+        failures(told, &mut reasons);
+    }
     reasons.extend(told.finding.remarks.iter().chain(&told.judged.notes).cloned());
     if reasons.is_empty() {
         reasons.push(match told.table.len() {
@@ -197,8 +203,7 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
         let digits = if least == greatest { 4 } else { (4..12).find(differ).unwrap_or(12) };
         format!("from {}", shown(digits).join(" to "))
     };
-    let over_time =
-        if one.course.is_empty() { String::new() } else { format!(" over the record, {}", range()) };
+    let over_time = if one.moments == 0 { String::new() } else { format!(" over the record, {}", range()) };
     match (one.estimate.expanded_uncertainty, one.estimate.coverage_factor) {
         (Some(expanded), Some(k)) => reasons.push(format!(
             "{quantity} was determined by {by}: {}{over_time}",
@@ -251,11 +256,11 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
     if !apart.is_empty() && !stand_apart && told.finding.verdict != Verdict::Falsified {
         reasons.push(format!("not compatible with the estimate of {quantity}: {}", apart.join(", ")));
     }
-    if one.course.len() > one.estimate.course.len() {
+    if one.moments > one.estimate.course.len() {
         reasons.push(format!(
             "the course of {quantity} lists the extremes of equal stretches, {} of {} moments",
             one.estimate.course.len(),
-            one.course.len()
+            one.moments
         ));
     }
     if one.moments_without > 0 {
@@ -268,8 +273,9 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
 
 /// How many instruments gave readings of each quantity, before falsification.
 fn instruments_by_quantity<'a>(table: &Table<'a>) -> BTreeMap<&'a str, usize> {
-    let pairs: BTreeSet<(u32, u32)> =
-        table.rows().map(|row| (table.quantity[row as usize], table.instrument(row))).collect();
+    // `collect` would first copy all rows into a list.
+    let mut pairs = BTreeSet::new();
+    pairs.extend(table.rows().map(|row| (table.quantity[row as usize], table.instrument(row))));
     let mut given = BTreeMap::new();
     for (quantity, _) in pairs {
         *given.entry(table.quantities[quantity as usize]).or_default() += 1;

@@ -69,7 +69,7 @@ pub fn of_mean(values: &[f64], in_time: bool) -> Result<Option<Uncertainty>, Too
 /// real changes do not move.
 pub fn noise(values: &[f64]) -> f64 {
     let steps: Vec<f64> = values.windows(2).map(|pair| (pair[1] - pair[0]).abs()).collect();
-    numeric::median(&steps).unwrap_or(0.0) * numeric::MAD_TO_SD / 2.0_f64.sqrt()
+    numeric::into_median(steps).unwrap_or(0.0) * numeric::MAD_TO_SD / 2.0_f64.sqrt()
 }
 
 /// The long-run variance; `None` for fewer than two values.

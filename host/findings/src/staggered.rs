@@ -11,9 +11,18 @@ const SAME: u64 = 20;
 ///
 /// One instrument is read at even intervals. Here they alternate, as 2 and 3 minutes, and with them the values between
 /// two levels that are farther apart than the instrument's standard uncertainty explains.
-pub(crate) fn since(readings: &[(i64, f64)], uncertainty: f64) -> Option<i64> {
-    let mut parts = readings.chunks_exact(MIN_READINGS);
-    parts.find(|part| are_in_turn(part) && are_apart(part, uncertainty)).map(|part| part[0].0)
+pub(crate) fn since(readings: impl IntoIterator<Item = (i64, f64)>, uncertainty: f64) -> Option<i64> {
+    let mut part = Vec::with_capacity(MIN_READINGS);
+    for reading in readings {
+        part.push(reading);
+        if part.len() == MIN_READINGS {
+            if are_in_turn(&part) && are_apart(&part, uncertainty) {
+                return Some(part[0].0);
+            }
+            part.clear();
+        }
+    }
+    None
 }
 
 fn are_in_turn(part: &[(i64, f64)]) -> bool {
@@ -54,8 +63,8 @@ mod tests {
 
     #[test]
     fn two_levels_at_uneven_intervals_are_of_two_instruments() {
-        assert_eq!(since(&record(120, 1.0), 0.1), Some(0));
-        assert_eq!(since(&record(150, 1.0), 0.1), None, "as a compressor that is read twice in each cycle");
-        assert_eq!(since(&record(120, 0.2), 0.1), None, "within the accuracy");
+        assert_eq!(since(record(120, 1.0), 0.1), Some(0));
+        assert_eq!(since(record(150, 1.0), 0.1), None, "as a compressor that is read twice in each cycle");
+        assert_eq!(since(record(120, 0.2), 0.1), None, "within the accuracy");
     }
 }

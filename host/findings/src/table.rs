@@ -1,13 +1,15 @@
 //! All readings of an inquiry in columns. Their order does not depend on which step finished first.
 //!
-//! A reading is a row number. Text that repeats (quantities, units) is interned, numbers lie in plain vectors, and
-//! what is rare (attributes, values that are not numbers) stays where it is in the input and is looked up by the row's
-//! source and position. A million readings take about 80 MB.
+//! A reading is a row number. Text that repeats (quantities, units) is interned, and what is rare (attributes, values
+//! that are not numbers) stays where it is in the input and is looked up by the row's source and position. The columns
+//! borrow times and values from the input, so the rows of a series take memory only if they are converted or corrected.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan};
 
+use crate::column::Column;
 use crate::duplicates::StandIns;
 use crate::reading::{Observed, Reading, Series, Value};
 
@@ -41,30 +43,30 @@ pub(crate) struct Table<'a> {
     /// Observation → position of the first row of each of its series.
     series_starts: Vec<Vec<u32>>,
     /// Row → observation.
-    pub(crate) source: Vec<u32>,
-    /// Row → position in its observation: readings first, then the rows of each series.
-    pub(crate) position: Vec<u32>,
+    pub(crate) source: Column<'a, u32>,
+    /// Row → its position minus the row, wrapping. Unlike the position, this is the same for a whole series.
+    offset: Column<'a, u32>,
     /// Row → quantity.
-    pub(crate) quantity: Vec<u32>,
+    pub(crate) quantity: Column<'a, u32>,
     /// Row → unit.
-    pub(crate) unit: Vec<u32>,
+    pub(crate) unit: Column<'a, u32>,
     /// Row → number in the reading's own unit; NaN if the value is not a number.
-    pub(crate) raw: Vec<f64>,
+    pub(crate) raw: Column<'a, f64>,
     /// Row → standard uncertainty in the reading's own unit; NaN if none is stated.
-    pub(crate) raw_uncertainty: Vec<f64>,
+    pub(crate) raw_uncertainty: Column<'a, f64>,
     /// Row → confidence.
-    pub(crate) confidence: Vec<f64>,
+    pub(crate) confidence: Column<'a, f64>,
     /// Row → nanoseconds since the Unix epoch.
-    pub(crate) time: Vec<i64>,
+    pub(crate) time: Column<'a, i64>,
     /// Row → whether the value is a number.
-    pub(crate) numeric: Vec<bool>,
-    /// Row → number in the quantity's unit; set once the unit is chosen.
-    pub(crate) value: Vec<f64>,
+    pub(crate) numeric: Column<'a, bool>,
+    /// Row → number in the quantity's unit; NaN if it has none. The same as `raw` until the readings are judged.
+    pub(crate) value: Column<'a, f64>,
     /// Row → standard uncertainty in the quantity's unit; NaN if it is unknown.
-    pub(crate) uncertainty: Vec<f64>,
+    pub(crate) uncertainty: Column<'a, f64>,
     /// Row → standard uncertainty of the error that other instruments share, in the quantity's unit. Empty if no
     /// calibration names a reference.
-    pub(crate) shared: Vec<f64>,
+    pub(crate) shared: Column<'a, f64>,
 }
 
 /// Where a reading lies in the input.
@@ -119,18 +121,18 @@ impl<'a> Table<'a> {
             units: Vec::new(),
             sources: ordered.iter().map(|(_, rank, one)| (*one, *rank)).collect(),
             series_starts: Vec::new(),
-            source: Vec::new(),
-            position: Vec::new(),
-            quantity: Vec::new(),
-            unit: Vec::new(),
-            raw: Vec::new(),
-            raw_uncertainty: Vec::new(),
-            confidence: Vec::new(),
-            time: Vec::new(),
-            numeric: Vec::new(),
-            value: Vec::new(),
-            uncertainty: Vec::new(),
-            shared: Vec::new(),
+            source: Column::default(),
+            offset: Column::default(),
+            quantity: Column::default(),
+            unit: Column::default(),
+            raw: Column::default(),
+            raw_uncertainty: Column::default(),
+            confidence: Column::default(),
+            time: Column::default(),
+            numeric: Column::default(),
+            value: Column::default(),
+            uncertainty: Column::default(),
+            shared: Column::default(),
         };
         table.fill();
         table
@@ -155,18 +157,12 @@ impl<'a> Table<'a> {
                     continue;
                 }
                 let (quantity, unit) = (quantities.id(&reading.quantity), units.id(&reading.unit));
-                let number = reading.value.as_f64();
-                self.push(&Cells {
-                    source,
-                    position,
-                    quantity,
-                    unit,
-                    number: number.unwrap_or(f64::NAN),
-                    is_number: number.is_some(),
-                    uncertainty: reading.uncertainty,
-                    confidence: reading.confidence,
-                    time: reading.time.unwrap_or(one.time),
-                });
+                let (number, confidence) = (reading.value.as_f64(), reading.confidence);
+                let is_number = number.is_some();
+                self.describe(&Run { source, position, quantity, unit, is_number, confidence }, 1);
+                self.raw.push(number.unwrap_or(f64::NAN));
+                self.raw_uncertainty.push(reading.uncertainty.map_or(f64::NAN, stated));
+                self.time.push(reading.time.unwrap_or(one.time));
                 position += 1;
             }
             let mut starts = Vec::with_capacity(one.observation.series.len());
@@ -177,66 +173,61 @@ impl<'a> Table<'a> {
                     position += u32::try_from(n).unwrap_or(u32::MAX);
                     continue;
                 }
-                let is_well_formed = (series.times.is_empty() || series.times.len() == n)
-                    && (series.uncertainties.len() <= 1 || series.uncertainties.len() == n);
                 let (quantity, unit) = (quantities.id(&series.quantity), units.id(&series.unit));
                 if let Some((from, until)) = record(series) {
                     let known = self.records.entry((rank, quantity)).or_insert((from, until));
                     *known = (known.0.min(from), known.1.max(until));
                 }
-                for (i, value) in series.values.iter().enumerate() {
-                    let uncertainty = match series.uncertainties.as_slice() {
-                        // With lists of unequal length, nothing tells which uncertainty belongs to which value. An
-                        // infinite uncertainty makes the intake exclude the whole series.
-                        _ if !is_well_formed => Some(f64::INFINITY),
-                        [] => None,
-                        [all] => Some(*all),
-                        each => each.get(i).copied(),
-                    };
-                    self.push(&Cells {
-                        source,
-                        position,
-                        quantity,
-                        unit,
-                        number: *value,
-                        is_number: true,
-                        uncertainty,
-                        confidence: series.confidence,
-                        time: series.times.get(i).copied().unwrap_or(one.time),
-                    });
-                    position += 1;
-                }
+                let confidence = series.confidence;
+                self.describe(&Run { source, position, quantity, unit, is_number: true, confidence }, n);
+                self.push_numbers(series, one.time);
+                position += u32::try_from(n).unwrap_or(u32::MAX);
             }
             self.series_starts.push(starts);
         }
         self.quantities = quantities.list;
         self.units = units.list;
-        self.value = vec![f64::NAN; self.raw.len()];
-        self.uncertainty = vec![f64::NAN; self.raw.len()];
+        self.value = self.raw.clone();
+        self.uncertainty = self.raw_uncertainty.clone();
     }
 
-    fn push(&mut self, cells: &Cells) {
-        self.source.push(cells.source);
-        self.position.push(cells.position);
-        self.quantity.push(cells.quantity);
-        self.unit.push(cells.unit);
-        self.raw.push(cells.number);
-        self.numeric.push(cells.is_number);
-        // NaN means that no uncertainty is stated. A stated NaN must not pass for that; infinity is excluded later.
-        self.raw_uncertainty.push(match cells.uncertainty {
-            None => f64::NAN,
-            Some(stated) if stated.is_nan() => f64::INFINITY,
-            Some(stated) => stated,
-        });
-        self.confidence.push(cells.confidence);
-        self.time.push(cells.time);
+    /// Add what the next `rows` rows have in common.
+    fn describe(&mut self, run: &Run, rows: usize) {
+        self.offset.repeat(run.position.wrapping_sub(self.rows().end), rows);
+        self.source.repeat(run.source, rows);
+        self.quantity.repeat(run.quantity, rows);
+        self.unit.repeat(run.unit, rows);
+        self.numeric.repeat(run.is_number, rows);
+        self.confidence.repeat(run.confidence, rows);
+    }
+
+    /// Add the values, times and uncertainties of a series. Values without a time get `called`.
+    fn push_numbers(&mut self, series: &'a Series, called: i64) {
+        let n = series.values.len();
+        self.raw.borrow(&series.values);
+        let times = &series.times[..series.times.len().min(n)];
+        self.time.borrow(times);
+        self.time.repeat(called, n - times.len());
+        let is_well_formed = (series.times.is_empty() || series.times.len() == n)
+            && (series.uncertainties.len() <= 1 || series.uncertainties.len() == n);
+        match series.uncertainties.as_slice() {
+            // With lists of unequal length, nothing tells which uncertainty belongs to which value. An infinite
+            // uncertainty makes the intake exclude the whole series.
+            _ if !is_well_formed => self.raw_uncertainty.repeat(f64::INFINITY, n),
+            [] => self.raw_uncertainty.repeat(f64::NAN, n),
+            [all] => self.raw_uncertainty.repeat(stated(*all), n),
+            each if each.iter().any(|one| one.is_nan()) => {
+                each.iter().for_each(|one| self.raw_uncertainty.push(stated(*one)));
+            }
+            each => self.raw_uncertainty.borrow(each),
+        }
     }
 
     pub(crate) fn len(&self) -> usize {
         self.raw.len()
     }
 
-    pub(crate) fn rows(&self) -> impl Iterator<Item = Row> + use<> {
+    pub(crate) fn rows(&self) -> Range<Row> {
         // The number of rows is bounded by `MAX_READINGS`.
         0..Row::try_from(self.len()).unwrap_or(Row::MAX)
     }
@@ -257,10 +248,15 @@ impl<'a> Table<'a> {
         self.sources[self.source[row as usize] as usize].0
     }
 
+    /// The position of a row in its observation: readings first, then the rows of each series.
+    pub(crate) fn position(&self, row: Row) -> usize {
+        row.wrapping_add(self.offset[row as usize]) as usize
+    }
+
     /// The reading or the series that a row stands for.
     pub(crate) fn place(&self, row: Row) -> Place<'a> {
         let observation = &self.observed(row).observation;
-        let position = self.position[row as usize] as usize;
+        let position = self.position(row);
         match observation.readings.get(position) {
             Some(reading) => Place::Single(reading),
             None => {
@@ -309,16 +305,20 @@ fn record(series: &Series) -> Option<(i64, i64)> {
     Some((time("record_from")?, time("record_until")?))
 }
 
-struct Cells {
+/// NaN means that no uncertainty is stated. A stated NaN must not pass for that; infinity is excluded later.
+fn stated(uncertainty: f64) -> f64 {
+    if uncertainty.is_nan() { f64::INFINITY } else { uncertainty }
+}
+
+/// What the rows of a series have in common. A single reading is a run of one row.
+struct Run {
     source: u32,
+    /// Of the first row.
     position: u32,
     quantity: u32,
     unit: u32,
-    number: f64,
     is_number: bool,
-    uncertainty: Option<f64>,
     confidence: f64,
-    time: i64,
 }
 
 /// Names with numbers in the order of their first appearance.

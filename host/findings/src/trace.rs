@@ -235,18 +235,16 @@ impl Aligned {
 
 /// The moments of several traces. Times of different instruments that nearly coincide are one moment.
 fn moments(traces: &[Trace], with_lost: bool) -> Vec<i64> {
-    let mut times: Vec<(i64, u32)> = traces
-        .iter()
-        .flat_map(|trace| {
-            let lost = trace.lost.iter().copied().filter(|_| with_lost);
-            let read = trace.points.iter().map(|point| point.time);
-            read.chain(lost).map(|time| (time, trace.instrument))
-        })
-        .collect();
-    if traces.len() > 1 || with_lost {
-        times.sort_unstable();
+    let all = traces.iter().flat_map(|trace| {
+        let lost = trace.lost.iter().copied().filter(|_| with_lost);
+        let read = trace.points.iter().map(|point| point.time);
+        read.chain(lost).map(|time| (time, trace.instrument))
+    });
+    let most = traces.iter().map(|trace| trace.points.len() + trace.lost.len()).sum();
+    if traces.len() < 2 {
+        return distinct(all.map(|(time, _)| time), most);
     }
-    times.dedup();
+    let times = distinct(all, most);
     let interval = traces.iter().filter_map(|trace| trace.between_readings).min().unwrap_or(0);
     let close = |within: u64, once_each: bool| -> Vec<i64> {
         let mut kept: Vec<i64> = Vec::with_capacity(times.len());
@@ -263,13 +261,17 @@ fn moments(traces: &[Trace], with_lost: bool) -> Vec<i64> {
         }
         kept
     };
-    if traces.len() < 2 {
-        let mut times: Vec<i64> = times.into_iter().map(|(time, _)| time).collect();
-        times.dedup();
-        return times;
-    }
     let moments = close(interval / SAME_MOMENT, true);
     if moments.len().saturating_mul(traces.len()) > MAX_CELLS { close(interval / 2, false) } else { moments }
+}
+
+/// The distinct items in order. There are at most `most`.
+fn distinct<T: Ord>(items: impl Iterator<Item = T>, most: usize) -> Vec<T> {
+    let mut all = Vec::with_capacity(most);
+    all.extend(items);
+    all.sort_unstable();
+    all.dedup();
+    all
 }
 
 impl Trace {
@@ -341,8 +343,7 @@ impl Trace {
     /// The part of [`Self::rounding`] that the mean of all readings keeps. Readings that scatter or change over several steps are rounded
     /// up as often as down. For normal scatter σ and a step d, the mean is off by at most d/π exp(-2 π² (σ/d)²) (B. Widrow and others 1996,
     /// "Statistical theory of quantization", IEEE Trans. Instrum. Meas. 45, 353–361).
-    pub(crate) fn rounding_of_mean(&self, table: &Table<'_>) -> f64 {
-        let rounding = self.rounding(table);
+    fn rounding_of_mean(&self, rounding: f64) -> f64 {
         if rounding == 0.0 {
             return 0.0;
         }
@@ -366,9 +367,8 @@ impl Trace {
             return Vec::new();
         }
         if moments().all(|moment| moment.len() == 1) {
-            let readings: Vec<(i64, f64)> =
-                self.points.iter().map(|point| (point.time, point.value)).collect();
-            return staggered::since(&readings, uncertainty).into_iter().collect();
+            let readings = self.points.iter().map(|point| (point.time, point.value));
+            return staggered::since(readings, uncertainty).into_iter().collect();
         }
         let noise = series::noise(&self.by_moment()).min(MOST_SCATTER * uncertainty);
         let most = 4.0 * uncertainty + 8.0 * noise;
@@ -399,7 +399,10 @@ pub(crate) fn rounding_of_means(table: &Table<'_>, traces: &[Trace]) -> f64 {
         let first = trace.points.first().map(|point| point.value);
         trace.points.iter().all(|point| Some(point.value) == first)
     });
-    let roundings = changing.iter().map(|trace| (trace.rounding_of_mean(table), trace.rounding(table)));
+    let roundings = changing.iter().map(|trace| {
+        let rounding = trace.rounding(table);
+        (trace.rounding_of_mean(rounding), rounding)
+    });
     let Some((of_mean, rounding)) = roundings.reduce(|a, b| if b.0 < a.0 { b } else { a }) else {
         return 0.0;
     };

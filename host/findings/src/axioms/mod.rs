@@ -164,7 +164,7 @@ impl Judged {
         Exclusion {
             instrument: observed.instrument.clone(),
             step: observed.step.clone(),
-            index: table.position[row] as usize,
+            index: table.position(ruling.row),
             quantity: table.quantities[table.quantity[row] as usize].to_owned(),
             value: Some(table.raw[row]).filter(|value| value.is_finite()),
             unit: table.units[table.unit[row] as usize].to_owned(),
@@ -332,7 +332,7 @@ fn intake<'a>(
     judged: &mut Judged,
 ) {
     if !calibrations.references.is_empty() {
-        table.shared = vec![0.0; table.len()];
+        table.shared.repeat(0.0, table.len());
     }
     let declared = crate::quantity_units::declared(plan);
     let magnitude =
@@ -344,30 +344,30 @@ fn intake<'a>(
     let mut wrong_units: BTreeMap<u32, String> = BTreeMap::new();
     let mut possible: BTreeMap<(u32, u32), Option<nature::Range>> = BTreeMap::new();
     let is_continuous = plan.is_continuous();
-    for row in table.rows() {
+    // The value of a reading in the unit of its quantity, its own uncertainty, and the one that it shares.
+    let mut take_in = |table: &Table<'a>, row: Row| {
         let i = row as usize;
         if !(0.0..=1.0).contains(&table.confidence[i]) {
             judged.exclude(row, confidence, None);
         }
         if !table.numeric[i] {
             judged.incomparable.insert((table.quantity[i], table.instrument(row)));
-            continue;
+            return None;
         }
         if table.raw[i].is_nan() || table.raw[i].abs() > MAX_MAGNITUDE {
             judged.exclude(row, magnitude, None);
-            continue;
+            return None;
         }
         if crate::reading::is_overload(table.raw[i]) {
-            // It is beyond the limits in any unit.
-            table.value[i] = table.raw[i];
             let rule = judged.rule(None, "the instrument is not overloaded (9.9E37)");
             judged.exclude(row, rule, None);
-            continue;
+            // It is beyond the limits in any unit.
+            return Some((table.raw[i], f64::NAN, 0.0));
         }
         let stated = table.raw_uncertainty[i];
         if !stated.is_nan() && !(0.0..=MAX_MAGNITUDE).contains(&stated) {
             judged.exclude(row, uncertainty, None);
-            continue;
+            return None;
         }
         let from = table.units[table.unit[i] as usize];
         let quantity = table.quantities[table.quantity[i] as usize];
@@ -379,15 +379,15 @@ fn intake<'a>(
         {
             let rule = judged.rule(None, range.words);
             judged.exclude(row, rule, None);
-            continue;
+            return None;
         }
         // An inquiry that reads once may be about a record of any time, which comes as a series or from the data source.
-        let is_single = (table.position[i] as usize) < table.observed(row).observation.readings.len();
+        let is_single = table.position(row) < table.observed(row).observation.readings.len();
         let is_of_now = is_continuous || is_single && !table.reads_record[table.instrument(row) as usize];
         if is_of_now && nature::is_of_the_future(table.time[i], table.observed(row).time) {
             let rule = judged.rule(None, "a reading is not of the future");
             judged.exclude(row, rule, None);
-            continue;
+            return None;
         }
         let Some(to) = units[table.quantity[i] as usize] else {
             let fits = match declared.get(quantity) {
@@ -406,36 +406,32 @@ fn intake<'a>(
                 crate::units::check_unit(from).err().unwrap_or_else(|| format!("it is in `{from}`"))
             });
             judged.exclude_unevaluated(row, rule, why);
-            continue;
+            return None;
         };
-        match converters.get(from, to) {
-            Ok(converter) => {
-                let value = converter.value(table.raw[i]);
-                let converted = converter.uncertainty(table.raw[i], stated);
-                let in_range = |number: f64| number.abs() <= MAX_MAGNITUDE;
-                if in_range(value) && (stated.is_nan() || in_range(converted)) {
-                    table.value[i] = value;
-                    table.uncertainty[i] = converted;
-                    let (instrument, quantity) = (table.instrument(row), table.quantity[i]);
-                    if let Some(corrected) =
-                        calibrations.correct(instrument, quantity, value, converted, table.time[i])
-                    {
-                        table.value[i] = corrected.value;
-                        table.uncertainty[i] = corrected.own;
-                        if !table.shared.is_empty() {
-                            table.shared[i] = corrected.shared;
-                        }
-                    }
-                } else {
-                    let rule = judged.rule(None, format!("value can be expressed in {to}"));
-                    judged.exclude(row, rule, None);
-                }
-            }
-            Err(_) => {
-                judged.incomparable.insert((table.quantity[i], table.instrument(row)));
-                let rule = judged.rule(None, format!("{quantity} has a unit that converts to {to}"));
-                judged.exclude(row, rule, None);
-            }
+        let Ok(converter) = converters.get(from, to) else {
+            judged.incomparable.insert((table.quantity[i], table.instrument(row)));
+            let rule = judged.rule(None, format!("{quantity} has a unit that converts to {to}"));
+            judged.exclude(row, rule, None);
+            return None;
+        };
+        let value = converter.value(table.raw[i]);
+        let converted = converter.uncertainty(table.raw[i], stated);
+        let in_range = |number: f64| number.abs() <= MAX_MAGNITUDE;
+        if !(in_range(value) && (stated.is_nan() || in_range(converted))) {
+            let rule = judged.rule(None, format!("value can be expressed in {to}"));
+            judged.exclude(row, rule, None);
+            return None;
+        }
+        let (instrument, quantity) = (table.instrument(row), table.quantity[i]);
+        let corrected = calibrations.correct(instrument, quantity, value, converted, table.time[i]);
+        Some(corrected.map_or((value, converted, 0.0), |one| (one.value, one.own, one.shared)))
+    };
+    for row in table.rows() {
+        let (value, own, shared) = take_in(table, row).unwrap_or((f64::NAN, f64::NAN, 0.0));
+        table.value.set(row as usize, value);
+        table.uncertainty.set(row as usize, own);
+        if !table.shared.is_empty() {
+            table.shared.set(row as usize, shared);
         }
     }
 }

@@ -67,7 +67,12 @@ impl OverTime {
         Ok(Some(Self {
             shift: mean - formula.evaluate(&means, &mut stack),
             scatter,
-            cells: cells(rows, &means, &weights_over_time(times, &results, LONGEST_GAP), formula.size()),
+            cells: cells(
+                rows,
+                &means,
+                &weights_over_time(times, &results, LONGEST_GAP).collect::<Vec<_>>(),
+                formula.size(),
+            ),
         }))
     }
 }

@@ -3,6 +3,7 @@
 use super::limits::Limits;
 use super::sample::Sample;
 use super::tally::Tally;
+use crate::column::{Cell, Column};
 use crate::dissent::{self, Dissent};
 use crate::finding::BudgetLine;
 use crate::reading::is_overload;
@@ -20,7 +21,7 @@ pub(super) struct Period {
 /// What is known of one subject over time.
 #[derive(Debug, Default)]
 pub(super) struct Course {
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Steps,
     pub(super) max_gap: u64,
     /// The longest time before the first value and after the last one that counts as seen.
     pub(super) end_gap: u64,
@@ -58,6 +59,72 @@ impl Step {
     }
 }
 
+/// Steps in time order, in columns.
+#[derive(Debug, Default)]
+pub(super) struct Steps {
+    kind: Column<'static, Kind>,
+    time: Column<'static, i64>,
+    value: Column<'static, f64>,
+    uncertainty: Column<'static, f64>,
+    degrees_of_freedom: Column<'static, f64>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Kind {
+    Sample(bool),
+    Between,
+    Lost,
+}
+
+impl Cell for Kind {}
+
+impl Steps {
+    pub(super) fn push(&mut self, step: Step) {
+        let (kind, sample) = match step {
+            Step::Sample(sample, is_seen) => (Kind::Sample(is_seen), sample),
+            Step::Between(sample) => (Kind::Between, sample),
+            Step::Lost(time) => {
+                (Kind::Lost, Sample { time, value: 0.0, uncertainty: 0.0, degrees_of_freedom: None })
+            }
+        };
+        self.kind.push(kind);
+        self.time.push(sample.time);
+        self.value.push(sample.value);
+        self.uncertainty.push(sample.uncertainty);
+        self.degrees_of_freedom.push(sample.dof());
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.kind.is_empty()
+    }
+
+    pub(super) fn first(&self) -> Option<Step> {
+        self.iter().next()
+    }
+
+    fn iter(&self) -> impl Iterator<Item = Step> {
+        (0..self.kind.len()).map(|i| {
+            let sample = Sample {
+                time: self.time[i],
+                value: self.value[i],
+                uncertainty: self.uncertainty[i],
+                degrees_of_freedom: Some(self.degrees_of_freedom[i]).filter(|dof| dof.is_finite()),
+            };
+            match self.kind[i] {
+                Kind::Sample(is_seen) => Step::Sample(sample, is_seen),
+                Kind::Between => Step::Between(sample),
+                Kind::Lost => Step::Lost(sample.time),
+            }
+        })
+    }
+}
+
+impl Extend<Step> for Steps {
+    fn extend<I: IntoIterator<Item = Step>>(&mut self, steps: I) {
+        steps.into_iter().for_each(|step| self.push(step));
+    }
+}
+
 impl Course {
     /// Adds the steps that `before` does not cover yet. Returns the summary up to the settled time, and the one up to
     /// the end of the period.
@@ -77,7 +144,7 @@ impl Course {
         tally.remember_rounding(self.rounding);
         let mut kept = None;
         let mut guard = (f64::NAN, 0.0);
-        for step in &self.within(period) {
+        for step in self.within(period) {
             let time = step.time();
             if !is_new(time) {
                 continue;
@@ -86,7 +153,7 @@ impl Course {
                 kept = Some(tally.clone());
             }
             match step {
-                Step::Lost(time) => tally.gap(*time),
+                Step::Lost(time) => tally.gap(time),
                 Step::Sample(sample, _) | Step::Between(sample) => {
                     if sample.dof() != guard.0 {
                         guard = (sample.dof(), limits.guard(sample.dof()));
@@ -95,7 +162,7 @@ impl Course {
                     let is_near = tally.until.abs_diff(sample.time) <= max_gap;
                     let is_seen = is_near && !matches!(step, Step::Sample(_, false));
                     tally.accuracy_is_known &= self.accuracy_is_known;
-                    tally.push(limits, guard.1, *sample, is_seen, matches!(step, Step::Sample(..)));
+                    tally.push(limits, guard.1, sample, is_seen, matches!(step, Step::Sample(..)));
                 }
             }
         }
@@ -129,24 +196,25 @@ impl Course {
     }
 
     /// The steps of the period, with interpolated values at its ends if the course goes on beyond them.
-    fn within(&self, period: Period) -> Vec<Step> {
-        let mut steps = Vec::with_capacity(self.steps.len() + 2);
+    fn within(&self, period: Period) -> impl Iterator<Item = Step> {
         let mut last: Option<Sample> = None;
-        for step in &self.steps {
-            if let (Some(from), Step::Sample(to, true)) = (last, step)
-                && from.time.abs_diff(to.time) <= self.max_gap
-            {
-                let inside =
-                    [period.from, period.until].into_iter().filter(|at| from.time < *at && *at < to.time);
-                steps.extend(inside.map(|at| Step::Between(from.towards(to, at))));
-            }
-            steps.push(*step);
+        let steps = self.steps.iter().flat_map(move |step| {
+            let bridged = match (last, step) {
+                (Some(from), Step::Sample(to, true)) if from.time.abs_diff(to.time) <= self.max_gap => {
+                    Some((from, to))
+                }
+                _ => None,
+            };
             last = match step {
-                Step::Sample(sample, _) | Step::Between(sample) => Some(*sample),
+                Step::Sample(sample, _) | Step::Between(sample) => Some(sample),
                 Step::Lost(_) => None,
             };
-        }
-        steps.retain(|step| (period.from..=period.until).contains(&step.time()));
-        steps
+            let between = move |at: i64| {
+                let (from, to) = bridged.filter(|(from, to)| from.time < at && at < to.time)?;
+                Some(Step::Between(from.towards(&to, at)))
+            };
+            [period.from, period.until].into_iter().filter_map(between).chain([step])
+        });
+        steps.filter(move |step| (period.from..=period.until).contains(&step.time()))
     }
 }

@@ -34,7 +34,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::{Axiom, Extent, Requirement, SETTLING_ROUNDS, Subject, Substrate};
 
-use self::course::{Course, Period, Step};
+use self::course::{Course, Period, Step, Steps};
 use self::decision::{conclude, unseen};
 use self::limits::Limits;
 pub use self::memory::{Clock, Memory};
@@ -414,7 +414,7 @@ impl Evidence<'_, '_> {
         let errors = self.estimator.errors(quantity, trace);
         let mut last: Option<&Point> = None;
         let rounding = trace.rounding(self.table);
-        let steps = trace.points.iter().map(|point| {
+        let samples = trace.points.iter().map(|point| {
             let (own, shared) = self.estimator.uncertainties(point.row, &errors);
             // If no uncertainty is stated at all, the display does not add one.
             let own = if own.hypot(shared) > 0.0 { own.max(rounding) } else { own };
@@ -437,7 +437,8 @@ impl Evidence<'_, '_> {
             self.estimator.calibrations.budget((trace.instrument, quantity), last.value, parts, last.time)
         });
         let budget = budget.unwrap_or_default();
-        let mut steps: Vec<Step> = steps.collect();
+        let mut steps = Steps::default();
+        steps.extend(samples);
         let end = trace.points.last().map_or(i64::MIN, |last| last.time);
         steps.extend(trace.lost.last().filter(|lost| **lost > end).map(|lost| Step::Lost(*lost)));
         Course {
@@ -488,7 +489,7 @@ impl Evidence<'_, '_> {
         let contested: Vec<i64> = dissent.iter().filter(|one| !one.is_outvoted).map(|one| one.time).collect();
         let rounding = rounding_of_all(self.table, seen);
         let mut is_seen = true;
-        let mut steps = Vec::with_capacity(moments.len());
+        let mut steps = Steps::default();
         let mut from = i64::MIN;
         for (time, moment) in moments {
             // Times that nearly coincide are one moment, so any dissent since the last moment belongs to this one.

@@ -42,16 +42,16 @@ impl Series {
 }
 
 /// Those of the sorted `times` that are followed by a gap.
-pub(super) fn ends(times: impl Iterator<Item = i64>) -> Vec<i64> {
-    let times: Vec<i64> = times.collect();
-    let distance = |pair: &[i64]| pair[0].abs_diff(pair[1]);
-    let mut distances: Vec<u64> = times.windows(2).map(distance).filter(|distance| *distance > 0).collect();
+pub(super) fn ends(times: impl Iterator<Item = i64> + Clone) -> Vec<i64> {
+    let pairs = times.clone().zip(times.skip(1));
+    let mut distances: Vec<u64> = pairs.clone().map(|(from, to)| from.abs_diff(to)).collect();
+    distances.retain(|distance| *distance > 0);
     if distances.is_empty() {
         return Vec::new();
     }
     let middle = distances.len() / 2;
     let longest = distances.select_nth_unstable(middle).1.saturating_mul(INTERVALS);
-    times.windows(2).filter(|pair| distance(pair) > longest).map(|pair| pair[0]).collect()
+    pairs.filter(|(from, to)| from.abs_diff(*to) > longest).map(|(from, _)| from).collect()
 }
 
 /// The quantity that a chart shows.

@@ -1,0 +1,176 @@
+//! A list of numbers that takes memory only where its cells differ from each other and from the input.
+//!
+//! Most facts about a reading are the same for its whole series, and its time and value already lie in the
+//! observation. A column therefore consists of blocks of equal length. A block borrows its cells where it can, and its
+//! last stored cell stands for all cells after it. Looking up a cell takes constant time.
+
+use std::borrow::Cow;
+use std::ops::Index;
+
+/// Cells of a block. Changing one cell copies at most this many.
+const BLOCK: usize = 4096;
+
+/// A value that a column can hold.
+pub(crate) trait Cell: Copy + PartialEq + 'static {
+    /// Whether one of the two can stand for the other.
+    fn is(self, other: Self) -> bool {
+        self == other
+    }
+}
+
+impl Cell for bool {}
+impl Cell for u32 {}
+impl Cell for i64 {}
+impl Cell for usize {}
+
+impl Cell for f64 {
+    /// Compares bits: a NaN can stand for itself, and 0.0 cannot stand for -0.0.
+    fn is(self, other: Self) -> bool {
+        self.to_bits() == other.to_bits()
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Column<'a, T: Cell> {
+    /// No block is empty.
+    blocks: Vec<Cow<'a, [T]>>,
+    len: usize,
+}
+
+impl<T: Cell> Default for Column<'_, T> {
+    fn default() -> Self {
+        Self { blocks: Vec::new(), len: 0 }
+    }
+}
+
+impl<'a, T: Cell> Column<'a, T> {
+    pub(crate) fn len(&self) -> usize {
+        self.len
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    pub(crate) fn get(&self, at: usize) -> Option<&T> {
+        (at < self.len).then(|| &self[at])
+    }
+
+    pub(crate) fn push(&mut self, cell: T) {
+        let offset = self.len % BLOCK;
+        match self.blocks.last_mut().filter(|_| offset > 0) {
+            None => self.blocks.push(Cow::Owned(vec![cell])),
+            Some(block) => {
+                let last = block[block.len() - 1];
+                if !last.is(cell) {
+                    let cells = block.to_mut();
+                    cells.resize(offset, last);
+                    cells.push(cell);
+                }
+            }
+        }
+        self.len += 1;
+    }
+
+    /// Appends one cell `times` times.
+    pub(crate) fn repeat(&mut self, cell: T, mut times: usize) {
+        while times > 0 {
+            let here = times.min(BLOCK - self.len % BLOCK);
+            self.push(cell);
+            self.len += here - 1;
+            times -= here;
+        }
+    }
+
+    /// Appends cells. Only those that share a block with other cells are copied.
+    pub(crate) fn borrow(&mut self, cells: &'a [T]) {
+        let room = self.len.next_multiple_of(BLOCK) - self.len;
+        let (copied, borrowed) = cells.split_at(room.min(cells.len()));
+        copied.iter().for_each(|cell| self.push(*cell));
+        self.blocks.extend(borrowed.chunks(BLOCK).map(Cow::Borrowed));
+        self.len += borrowed.len();
+    }
+
+    /// Changes a cell. Nothing is copied if it has this value already.
+    pub(crate) fn set(&mut self, at: usize, cell: T) {
+        if self[at].is(cell) {
+            return;
+        }
+        let (block, offset) = (at / BLOCK, at % BLOCK);
+        let cells = self.blocks[block].to_mut();
+        cells.resize((self.len - block * BLOCK).min(BLOCK), cells[cells.len() - 1]);
+        cells[offset] = cell;
+    }
+}
+
+impl<T: Cell> Index<usize> for Column<'_, T> {
+    type Output = T;
+
+    #[inline]
+    fn index(&self, at: usize) -> &T {
+        debug_assert!(at < self.len, "cell {at} of {}", self.len);
+        let block = &self.blocks[at / BLOCK];
+        &block[(at % BLOCK).min(block.len() - 1)]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn owned_cells<T: Cell>(column: &Column<'_, T>) -> usize {
+        column.blocks.iter().filter(|block| matches!(block, Cow::Owned(_))).map(|block| block.len()).sum()
+    }
+
+    proptest! {
+        #[test]
+        fn a_column_reads_like_a_vector(
+            changes in prop::collection::vec((0..4_u8, 0..3_u32, 0..3 * BLOCK), 0..12),
+        ) {
+            let input: Vec<u32> = (0..).map(|i| i % 3).take(3 * BLOCK).collect();
+            let (mut column, mut vector) = (Column::default(), Vec::new());
+            for (change, cell, n) in changes {
+                match change {
+                    0 => {
+                        column.push(cell);
+                        vector.push(cell);
+                    }
+                    1 => {
+                        column.repeat(cell, n);
+                        vector.resize(vector.len() + n, cell);
+                    }
+                    2 => {
+                        column.borrow(&input[..n]);
+                        vector.extend(&input[..n]);
+                    }
+                    _ if vector.is_empty() => {}
+                    _ => {
+                        let at = n % vector.len();
+                        column.set(at, cell);
+                        vector[at] = cell;
+                    }
+                }
+            }
+            prop_assert_eq!((0..).map_while(|at| column.get(at).copied()).collect::<Vec<_>>(), vector);
+        }
+    }
+
+    #[test]
+    fn only_changed_blocks_take_memory() {
+        let input: Vec<f64> = (0..1_000_000).map(f64::from).collect();
+        let mut column = Column::default();
+        column.borrow(&input);
+        column.set(7, 7.0);
+        assert_eq!(owned_cells(&column), 0);
+        column.set(0, -0.0);
+        assert!(column[0].is_sign_negative());
+        assert_eq!(owned_cells(&column), BLOCK);
+
+        let mut unknown = Column::default();
+        unknown.repeat(f64::NAN, 10 * BLOCK);
+        unknown.set(7, f64::NAN);
+        assert_eq!(owned_cells(&unknown), 10);
+    }
+}

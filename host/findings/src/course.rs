@@ -1,0 +1,129 @@
+//! The course of an estimate: its moments in columns, and the few of them that a finding lists.
+
+use crate::column::Column;
+use crate::finding::Moment;
+
+/// The moments that could be arbitrated, in time order.
+#[derive(Debug, Default)]
+pub(crate) struct Course<'t> {
+    /// The times of all moments, arbitrated or not.
+    times: &'t [i64],
+    /// How many moments could not be arbitrated.
+    without: usize,
+    /// How many of those lie before each moment.
+    skipped: Column<'static, usize>,
+    value: Column<'static, f64>,
+    standard_uncertainty: Column<'static, f64>,
+    degrees_of_freedom: Column<'static, f64>,
+    instruments: Column<'static, usize>,
+}
+
+impl<'t> Course<'t> {
+    /// An empty course. [`Self::push`] adds a moment for each of these times.
+    pub(crate) fn at(times: &'t [i64]) -> Self {
+        Self { times, ..Self::default() }
+    }
+
+    /// Adds the moment at the next time; `None` if it could not be arbitrated.
+    pub(crate) fn push(&mut self, moment: Option<Moment>) {
+        let Some(moment) = moment else {
+            self.without += 1;
+            return;
+        };
+        self.skipped.push(self.without);
+        self.value.push(moment.value);
+        self.standard_uncertainty.push(moment.standard_uncertainty);
+        self.degrees_of_freedom.push(moment.uncertainty().degrees_of_freedom);
+        self.instruments.push(moment.instruments);
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.value.len()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.value.is_empty()
+    }
+
+    /// How many moments could not be arbitrated.
+    pub(crate) fn without(&self) -> usize {
+        self.without
+    }
+
+    pub(crate) fn moment(&self, i: usize) -> Moment {
+        Moment {
+            time: self.times[i + self.skipped[i]],
+            value: self.value[i],
+            standard_uncertainty: self.standard_uncertainty[i],
+            degrees_of_freedom: Some(self.degrees_of_freedom[i]).filter(|dof| dof.is_finite()),
+            instruments: self.instruments[i],
+        }
+    }
+
+    /// Time and value of each moment.
+    pub(crate) fn points(&self) -> impl Iterator<Item = (i64, f64)> {
+        (0..self.len()).map(|i| (self.times[i + self.skipped[i]], self.value[i]))
+    }
+
+    /// See [`thin`].
+    pub(crate) fn thin(&self, most: usize) -> Vec<Moment> {
+        extremes(self.len(), |i| self.value[i], most).into_iter().map(|i| self.moment(i)).collect()
+    }
+}
+
+/// At most `most` moments: the lowest and the highest of each of equal stretches, so that no extreme is lost.
+pub(crate) fn thin(course: &[Moment], most: usize) -> Vec<Moment> {
+    extremes(course.len(), |i| course[i].value, most).into_iter().map(|i| course[i]).collect()
+}
+
+/// The positions that [`thin`] keeps of `len` values.
+fn extremes(len: usize, value: impl Fn(usize) -> f64, most: usize) -> Vec<usize> {
+    if len <= most {
+        return (0..len).collect();
+    }
+    let stretches = (most / 2).max(1);
+    let mut kept = Vec::with_capacity(2 * stretches);
+    for stretch in 0..stretches {
+        let part = || (stretch * len / stretches..(stretch + 1) * len / stretches).map(|i| (i, value(i)));
+        let by_value = |a: &(usize, f64), b: &(usize, f64)| a.1.total_cmp(&b.1);
+        if let (Some((a, _)), Some((b, _))) = (part().min_by(by_value), part().max_by(by_value)) {
+            kept.push(a.min(b));
+            if a != b {
+                kept.push(a.max(b));
+            }
+        }
+    }
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn moment(time: i64, value: f64) -> Moment {
+        Moment { time, value, standard_uncertainty: 0.1, degrees_of_freedom: None, instruments: 1 }
+    }
+
+    #[test]
+    fn thinning_keeps_extremes_and_order() {
+        let mut course: Vec<Moment> = (0..10_000).map(|i| moment(i, 5.0)).collect();
+        course[4321].value = 50.0;
+        course[8765].value = -50.0;
+        let thinned = thin(&course, 100);
+        assert!(thinned.len() <= 100);
+        assert!(thinned.iter().any(|m| m.value == 50.0) && thinned.iter().any(|m| m.value == -50.0));
+        assert!(thinned.windows(2).all(|pair| pair[0].time < pair[1].time));
+        assert_eq!(thin(&course[..100], 100), course[..100]);
+    }
+
+    #[test]
+    fn moments_keep_their_times_when_others_are_missing() {
+        let last = Moment { degrees_of_freedom: Some(3.0), instruments: 2, ..moment(40, 2.0) };
+        let mut course = Course::at(&[10, 20, 30, 40]);
+        for moment in [None, Some(moment(20, 1.0)), None, Some(last)] {
+            course.push(moment);
+        }
+        assert_eq!(course.thin(10), [moment(20, 1.0), last]);
+        assert_eq!(course.without(), 2);
+    }
+}
