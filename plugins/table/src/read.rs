@@ -1,8 +1,8 @@
 //! Turns batches of rows into readings.
 
-use std::collections::HashMap;
-
-use inquisitor_sdk::{Batch, ColumnType, Context, Error, Observation, Reading, Selection, Series, log};
+use inquisitor_sdk::{
+    Batch, ColumnType, Context, Error, Observation, Reading, Selection, Series, SeriesBuilder, log,
+};
 
 use crate::parameters::{Plan, Uncertainty, ValueColumn, is_numeric};
 
@@ -14,17 +14,16 @@ const MAX_SINGLE_READINGS: usize = 100_000;
 
 /// Values with the same time that differ by more than this many typical steps come from different sensors.
 const FAR: f64 = 3.0;
+/// Whether a column holds several sensors is judged by its earliest rows. A copy of millions would not fit in memory.
+const COMPARED_ROWS: usize = 1 << 17;
+/// A column with at most this many rows is judged whole.
+const COMPARED_WHOLE: usize = 1_000_000;
 
 /// The result of one column.
 struct Output<'p> {
     column: &'p ValueColumn,
-    values: Vec<f64>,
-    times: Vec<i64>,
-    uncertainties: Vec<f64>,
-    /// Rows that are left out because their value is missing or not finite.
-    absent: u64,
-    /// The first and the last time of these rows.
-    silence: Option<(i64, i64)>,
+    /// Also counts the rows that are left out because their value is missing or not finite.
+    series: SeriesBuilder,
 }
 
 /// Whether the column becomes a series. Integers stay integers, unless they have an uncertainty and so are measured numbers.
@@ -38,18 +37,7 @@ pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Er
         selection = selection.where_equal(column.as_str(), wanted.value());
     }
     let mut observation = context.observation();
-    let mut outputs: Vec<Output<'_>> = plan
-        .values
-        .iter()
-        .map(|column| Output {
-            column,
-            values: Vec::new(),
-            times: Vec::new(),
-            uncertainties: Vec::new(),
-            absent: 0,
-            silence: None,
-        })
-        .collect();
+    let mut outputs: Vec<Output<'_>> = plan.values.iter().map(|column| Output::new(column, plan)).collect();
     let mut rows = 0;
     for batch in context.substrate().rows(&selection)?.batch_rows(BATCH_ROWS) {
         if context.cancelled() {
@@ -64,6 +52,7 @@ pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Er
                 output.push_each(&batch, plan, &mut observation)?;
             }
         }
+        SeriesBuilder::check_limit(outputs.iter().map(|output| &output.series))?;
     }
     if rows == 0 {
         log::warn!("the substrate has no row that the parameters select");
@@ -90,7 +79,20 @@ fn selected<'p>(plan: &'p Plan<'_>) -> Vec<&'p str> {
     seen
 }
 
-impl Output<'_> {
+impl<'p> Output<'p> {
+    fn new(column: &'p ValueColumn, plan: &Plan<'_>) -> Self {
+        let mut template = Series::of(column.quantity.as_str(), Vec::new())
+            .unit(column.unit.as_str())
+            .confidence(plan.confidence);
+        if let Some(Uncertainty::Constant(uncertainty)) = &plan.uncertainty {
+            template = template.uncertainty(*uncertainty);
+        }
+        if plan.values.len() > 1 {
+            template = template.attribute("column", column.name.as_str());
+        }
+        Self { column, series: SeriesBuilder::like(template) }
+    }
+
     /// Add a batch's values to the series.
     fn extend(&mut self, batch: &Batch, plan: &Plan<'_>) -> Result<(), Error> {
         let values = batch.f64_column(&self.column.name)?;
@@ -103,29 +105,15 @@ impl Output<'_> {
         if let Some(all) = values.all_present()
             && all.iter().all(|value| value.is_finite())
             && uncertainties.is_none()
+            && let Some(times) = times.as_ref().map_or(Some(&[][..]), |times| times.all_present())
         {
-            match &times {
-                None => {
-                    self.values.extend_from_slice(all);
-                    return Ok(());
-                }
-                Some(times) => {
-                    if let Some(times) = times.all_present() {
-                        self.values.extend_from_slice(all);
-                        self.times.extend_from_slice(times);
-                        return Ok(());
-                    }
-                }
-            }
+            self.series.extend(all, times);
+            return Ok(());
         }
         for row in 0..batch.rows() {
             let time = times.as_ref().map(|times| times.get(row).copied());
             let Some(&value) = values.get(row).filter(|value| value.is_finite()) else {
-                self.absent += 1;
-                if let Some(time) = time.flatten() {
-                    let (first, last) = self.silence.unwrap_or((time, time));
-                    self.silence = Some((first.min(time), last.max(time)));
-                }
+                self.series.skip(time.flatten());
                 continue;
             };
             let uncertainty = uncertainties
@@ -139,9 +127,7 @@ impl Output<'_> {
             if let Some(lacks) = lacks {
                 return Err(self.incomplete(batch, row, lacks));
             }
-            self.values.push(value);
-            self.times.extend(time.flatten());
-            self.uncertainties.extend(uncertainty.flatten());
+            self.series.push(value, time.flatten(), uncertainty.flatten());
         }
         Ok(())
     }
@@ -156,7 +142,7 @@ impl Output<'_> {
         let times = plan.time.as_deref().map(|name| batch.time_column(name)).transpose()?;
         for row in 0..batch.rows() {
             let Some(value) = batch.value(&self.column.name, row)? else {
-                self.absent += 1;
+                self.series.skip(None);
                 continue;
             };
             if observation.readings().len() == MAX_SINGLE_READINGS {
@@ -194,27 +180,51 @@ impl Output<'_> {
     /// time. With `by_far`, the differences must also be large compared with the steps from one time to the next,
     /// because a fast logger may write several rows in a second.
     fn is_of_several(&self, by_far: bool) -> bool {
-        let mut first = HashMap::with_capacity(self.times.len());
-        let rows = self.times.iter().zip(&self.values);
-        let mut apart: Vec<f64> =
-            rows.map(|(time, value)| (value - *first.entry(*time).or_insert(*value)).abs()).collect();
-        apart.retain(|apart| *apart > 0.0);
-        if apart.len() * 3 < self.times.len().max(1) {
+        if self.may_repeat() * 3 < self.series.len() {
             return false;
         }
-        let mut course: Vec<(i64, f64)> = first.into_iter().collect();
-        course.sort_unstable_by_key(|(time, _)| *time);
-        let mut steps: Vec<f64> = course.windows(2).map(|pair| (pair[1].1 - pair[0].1).abs()).collect();
+        let rows = self.earliest();
+        let moments = || rows.chunk_by(|a, b| a.0 == b.0);
+        let apart = moments().flat_map(|moment| moment.iter().map(|row| (row.1 - moment[0].1).abs()));
+        let mut apart: Vec<f64> = apart.filter(|apart| *apart > 0.0).collect();
+        if apart.len() * 3 < rows.len().max(1) {
+            return false;
+        }
+        let pairs = moments().zip(moments().skip(1));
+        let mut steps: Vec<f64> = pairs.map(|(from, to)| (to[0].1 - from[0].1).abs()).collect();
         !by_far || median(&mut apart) > FAR * median(&mut steps)
+    }
+
+    /// How many rows may repeat an earlier time: those that are neither before nor after all earlier rows.
+    fn may_repeat(&self) -> usize {
+        let (mut first, mut last, mut within) = (i64::MAX, i64::MIN, 0);
+        self.series.timed().for_each(|(time, _)| {
+            within += usize::from((first..=last).contains(&time));
+            (first, last) = (first.min(time), last.max(time));
+        });
+        within
+    }
+
+    /// Time and value of the rows to compare, by time, then in the order of the source.
+    fn earliest(&self) -> Vec<(i64, f64)> {
+        let most = if self.series.len() <= COMPARED_WHOLE { COMPARED_WHOLE } else { COMPARED_ROWS };
+        let (mut all, mut rows) = (self.series.timed().peekable(), Vec::new());
+        while all.peek().is_some() {
+            rows.extend(all.by_ref().take(most));
+            rows.sort_by_key(|row: &(i64, f64)| row.0);
+            rows.truncate(most);
+        }
+        rows
     }
 
     /// Log what was left out, and add the series to the observation.
     fn finish(self, plan: &Plan<'_>, observation: &mut Observation) -> Result<(), Error> {
         let column = self.column;
-        if self.absent > 0 {
-            log::warn!(rows = self.absent; "column `{}` has no value in {} rows; they are left out", column.name, self.absent);
+        let absent = self.series.skipped();
+        if absent > 0 {
+            log::warn!(rows = absent; "column `{}` has no value in {absent} rows; they are left out", column.name);
         }
-        if !is_numeric(column.kind) || self.values.is_empty() {
+        if !is_numeric(column.kind) || self.series.is_empty() {
             return Ok(());
         }
         if self.is_of_several(plan.label.is_none()) {
@@ -232,19 +242,7 @@ impl Output<'_> {
                 ),
             ));
         }
-        let mut series = Series::of(column.quantity.as_str(), self.values)
-            .unit(column.unit.as_str())
-            .times(self.times)
-            .of_record(self.silence)
-            .uncertainties(self.uncertainties)
-            .confidence(plan.confidence);
-        if let Some(Uncertainty::Constant(uncertainty)) = &plan.uncertainty {
-            series = series.uncertainty(*uncertainty);
-        }
-        if plan.values.len() > 1 {
-            series = series.attribute("column", column.name.as_str());
-        }
-        Ok(observation.push_series(series)?)
+        self.series.finish(observation)
     }
 }
 

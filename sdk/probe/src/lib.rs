@@ -27,7 +27,8 @@ mod response;
 
 use inquisitor_columns::substrate::{measuring, named, unit_or};
 use inquisitor_sdk::{
-    Calibration, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection, Series, Value, log,
+    Calibration, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection, Series,
+    SeriesBuilder, Value, log,
 };
 
 pub use parameters::{Parameters, Source};
@@ -159,8 +160,15 @@ impl Probe {
             selection = selection.where_equal(column, sensor.as_str());
         }
         let mut random = context.random();
-        let (mut values, mut times, mut absent) = (Vec::new(), Vec::new(), 0_u64);
-        let mut silence: Option<(i64, i64)> = None;
+        let mut template =
+            Series::of(self.kind.quantity, Vec::new()).unit(unit).confidence(self.parameters.confidence);
+        if let Some(uncertainty) = self.response.uncertainty() {
+            template = template.uncertainty(uncertainty);
+        }
+        if let Some(sensor) = &self.parameters.sensor {
+            template = template.attribute("sensor", sensor.as_str());
+        }
+        let mut series = SeriesBuilder::like(template);
         for batch in context.substrate().rows(&selection)?.batch_rows(BATCH_ROWS) {
             if context.cancelled() {
                 return Err(Error::failed("the inquiry was cancelled"));
@@ -177,41 +185,25 @@ impl Probe {
                         )));
                     }
                     Some(value) if value.is_finite() => {
-                        values.push(self.response.of(*value, &mut random));
-                        times.extend(moment.flatten());
+                        series.push(self.response.of(*value, &mut random), moment.flatten(), None);
                     }
-                    _ => {
-                        absent += 1;
-                        if let Some(time) = moment.flatten() {
-                            let (first, last) = silence.unwrap_or((time, time));
-                            silence = Some((first.min(time), last.max(time)));
-                        }
-                    }
+                    _ => series.skip(moment.flatten()),
                 }
             }
+            SeriesBuilder::check_limit([&series])?;
         }
+        let absent = series.skipped();
         if absent > 0 {
             log::warn!(rows = absent; "{absent} rows have no {name}; they are left out");
         }
-        if values.is_empty() {
+        if series.is_empty() {
             return Err(Error::failed(match &self.parameters.sensor {
                 Some(sensor) => format!("the substrate has no {name} of the sensor `{sensor}`"),
                 None => format!("the substrate has no {name}"),
             }));
         }
-        let mut series = Series::of(self.kind.quantity, values)
-            .unit(unit)
-            .times(times)
-            .of_record(silence)
-            .confidence(self.parameters.confidence);
-        if let Some(uncertainty) = self.response.uncertainty() {
-            series = series.uncertainty(uncertainty);
-        }
-        if let Some(sensor) = &self.parameters.sensor {
-            series = series.attribute("sensor", sensor.as_str());
-        }
         let mut observation = context.observation();
-        observation.push_series(series)?;
+        series.finish(&mut observation)?;
         Ok(observation)
     }
 

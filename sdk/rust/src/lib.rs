@@ -25,6 +25,7 @@ mod logging;
 mod parameters;
 mod random;
 mod reading;
+mod series_builder;
 mod substrate;
 pub mod tcp;
 #[cfg(not(target_arch = "wasm32"))]
@@ -42,6 +43,7 @@ pub use reading::{
     ANY_QUANTITY, InvalidReading, MAX_ATTRIBUTE_NAME, MAX_ATTRIBUTES, Observation, Quantity, Reading, Series,
     Value, is_quantity_name,
 };
+pub use series_builder::{MAX_READINGS, SeriesBuilder};
 pub use substrate::{
     Batch, Cells, ColumnInfo, ColumnType, DEFAULT_BATCH_ROWS, Rows, Selection, Substrate, SubstrateError,
 };
