@@ -34,12 +34,14 @@ enum Part {
     Server,
     /// Rows of files, of PostgreSQL and in line protocol through the release binary into a finding, against the bare reader of each.
     Sources,
+    /// Time and peak memory of the release binary for a CSV file of one million and of ten million rows.
+    Files,
     /// Three hosts beside three members of etcd: durable writes, linearizable reads, the leader's death. Needs `etcd`.
     Etcd,
 }
 
 impl Part {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Runtime,
         Self::Manifest,
         Self::Findings,
@@ -48,6 +50,7 @@ impl Part {
         Self::Substrate,
         Self::Server,
         Self::Sources,
+        Self::Files,
         Self::Etcd,
     ];
 
@@ -62,6 +65,7 @@ impl Part {
             Self::Substrate => "csv",
             Self::Server => "server",
             Self::Sources => "sources",
+            Self::Files => "files",
             Self::Etcd => "etcd",
         }
     }
@@ -69,7 +73,8 @@ impl Part {
 
 pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     let parts = if arguments.parts.is_empty() { Part::ALL.to_vec() } else { arguments.parts.clone() };
-    let needs_host = [Part::Server, Part::Sources, Part::Etcd].iter().any(|part| parts.contains(part));
+    let needs_host =
+        [Part::Server, Part::Sources, Part::Files, Part::Etcd].iter().any(|part| parts.contains(part));
     if parts.contains(&Part::Runtime) || needs_host {
         plugins::run(repository, &plugins::Arguments::default())?;
     }

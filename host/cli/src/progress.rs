@@ -41,7 +41,7 @@ pub(crate) struct Display(Arc<Kind>);
 enum Kind {
     Silent,
     /// One line for each event.
-    Lines,
+    Lines(Tenths),
     Bars(Bars),
 }
 
@@ -52,7 +52,7 @@ pub(crate) fn display(quiet: bool) -> Display {
     } else if std::io::stderr().is_terminal() {
         Kind::Bars(Bars::new())
     } else {
-        Kind::Lines
+        Kind::Lines(Tenths::default())
     }))
 }
 
@@ -60,8 +60,8 @@ impl Display {
     pub(crate) fn show(&self, progress: &Progress) {
         match self.0.as_ref() {
             Kind::Silent => {}
-            Kind::Lines => {
-                if let Some(line) = line(progress) {
+            Kind::Lines(tenths) => {
+                if let Some(line) = line(progress).filter(|_| tenths.is_news(progress)) {
                     print::note(&line);
                 }
             }
@@ -108,6 +108,18 @@ fn of_engine(event: Event) -> Option<Progress> {
     })
 }
 
+/// The tenth of its work and the message that each step reported last. A log needs no line for every percent.
+#[derive(Default)]
+struct Tenths(Mutex<HashMap<String, (f64, String)>>);
+
+impl Tenths {
+    fn is_news(&self, progress: &Progress) -> bool {
+        let Progress::StepAdvanced { step, fraction, message } = progress else { return true };
+        let now = ((fraction * 10.0).floor(), message.clone());
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(step.clone(), now.clone()) != Some(now)
+    }
+}
+
 /// A bar over all steps, and below it a line for each step that runs.
 struct Bars {
     all: MultiProgress,
@@ -128,11 +140,21 @@ impl Bars {
             Progress::Started { steps, recorded } => {
                 self.total.set_length(*steps as u64);
                 self.total.set_position(*recorded as u64);
+                // The clock goes on while the finding is drawn, after the last step.
+                self.total.enable_steady_tick(Duration::from_millis(500));
             }
             Progress::StepStarted { step } => self.start(step),
             Progress::StepAdvanced { step, fraction, message } => {
                 self.step(step, |bar| {
-                    bar.set_message(format!("{:.0} %  {}", fraction * 100.0, printable(message)));
+                    if bar.length().is_none() {
+                        bar.set_style(style(
+                            "  {spinner} {prefix} {bar:20.cyan/dim} {percent:>3} %  {wide_msg:.dim}",
+                        ));
+                        bar.set_length(100);
+                    }
+                    #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to 100")]
+                    bar.set_position((fraction * 100.0).round() as u64);
+                    bar.set_message(printable(message).into_owned());
                 });
             }
             Progress::StepRecorded { step, round, failure, .. } => {
@@ -256,6 +278,16 @@ mod tests {
     #[test]
     fn one_reading_is_singular() {
         assert_eq!(line(&recorded(1, None)).as_deref(), Some("a: 1 reading in 3 ms"));
+    }
+
+    #[test]
+    fn a_log_gets_a_line_for_each_tenth_and_each_new_message() {
+        let tenths = Tenths::default();
+        let reports = [(0.01, "reading"), (0.09, "reading"), (0.12, "reading"), (0.13, "sorting")];
+        let shown = reports.map(|(fraction, message)| {
+            tenths.is_news(&Progress::StepAdvanced { step: "a".into(), fraction, message: message.into() })
+        });
+        assert_eq!(shown, [true, false, true, true]);
     }
 
     #[test]

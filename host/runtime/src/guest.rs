@@ -38,6 +38,8 @@ pub(crate) struct Guest {
     pub(crate) cancel: CancellationToken,
     pub(crate) listener: Option<Arc<dyn Listener>>,
     pub(crate) last_progress: Option<Instant>,
+    /// Whether the guest reports its own progress. If not, the host reports how much of the file was read.
+    pub(crate) reports_progress: bool,
     pub(crate) substrate: Option<Arc<dyn Source>>,
     /// Bytes kept from an earlier step.
     pub(crate) state: Option<Vec<u8>>,
@@ -77,6 +79,7 @@ impl Guest {
             cancel: request.cancel,
             listener: request.listener,
             last_progress: None,
+            reports_progress: false,
             substrate: request.substrate,
             state: request.state,
             stored: false,

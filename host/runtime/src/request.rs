@@ -59,6 +59,15 @@ pub struct Facts {
 /// Bytes that every guest may return.
 const LEAST_RESULT: u64 = 1 << 20;
 
+/// Most readings of one observation, however large its data are. With their times they fill the default memory.
+pub const MAX_READINGS: u64 = 15_000_000;
+/// Fewest bytes of a file that hold a reading: a digit and a delimiter.
+const LEAST_CELL: u64 = 2;
+/// Most bytes that a reading of a series takes: time, value and uncertainty.
+const MOST_READING: u64 = 24;
+/// Bytes of data for which a call gets one more second. Files are read some ten times as fast.
+const BYTES_PER_SECOND: u64 = 4 << 20;
+
 /// Limits of each call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
@@ -94,6 +103,23 @@ impl Limits {
     pub fn within(mut self, memory: u64) -> Self {
         self.memory = self.memory.min(memory);
         self.result_bytes = self.result_bytes.min((self.memory / 4).max(LEAST_RESULT));
+        self
+    }
+
+    /// The same with room for as many readings as a file of this size can hold, up to [`MAX_READINGS`]. The result
+    /// stays within the limit on memory, and within `spare`, the bytes that the host has beside that memory.
+    #[must_use]
+    pub fn with_result_of(mut self, file_bytes: u64, spare: u64) -> Self {
+        let readings = (file_bytes / LEAST_CELL).min(MAX_READINGS);
+        self.readings = self.readings.max(readings);
+        self.result_bytes = self.result_bytes.max((readings * MOST_READING).min(self.memory).min(spare));
+        self
+    }
+
+    /// The same with time to read a file of this size.
+    #[must_use]
+    pub fn with_time_for(mut self, file_bytes: u64) -> Self {
+        self.wall = self.wall.saturating_add(Duration::from_secs(file_bytes / BYTES_PER_SECOND));
         self
     }
 }

@@ -16,6 +16,7 @@ mod examples;
 mod exports;
 mod formats;
 mod installed;
+mod large;
 mod metrics;
 mod python;
 mod run;

@@ -28,7 +28,8 @@ use crate::error::EngineError;
 use crate::events::{Event, Observer};
 use crate::idle::{self, Owner};
 use crate::journal::{
-    Attached, Inquiry, MAX_ATTACHED_BYTES, MAX_BLOB_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult,
+    Attached, DataFormat, Inquiry, JournalError, MAX_ATTACHED_BYTES, MAX_BLOB_BYTES,
+    MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult, encode_readings,
 };
 use crate::now;
 use crate::rounds::Rounds;
@@ -105,7 +106,7 @@ impl Engine {
             }
             Some(report) => {
                 let data_written = held.data_written.filter(|_| report.usage.rows > 0);
-                let record = self.keep(&attempt.inquiry.bounds.tenant, report, started).await?;
+                let record = self.keep(attempt.inquiry, report, started).await?;
                 Ok(StepRecord { data_written, files: held.files, ..record })
             }
         }
@@ -341,32 +342,41 @@ impl Engine {
         sent.unwrap_or_else(|message| Err(Failure::Host { message }))
     }
 
-    /// Make the record of an attempt: small data lie in the record, large data in blobs. If the tenant has no room left, the
-    /// attempt has failed.
-    async fn keep(&self, tenant: &str, report: Report, started: i64) -> Result<StepRecord, EngineError> {
+    /// Make the record of an attempt: small data lie in the record, large data in blobs. If the tenant has no room left, or
+    /// a member could not read the readings, the attempt has failed.
+    async fn keep(&self, inquiry: &Inquiry, report: Report, started: i64) -> Result<StepRecord, EngineError> {
         let Report { result, usage, logs, transcript, state, denials, .. } = report;
-        let readings = match &result {
-            Ok(observation) => encode("readings", observation)?,
-            Err(_) => Vec::new(),
-        };
-        if readings.len() > MAX_BLOB_BYTES {
-            // Control characters take six bytes each in JSON.
-            let what = "bytes of readings as JSON".to_owned();
-            let failure =
-                Failure::ResultLimit { what, limit: MAX_BLOB_BYTES as u64, asked: readings.len() as u64 };
+        // Nothing is stored then: log lines and transcript are of no use without the readings.
+        let not_kept = |failure| {
             let record = StepRecord::without_call(StepResult::Failed(failure), started, now());
-            return Ok(StepRecord { usage, denials, ..record });
-        }
+            Ok(StepRecord { usage, denials: denials.clone(), ..record })
+        };
+        let readings = match &result {
+            Ok(observation) => encode_readings(observation),
+            Err(_) => Some(Vec::new()),
+        };
+        let Some(readings) = readings else {
+            let (what, limit) = ("bytes of stored readings".to_owned(), MAX_BLOB_BYTES as u64);
+            return not_kept(Failure::ResultLimit { what, limit, asked: limit + 1 });
+        };
         let (log_lines, transcribed) = (encode("log lines", &logs)?, encode("transcript", &transcript)?);
         let bytes = readings.len() + log_lines.len() + transcribed.len() + state.as_ref().map_or(0, Vec::len);
         self.wait_for_disk().await;
         if let Some(storage) = &self.config.storage
-            && let Err(message) = storage.admit(tenant, bytes as u64)
+            && let Err(message) = storage.admit(&inquiry.bounds.tenant, bytes as u64)
         {
-            // Nothing is stored: log lines and transcript are of no use without the readings.
-            let failure = Failure::Unavailable { message, retry_after: None };
-            let record = StepRecord::without_call(StepResult::Failed(failure), started, now());
-            return Ok(StepRecord { usage, denials, ..record });
+            return not_kept(Failure::Unavailable { message, retry_after: None });
+        }
+        let count = result.as_ref().map_or(0, Observation::len);
+        if count > MAX_JSON_READINGS {
+            match self.journal.use_format(DataFormat::V3).await {
+                Err(JournalError::TooEarly(why)) => {
+                    let message =
+                        format!("more than {MAX_JSON_READINGS} readings cannot be stored yet: {why}");
+                    return not_kept(Failure::Failed { message });
+                }
+                switched => switched?,
+            }
         }
         let result = match result {
             Err(mut failure) => {
@@ -377,11 +387,15 @@ impl Engine {
                 StepResult::Failed(failure)
             }
             Ok(observation) if readings.len() <= MAX_INLINE_READINGS_BYTES => StepResult::Inline(observation),
-            Ok(observation) => StepResult::Blob {
-                digest: self.journal.put_blob(readings).await?,
-                readings: observation.len(),
-                memory: observation.memory(),
-            },
+            Ok(observation) => {
+                // A finding from JSON may be drawn by an earlier version, which needs more memory.
+                let memory = match count > MAX_JSON_READINGS {
+                    true => observation.memory_under(&inquiry.plan),
+                    false => observation.memory(),
+                };
+                drop(observation);
+                StepResult::Blob { digest: self.journal.put_blob(readings).await?, readings: count, memory }
+            }
         };
         Ok(StepRecord {
             result,
@@ -472,6 +486,33 @@ fn nanoseconds(duration: Duration) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::journal::{Journal as _, decode_readings};
+    use crate::testing::{engine, plan};
+
+    #[tokio::test]
+    async fn readings_in_columns_are_stored_only_when_all_members_read_them() {
+        let cache = tempfile::tempdir().unwrap();
+        let (journal, engine) = engine(cache.path());
+        journal.submit("it", "default", plan("", ""));
+        let inquiry = journal.inquiry("it").await.unwrap().unwrap();
+        let mut observation =
+            decode_readings(br#"{"series":[{"quantity":"t","unit":"K","values":[],"confidence":1}]}"#)
+                .unwrap();
+        observation.series[0].values = vec![4.5; MAX_JSON_READINGS + 1];
+        let report = Report { result: Ok(observation.clone()), ..failed(Failure::Cancelled) };
+
+        *journal.old_member.lock().unwrap() = Some("east".to_owned());
+        let refused = engine.keep(&inquiry, report.clone(), 0).await.unwrap().result;
+        assert!(
+            matches!(&refused, StepResult::Failed(why) if why.to_string().contains("`east`")),
+            "{refused:?}"
+        );
+
+        *journal.old_member.lock().unwrap() = None;
+        let kept = engine.keep(&inquiry, report, 0).await.unwrap().result;
+        let StepResult::Blob { digest, .. } = kept else { panic!("{kept:?}") };
+        assert!(decode_readings(&journal.blob(&digest).await.unwrap()) == Ok(observation));
+    }
 
     #[test]
     fn a_line_of_a_script_is_told_as_that_of_the_manifest() {

@@ -83,7 +83,7 @@ impl Engine {
                     attempt: attempt.number,
                     started: call.started,
                 },
-                limits: self.limits(attempt.inquiry),
+                limits: self.limits_for(attempt.inquiry, data.as_ref().map_or(0, |data| data.bytes)),
                 grants: Grants {
                     named: match &attempt.inquiry.bounds.addresses {
                         Some(addresses) => addresses.clone(),
@@ -119,7 +119,15 @@ impl Engine {
     }
 
     pub(crate) fn limits(&self, inquiry: &Inquiry) -> Limits {
-        capped(&self.config.limits, &inquiry.bounds.limits, &inquiry.plan.limits, attempt_timeout(inquiry))
+        self.limits_for(inquiry, 0)
+    }
+
+    /// The limits of a call whose data are a file of this size. The call waits until the host has the memory for them.
+    fn limits_for(&self, inquiry: &Inquiry, file_bytes: u64) -> Limits {
+        let host = self.config.limits.clone().with_time_for(file_bytes);
+        let limits = capped(&host, &inquiry.bounds.limits, &inquiry.plan.limits, attempt_timeout(inquiry));
+        let spare = ((self.runtime.memory().whole() as u64) << 20).saturating_sub(limits.memory);
+        limits.with_result_of(file_bytes, spare)
     }
 }
 
@@ -184,6 +192,24 @@ impl Listener for Forward {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_large_file_gets_more_room_and_time_within_the_limits_that_were_set() {
+        const MIB: u64 = 1 << 20;
+        let of = |file_bytes, tenant: &spec::Limits, spare| {
+            let host = Limits::default().with_time_for(file_bytes);
+            let limits =
+                capped(&host, tenant, &spec::Limits::default(), None).with_result_of(file_bytes, spare);
+            (limits.readings, limits.result_bytes / MIB, limits.memory / MIB, limits.wall.as_secs())
+        };
+        let any = spec::Limits::default();
+        assert_eq!(of(MIB, &any, u64::MAX), (1_000_000, 64, 256, 30));
+        assert_eq!(of(400 * MIB, &any, u64::MAX), (15_000_000, 256, 256, 130));
+        assert_eq!(of(u64::MAX, &any, u64::MAX), (15_000_000, 256, 256, 600));
+        assert_eq!(of(400 * MIB, &any, 0), (15_000_000, 64, 256, 130), "a small host has nothing to spare");
+        let tenant = spec::Limits { memory: Some(16 * MIB), fuel: None, wall: Some(5_000_000_000) };
+        assert_eq!(of(400 * MIB, &tenant, u64::MAX), (15_000_000, 16, 16, 5));
+    }
 
     #[test]
     fn no_limit_is_above_the_hosts_or_the_tenants() {

@@ -11,6 +11,7 @@ mod stream;
 
 use std::fs::File;
 use std::os::fd::AsFd;
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,6 +58,8 @@ pub(crate) struct OpenData {
     pub(crate) source: Arc<dyn Source>,
     /// When the data were written, if they are a file that somebody gave.
     pub(crate) written: Option<i64>,
+    /// Size of the files that the rows are read from; 0 for generated data. The limits of a call grow with it.
+    pub(crate) bytes: u64,
     /// Each file of the source, with its path as the manifest has it.
     files: Vec<(String, Arc<dyn Source>)>,
     _place: Option<Share>,
@@ -204,7 +207,7 @@ impl Engine {
                 self.runtime.files().take(Some(&inquiry.bounds.tenant), files.len(), "open files");
             place = Some(descriptors.map_err(unavailable)?);
         }
-        let (mut sources, mut stops, mut written) = (Vec::new(), Vec::new(), None);
+        let (mut sources, mut stops, mut written, mut bytes) = (Vec::new(), Vec::new(), None, 0_u64);
         for part in parts(source) {
             let part = with_secrets(part, secrets)?;
             let kept = match rows.take() {
@@ -212,13 +215,14 @@ impl Engine {
                 fetched => fetched,
             };
             let opened = self.open(inquiry, part, kept, round).await;
-            let (source, stop, modified) = opened.map_err(|mut failure| {
+            let (source, stop, modified, size) = opened.map_err(|mut failure| {
                 strike_failure(&mut failure, &secrets.used());
                 failure
             })?;
             sources.push(source);
             stops.push(stop);
             written = written.max(modified);
+            bytes = bytes.saturating_add(size);
         }
         let paths = source.files().into_iter().map(|file| file.path);
         let mut files: Vec<_> = paths.zip(sources.iter().cloned()).collect();
@@ -230,17 +234,17 @@ impl Engine {
         if !secret::names_in(source.parameters()).is_empty() {
             files.clear();
         }
-        Ok(OpenData { source: whole, written, files, _place: place, _stops: stops })
+        Ok(OpenData { source: whole, written, bytes, files, _place: place, _stops: stops })
     }
 
-    /// The data, what ends reading them, and when they were written. `kept` is the file with the data, if the host already has it.
+    /// The data, what ends reading them, when they were written, and their size. `kept` is the file with the data, if the host already has it.
     async fn open(
         &self,
         inquiry: &Inquiry,
         substrate: Substrate,
         kept: Option<File>,
         round: u32,
-    ) -> Result<(Arc<dyn Source>, StopsWork, Option<i64>), Failure> {
+    ) -> Result<(Arc<dyn Source>, StopsWork, Option<i64>, u64), Failure> {
         let table = inquisitor_substrate::table(&substrate).map_err(not_open)?;
         let mut file = match (&substrate, kept) {
             (_, Some(kept)) => Some(kept),
@@ -267,6 +271,7 @@ impl Engine {
             let rows = inquisitor_formats::read(content, &table, self.limits(inquiry).wall).await;
             file = Some(rows.map_err(unreadable)?);
         }
+        let bytes = file.as_ref().map_or(0, unpacked_size);
         let is_growing = inquiry.plan.is_continuous()
             && matches!(substrate, Substrate::File { .. })
             && written.is_some_and(|written| self.clock.now().saturating_sub(written) < GROWS);
@@ -289,7 +294,7 @@ impl Engine {
             }
             _ => not_open(error),
         };
-        Ok((source.map_err(not_open)?, stops, written))
+        Ok((source.map_err(not_open)?, stops, written, bytes))
     }
 
     /// Open the file that the manifest names. Unless the inquiry is the user's own, the file must lie in the inquiry's folder,
@@ -342,6 +347,16 @@ fn with_secrets(mut source: Substrate, secrets: &mut Resolver<'_>) -> Result<Sub
         }
     }
     Ok(source)
+}
+
+/// Bytes of a file; for a compressed one, a generous guess.
+fn unpacked_size(file: &File) -> u64 {
+    /// gzip shrinks a table of readings to between a third and a twentieth.
+    const GZIP_RATIO: u64 = 32;
+    let mut magic = [0; 2];
+    let is_gzip = file.read_exact_at(&mut magic, 0).is_ok() && magic == [0x1f, 0x8b];
+    let size = file.metadata().map_or(0, |metadata| metadata.len());
+    size.saturating_mul(if is_gzip { GZIP_RATIO } else { 1 })
 }
 
 /// When a file was written, in nanoseconds since the Unix epoch.

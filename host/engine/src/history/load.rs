@@ -9,7 +9,7 @@ use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};
 use crate::Engine;
 use crate::data::UNREADABLE_ROW;
 use crate::error::EngineError;
-use crate::journal::{Inquiry, StepRecord, StepResult};
+use crate::journal::{Inquiry, StepRecord, StepResult, decode_readings};
 
 /// See [`Round::broken_at`].
 fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
@@ -111,10 +111,10 @@ impl Engine {
             StepResult::Inline(observation) => Ok(observation.clone()),
             StepResult::Blob { digest, .. } => {
                 let bytes = self.journal.blob(digest).await?;
-                Ok(serde_json::from_slice(&bytes).map_err(|error| EngineError::Corrupt {
+                Ok(decode_readings(&bytes).map_err(|message| EngineError::Corrupt {
                     digest: digest.clone(),
                     step: step.name.clone(),
-                    message: error.to_string(),
+                    message,
                 })?)
             }
         };

@@ -4,7 +4,7 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 
-use super::{BlobDigest, DataFormat, InlineReports, InquiryId, StepRecord, Token};
+use super::{BlobDigest, DataFormat, InlineReports, InquiryId, MAX_JSON_READINGS, StepRecord, Token};
 use crate::gating::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
@@ -210,6 +210,7 @@ impl Command {
         match self {
             Self::Authorized { change, .. } => change.format(),
             Self::Submit { plan, .. } if plan.needs_format_3() => DataFormat::V3,
+            Self::Record { record, .. } if record.result.readings() > MAX_JSON_READINGS => DataFormat::V3,
             _ => DataFormat::V2,
         }
     }

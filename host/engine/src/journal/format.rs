@@ -13,7 +13,7 @@ pub struct DataFormat(pub u16);
 impl DataFormat {
     /// The format in which a new cluster begins, and the one that a member reads if it announces none.
     pub const V2: Self = Self(2);
-    /// Adds a source for each instrument, and lists of files.
+    /// Adds a source for each instrument, lists of files, and readings in columns.
     pub const V3: Self = Self(3);
     /// The newest format that this program reads.
     pub const NEWEST: Self = Self::V3;

@@ -6,6 +6,7 @@
 mod command;
 mod format;
 mod inquiry;
+mod readings;
 mod record;
 
 use async_trait::async_trait;
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 pub use self::command::{Abort, Applied, Command, Refusal};
 pub use self::format::DataFormat;
 pub use self::inquiry::{Inquiry, Interim, Outline, Status, StepState, Token};
+pub use self::readings::{MAX_JSON_READINGS, decode_readings, encode_readings};
 pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
 
 /// Identifier of an inquiry: a UUIDv7 in its usual text form.

@@ -103,7 +103,7 @@ impl<T> Attached<T> {
 pub enum StepResult {
     /// Readings that lie in the record itself: small sets.
     Inline(Observation),
-    /// Readings in a blob (JSON of [`Observation`]): sets whose JSON is larger than [`MAX_INLINE_READINGS_BYTES`].
+    /// Readings in a blob ([`encode_readings`](super::encode_readings)): sets whose JSON is larger than [`MAX_INLINE_READINGS_BYTES`].
     Blob {
         /// The blob.
         digest: BlobDigest,

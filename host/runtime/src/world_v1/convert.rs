@@ -14,6 +14,8 @@ use crate::outcome::Failure;
 
 /// Bytes of all texts of a description. The host keeps those of all plugins in memory.
 const MAX_DESCRIPTION: usize = 256 << 10;
+/// Most readings outside of series, whatever the limit on all readings. Each takes some hundred bytes of the host.
+const MAX_SINGLE_READINGS: u64 = 1_000_000;
 /// Bytes of a guest's error message that are kept.
 const MAX_MESSAGE: usize = 4 << 10;
 
@@ -73,10 +75,14 @@ pub(super) fn attributes(
 
 /// Readings as the host keeps them. Columns are moved, not copied.
 pub(super) fn observation(observation: types::Observation, limit: u64) -> Result<Observation, Failure> {
-    let count = observation.readings.len() as u64
-        + observation.series.iter().map(|series| series.values.len() as u64).sum::<u64>();
-    if count > limit {
-        return Err(Failure::ResultLimit { what: "readings".to_owned(), limit, asked: count });
+    let singles = observation.readings.len() as u64;
+    let count = singles + observation.series.iter().map(|series| series.values.len() as u64).sum::<u64>();
+    for (what, limit, asked) in
+        [("readings", limit, count), ("single readings", MAX_SINGLE_READINGS, singles)]
+    {
+        if asked > limit {
+            return Err(Failure::ResultLimit { what: what.to_owned(), limit, asked });
+        }
     }
     let mut readings = Vec::with_capacity(observation.readings.len());
     for (index, reading) in observation.readings.into_iter().enumerate() {

@@ -14,6 +14,20 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 /// Bytes of a progress message that are kept.
 const MAX_PROGRESS_MESSAGE: usize = 256;
 
+impl Guest {
+    pub(super) fn report_progress(&mut self, fraction: f64, message: &str) {
+        let Some(listener) = &self.listener else { return };
+        let fraction = if fraction.is_nan() { 0.0 } else { fraction.clamp(0.0, 1.0) };
+        let now = Instant::now();
+        let too_fast = self.last_progress.is_some_and(|last| now.duration_since(last) < PROGRESS_INTERVAL);
+        if too_fast && fraction < 1.0 {
+            return;
+        }
+        self.last_progress = Some(now);
+        listener.progress(fraction, &logs::escape(message, MAX_PROGRESS_MESSAGE));
+    }
+}
+
 impl types::Host for Guest {}
 
 impl context::Host for Guest {
@@ -61,15 +75,11 @@ impl context::Host for Guest {
     }
 
     fn progress(&mut self, fraction: f64, message: String) -> wasmtime::Result<()> {
-        let Some(listener) = &self.listener else { return Ok(()) };
-        let fraction = if fraction.is_nan() { 0.0 } else { fraction.clamp(0.0, 1.0) };
-        let now = Instant::now();
-        let too_fast = self.last_progress.is_some_and(|last| now.duration_since(last) < PROGRESS_INTERVAL);
-        if too_fast && fraction < 1.0 {
-            return Ok(());
+        // An earlier report by the host must not hold back the guest's first one.
+        if !std::mem::replace(&mut self.reports_progress, true) {
+            self.last_progress = None;
         }
-        self.last_progress = Some(now);
-        listener.progress(fraction, &logs::escape(&message, MAX_PROGRESS_MESSAGE));
+        self.report_progress(fraction, &message);
         Ok(())
     }
 

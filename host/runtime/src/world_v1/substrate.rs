@@ -16,6 +16,9 @@ use crate::outcome::Failure;
 /// Most columns, and most conditions, of one selection. The guest chooses how many it asks for; a source has few.
 const MAX_SELECTED: usize = 4_096;
 
+/// Progress is reported from this row on. Fewer rows are read in an instant.
+const FIRST_REPORTED_ROW: u64 = 100_000;
+
 /// A reader that a guest holds. `rows` is `None` while a blocking read has them. If the call is dropped meanwhile it
 /// stays `None`, but then the session is over too.
 #[allow(unreachable_pub)] // The generated bindings re-export it.
@@ -39,6 +42,18 @@ async fn off_thread<T: Send + 'static>(
         })
     } else {
         Ok(work())
+    }
+}
+
+impl Guest {
+    /// Report how much of a long file was read. A batch without rows means that many rows were skipped.
+    fn report_reading(&mut self, batch: &Batch) {
+        if !self.reports_progress
+            && (batch.rows == 0 || batch.first_row >= FIRST_REPORTED_ROW)
+            && let Some(fraction) = self.substrate.as_ref().and_then(|source| source.progress())
+        {
+            self.report_progress(fraction, "reading rows");
+        }
     }
 }
 
@@ -88,6 +103,9 @@ impl substrate::HostRows for Guest {
                 (rows, batch)
             })
             .await?;
+            if let Ok(Some(batch)) = &batch {
+                self.report_reading(batch);
+            }
             if !matches!(&batch, Ok(Some(batch)) if batch.rows == 0) {
                 break batch;
             }

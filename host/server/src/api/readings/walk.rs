@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
 use inquisitor_conductor::{Attempted, StoredFinding};
-use inquisitor_engine::journal::{BlobDigest, Journal as _, StepResult};
+use inquisitor_engine::journal::{BlobDigest, Journal as _, MAX_JSON_READINGS, StepResult, decode_readings};
 use inquisitor_findings::finding::{Exclusion, Finding};
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_ledger::rfc3339;
@@ -144,6 +144,8 @@ pub(super) struct Walk {
 const AT_ONCE: usize = 1000;
 /// This many readings take a MiB once they are parsed.
 const IN_A_MIB: usize = 4000;
+/// The same for readings that are stored in columns, with their blob.
+const COLUMNS_IN_A_MIB: usize = 20_000;
 
 impl Walk {
     /// `tenant` is that of the key, `None` for a key above tenants.
@@ -152,10 +154,12 @@ impl Walk {
         let observation = match std::mem::replace(&mut part.content, Content::Here(Observation::default())) {
             Content::Here(observation) => observation,
             Content::Blob(digest, readings) => {
-                memory = Some(app.reading.wait(tenant, 1 + readings / IN_A_MIB).await);
+                let in_json = readings.min(MAX_JSON_READINGS);
+                let mib = 1 + in_json / IN_A_MIB + (readings - in_json) / COLUMNS_IN_A_MIB;
+                memory = Some(app.reading.wait(tenant, mib).await);
                 let bytes = app.conductor.blob(&digest).await?;
-                let parsed = off_thread(move || serde_json::from_slice(&bytes)).await?;
-                parsed.map_err(|error| Problem::internal(&error))?
+                let parsed = off_thread(move || decode_readings(&bytes)).await?;
+                parsed.map_err(|message| Problem::internal(&std::io::Error::other(message)))?
             }
         };
         Ok(Self { part, observation, index: 0, series: 0, row: 0, _memory: memory })

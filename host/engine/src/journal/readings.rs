@@ -1,0 +1,151 @@
+//! The readings of an attempt as a blob.
+//!
+//! Up to [`MAX_JSON_READINGS`] are the JSON of their [`Observation`], which every version reads. More are stored in
+//! columns, with all numbers in little-endian order:
+//!
+//! | bytes | content |
+//! |---|---|
+//! | 8 | `INQCOLS1` |
+//! | 8 | length of the JSON |
+//! | any | JSON of the observation, with empty lists for the times, values and uncertainties of its series |
+//! | any | for each series its times (i64), values (f64) and uncertainties (f64), each list after its length (u64) |
+
+use std::io::{self, Write};
+
+use inquisitor_findings::reading::{Observation, Series};
+
+use super::MAX_BLOB_BYTES;
+
+/// Most readings that are stored as JSON. Versions that read no columns never recorded more.
+pub const MAX_JSON_READINGS: usize = 1_000_000;
+
+const MAGIC: &[u8; 8] = b"INQCOLS1";
+
+/// The blob of an observation; `None` if it would be larger than [`MAX_BLOB_BYTES`].
+pub fn encode_readings(observation: &Observation) -> Option<Vec<u8>> {
+    if observation.len() <= MAX_JSON_READINGS { json(observation) } else { columns(observation) }
+}
+
+/// The observation in a blob of either encoding.
+///
+/// # Errors
+/// What is wrong with the bytes.
+pub fn decode_readings(blob: &[u8]) -> Result<Observation, String> {
+    let parse = |json| serde_json::from_slice::<Observation>(json).map_err(|error| error.to_string());
+    let Some(mut rest) = blob.strip_prefix(MAGIC) else { return parse(blob) };
+    let mut observation = parse(take::<1>(&mut rest)?.as_flattened())?;
+    for series in &mut observation.series {
+        series.times = take(&mut rest)?.iter().copied().map(i64::from_le_bytes).collect();
+        series.values = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
+        series.uncertainties = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
+    }
+    if rest.is_empty() { Ok(observation) } else { Err("there are bytes after the last column".to_owned()) }
+}
+
+fn json(observation: &Observation) -> Option<Vec<u8>> {
+    let mut blob = Bounded(Vec::new());
+    serde_json::to_writer(&mut blob, observation).ok()?;
+    Some(blob.0)
+}
+
+fn columns(observation: &Observation) -> Option<Vec<u8>> {
+    let without_numbers = |series: &Series| Series {
+        quantity: series.quantity.clone(),
+        unit: series.unit.clone(),
+        times: Vec::new(),
+        values: Vec::new(),
+        uncertainties: Vec::new(),
+        confidence: series.confidence,
+        attributes: series.attributes.clone(),
+    };
+    let series = observation.series.iter().map(without_numbers).collect();
+    let head = json(&Observation { readings: observation.readings.clone(), series })?;
+    let words = |one: &Series| 3 + one.times.len() + one.values.len() + one.uncertainties.len();
+    let size = MAGIC.len() + 8 + head.len() + 8 * observation.series.iter().map(words).sum::<usize>();
+    if size > MAX_BLOB_BYTES {
+        return None;
+    }
+    let mut blob = Vec::with_capacity(size);
+    blob.extend(MAGIC);
+    put(&mut blob, &head, u8::to_le_bytes);
+    for series in &observation.series {
+        put(&mut blob, &series.times, i64::to_le_bytes);
+        put(&mut blob, &series.values, f64::to_le_bytes);
+        put(&mut blob, &series.uncertainties, f64::to_le_bytes);
+    }
+    Some(blob)
+}
+
+/// Appends a list after its length.
+fn put<T: Copy, const N: usize>(blob: &mut Vec<u8>, list: &[T], bytes: impl Fn(T) -> [u8; N]) {
+    blob.extend((list.len() as u64).to_le_bytes());
+    blob.extend(list.iter().flat_map(|item| bytes(*item)));
+}
+
+/// Takes the next list, whose items have `N` bytes each.
+fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Result<&'a [[u8; N]], String> {
+    let split = rest.split_first_chunk().and_then(|(length, after)| {
+        after.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?.checked_mul(N)?)
+    });
+    let (list, after) = split.ok_or("a column is cut off")?;
+    *rest = after;
+    Ok(list.as_chunks().0)
+}
+
+/// Refuses to grow beyond [`MAX_BLOB_BYTES`]. JSON may be six times as large as its texts.
+struct Bounded(Vec<u8>);
+
+impl Write for Bounded {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.0.len() + bytes.len() > MAX_BLOB_BYTES {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        self.0.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const JSON: &str = r#"{"readings":[{"quantity":"door","value":{"text":"open"},"unit":"1","confidence":1.0}],"series":[{"quantity":"level","unit":"m","times":[-1,2],"values":[0.5,-2.0],"uncertainties":[0.25],"confidence":0.5,"attributes":{"tank":{"integer":3}}}]}"#;
+
+    /// Stored data have these bytes, so they must be read for ever.
+    fn stored_columns() -> Vec<u8> {
+        let head = r#"{"readings":[{"quantity":"door","value":{"text":"open"},"unit":"1","confidence":1.0}],"series":[{"quantity":"level","unit":"m","values":[],"confidence":0.5,"attributes":{"tank":{"integer":3}}}]}"#;
+        let words = [2, u64::MAX, 2, 2, 0x3fe0 << 48, 0xc000 << 48, 1, 0x3fd0 << 48].map(u64::to_le_bytes);
+        [b"INQCOLS1", &(head.len() as u64).to_le_bytes(), head.as_bytes(), words.as_flattened()].concat()
+    }
+
+    #[test]
+    fn both_encodings_hold_the_same_readings() {
+        let observation = decode_readings(JSON.as_bytes()).unwrap();
+        assert_eq!(encode_readings(&observation).unwrap(), JSON.as_bytes());
+        assert_eq!(columns(&observation).unwrap(), stored_columns());
+        assert_eq!(decode_readings(&stored_columns()), Ok(observation));
+    }
+
+    #[test]
+    fn columns_are_used_only_for_more_readings_than_earlier_versions_took() {
+        let mut observation =
+            decode_readings(br#"{"series":[{"quantity":"n","unit":"1","values":[],"confidence":1}]}"#)
+                .unwrap();
+        observation.series[0].values = vec![0.0; MAX_JSON_READINGS];
+        assert!(encode_readings(&observation).unwrap().starts_with(b"{"));
+        observation.series[0].values.push(1.0);
+        assert!(encode_readings(&observation).unwrap().starts_with(MAGIC));
+    }
+
+    #[test]
+    fn a_blob_of_the_wrong_length_is_refused() {
+        let mut blob = stored_columns();
+        assert!((0..blob.len()).all(|length| decode_readings(&blob[..length]).is_err()));
+        blob.push(0);
+        assert!(decode_readings(&blob).is_err());
+        assert!(decode_readings(&[*MAGIC, [0xff; 8]].concat()).is_err());
+    }
+}
