@@ -245,7 +245,7 @@ fn line_protocol(rows: usize) {
     );
 }
 
-/// Most readings of a step.
+/// Rows of each source.
 const MOST: usize = 1_000_000;
 
 fn main() {
