@@ -13,7 +13,7 @@ hidden='
     done
     "$@"; exit $?'
 
-unshare --mount bash -c "$hidden" /var/lib ./image.sh
+unshare --mount bash -c "$hidden" "/var/cache /var/lib" ./image.sh
 
 export NODE_CGROUP=/inquisitor-test-$$
 mapfile -t hierarchies < <(findmnt --list --noheadings --types cgroup,cgroup2 --output TARGET)

@@ -182,6 +182,8 @@ class Node:
             "cgroupRoot": os.environ["NODE_CGROUP"],
             "volumePluginDir": str(self.folder / "volume-plugins"),
             "resolvConf": "",
+            # On a disk that is 85 % full the kubelet would delete the imported images, and none can be pulled.
+            "imageGCHighThresholdPercent": 100,
             "enforceNodeAllocatable": [],
             "failCgroupV1": False,
             "failSwapOn": False,
