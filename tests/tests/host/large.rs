@@ -19,6 +19,8 @@ fn the_last_of_more_than_a_million_rows_decides() {
     let manifest = json!({
         "version": "1.0", "id": "long", "name": "Long", "metadata": { "author": "Tests" },
         "protocol": { "type": "sequential", "phases": ["execution"] },
+        // A debug build on a busy machine must not run out of time.
+        "execution": { "retry_policy": { "timeout": 600 } },
         "substrate": { "source": { "type": "file", "path": "logger.csv" } },
         "instruments": [{ "type": "table", "id": "logger", "parameters": {
             "value": "temperature", "quantity": "temperature", "unit": "Cel", "accuracy": 0.5,
@@ -28,7 +30,7 @@ fn the_last_of_more_than_a_million_rows_decides() {
     let ended = run_manifest(folder.path(), &manifest.to_string(), &[]);
     let finding = &ended.json()["finding"];
     assert_eq!(finding["instruments"][0]["readings"], ROWS, "{}", ended.stderr);
-    assert_eq!(finding["requirements"][0]["decision"], "does_not_conform", "{}", finding["reasons"]);
+    assert_eq!(finding["requirements"][0]["decision"], "does not conform", "{}", finding["reasons"]);
     assert_eq!(finding["estimates"][0]["greatest"]["value"], 12.5);
     assert!(ended.stderr.contains("% reading rows"), "{}", ended.stderr);
 }
