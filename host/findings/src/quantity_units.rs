@@ -6,6 +6,8 @@
 //! - If units do not convert to each other, those that most instruments use are taken. In a tie, the first reading
 //!   decides.
 //!
+//! If instruments have sources of their own, their units are a matter of chance. Then the unit that the manifest names is used.
+//!
 //! A running inquiry keeps the unit that it remembers.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +24,7 @@ const MAX_CANDIDATES: usize = 32;
 
 /// The unit of each quantity, in the table's order; `None` if no reading has a unit that fits.
 pub(crate) fn choose<'a>(
-    plan: &Plan,
+    plan: &'a Plan,
     table: &Table<'a>,
     earlier: impl Fn(&str) -> Option<&'a str>,
 ) -> Vec<Option<&'a str>> {
@@ -48,13 +50,16 @@ pub(crate) fn choose<'a>(
         }
     }
     let declared = declared(plan);
+    let has_own_sources = plan.instruments.values().any(|instrument| instrument.source.is_some());
     candidates
         .into_iter()
         .zip(&table.quantities)
         .map(|(units, quantity)| {
             let named: Vec<(&'a str, BTreeSet<u32>)> =
                 units.into_iter().map(|(unit, by)| (table.units[unit as usize], by)).collect();
-            let chosen = choose_one(&named, declared.get(quantity).copied());
+            let declared = declared.get(quantity).copied();
+            let chosen =
+                choose_one(&named, declared).map(|own| declared.filter(|_| has_own_sources).unwrap_or(own));
             earlier(quantity)
                 .filter(|known| chosen.is_some_and(|chosen| is_comparable(known, chosen)))
                 .or(chosen)

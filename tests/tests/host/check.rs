@@ -112,6 +112,22 @@ fn without_an_accuracy_the_readings_are_judged_as_shown() {
 }
 
 #[test]
+fn readings_are_converted_to_the_unit_of_the_limits() {
+    let requirement = shipment().requirement(&format!("check logger-b.csv {FRIDGE}"));
+    assert_eq!((&requirement["unit"], &requirement["max"]), (&Value::from("Cel"), &Value::from(8.0)));
+    let greatest = &requirement["subjects"][0]["greatest"];
+    assert!((greatest["value"].as_f64().unwrap() - 12.0).abs() < 1e-9, "{greatest}");
+    assert!((greatest["expanded_uncertainty"].as_f64().unwrap() - 0.566).abs() < 1e-3, "{greatest}");
+}
+
+#[test]
+fn the_event_of_reading_a_logger_out_leaves_no_gap() {
+    let rows = "Time,Temp,Event\n2026-03-02 08:00,4.5,\n2026-03-02 08:15,4.6,\n2026-03-02 08:38,,Stopped\n";
+    let requirement = Desk::new().file("a.csv", rows).requirement(&format!("check a.csv {FRIDGE}"));
+    assert_eq!(decisions(&requirement), [("a", "conforms")]);
+}
+
+#[test]
 fn the_saved_manifest_repeats_the_check() {
     let desk = shipment();
     let checked = desk.run(&format!("check logger-b.csv {FRIDGE} --save b.yaml --output json")).json();

@@ -557,10 +557,12 @@ impl Evidence<'_, '_> {
     }
 
     /// How long the course counts as known before the first reading and after the last one: about one sampling
-    /// interval, but for a running inquiry the longest gap.
+    /// interval of a device, but for a record or a running inquiry the longest gap.
     fn end_gap(&self, seen: &[Trace]) -> u64 {
         let of = |trace: &Trace| match (self.clock, trace.sampling_interval) {
-            (None, Some(spacing)) => trace.max_gap.min(spacing.saturating_add(spacing / SAME_MOMENT)),
+            (None, Some(spacing)) if !self.table.reads_record[trace.instrument as usize] => {
+                trace.max_gap.min(spacing.saturating_add(spacing / SAME_MOMENT))
+            }
             _ => trace.max_gap,
         };
         seen.iter().map(of).max().unwrap_or(0)

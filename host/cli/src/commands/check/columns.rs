@@ -111,7 +111,7 @@ pub(super) fn choose<'c>(
         }
         several => {
             let mut answers: Vec<String> = several.iter().map(option).collect();
-            if several.iter().all(|column| column.unit == several[0].unit) {
+            if fits.contains(&Fit::Stated) && several.iter().all(|column| column.unit == several[0].unit) {
                 answers.push(answers.join(" "));
             }
             let text = format!(

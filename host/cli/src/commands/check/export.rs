@@ -22,6 +22,8 @@ pub(super) struct Export {
     pub(super) file: PathBuf,
     /// Its path for messages.
     pub(super) shown: String,
+    /// The reader's parameters that come from options of the command.
+    pub(super) given: Parameters,
     pub(super) description: Description,
     pub(super) columns: Vec<ColumnInfo>,
     pub(super) records: Vec<Record>,
@@ -66,12 +68,17 @@ impl Export {
         let unreadable = |error: &dyn std::fmt::Display| printable(&format!("{shown}: {error}")).into_owned();
         let mut export = Self {
             file: file.to_owned(),
+            given: parameters,
             description: source.description().unwrap_or_default(),
             columns: source.columns().map_err(|error| unreadable(&error))?,
             shown: shown.clone(),
             records: Vec::new(),
             notes,
         };
+        if args.save.is_some() {
+            // The saved manifest states what was assumed here, so its run has nothing to assume.
+            export.notes.extend(export.description.assumptions.iter().cloned());
+        }
         let wanted = Wanted::of(args);
         let choice = columns::choose(&export.columns, &args.column, &wanted)
             .map_err(|question| export.question(&question.text, &question.answers))?;

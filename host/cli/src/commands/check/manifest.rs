@@ -94,13 +94,15 @@ pub(super) fn write(args: &Check, outputs: &Outputs, exports: &[Export]) -> anyh
     let mut instruments = Vec::new();
     for (export, record) in records() {
         let own_unit = record.unit.as_deref().or(unit);
+        // If the run detects the options itself, the report can say what it had to assume.
+        let options = if args.save.is_some() { &export.description.parameters } else { &export.given };
         instruments.push(Instrument {
             id: pattern::unique(&id(export, record, exports), &mut ids),
             r#type: "table",
             source: Source {
                 r#type: "file",
                 path: outputs.path_in_manifest(&export.file)?,
-                parameters: literals(export.description.parameters.clone().into()),
+                parameters: literals(options.clone().into()),
             },
             parameters: Table {
                 quantity,
