@@ -119,7 +119,9 @@ fn period(finding: &RequirementFinding) -> String {
     if finding.from == finding.until {
         return format!(" at {}", time(finding.from));
     }
-    format!(" from {} to {}", time(finding.from), time(finding.until))
+    let is_shorter = |subject: &SubjectFinding| subject.from.or(subject.until).is_some();
+    let own = if finding.subjects.iter().any(is_shorter) { ", as far as recorded" } else { "" };
+    format!(" from {} to {}{own}", time(finding.from), time(finding.until))
 }
 
 fn of(finding: &RequirementFinding, decision: Decision) -> Vec<&SubjectFinding> {

@@ -124,6 +124,7 @@ fn draw(
         reasons: Vec::new(),
         remarks: duplicates(&table)
             .chain(calibration::overdue(plan, &table))
+            .chain(requirements::recorded::remarks(&requirements))
             .chain(estimated.iter().filter_map(|one| stands_alone(plan, &table, one)))
             .collect(),
         exclusions: judged.listed(&table),

@@ -310,6 +310,12 @@ pub struct SubjectFinding {
     pub decision: Decision,
     /// Reasons for the answer. May be empty if the requirement was met.
     pub reasons: Vec<String>,
+    /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<i64>,
+    /// End of the subject's own period, if its record ends early.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<i64>,
     /// Probability that, while it was seen, the value was always within the limits or the widest permitted excursion.
     /// `None` if nothing was seen or the accuracy is unknown.
     pub probability: Option<f64>,

@@ -79,7 +79,7 @@ fn each_logger_is_judged_over_its_own_record_unless_a_period_is_given() {
     let (desk, both) = (shipment(), format!("check logger-a.csv logger-c.csv {FRIDGE}"));
     let own = desk.requirement(&both);
     assert_eq!(decisions(&own), [("logger-a", "conforms"), ("logger-c", "conforms")]);
-    assert!(own["subjects"][1]["reasons"].to_string().contains("starts 1 h late"), "{own:#}");
+    assert!(desk.run(&both).stdout.contains("! the record of logger-c starts 1 h late"));
     let given = desk.requirement(&format!("{both} --from 2026-03-02T08:00"));
     assert_eq!(decisions(&given), [("logger-a", "conforms"), ("logger-c", "undecided")]);
 }

@@ -63,6 +63,11 @@ fn hello_world() {
 }
 
 #[test]
+fn one_of_three_loggers_was_too_warm() {
+    assert_holds(&finding_of("loggers", "inquiry.yaml", 4), &expected("loggers"), "finding");
+}
+
+#[test]
 fn a_good_and_a_warmed_shipment() {
     assert_holds(&finding("cold-chain"), &expected("cold-chain"), "finding");
     let warmed = finding_of("cold-chain", "warmed.yaml", 4);

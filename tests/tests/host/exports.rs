@@ -27,6 +27,7 @@ fn every_shape_of_export_gives_its_finding() {
     let good = ("VERIFIED", 4.4, 6.6, 24);
     let morning = "2026-03-02T08:00:00Z";
     for (name, expected, first) in [
+        ("decimal-comma-unquoted", good, morning),
         ("end-of-summer-time", good, "2026-10-24T23:00:00Z"),
         ("event-rows-at-the-end", good, morning),
         ("fahrenheit-read-as-celsius", ("FALSIFIED", 4.4, 6.6, 24), morning),

@@ -45,6 +45,12 @@ const RUN: &str = "inquisitor run inquiry.yaml";
 const EXAMPLES: &[Example] = &[
     example!("hello-world", "The smallest inquiry", RUN, []),
     example!(
+        "loggers",
+        "Three logger exports and one question",
+        "inquisitor check logger-*.csv --min 2 --max 8 --unit °C --accuracy 0.5",
+        ["logger-a.csv", "logger-b.csv", "logger-c.csv"]
+    ),
+    example!(
         "cold-chain",
         "Did a shipment with four loggers stay between 2 and 8 °C?",
         RUN,

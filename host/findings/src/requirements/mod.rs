@@ -24,6 +24,7 @@ mod decision;
 mod kinetic;
 mod limits;
 mod memory;
+pub(crate) mod recorded;
 mod roughness;
 mod sample;
 mod tally;
@@ -32,7 +33,7 @@ mod untimely;
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_manifest::spec::{Axiom, Extent, Requirement, SETTLING_ROUNDS, Subject, Substrate};
+use inquisitor_manifest::spec::{Axiom, Requirement, SETTLING_ROUNDS, Subject, Substrate};
 
 use self::course::{Course, Period, Step, Steps};
 use self::decision::{conclude, unseen};
@@ -46,7 +47,6 @@ use crate::axioms::{Judged, refutes};
 use crate::dissent::{self, AllowedError, Dissent, has_near};
 use crate::estimate::Estimator;
 use crate::finding::{Decision, RequirementFinding};
-use crate::format;
 use crate::reading::StepFailure;
 use crate::table::Table;
 use crate::trace::{LONGEST_GAP, Point, SAME_MOMENT, Trace, rounded, rounding_of_all, traces};
@@ -138,29 +138,6 @@ pub(crate) fn listed<'p>(plan: &'p Plan, table: &Table<'p>, quantity: &'p str) -
     let listed: BTreeSet<&str> =
         asked.flat_map(|asked| &asked.instruments).map(|id| table.witness(quantity, id)).collect();
     if listed.is_empty() { measuring(plan, table, quantity, &[]).into_iter().collect() } else { listed }
-}
-
-/// The period of a subject with these records. With `period: recorded`, an end that the requirement leaves open is that of
-/// the time which all records cover.
-fn recorded<'t>(asked: &Requirement, whole: Period, records: impl Iterator<Item = &'t Trace>) -> Period {
-    let common = records.map(|trace| trace.span).reduce(|a, b| (a.0.max(b.0), a.1.min(b.1)));
-    let Some((first, last)) = common.filter(|_| asked.period == Extent::Recorded) else { return whole };
-    let (from, until) = (asked.from.unwrap_or(first), asked.until.unwrap_or(last));
-    if from <= until { Period { from, until, ..whole } } else { whole }
-}
-
-/// Sentences about a subject's period that starts later or ends earlier than the whole one, by more than `max_gap`.
-fn shorter_than(whole: Period, own: Period, max_gap: u64) -> impl Iterator<Item = String> {
-    let ends = [("starts", "late", whole.from, own.from), ("ends", "early", whole.until, own.until)];
-    ends.into_iter().filter(move |(.., whole, own)| whole.abs_diff(*own) > max_gap).map(
-        |(verb, how, whole, own)| {
-            format!(
-                "its record {verb} {} {how}, at {}",
-                format::elapsed(whole.abs_diff(own)),
-                format::time(own)
-            )
-        },
-    )
 }
 
 impl Evidence<'_, '_> {
@@ -288,7 +265,7 @@ impl Evidence<'_, '_> {
                 let id = self.table.instruments[trace.instrument as usize];
                 name == CONSENSUS || id == self.table.witness(&asked.quantity, name)
             };
-            let own = recorded(asked, period, seen.iter().filter(is_its));
+            let own = recorded::period(asked, period, seen.iter().filter(is_its));
             let earlier = known.get(name).cloned().unwrap_or_else(|| Tally::new(&limits, own.from));
             let (mut kept, mut tally) = course.summarize(&limits, own, earlier, &self.table.instruments);
             for trace in seen.iter().filter(is_its) {
@@ -324,7 +301,8 @@ impl Evidence<'_, '_> {
                 answer.decision = answer.decision.max(Decision::Undecided);
                 answer.reasons.push(why);
             }
-            answer.reasons.extend(shorter_than(period, own, course.max_gap));
+            answer.from = Some(own.from).filter(|own| own.abs_diff(from) > course.max_gap);
+            answer.until = Some(own.until).filter(|own| own.abs_diff(until) > course.max_gap);
             finding.subjects.push(answer);
             courses.insert(name.to_owned(), kept);
         };

@@ -67,7 +67,7 @@ pub fn console_summary_in(order: Order, input: &Summary<'_>, width: usize, color
 fn files_read(page: &mut Page, accounts: &[Account<'_>]) {
     for account in accounts {
         let path = (BOLD, format!("Read {}:", printable(account.path)));
-        page.line(0, INDENT, &[path, plain(format!(" {}", printable(&account.summary)))]);
+        page.unbroken_line(&[path, plain(format!(" {}", printable(&account.summary)))]);
         for note in &account.notes {
             page.line(INDENT, 2 * INDENT, &[(DOUBTFUL, format!("! {}", printable(note)))]);
         }

@@ -71,6 +71,14 @@ impl Page {
         self.text.push('\n');
     }
 
+    /// A line that stays one line, however long it is.
+    pub(super) fn unbroken_line(&mut self, pieces: &[Piece]) {
+        for (style, piece) in pieces {
+            self.styled(*style, piece);
+        }
+        self.text.push('\n');
+    }
+
     fn styled(&mut self, style: Style, text: &str) {
         if self.color && style != PLAIN && !text.is_empty() {
             // Writing to a string cannot fail.

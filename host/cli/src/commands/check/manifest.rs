@@ -16,6 +16,8 @@ use crate::args::check::Check;
 
 /// Characters of an id that is made from the names of a file, a column and a sensor.
 const MAX_ID: usize = 120;
+/// A longer name of a column would be cut in the output, so the column's number stands for it.
+const MAX_COLUMN_IN_ID: usize = 24;
 /// Digits of an accuracy after its conversion. More would only show the rounding of the conversion.
 const ACCURACY_DIGITS: u8 = 12;
 
@@ -179,7 +181,9 @@ fn id(export: &Export, record: &Record, all: &[Export]) -> String {
     let stem = |export: &Export| pattern::id_of(&export.shown).unwrap_or_else(|| "logger".to_owned());
     let mut parts: Vec<String> = record.sensor.values().cloned().collect();
     if export.records.iter().any(|other| other.column != record.column) {
-        parts.push(record.column.clone());
+        let position = export.columns.iter().position(|column| column.name == record.column);
+        let too_long = position.filter(|_| record.column.chars().count() > MAX_COLUMN_IN_ID);
+        parts.push(too_long.map_or_else(|| record.column.clone(), |at| format!("column {}", at + 1)));
     }
     if all.iter().filter(|other| stem(other) == stem(export)).count() > 1 {
         parts.insert(0, export.shown.clone());
