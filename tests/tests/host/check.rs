@@ -128,6 +128,15 @@ fn the_event_of_reading_a_logger_out_leaves_no_gap() {
 }
 
 #[test]
+fn a_gap_in_elapsed_seconds_is_seen_without_a_start() {
+    let check = |last: u32| {
+        let rows = format!("Time (s),Temp\n0,4.5\n10,4.6\n20,4.5\n30,4.7\n{last},4.6\n");
+        Desk::new().file("a.csv", &rows).run(&format!("check a.csv {FRIDGE}")).code
+    };
+    assert_eq!((check(40), check(90_000)), (0, 3));
+}
+
+#[test]
 fn the_saved_manifest_repeats_the_check() {
     let desk = shipment();
     let checked = desk.run(&format!("check logger-b.csv {FRIDGE} --save b.yaml --output json")).json();

@@ -62,7 +62,7 @@ pub(crate) struct OpenData {
     pub(crate) bytes: u64,
     /// Each file of the source, with its path as the manifest has it.
     files: Vec<(String, Arc<dyn Source>)>,
-    _place: Option<Share>,
+    _places: [Option<Share>; 2],
     _stops: Vec<StopsWork>,
 }
 
@@ -197,7 +197,7 @@ impl Engine {
         secrets: &mut Resolver<'_>,
         fetched: Option<Fetched>,
     ) -> Result<OpenData, Failure> {
-        let (mut rows, mut place) = (None, None);
+        let (mut rows, mut place, mut room) = (None, None, None);
         if let Some(fetched) = fetched {
             secrets.add(fetched.secrets);
             (rows, place) = (Some(fetched.rows), Some(fetched.place));
@@ -214,7 +214,7 @@ impl Engine {
                 None => self.kept(&part, inquiry, step).await?,
                 fetched => fetched,
             };
-            let opened = self.open(inquiry, part, kept, round).await;
+            let opened = self.open(inquiry, part, kept, round, &mut room).await;
             let (source, stop, modified, size) = opened.map_err(|mut failure| {
                 strike_failure(&mut failure, &secrets.used());
                 failure
@@ -234,16 +234,18 @@ impl Engine {
         if !secret::names_in(source.parameters()).is_empty() {
             files.clear();
         }
-        Ok(OpenData { source: whole, written, bytes, files, _place: place, _stops: stops })
+        Ok(OpenData { source: whole, written, bytes, files, _places: [place, room], _stops: stops })
     }
 
     /// The data, what ends reading them, when they were written, and their size. `kept` is the file with the data, if the host already has it.
+    /// `room` gets a place if only the content shows that the file is a table, so that [`Self::place_for_table`] gave none.
     async fn open(
         &self,
         inquiry: &Inquiry,
         substrate: Substrate,
         kept: Option<File>,
         round: u32,
+        room: &mut Option<Share>,
     ) -> Result<(Arc<dyn Source>, StopsWork, Option<i64>, u64), Failure> {
         let table = inquisitor_substrate::table(&substrate).map_err(not_open)?;
         let mut file = match (&substrate, kept) {
@@ -258,6 +260,7 @@ impl Engine {
             (Substrate::Brought { .. }, _) => Some(inquiry.submitted),
             _ => None,
         };
+        let has_place = table.is_some() || room.is_some();
         let table = match &file {
             Some(file) => inquisitor_substrate::table_in(&substrate, file).map_err(not_open)?,
             None => table,
@@ -266,6 +269,9 @@ impl Engine {
         if let Some(table) = table
             && let Some(content) = file
         {
+            if !has_place {
+                *room = Some(self.fetched.places.wait(Some(&inquiry.bounds.tenant), 1).await);
+            }
             let memory = inquisitor_formats::memory_mib(&content, table.format).map_err(unreadable)?;
             let _memory = self.runtime.memory().wait(Some(&inquiry.bounds.tenant), memory).await;
             let rows = inquisitor_formats::read(content, &table, self.limits(inquiry).wall).await;

@@ -128,7 +128,7 @@ fn a_file_with_an_unreadable_row_can_be_mended_but_not_begun_anew() {
 #[test]
 fn rows_without_times_that_come_again_are_no_new_measurements() {
     for (readings, times) in [(40, &[1][..]), (2, &[1, 2])] {
-        let mut history = History { rereads: true, ..history(9) };
+        let mut history = History { rereads: vec![true], ..history(9) };
         history.push(counting(round(0, 0, 1, readings), 0));
         history.push(counting(round(0, 1, 2, readings), 0));
         assert_eq!(history.observed.iter().map(|one| one.time).collect::<Vec<_>>(), times);
@@ -138,7 +138,7 @@ fn rows_without_times_that_come_again_are_no_new_measurements() {
 #[test]
 fn a_file_that_had_no_rows_is_mended_only_with_rows_from_before_it_broke() {
     for (first, is_mended) in [(4, true), (6, false)] {
-        let mut history = History { rereads: true, ..history(9) };
+        let mut history = History { rereads: vec![true], ..history(9) };
         history.push(Round { broken_at: Some(5), ..failed(0, 0) });
         let mut later = round(0, 1, 7, 1);
         later.outcome.as_mut().unwrap().observation.series[0].times = vec![first];

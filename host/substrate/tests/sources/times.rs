@@ -85,10 +85,9 @@ fn numbers_are_times_by_name_and_range() {
 
 #[test]
 fn what_looks_like_times_is_never_ignored() {
-    assert!(
-        first("Time (s)", &["0", "1", "2"])
-            .contains("column \"Time (s)\" counts time, and nothing says from when")
-    );
+    let (elapsed, description) = times("Time (s)", &["0", "1", "7200"], &json!({})).unwrap();
+    assert_eq!(elapsed[2], "1970-01-01T02:00:00Z");
+    assert!(description.assumptions[0].starts_with("Nothing says from when \"Time (s)\" counts"));
     assert!(
         first("when", &["08:00", "08:10"])
             .contains("line 2: column \"when\" has times such as \"08:00\", with no date")

@@ -340,8 +340,15 @@ impl Search<'_> {
             ));
             return Some(("excel", false));
         }
-        if !(names::is_time(name) && has_start && rises) {
+        let is_complete = self.origin == Origin::Finished && values.len() > 2;
+        if !(names::is_time(name) && rises && (has_start || is_complete)) {
             return None;
+        }
+        if !has_start {
+            assumptions.push(format!(
+                "Nothing says from when {} counts, so it counts from 1970-01-01. The parameter `since` gives the true start.",
+                shown(name)
+            ));
         }
         if unit.is_none() {
             assumptions.push(format!("The numbers in {} are read as seconds.", shown(name)));
