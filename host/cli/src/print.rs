@@ -132,7 +132,7 @@ pub(crate) fn finding(
 /// If it cannot be written.
 pub(crate) fn write_file(path: &std::path::Path, bytes: &[u8]) -> anyhow::Result<()> {
     std::fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))?;
-    note(&format!("wrote {}", path.display()));
+    note(&inquisitor_report::printable(&format!("wrote {}", path.display())));
     Ok(())
 }
 

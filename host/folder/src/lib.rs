@@ -140,14 +140,15 @@ impl Folder {
         regular(self.0.open_with(plain(path)?, &options)?.into_std())
     }
 
-    /// The names of its entries that are not folders. Names that are not UTF-8 are left out.
+    /// The names of its entries that are not folders. A name that is not UTF-8 has replacement characters, so
+    /// opening it fails, and no file is overlooked.
     ///
     /// # Errors
     /// When it cannot be listed.
     pub fn names(&self) -> Result<Vec<String>, Error> {
         let entries = self.0.entries()?.filter_map(Result::ok);
         let files = entries.filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_dir()));
-        Ok(files.filter_map(|entry| entry.file_name().into_string().ok()).collect())
+        Ok(files.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect())
     }
 
     /// Write a file, in place of the one with this name if there is one. Readers see the old file or the new one, never

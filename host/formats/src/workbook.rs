@@ -40,7 +40,10 @@ pub(crate) fn write(
     output.write_all(b"\n").map_err(written)
 }
 
-/// The sheet that is named, else those that have more than half as many numbers as the sheet with the most.
+/// A sheet with more numbers than this is no summary.
+const SUMMARY_NUMBERS: u64 = 50;
+
+/// The sheet that is named, else all but the summaries: small sheets with at most half as many numbers as the largest.
 fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Result<SheetChoice, String> {
     let sheets = workbook.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
     let names: Vec<String> = sheets.map(|sheet| sheet.name.clone()).collect();
@@ -76,9 +79,10 @@ fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Res
     let with = |fits: &dyn Fn(u64) -> bool| {
         names.iter().zip(&counts).filter(|(_, count)| fits(**count)).map(|(name, _)| name.clone()).collect()
     };
+    let summary = SUMMARY_NUMBERS.min(most / 2);
     Ok(SheetChoice {
-        chosen: with(&|count| 2 * count > most),
-        left_out: with(&|count| count > 0 && 2 * count <= most),
+        chosen: with(&|count| count > summary),
+        left_out: with(&|count| count > 0 && count <= summary),
     })
 }
 

@@ -197,7 +197,12 @@ impl Parsed {
     pub fn files(&self) -> BTreeSet<String> {
         let named = self.manifest.iter().flat_map(Manifest::sources).flat_map(Substrate::files);
         let named = named.map(|file| file.path).filter(|path| !pattern::is_pattern(path));
-        named.chain(self.matches.values().flatten().cloned()).collect()
+        named.chain(self.matched_files().cloned()).collect()
+    }
+
+    /// The paths of the files that the manifest's patterns match.
+    pub fn matched_files(&self) -> impl Iterator<Item = &String> {
+        self.matches.values().flatten()
     }
 
     /// The manifest, if it has no errors. Warnings are allowed.

@@ -31,13 +31,15 @@ pub fn name_of(path: &str) -> &str {
 pub(crate) fn matching(pattern: &str, names: &[String]) -> Vec<String> {
     let (folder, pattern) = (folder_of(pattern), name_of(pattern));
     let wildcards = WildMatch::new(pattern);
-    let fits = |name: &&String| {
-        // A name must not become a secret reference.
-        wildcards.matches(name) && name.starts_with('.') == pattern.starts_with('.') && !name.contains("${")
-    };
+    let fits = |name: &&String| wildcards.matches(name) && name.starts_with('.') == pattern.starts_with('.');
     let mut names: Vec<&String> = names.iter().filter(fits).collect();
     names.sort_unstable();
-    names.into_iter().take(MAX_FILES + 1).map(|name| format!("{folder}{name}")).collect()
+    // A name must not become a secret reference.
+    names
+        .into_iter()
+        .take(MAX_FILES + 1)
+        .map(|name| format!("{folder}{}", name.replace("${", "$${")))
+        .collect()
 }
 
 /// The id of an instrument that reads this file: its name without extension. `None` if that cannot be an id.
@@ -68,7 +70,7 @@ mod tests {
     #[test]
     fn a_pattern_matches_visible_files_in_order() {
         let names = ["b.csv", "a.csv", "._a.csv", "a.txt", "${KEY}.csv"].map(str::to_owned);
-        assert_eq!(matching("data/*.csv", &names), ["data/a.csv", "data/b.csv"]);
+        assert_eq!(matching("data/*.csv", &names), ["data/$${KEY}.csv", "data/a.csv", "data/b.csv"]);
         assert_eq!(matching("?.txt", &names), ["a.txt"]);
     }
 

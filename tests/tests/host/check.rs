@@ -137,6 +137,36 @@ fn a_gap_in_elapsed_seconds_is_seen_without_a_start() {
 }
 
 #[test]
+fn a_second_probe_is_never_passed_over() {
+    for (name, cell) in [("Probe 2", "11.5"), ("Probe 2 (°C)", "ERR")] {
+        let rows =
+            format!("Time,Temp (°C),{name}\n2026-03-02 08:00,4.5,{cell}\n2026-03-02 08:15,4.6,{cell}\n");
+        let ended = Desk::new().file("a.csv", &rows).run(&format!("check a.csv {FRIDGE}"));
+        assert!(ended.code == 2 && ended.stderr.contains(name), "{}{}", ended.stdout, ended.stderr);
+    }
+}
+
+#[test]
+fn a_probe_that_dies_leaves_the_rest_of_its_record_unseen() {
+    let cell = |hour| if hour < 12 { "5" } else { "ERR" };
+    let rows: Vec<String> = (8..19).map(|hour| format!("2026-03-02 {hour:02}:00,{}", cell(hour))).collect();
+    let desk = Desk::new().file("a.csv", &format!("Time,Temp (°C)\n{}\n", rows.join("\n")));
+    assert!(desk.run("check a.csv --max 8").stderr.contains("--null-value"));
+    for options in ["", " --save a.yaml"] {
+        let requirement = desk.requirement(&format!("check a.csv --max 8 --null-value ERR{options}"));
+        assert_eq!(requirement["decision"], "undecided");
+        assert_eq!(requirement["subjects"][0]["unassessed"], 7 * 3_600_000_000_000_u64);
+    }
+}
+
+#[test]
+fn a_time_between_two_exports_is_pointed_out() {
+    let desk = Desk::new().logger("a.csv", "Temp", 8, &[4.5, 4.6]).logger("b.csv", "Temp", 11, &[4.7, 4.8]);
+    let ended = desk.run(&format!("check a.csv b.csv {FRIDGE}"));
+    assert!(ended.stdout.contains("! no record covers the 2 h 50 min"), "{}", ended.stdout);
+}
+
+#[test]
 fn the_saved_manifest_repeats_the_check() {
     let desk = shipment();
     let checked = desk.run(&format!("check logger-b.csv {FRIDGE} --save b.yaml --output json")).json();
@@ -212,6 +242,9 @@ fn mistakes_in_the_options_are_refused_before_anything_is_written() {
     for (options, told) in [
         ("--min 8 --max 2", "--min 8 is above --max 2"),
         ("--max 8 --save logger-a.csv", "would overwrite"),
+        ("--max 8 --save logger-b.csv", "would overwrite"),
+        ("--max 8 --sheet Data", "none of the files is one"),
+        ("--max 8 --from 2026-03-02T08:00-05:00", "add --time-zone"),
         ("--max 8 --report a.docx", "must end in"),
         ("--max 8 --column Humidity", "there is no column \"Humidity\""),
         ("--max 8 --unit kPa", "no column says that it holds pressure"),

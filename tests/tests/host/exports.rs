@@ -143,3 +143,18 @@ fn a_pattern_on_a_host_matches_only_what_the_tenant_may_read() {
     let instruments = document["finding"]["instruments"].as_array().unwrap_or_else(|| panic!("{document:#}"));
     assert_eq!(instruments.iter().map(|one| &one["instrument"]).collect::<Vec<_>>(), ["ours"]);
 }
+
+#[test]
+fn submit_refuses_a_match_that_it_cannot_send() {
+    let rows = "time,temperature\n2026-03-02T08:00:00Z,4.5\n";
+    let elsewhere = folder_with(&[("hot.csv", rows)]);
+    let manifest = "name: A\ninstruments: [{ type: thermal, source: \"*.csv\" }]\n";
+    let folder = folder_with(&[("a.csv", rows), ("inquiry.yaml", manifest)]);
+    std::os::unix::fs::symlink(elsewhere.path().join("hot.csv"), folder.path().join("hot.csv")).unwrap();
+    // The refusal comes before any request, so this socket needs no server.
+    let socket = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let server = format!("http://{}", socket.local_addr().unwrap());
+    let manifest = folder.path().join("inquiry.yaml");
+    let ended = inquisitor_tests::run(["submit", manifest.to_str().unwrap(), "--server", &server]);
+    assert!(ended.code != 0 && ended.stderr.contains("a pattern matches hot.csv"), "{}", ended.stderr);
+}

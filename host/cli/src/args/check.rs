@@ -51,7 +51,7 @@ pub(crate) struct Check {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) report: Option<PathBuf>,
 
-    /// Write the manifest to this file, with every detected option. `inquisitor run FILE` repeats the check.
+    /// Write the manifest to a new file, with every detected option. `inquisitor run FILE` repeats the check.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) save: Option<PathBuf>,
 
@@ -80,6 +80,10 @@ pub(crate) struct Check {
     /// The order of day, month and year in dates such as 03/02/26.
     #[arg(long, value_name = "ORDER", value_parser = ["dmy", "mdy", "ymd"], help_heading = READING)]
     pub(crate) date_order: Option<String>,
+
+    /// A text or number that stands for a missing reading, such as ERR or -127. It becomes `null_values`. Repeatable.
+    #[arg(long, value_name = "TEXT", allow_negative_numbers = true, help_heading = READING)]
+    pub(crate) null_value: Vec<String>,
 
     /// The sheet of a workbook to read.
     #[arg(long, value_name = "NAME", help_heading = READING)]

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use inquisitor_folder::Folder;
+use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Style};
 use inquisitor_report::{Order, printable};
 use inquisitor_server::api::inquiries::{SubmittedInquiry, ValidationReport};
@@ -125,12 +126,22 @@ pub(super) type Files = BTreeMap<String, Vec<u8>>;
 fn named_files(manifest: &input::Text) -> anyhow::Result<Files> {
     let mut files = Files::new();
     let Ok(folder) = Folder::open(&manifest.folder) else { return Ok(files) };
-    for path in manifest.parsed().files() {
+    let parsed = manifest.parsed();
+    for path in parsed.files() {
         let Ok(file) = folder.file(Path::new(&path)) else { continue };
         if let Some(why) = unfinished(&path, |log| folder.file(Path::new(log)).ok()) {
             bail!(why);
         }
         attach(&mut files, path, file)?;
+    }
+    // On the host, a pattern matches only the files that were sent from its folder.
+    let is_beside_sent = |path: &str| files.keys().any(|sent| folder_of(sent) == folder_of(path));
+    if let Some(left) = parsed.matched_files().find(|path| !files.contains_key(*path) && is_beside_sent(path))
+    {
+        bail!(
+            "a pattern matches {}, which cannot be sent; it must be a readable file with a plain name inside the manifest's folder",
+            printable(left)
+        );
     }
     Ok(files)
 }

@@ -25,6 +25,7 @@ pub(super) fn period<'t>(
 pub(crate) fn remarks(requirements: &[RequirementFinding]) -> Vec<String> {
     let mut remarks = Vec::new();
     for asked in requirements {
+        remarks.extend(uncovered(asked).filter(|remark| !remarks.contains(remark)));
         for subject in &asked.subjects {
             let late = subject
                 .from
@@ -40,4 +41,25 @@ pub(crate) fn remarks(requirements: &[RequirementFinding]) -> Vec<String> {
         }
     }
     remarks
+}
+
+/// A sentence about the longest time between the records that none of them covers.
+fn uncovered(asked: &RequirementFinding) -> Option<String> {
+    let own =
+        asked.subjects.iter().map(|one| (one.from.unwrap_or(asked.from), one.until.unwrap_or(asked.until)));
+    let mut periods: Vec<(i64, i64)> = own.collect();
+    periods.sort_unstable();
+    let mut covered = periods.first()?.1;
+    let between = periods.into_iter().filter_map(|(from, until)| {
+        let before = covered;
+        covered = covered.max(until);
+        (from > before).then_some((before, from))
+    });
+    let (from, until) = between.max_by_key(|(from, until)| from.abs_diff(*until))?;
+    Some(format!(
+        "no record covers the {} from {} to {}",
+        elapsed(from.abs_diff(until)),
+        time(from),
+        time(until)
+    ))
 }

@@ -19,6 +19,7 @@ mod shape;
 mod time;
 mod value;
 
+pub use self::detect::unit_in_name;
 use std::fs::File;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,8 +1,11 @@
 //! Chooses the columns of an export that hold the readings.
 
-use inquisitor_columns::{Fit, Unit, best, fit, named};
+use std::collections::BTreeSet;
+
+use inquisitor_columns::{Fit, Unit, best, fit, named, names_sensors};
 use inquisitor_findings::{format, units};
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType};
+use inquisitor_substrate::file::unit_in_name;
 use wildmatch::WildMatch;
 
 use super::export::shell_word;
@@ -69,11 +72,14 @@ pub(super) fn choose<'c>(
 ) -> Result<Choice<'c>, Question> {
     let is_asked = |column: &&ColumnInfo| asked.iter().any(|name| called(columns, name).contains(column));
     let chosen: Vec<&ColumnInfo> = columns.iter().filter(is_asked).collect();
-    let numeric: Vec<&ColumnInfo> = columns.iter().filter(|column| is_numeric(column)).collect();
+    let numeric: Vec<&ColumnInfo> = columns.iter().filter(|column| has_readings(column)).collect();
     for column in &chosen {
         let unit = column.unit.as_deref();
         let text = if !is_numeric(column) {
-            format!("the column \"{}\" does not hold numbers", column.name)
+            format!(
+                "most cells of the column \"{}\" are not numbers; --null-value names a text that stands for a missing reading",
+                column.name
+            )
         } else if wanted.compare(unit) == Unit::Differs {
             let unit = format::unit(unit.unwrap_or_default());
             format!(
@@ -89,12 +95,20 @@ pub(super) fn choose<'c>(
     if !chosen.is_empty() {
         return Ok(Choice { chosen, passed_over: Vec::new() });
     }
-    let fit_of =
-        |column: &&ColumnInfo| fit(&column.name, wanted.compare(column.unit.as_deref()), wanted.quantity);
+    let fit_of = |column: &&ColumnInfo| fit(&column.name, wanted.compare(unit_of(column)), wanted.quantity);
     let fits: Vec<Fit> = numeric.iter().map(fit_of).collect();
     let option = |column: &&ColumnInfo| format!("--column {}", shell_word(&column.name));
-    let best: Vec<&ColumnInfo> = best(&fits).into_iter().map(|at| numeric[at]).collect();
+    // A second probe often has neither a unit nor the quantity in its name.
+    let is_probe = |at: &usize| {
+        fits[*at] == Fit::Possible
+            && numeric[*at].kind == ColumnType::Number
+            && names_sensors(&numeric[*at].name)
+    };
+    let best = best(&fits);
+    let best = (0..fits.len()).filter(|at| best.contains(at) || is_probe(at));
+    let best: Vec<&ColumnInfo> = best.map(|at| numeric[at]).collect();
     match best.as_slice() {
+        [only] if !is_numeric(only) => choose(columns, std::slice::from_ref(&only.name), wanted),
         [only] => {
             let others =
                 numeric.iter().zip(&fits).filter(|(column, fit)| **fit != Fit::No && *column != only);
@@ -104,14 +118,14 @@ pub(super) fn choose<'c>(
             Err(Question { text: "no column holds numbers".to_owned(), answers: Vec::new() })
         }
         [] => {
-            let possible =
-                numeric.iter().filter(|column| wanted.compare(column.unit.as_deref()) != Unit::Differs);
+            let possible = numeric.iter().filter(|column| wanted.compare(unit_of(column)) != Unit::Differs);
             let text = format!("no column says that it holds {}", wanted.in_words());
             Err(Question { text, answers: possible.map(option).collect() })
         }
         several => {
             let mut answers: Vec<String> = several.iter().map(option).collect();
-            if fits.contains(&Fit::Stated) && several.iter().all(|column| column.unit == several[0].unit) {
+            let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
+            if fits.contains(&Fit::Stated) && units.len() < 2 {
                 answers.push(answers.join(" "));
             }
             let text = format!(
@@ -132,7 +146,16 @@ pub(super) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c Col
         return vec![column];
     }
     let pattern = WildMatch::new_case_insensitive(wanted);
-    columns.iter().filter(|column| is_numeric(column) && pattern.matches(&column.name)).collect()
+    columns.iter().filter(|column| has_readings(column) && pattern.matches(&column.name)).collect()
+}
+
+/// A column of text has readings too if its name has a unit: its probe may have failed.
+fn has_readings(column: &ColumnInfo) -> bool {
+    is_numeric(column) || (column.kind == ColumnType::Text && unit_of(column).is_some())
+}
+
+fn unit_of(column: &ColumnInfo) -> Option<&str> {
+    column.unit.as_deref().or_else(|| unit_in_name(&column.name).filter(|_| !is_numeric(column)))
 }
 
 fn is_numeric(column: &ColumnInfo) -> bool {

@@ -7,8 +7,9 @@ use std::time::Duration;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_report::printable;
 use inquisitor_substrate::OpenError;
-use inquisitor_substrate::batch::{ColumnInfo, Source};
+use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
 use inquisitor_substrate::description::{Description, Zone};
+use serde_json::Value;
 
 use super::columns::{self, Wanted};
 use super::sensors::{self, Sensor};
@@ -47,10 +48,17 @@ impl Export {
     /// Why the file cannot be read, or the question that it leaves open. The text is safe to print.
     pub(super) async fn open(file: &Path, args: &Check) -> Result<Self, String> {
         let shown = printable(&file.display().to_string()).into_owned();
+        if file.to_str().is_none() {
+            return Err(format!("{shown}: the name is not UTF-8; rename the file"));
+        }
         let mut notes = Vec::new();
         let mut parameters = Parameters::new();
-        for (name, value) in [("date_order", &args.date_order), ("sheet", &args.sheet)] {
-            parameters.extend(value.as_deref().map(|value| (name.to_owned(), value.into())));
+        let sheet = args.sheet.as_deref().filter(|_| is_workbook(file));
+        for (name, value) in [("date_order", args.date_order.as_deref()), ("sheet", sheet)] {
+            parameters.extend(value.map(|value| (name.to_owned(), value.into())));
+        }
+        if !args.null_value.is_empty() {
+            parameters.insert("null_values".to_owned(), args.null_value.clone().into());
         }
         let mut source = open(file, &parameters).await;
         if let Some(zone) = &args.time_zone {
@@ -76,6 +84,9 @@ impl Export {
             notes,
         };
         if args.save.is_some() {
+            export.description.parameters.extend(
+                export.given.get("null_values").map(|given| ("null_values".to_owned(), given.clone())),
+            );
             // The saved manifest states what was assumed here, so its run has nothing to assume.
             export.notes.extend(export.description.assumptions.iter().cloned());
         }
@@ -87,6 +98,12 @@ impl Export {
             export.notes.push(format!("{} not read; --column chooses columns", names.join(", ")));
         }
         for column in choice.chosen {
+            if column.kind == ColumnType::Integer {
+                // `table` would take whole numbers for counts, and not for a record over time.
+                for options in [&mut export.given, &mut export.description.parameters] {
+                    options.entry("types".to_owned()).or_insert(Value::Null)[&column.name] = "number".into();
+                }
+            }
             let time = export.description.time_column.as_deref();
             let found = sensors::records(source.as_ref(), &export.columns, column, time, &wanted);
             export.records.extend(found.map_err(|error| unreadable(&error))?);
@@ -105,6 +122,15 @@ impl Export {
     pub(super) fn question(&self, text: &str, answers: &[String]) -> String {
         question(&self.shown, text, &self.description.first_lines, answers)
     }
+}
+
+fn is_workbook(file: &Path) -> bool {
+    let substrate =
+        Substrate::File { path: file.to_string_lossy().into_owned(), parameters: Parameters::new() };
+    let opened = inquisitor_substrate::find(&file.to_string_lossy(), Some(Path::new("")));
+    opened
+        .and_then(|(file, _)| inquisitor_substrate::table_in(&substrate, &file))
+        .is_ok_and(|table| table.is_some())
 }
 
 async fn open(file: &Path, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {

@@ -11,6 +11,7 @@ mod period;
 mod sensors;
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
@@ -117,7 +118,18 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
     {
         bail!(exports[0].question(&format!("there is no column \"{unused}\""), &[]));
     }
+    if args.sheet.is_some() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
+        bail!("--sheet is for workbooks, and none of the files is one");
+    }
     let text = manifest::write(args, &outputs, &exports)?;
+    let differs =
+        |path: &&PathBuf| path.is_file() && std::fs::read(path).is_ok_and(|old| old != text.as_bytes());
+    if let Some(path) = args.save.as_ref().filter(differs) {
+        bail!(
+            "--save would overwrite {}; delete that file, or choose another name",
+            printable(&path.to_string_lossy())
+        );
+    }
     let name = args.save.as_ref().map_or_else(|| "<check>".to_owned(), |path| path.display().to_string());
     let manifest = input::Text { name, text, folder: outputs.folder.clone() };
     Ok((outputs, exports, manifest))

@@ -40,9 +40,7 @@ impl Outputs {
     pub(super) fn path_in_manifest(&self, file: &Path) -> anyhow::Result<String> {
         let absolute = std::path::absolute(file)?;
         let path = absolute.strip_prefix(&self.folder).unwrap_or(&absolute);
-        let path = path
-            .to_str()
-            .with_context(|| format!("the name {} is not UTF-8; rename the file", file.display()))?;
+        let path = path.to_str().with_context(|| format!("the path {} is not UTF-8", path.display()))?;
         Ok(super::manifest::literal(path))
     }
 }

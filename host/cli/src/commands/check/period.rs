@@ -20,6 +20,13 @@ pub(super) fn moment(
     exports: &[Export],
 ) -> anyhow::Result<Timestamp> {
     if let Ok(moment) = text.parse() {
+        if let Some(export) = exports.iter().find(|export| export.description.zone == Zone::AsWritten) {
+            bail!(
+                "{option} {text} has an offset, and nothing says in which zone the times of {} are; add --time-zone, or leave the \
+                 offset out",
+                export.shown
+            );
+        }
         return Ok(moment);
     }
     let Ok(local) = text.parse::<DateTime>() else {

@@ -14,6 +14,7 @@ mod order;
 mod times;
 mod units;
 
+pub use self::names::unit as unit_in_name;
 use std::io::Read as _;
 use std::sync::Arc;
 

@@ -120,7 +120,7 @@ pub(super) fn is_temperature(name: &str) -> bool {
 }
 
 /// The UCUM code of the unit in a name, as in `Temp, °F (S/N 12)`, `RH [%]` or `temp_c`.
-pub(super) fn unit(name: &str) -> Option<&'static str> {
+pub fn unit(name: &str) -> Option<&'static str> {
     // One letter may be anything: `Logger (C)`, `Phase (A)`.
     let is_clear = |text: &str, code| match text.trim() {
         "C" | "F" | "K" | "c" | "f" | "k" => is_temperature(name),
@@ -139,6 +139,7 @@ pub(super) fn unit(name: &str) -> Option<&'static str> {
             let last = name.trim().rsplit([' ', '_', '/']).next().and_then(clear).filter(|code| *code == "%");
             let last = last.or(name.trim().ends_with('%').then_some("%"));
             let scale = words(name).pop().filter(|_| is_temperature(name) && !name.contains('/'));
+            let scale = scale.map(|word| word.trim_start_matches("temp").to_owned());
             last.or_else(|| units::spelled(&scale?).filter(|code| units::is_temperature(code)))
         })
 }
@@ -191,6 +192,7 @@ mod tests {
             ("Temperature (Â°C)", Some("Cel")),
             ("temp_degF", Some("[degF]")),
             ("TempF", Some("[degF]")),
+            ("tempf", Some("[degF]")),
             ("Temperature_Celsius", Some("Cel")),
             ("1234 °C Ch 1", Some("Cel")),
             ("Temperature [K]", Some("K")),
