@@ -133,7 +133,7 @@ fn a_text_column_with_a_unit_is_refused() {
     let error = observe("name\na\n", json!({ "value": "name", "unit": "Cel" })).unwrap_err();
     let expected = Error::invalid(
         "/value",
-        "column `name` holds text values where numbers are needed, and `unit` is Cel; where numbers are written as `5,2`, the source needs `decimal: comma`",
+        "column `name` holds text values where numbers are needed, and `unit` is Cel",
     );
     assert_eq!(error, expected);
 }
@@ -159,7 +159,7 @@ fn silence_that_was_written_down_is_part_of_the_record() {
 fn what_could_hide_an_excursion_is_refused() {
     let cases = [
         ("time,t\n2026-02-16 06:00,5\n", json!({ "value": "t" }), "`time_zone`"),
-        ("Date,clock,t\n2026-02-16,06:00,5\n", json!({ "value": "t" }), "`join`"),
+        ("Date,clock,t\n2026-02-16,06:00,5\n", json!({ "value": "t" }), "column `clock` holds text"),
         ("time,t\n1771221600,5\n", json!({ "value": "t" }), "`timestamp_format`"),
         (
             "t,u\n5.0,0.1\n12.0,\n",
