@@ -21,6 +21,7 @@ pub const SDK: &[(&str, &str)] = files!("../../../":
     "sdk/rust/src/parameters.rs"
     "sdk/rust/src/random.rs"
     "sdk/rust/src/reading.rs"
+    "sdk/rust/src/series_builder.rs"
     "sdk/rust/src/substrate.rs"
     "sdk/rust/src/tcp.rs"
     "sdk/rust/src/testing/columns.rs"
