@@ -2,7 +2,7 @@
 
 use inquisitor_sdk::{ColumnInfo, ColumnType, Error};
 
-use crate::{Unit, best, fit};
+use crate::{Fit, Unit, best, fit, names_sensors};
 
 /// The scales of temperature. A value such as 5 is plausible on each, so a wrong one would go unnoticed.
 const TEMPERATURES: [&str; 3] = ["Cel", "[degF]", "K"];
@@ -42,8 +42,18 @@ pub fn measuring<'c>(
         };
         fit(&column.name, stated, Some(quantity))
     };
-    match best(&numeric.iter().map(fit_of).collect::<Vec<_>>()).as_slice() {
+    let fits: Vec<Fit> = numeric.iter().map(fit_of).collect();
+    // In long form, a column such as `state` holds the values of every sensor, whatever it measures.
+    let is_long = columns.iter().any(|column| column.kind == ColumnType::Text && names_sensors(&column.name));
+    match best(&fits).as_slice() {
         [] => named(columns, quantity, pointer),
+        [only] if is_long && fits[*only] != Fit::Stated => {
+            let name = &numeric[*only].name;
+            let message = format!(
+                "`{name}` may hold values of several sensors; name it as `column`, and choose a `sensor`"
+            );
+            Err(Error::invalid(pointer, message))
+        }
         [only] => Ok(numeric[*only]),
         several => {
             let names: Vec<String> = several.iter().map(|at| format!("`{}`", numeric[*at].name)).collect();

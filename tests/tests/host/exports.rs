@@ -158,3 +158,17 @@ fn submit_refuses_a_match_that_it_cannot_send() {
     let ended = inquisitor_tests::run(["submit", manifest.to_str().unwrap(), "--server", &server]);
     assert!(ended.code != 0 && ended.stderr.contains("a pattern matches hot.csv"), "{}", ended.stderr);
 }
+
+#[test]
+fn thermal_does_not_take_every_sensor_of_a_long_file_for_a_temperature() {
+    let rows = "entity_id,state,time\nfridge,4.5,2026-03-02T08:00:00Z\nbattery,97.5,2026-03-02T08:01:00Z\n";
+    let manifest = "name: A\ninstruments: [{ type: thermal, source: a.csv }]\n";
+    let folder = folder_with(&[("a.csv", rows), ("inquiry.yaml", manifest)]);
+    let ended = run(["run", folder.path().join("inquiry.yaml").to_str().unwrap()]);
+    assert!(
+        ended.code != 0 && ended.stderr.contains("choose a `sensor`"),
+        "{}{}",
+        ended.stdout,
+        ended.stderr
+    );
+}
