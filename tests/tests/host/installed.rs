@@ -70,10 +70,7 @@ fn an_example_overwrites_nothing() {
     assert!(ended.code == 1 && ended.stderr.contains("cold-chain/warmed.csv exists already"), "{ended:?}");
     assert_eq!(installed.good("ls cold-chain; cat cold-chain/*"), "warmed.csv\nmine");
     let ended = installed.shell("inquisitor example coldchain");
-    assert!(
-        ended.code == 1 && ended.stderr.contains("the examples are hello-world, cold-chain"),
-        "{ended:?}"
-    );
+    assert!(ended.code == 1 && ended.stderr.contains("the examples are hello-world, loggers"), "{ended:?}");
 }
 
 #[test]

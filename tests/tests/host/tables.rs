@@ -75,10 +75,10 @@ fn a_workbook_is_read_whatever_its_name() {
         told.contains(r#"several sheets hold readings: "Tank", "Spare"; name one with `sheet`"#),
         "{told}"
     );
-    assert_eq!(
-        read(folder.path(), &source("levels.xlsx", json!({ "sheet": "tank" }))),
-        (json!(3), json!(2.5))
-    );
+    let (readings, mean) = read(folder.path(), &source("levels.xlsx", json!({ "sheet": "tank" })));
+    // The mean over time: the three readings stand for 30, 25 and 20 minutes.
+    let expected = (1.5 * 30.0 + 2.5 * 25.0 + 3.5 * 20.0) / 75.0;
+    assert!(readings == 3 && (mean.as_f64().unwrap() - expected).abs() < 1e-9, "{readings} {mean}");
     let told = refusal(folder.path(), &source("levels.xlsx", json!({ "sheet": "Spare" })));
     assert!(told.contains(r#"line 10: column "level" holds "broken""#), "{told}");
 

@@ -80,7 +80,7 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
         ("/instruments/0/source", json!({ "path": "a.csv" }), false),
         ("/instruments/0/source", json!([]), false),
         ("/instruments", json!([]), false),
-        ("/instruments/0/id", Value::Null, true),
+        ("/id", Value::Null, true),
         ("/instruments/0/provider", json!("docker"), false),
         ("/instruments/0/probeInterval", json!(30), true),
         ("/instruments/0/probeInterval", json!("30"), false),

@@ -126,7 +126,7 @@ async fn rows_of_every_form_are_read_once() {
 async fn rows_that_no_instrument_could_read_are_refused() {
     let host = Setup::new().start().await;
     let id = submit(&host, TANK).await;
-    let wrong = Answer::of(rows(&host, &id, "application/jsonl", "{\"level\":\"high\"}")).await;
+    let wrong = Answer::of(rows(&host, &id, "application/jsonl", "{\"level\":\"plenty\"}")).await;
     assert_eq!(wrong.status, 400);
     assert!(wrong.detail().contains("level"), "{wrong:?}");
     let large = "x".repeat((1 << 20) + 1);
