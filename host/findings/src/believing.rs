@@ -7,13 +7,14 @@ use inquisitor_manifest::plan::Plan;
 use crate::arbitration::{self, Quorum};
 use crate::axioms::{self, Judged};
 use crate::belief::{self, Believed};
-use crate::dissent::{self, AllowedError, Dissenters};
+use crate::dissent::{self, Dissenters};
 use crate::estimate::{Estimated, Estimator};
 use crate::finding::Moment;
 use crate::format;
-use crate::requirements::{Clock, Evidence, Memory, listed};
+use crate::requirements::{Clock, Evidence, Memory};
 use crate::table::Table;
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP, Trace, traces};
+use crate::witnesses::listed;
 
 /// The belief, or why it could not be formed. Notes in `next` how long the asserted state has held.
 pub(crate) fn believe(
@@ -31,7 +32,7 @@ pub(crate) fn believe(
         return (Some(Believed { finding, withheld: None, unlisted_departures: 0 }), None);
     };
     let unit = &one.estimate.unit;
-    let mut seen = traces(estimator.table, judged, number, |_| None);
+    let mut seen = traces(estimator.table, judged, number);
     // In a running inquiry, rounds say when a reading is due. Only a record has a pace of its own.
     for trace in seen.iter_mut().filter(|_| clock.is_some()) {
         let rank = trace.instrument as usize;
@@ -154,7 +155,7 @@ fn possibly_true(
         let value = table.value[*row as usize];
         table.quantity[*row as usize] == quantity
             && !(least..=greatest).contains(&value)
-            && !axioms::refutes(plan, *axiom, true)
+            && !axioms::refutes(plan, *axiom)
             && dissent::may_be_true(value, accepted, unit, (least, greatest))
             && is_alone(*row)
     };
@@ -172,23 +173,13 @@ fn dissent(
     estimator: &Estimator<'_, '_>,
     quantity: u32,
     seen: &[Trace],
-    (least, greatest): (f64, f64),
+    range: (f64, f64),
     unit: &str,
     dissenters: &mut Dissenters,
 ) -> Option<String> {
     let listed = listed(plan, estimator.table, estimator.table.quantities[quantity as usize]);
     let quorum = Quorum::new(listed.len(), plan.arbitration.max_faulty);
-    let found = dissent::find(
-        estimator,
-        quantity,
-        seen,
-        quorum,
-        // Scatter is no excuse: the quantity itself may change that much between two readings.
-        AllowedError::Accuracy,
-        |_, value, margin| (least - margin..=greatest + margin).contains(&value),
-        // Readings count even if the consensus leaves the range at the same time.
-        |_, _| true,
-    );
+    let found = dissent::find(estimator, quantity, seen, quorum, range);
     for one in &found {
         dissent::remember(dissenters, estimator.table.instruments[one.instrument as usize], *one);
     }

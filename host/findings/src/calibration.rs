@@ -4,7 +4,7 @@
 //! correction holds, and its uncertainty grows with the distance. The standard uncertainty U/k is interpolated in the
 //! same way (GUM 4.3.3). Since the calibration, the error may have drifted by up to the stated drift in either
 //! direction: a rectangular distribution with the standard uncertainty drift · time / √3 (GUM 4.3.7). The uncertainty
-//! that the instrument states for its readings is added.
+//! that the instrument states for its readings is added, and a stated resolution as resolution / √12 (GUM F.2.2.1).
 
 use std::collections::BTreeMap;
 
@@ -111,7 +111,10 @@ impl<'p> Calibrations<'p> {
         let certified = prepared
             .filter(|prepared| prepared.reference.is_none())
             .map_or(0.0, |prepared| in_unit(prepared, prepared.at(prepared.there.value(value)).1));
-        let stated = (own.powi(2) - drift.powi(2) - certified.powi(2)).max(0.0).sqrt();
+        let rounding = prepared.map_or(0.0, |prepared| in_unit(prepared, prepared.rounding()));
+        let stated = (own.powi(2) - drift.powi(2) - certified.powi(2) - rounding.powi(2)).max(0.0).sqrt();
+        // The subtraction leaves a rounding error where no accuracy is stated.
+        let stated = if stated > 1e-6 * own { stated } else { 0.0 };
         let reference = prepared.and_then(|prepared| self.references.get(prepared.reference? as usize));
         let certificate = prepared.and_then(|prepared| prepared.calibration.certificate.as_deref());
         let lines = [
@@ -121,6 +124,7 @@ impl<'p> Calibrations<'p> {
                 certified,
             ),
             ("drift since the calibration".to_owned(), drift),
+            ("resolution".to_owned(), rounding),
             (reference.map_or(String::new(), |name| format!("the reference {name}")), shared),
         ];
         let lines =
@@ -181,7 +185,7 @@ impl<'p> Prepared<'p> {
         };
         let drifts_since_nobody_knows_when = self.calibration.drift_per_year.is_some_and(|drift| drift > 0.0)
             && self.calibration.date.is_none();
-        let own = if drifts_since_nobody_knows_when { f64::NAN } else { own };
+        let own = if drifts_since_nobody_knows_when { f64::NAN } else { own.hypot(in_unit(self.rounding())) };
         Corrected { value, own, shared: known(shared) }
     }
 
@@ -207,6 +211,10 @@ impl<'p> Prepared<'p> {
             }
             (None, None) => (0.0, 0.0),
         }
+    }
+
+    fn rounding(&self) -> f64 {
+        self.calibration.resolution.unwrap_or(0.0) / 12.0_f64.sqrt()
     }
 
     fn drift(&self, time: i64) -> f64 {
@@ -285,6 +293,13 @@ mod tests {
         let corrected = correct(&calibration, 5.0, 0.4, (2.0 * YEAR) as i64);
         assert!((corrected.own - 0.4_f64.hypot(0.6 / 3.0_f64.sqrt())).abs() < 1e-12, "{corrected:?}");
         assert!(correct(&calibration, 5.0, f64::NAN, 1).own.is_nan(), "drift alone is no accuracy");
+    }
+
+    #[test]
+    fn a_stated_resolution_adds_to_an_accuracy_and_does_not_replace_it() {
+        let calibration = Calibration { resolution: Some(1.0), ..Calibration::default() };
+        assert!((correct(&calibration, 5.0, 0.4, 0).own - (0.16_f64 + 1.0 / 12.0).sqrt()).abs() < 1e-12);
+        assert!(correct(&calibration, 5.0, f64::NAN, 0).own.is_nan());
     }
 
     #[test]

@@ -15,7 +15,7 @@ use crate::calibration::{self, Calibrations};
 use crate::categorical;
 use crate::course::thin;
 use crate::derived;
-use crate::estimate::{Estimated, Estimator, MAX_COURSE};
+use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
 use crate::finding::{
     Decision, Finding, InstrumentSummary, LatestReading, Silence, Spot, Undetermined, Verdict,
 };
@@ -23,9 +23,10 @@ use crate::groups::group;
 use crate::quantity_units;
 use crate::reading::{Observed, StepFailure};
 use crate::reasons::{self, ReasonInput};
-use crate::requirements::{self, Clock, Evidence, Memory, listed};
+use crate::requirements::{self, Clock, Evidence, Memory};
 use crate::table::{MAX_READINGS, Table};
 use crate::trace::{INTERVALS_SEEN, traces};
+use crate::witnesses::listed;
 
 /// Draw the finding from what was observed.
 ///
@@ -94,21 +95,31 @@ fn draw(
         arbitration: &plan.arbitration,
         keeps_course: plan.belief.is_some() || !plan.derived.is_empty(),
     };
-    let (estimated, mut undetermined) = estimate_all(plan, &estimator, &units, &judged);
+    let (mut estimated, mut undetermined) = estimate_all(plan, &estimator, &units, &judged, Meaning::Record);
     undetermined.extend(missing(plan, &table, failures));
-    let tests = analysis::run_all(plan, &table, &units, &groups, &estimated);
-    let derived = derived::calculate(plan, &table, &groups, &estimated, stop);
+    // Tests, formulas and the belief take the whole record of every quantity.
+    let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
+        .then(|| estimate_all(plan, &estimator, &units, &judged, Meaning::Constant).0);
+    let since =
+        memory.has_forgotten(&table).then(|| table.rows().map(|row| table.heard(row)).min()).flatten();
+    estimated.iter_mut().for_each(|one| one.estimate.since = since);
+    let whole = whole.as_deref().unwrap_or(&estimated);
+    let tests = analysis::run_all(plan, &table, &units, &groups, whole);
+    let derived = derived::calculate(plan, &table, &groups, whole, stop);
+    let formulas = derived::required(plan, &typical_values(&table, &units, memory));
     let evidence = Evidence {
         plan,
         table: &table,
         judged: &judged,
         units: &units,
         estimator: &estimator,
+        formulas: &formulas,
         clock,
         failures,
+        stop,
     };
-    let (requirements, mut next) = requirements::judge(&evidence, memory);
-    let (mut believed, belief_note) = believe(&evidence, &estimated, memory, &mut next);
+    let (requirements, remarks, mut next) = requirements::judge(&evidence, memory);
+    let (mut believed, belief_note) = believe(&evidence, whole, memory, &mut next);
     if let Some((belief, believed)) = plan.belief.as_ref().zip(believed.as_mut()) {
         let unit = next.unit(&belief.quantity).unwrap_or("1");
         let covered = belief::Covered {
@@ -124,7 +135,7 @@ fn draw(
         reasons: Vec::new(),
         remarks: duplicates(&table)
             .chain(calibration::overdue(plan, &table))
-            .chain(requirements::recorded::remarks(&requirements))
+            .chain(remarks)
             .chain(estimated.iter().filter_map(|one| stands_alone(plan, &table, one)))
             .collect(),
         exclusions: judged.listed(&table),
@@ -177,11 +188,31 @@ fn verdict(finding: &Finding, is_determined: bool, belief_is_refused: bool) -> V
 /// Most moments that the courses of all quantities list together.
 const MAX_MOMENTS: usize = 10 * MAX_COURSE;
 
+/// The name, the unit and a value of each quantity that was ever measured. Formulas need the value only to tell temperatures from
+/// their differences, so any will do if the quantity has none now.
+fn typical_values<'a>(
+    table: &Table<'a>,
+    units: &[Option<&'a str>],
+    memory: &'a Memory,
+) -> Vec<(&'a str, &'a str, f64)> {
+    let typical = |(number, (name, unit)): (u32, (&&'a str, &Option<&'a str>))| {
+        let mut values = table
+            .rows()
+            .filter(|row| table.quantity[*row as usize] == number)
+            .map(|row| table.value[row as usize]);
+        Some((*name, (*unit)?, values.find(|value| value.abs() < 1e30).unwrap_or(1.0)))
+    };
+    let measured = (0..).zip(table.quantities.iter().zip(units)).filter_map(typical);
+    measured.chain(memory.units().map(|(name, unit)| (name, unit, 1.0))).collect()
+}
+
+/// `required` is the meaning of the quantities that a requirement speaks of.
 fn estimate_all(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,
     units: &[Option<&str>],
     judged: &Judged,
+    required: Meaning,
 ) -> (Vec<Estimated>, Vec<Undetermined>) {
     let table = estimator.table;
     let mut given = vec![(0_usize, false); table.quantities.len()];
@@ -207,9 +238,22 @@ fn estimate_all(
             }
             continue;
         }
-        let traces = traces(table, judged, quantity, |_| None);
-        match estimator.estimate(quantity, traces, units[at].unwrap_or("1"), listed(plan, table, name).len())
-        {
+        let mut traces = traces(table, judged, quantity);
+        let meaning = if plan.is_required(name) { required } else { Meaning::Constant };
+        if meaning == Meaning::Record {
+            let asked = || plan.requirements.iter().filter(|asked| asked.quantity == *name);
+            let from = asked().map(|asked| asked.from.unwrap_or(i64::MIN)).min().unwrap_or(i64::MIN);
+            let until = asked().map(|asked| asked.until.unwrap_or(i64::MAX)).max().unwrap_or(i64::MAX);
+            traces
+                .iter_mut()
+                .for_each(|trace| trace.points.retain(|point| (from..=until).contains(&point.time)));
+        }
+        let unit = units[at].unwrap_or("1");
+        match estimator.estimate(quantity, traces, unit, listed(plan, table, name).len(), meaning) {
+            Err(Refusal::Nothing) if left[at] > 0 => {
+                let reason = "no usable reading lies in the requirement's period".to_owned();
+                undetermined.push(Undetermined { quantity: (*name).to_owned(), reason });
+            }
             Ok(one) => estimated.push(one),
             Err(Refusal::Nothing) => none_left(),
             Err(refusal) => {
@@ -229,6 +273,7 @@ fn estimate_all(
 /// measured them, also those of axioms.
 fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Undetermined> {
     let mut expected: Vec<&str> = plan.requirements.iter().map(|asked| asked.quantity.as_str()).collect();
+    expected.retain(|quantity| plan.derived.iter().all(|derived| derived.quantity != *quantity));
     expected.extend(plan.belief.iter().map(|belief| belief.quantity.as_str()));
     if !failures.is_empty() {
         expected.extend(plan.falsification.axioms.iter().filter_map(|axiom| match axiom {

@@ -1,7 +1,7 @@
 //! The course of an estimate: its moments in columns, and the few of them that a finding lists.
 
 use crate::column::Column;
-use crate::finding::Moment;
+use crate::finding::{Moment, Spot};
 
 /// The moments that could be arbitrated, in time order.
 #[derive(Debug, Default)]
@@ -94,6 +94,39 @@ fn extremes(len: usize, value: impl Fn(usize) -> f64, most: usize) -> Vec<usize>
         }
     }
     kept
+}
+
+/// Thins a course while it is followed: keeps the lowest and the highest value of each of equal stretches of time.
+pub(crate) struct Thinning {
+    from: i64,
+    /// Nanoseconds of a stretch.
+    length: u64,
+    kept: Vec<[Spot; 2]>,
+}
+
+impl Thinning {
+    pub(crate) fn over(from: i64, until: i64, stretches: usize) -> Self {
+        Self { from, length: from.abs_diff(until) / stretches.max(1) as u64 + 1, kept: Vec::new() }
+    }
+
+    /// Adds the next value.
+    pub(crate) fn add(&mut self, spot: Spot) {
+        let stretch = |spot: &Spot| spot.time.abs_diff(self.from) / self.length;
+        match self.kept.last_mut().filter(|[low, _]| stretch(low) == stretch(&spot)) {
+            Some([low, _]) if spot.value < low.value => *low = spot,
+            Some([_, high]) if spot.value > high.value => *high = spot,
+            Some(_) => {}
+            None => self.kept.push([spot; 2]),
+        }
+    }
+
+    /// In time order.
+    pub(crate) fn spots(self) -> Vec<Spot> {
+        let mut spots = self.kept.concat();
+        spots.sort_by_key(|spot| spot.time);
+        spots.dedup();
+        spots
+    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Readings that contradict the consensus.
+//! Readings that contradict the consensus of a belief.
 //!
 //! A consensus may hide that one instrument read something else. Such a reading is outvoted only if enough other
 //! instruments took a reading *at the same time* that contradicts it; at most `max_faulty` instruments may be outvoted.
@@ -10,13 +10,10 @@ use crate::arbitration::Quorum;
 use crate::coverage;
 use crate::estimate::Estimator;
 use crate::format;
-use crate::numeric::{self, count};
-use crate::series;
-use crate::series::MOST_SCATTER;
 use crate::trace::{Point, SAME_MOMENT, Trace};
 use crate::units::Converter;
 
-/// Largest probability that scatter alone makes one of an instrument's readings look like dissent.
+/// Largest probability that an instrument's error makes a reading look like dissent.
 const RISK: f64 = 0.05;
 
 /// A reading outside of the asserted range at a time when the consensus lies within it.
@@ -30,34 +27,25 @@ pub(crate) struct Dissent {
     pub(crate) is_outvoted: bool,
 }
 
-/// The errors that may have moved a reading out of the asserted range.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum AllowedError {
-    Accuracy,
-    /// The accuracy, and the scatter from one reading to the next.
-    AccuracyAndScatter,
-}
-
-/// The dissenting readings in time order. `is_within` says whether a value, less a margin, lies in the range that is
-/// asserted of an instrument; `is_agreed`, whether the consensus at a time does.
+/// The dissenting readings in time order: those that lie outside of the asserted range by more than their accuracy explains.
 pub(crate) fn find(
     estimator: &Estimator<'_, '_>,
     quantity: u32,
     traces: &[Trace],
     quorum: Quorum,
-    excuse: AllowedError,
-    is_within: impl Fn(&Trace, f64, f64) -> bool,
-    is_agreed: impl Fn(&Trace, i64) -> bool,
+    (least, greatest): (f64, f64),
 ) -> Vec<Dissent> {
+    let guard = coverage::quantile(1.0 - RISK, f64::INFINITY);
     let beyond: Vec<Vec<(usize, &Point)>> = traces
         .iter()
         .map(|trace| {
-            if trace.points.iter().all(|point| is_within(trace, point.value, 0.0)) {
-                return Vec::new();
-            }
-            let margin = margin(estimator, quantity, trace, traces, excuse);
-            let points = trace.points.iter().enumerate();
-            points.filter(|(_, point)| !is_within(trace, point.value, margin(point))).collect()
+            let errors = estimator.errors(quantity, trace);
+            let is_beyond = |(_, point): &(usize, &Point)| {
+                let (own, shared) = estimator.uncertainties(point.row, &errors);
+                let margin = guard * own.hypot(shared);
+                !(least - margin..=greatest + margin).contains(&point.value)
+            };
+            trace.points.iter().enumerate().filter(is_beyond).collect()
         })
         .collect();
     // If no instrument was read twice, all readings are of one moment.
@@ -77,7 +65,7 @@ pub(crate) fn find(
                     .get(points.partition_point(|point| point.time < from))
                     .is_some_and(|next| next.time <= until)
             };
-            for (_, point) in spell.iter().filter(|(_, point)| is_agreed(trace, point.time)) {
+            for (_, point) in spell {
                 let witnesses = traces.iter().zip(&beyond).filter(|(other, beyond)| {
                     looked(&other.points)
                         && has_near(&other.points, |point| point.time, point.time, reach)
@@ -94,62 +82,6 @@ pub(crate) fn find(
     }
     found.sort_by_key(|dissent| (dissent.time, dissent.instrument));
     found
-}
-
-/// How far a reading may be off by the instrument's accuracy and its scatter.
-fn margin<'t>(
-    estimator: &'t Estimator<'_, '_>,
-    quantity: u32,
-    trace: &Trace,
-    all: &[Trace],
-    excuse: AllowedError,
-) -> impl Fn(&Point) -> f64 + use<'t> {
-    let values: Vec<f64> = trace.points.iter().map(|point| point.value).collect();
-    let errors = estimator.errors(quantity, trace);
-    let most = coverage::quantile(1.0 - RISK / count(values.len().max(1)), f64::INFINITY);
-    let guard = coverage::quantile(1.0 - RISK, f64::INFINITY);
-    let (guard, noise) = match trace.between_readings {
-        _ if excuse == AllowedError::Accuracy => (guard, 0.0),
-        Some(_) => {
-            // Noise is taken between moments. Readings of one moment that differ are no noise of the course.
-            let own = series::noise(&trace.by_moment());
-            let apart = distances(trace, all);
-            let unshared = if apart.len() < MIN_DISTANCES { own } else { series::noise(&apart) };
-            (guard, own.min(unshared).min(MOST_SCATTER * errors.stated.unwrap_or(f64::INFINITY)))
-        }
-        None => {
-            let centre = numeric::median(&values).unwrap_or(f64::NAN);
-            let noise = numeric::robust_deviation(&values, centre);
-            let farthest = values.iter().map(|value| (value - centre).abs()).fold(0.0, f64::max);
-            // Readings of one moment that scatter much more than the instrument's uncertainty, or of which one lies far
-            // off, are of different things. They get no margin.
-            let is_of_one_thing =
-                noise <= MOST_SCATTER * errors.stated.unwrap_or(0.0) && farthest <= most * noise;
-            if is_of_one_thing { (guard, noise) } else { (0.0, 0.0) }
-        }
-    };
-    let of_noise = most * noise;
-    move |point| {
-        let (own, shared) = estimator.uncertainties(point.row, &errors);
-        guard * own.hypot(shared) + of_noise
-    }
-}
-
-/// Fewer distances do not show how much an instrument scatters.
-const MIN_DISTANCES: usize = 5;
-
-/// How far the readings of an instrument lie from the mean of the others at the same moments. Changes that all see,
-/// such as the cycle of a compressor, are no scatter.
-fn distances(trace: &Trace, all: &[Trace]) -> Vec<f64> {
-    let mut times: Vec<i64> = trace.points.iter().map(|point| point.time).collect();
-    times.dedup();
-    let others = all.iter().filter(|other| other.instrument != trace.instrument);
-    let others: Vec<Vec<f64>> = others.map(|other| other.at(&times, |point| point.value)).collect();
-    let apart = |(i, value): (usize, f64)| {
-        let there: Vec<f64> = others.iter().map(|values| values[i]).filter(|value| !value.is_nan()).collect();
-        Some(value - numeric::mean(&there)?)
-    };
-    trace.by_moment().into_iter().enumerate().filter_map(apart).collect()
 }
 
 /// Largest difference between temperatures of one place, in kelvin. A larger one is an error of the sensor.
@@ -188,10 +120,10 @@ pub(crate) fn has_near<T>(items: &[T], time: impl Fn(&T) -> i64, to: i64, reach:
 #[derive(Debug, Clone, Copy, PartialEq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Dissenter {
     /// Time of the first of them.
-    time: i64,
-    value: f64,
+    pub(crate) time: i64,
+    pub(crate) value: f64,
     /// Whether all of them were outvoted.
-    is_outvoted: bool,
+    pub(crate) is_outvoted: bool,
 }
 
 /// Dissenting instruments by name.

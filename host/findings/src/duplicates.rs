@@ -2,7 +2,8 @@
 //!
 //! Two instruments that read the same rows, or the same device, do not confirm each other. [`Plan::duplicates`] finds
 //! those that the manifest shows. This module adds those that only the readings show: nearly all times and values of a
-//! quantity are the same, and change too often for chance.
+//! quantity are the same, and change too often for chance. That is an inference, so it is not applied to a quantity
+//! that a requirement speaks of.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -96,7 +97,7 @@ pub(crate) fn find<'a>(plan: &'a Plan, observed: &'a [Observed]) -> StandIns<'a>
         let groups = groups.entry(quantity).or_default();
         let firsts = || one.sketch.iter().take(MIN_VALUES).map(|hash| (*quantity, *hash));
         // Without noise, equal readings prove no copy: all good instruments read the same price or counter.
-        let shows_noise = one.shows_noise(claimed(plan, quantity, id, one).1);
+        let shows_noise = !plan.is_required(quantity) && one.shows_noise(claimed(plan, quantity, id, one).1);
         let is_alike = |group: &usize| {
             shows_noise
                 && groups[*group].first().is_some_and(|other| one.is_copy_of(&given[&(*quantity, *other)]))

@@ -15,13 +15,17 @@
 //!
 //! The estimate is the mean over the record. It has no interval if the course still drifts, or if no accuracy is stated
 //! and the readings are all the same. The latest, the least and the greatest value are always given.
+//!
+//! # The mean of a record
+//! A requirement asks what a quantity did, and not which constant it has. Its changes are then no uncertainty of its mean
+//! ([`Meaning::Record`]).
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::spec::Arbitration;
 
-use crate::arbitration::{self, Combined, Input, Quorum, Refusal, heterogeneity};
+use crate::arbitration::{self, Combined, Input, Quorum, Refusal};
 use crate::calibration::Calibrations;
 use crate::course::Course;
 use crate::coverage::{self, Uncertainty};
@@ -51,6 +55,15 @@ pub(crate) struct Estimator<'t, 'a> {
     pub(crate) arbitration: &'t Arbitration,
     /// Whether [`Estimated::course`] is needed. It takes more memory than the readings.
     pub(crate) keeps_course: bool,
+}
+
+/// What the mean of readings over time stands for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Meaning {
+    /// A constant quantity. The readings scatter around it.
+    Constant,
+    /// The time-weighted mean of the record itself. Only the instruments' errors make it uncertain.
+    Record,
 }
 
 /// An estimate with its course as it was computed, before thinning.
@@ -111,6 +124,7 @@ impl Estimator<'_, '_> {
         mut traces: Vec<Trace>,
         unit: &str,
         listed: usize,
+        meaning: Meaning,
     ) -> Result<Estimated, Refusal> {
         traces.retain(|trace| !trace.points.is_empty());
         if traces.is_empty() {
@@ -119,7 +133,8 @@ impl Estimator<'_, '_> {
         let quorum = Quorum::new(listed.max(traces.len()), self.arbitration.max_faulty);
         let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
         // Each instrument that shows whole degrees reads 6 °C where it is 6.4 °C, so more of them know it no better.
-        let rounding = trace::rounding_of_means(self.table, &traces);
+        let rounding =
+            if meaning == Meaning::Constant { trace::rounding_of_means(self.table, &traces) } else { 0.0 };
         let aligned = Aligned::of(&traces);
         let mut course = Course::at(&aligned.times);
         self.course(&aligned, &traces, &errors, quorum, 0, |moment| course.push(moment));
@@ -128,34 +143,43 @@ impl Estimator<'_, '_> {
             && traces.iter().any(|trace| trace.between_readings.is_some())
             && aligned.is_connected();
         let (inputs, in_time) = if is_course {
-            distances(&traces, &errors, &aligned)
+            distances(&traces, &errors, &aligned, meaning)
         } else {
             course = Course::default();
             (repeated(&traces, &errors), Ok(Uncertainty::NONE))
         };
         let combined = match arbitration::combine(self.arbitration.method, &inputs, quorum) {
             // The value stands, but without an interval.
+            Err(Refusal::NoUncertainty) if meaning == Meaning::Record => {
+                Ok((Combined::unsure(&inputs), Some("no accuracy is stated".to_owned())))
+            }
             Err(Refusal::NoUncertainty) => {
                 Ok((Combined::unsure(&inputs), Some(Refusal::NoUncertainty.to_string())))
             }
             combined => combined.map(|combined| (combined, None)),
         };
         let (mut combined, no_interval) = combined?;
-        let budget = self.budget(&traces, &errors, &inputs, &combined, in_time.ok(), rounding);
+        let mut budget = self.budget(&traces, &errors, &inputs, &combined, rounding);
         combined.uncertainty = with_rounding(combined.uncertainty, rounding);
         let no_interval = no_interval.or_else(|| in_time.err().map(|error| error.to_string()));
         // Two instruments may agree by chance, so their one degree of freedom must keep the interval wide, however well
         // the course is known. Welch and Satterthwaite's formula alone would let the better known part dominate.
         let with_course = |in_time| combined.uncertainty.and(in_time).wider(combined.uncertainty);
         let uncertainty = in_time.ok().filter(|_| no_interval.is_none()).map(with_course);
-        let seen = || {
-            let without_course = if course.is_empty() { traces.as_slice() } else { &[] };
-            let points = without_course.iter().flat_map(|trace| &trace.points);
-            course.points().chain(points.map(|point| (point.time, point.value)))
+        if uncertainty != Some(combined.uncertainty) {
+            let changes =
+                |part| BudgetLine::new("changes over the record".to_owned(), Source::Readings, part);
+            budget.extend(in_time.map(changes));
+        }
+        let seen = |of_course: bool| {
+            let points = traces.iter().filter(move |_| !of_course).flat_map(|trace| &trace.points);
+            let moments = of_course.then(|| course.points()).into_iter().flatten();
+            moments.chain(points.map(|point| (point.time, point.value)))
         };
-        // The first of equal values.
-        let least = seen().min_by(|a, b| a.1.total_cmp(&b.1).then(a.0.cmp(&b.0)));
-        let greatest = seen().max_by(|a, b| a.1.total_cmp(&b.1).then(b.0.cmp(&a.0)));
+        // The extremes of a record are those of its readings. The first of equal values is taken.
+        let of_course = !course.is_empty() && meaning == Meaning::Constant;
+        let least = seen(of_course).min_by(|a, b| a.1.total_cmp(&b.1).then(a.0.cmp(&b.0)));
+        let greatest = seen(of_course).max_by(|a, b| a.1.total_cmp(&b.1).then(b.0.cmp(&a.0)));
         if no_interval.is_some()
             && !course.is_empty()
             && !(least.map_or(f64::NAN, |least| least.1)..=greatest.map_or(f64::NAN, |greatest| greatest.1))
@@ -187,7 +211,7 @@ impl Estimator<'_, '_> {
             ))
             .to_owned(),
             readings: traces.iter().map(|trace| trace.points.len()).sum(),
-            latest: spot(seen().max_by_key(|point| point.0)),
+            latest: spot(seen(!course.is_empty()).max_by_key(|point| point.0)),
             least: spot(least),
             greatest: spot(greatest),
             accuracy_is_known: errors
@@ -195,8 +219,14 @@ impl Estimator<'_, '_> {
                 .zip(&combined.weights)
                 .all(|(one, w)| *w == 0.0 || one.stated.is_some()),
             contributions: self.contributions(&traces, &inputs, &combined),
-            heterogeneity: heterogeneity::between(&inputs),
-            budget,
+            heterogeneity: arbitration::agreement(
+                self.arbitration.method,
+                &inputs,
+                &combined.weights,
+                quorum,
+            ),
+            budget: BudgetLine::with_shares(budget),
+            since: None,
             course: course.thin(MAX_COURSE),
         };
         let shared = arbitration::shared_by_reference(&inputs, &combined.weights);
@@ -363,14 +393,11 @@ impl Estimator<'_, '_> {
         errors: &[Errors],
         inputs: &[Input],
         combined: &Combined,
-        in_time: Option<Uncertainty>,
         rounding: f64,
     ) -> Vec<BudgetLine> {
         let mut lines = Vec::new();
         let weights = &combined.weights;
-        for (((trace, errors), input), weight) in
-            traces.iter().zip(errors).zip(inputs).zip(weights).take(MAX_BUDGET)
-        {
+        for (((trace, errors), input), weight) in traces.iter().zip(errors).zip(inputs).zip(weights) {
             let id = self.table.instruments[trace.instrument as usize];
             let stated = errors.stated.unwrap_or(0.0);
             lines.push(BudgetLine::new(
@@ -387,6 +414,13 @@ impl Estimator<'_, '_> {
                 lines.push(BudgetLine::new(format!("{id}: scatter"), Source::Readings, scatter));
             }
         }
+        if lines.len() > 2 * MAX_BUDGET {
+            let others =
+                lines.drain(2 * MAX_BUDGET..).map(|line| Uncertainty::known(line.standard_uncertainty));
+            let others = Uncertainty::combined(others);
+            lines.push(BudgetLine::new("the other instruments".to_owned(), Source::Other, others));
+        }
+        let of_instruments = lines.len();
         for (reference, name) in (0..).zip(&self.calibrations.references) {
             let part = inputs.iter().zip(weights).filter_map(|(input, weight)| {
                 input.shared.filter(|(of, _)| *of == reference).map(|(_, shared)| weight * shared)
@@ -394,8 +428,15 @@ impl Estimator<'_, '_> {
             let part = Uncertainty::known(numeric::sum(part));
             lines.push(BudgetLine::new(format!("the reference {name}"), Source::Other, part));
         }
-        let explained = numeric::sum(lines.iter().map(|line| line.standard_uncertainty.powi(2)));
-        let rest = (combined.uncertainty.standard.powi(2) - explained).max(0.0).sqrt();
+        let unexplained = |lines: &[BudgetLine]| {
+            combined.uncertainty.standard.powi(2)
+                - numeric::sum(lines.iter().map(|line| line.standard_uncertainty.powi(2)))
+        };
+        if unexplained(&lines) < -1e-9 * combined.uncertainty.standard.powi(2) {
+            // The scatter between few instruments gave the wider interval, so it replaced their own uncertainties.
+            lines.drain(..of_instruments);
+        }
+        let rest = unexplained(&lines).max(0.0).sqrt();
         if rest > 1e-6 * combined.uncertainty.standard && inputs.len() > 1 {
             let rest = Uncertainty { standard: rest, ..combined.uncertainty };
             lines.push(BudgetLine::new("differences between instruments".to_owned(), Source::Readings, rest));
@@ -409,10 +450,7 @@ impl Estimator<'_, '_> {
                 Uncertainty::known(rest),
             ));
         }
-        if let Some(in_time) = in_time {
-            lines.push(BudgetLine::new("changes over the record".to_owned(), Source::Readings, in_time));
-        }
-        BudgetLine::with_shares(lines)
+        lines
     }
 }
 
@@ -437,6 +475,7 @@ fn distances(
     traces: &[Trace],
     errors: &[Errors],
     aligned: &Aligned,
+    meaning: Meaning,
 ) -> (Vec<Input>, Result<Uncertainty, TooShort>) {
     let common = common_course(aligned);
     let mut seen = Cow::Borrowed(&*common);
@@ -445,6 +484,9 @@ fn distances(
     }
     let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
     let center = mean_over_time(&aligned.times, &common, max_gap);
+    if let (Meaning::Record, [only]) = (meaning, errors) {
+        return (vec![only.input(center, None)], Ok(Uncertainty::NONE));
+    }
     let in_time = match series::of_mean(&seen, true) {
         // Without a stated accuracy, only the scatter of a single instrument is known. In a short record, that may be
         // part of a slow error.
@@ -492,7 +534,10 @@ fn distances(
         .collect();
     // If most instruments drift and none states an accuracy, their mean may drift unnoticed.
     let is_hidden = 2 * wandering > traces.len() && errors.iter().all(|one| one.stated.is_none());
-    (inputs, if is_hidden { Err(TooShort) } else { in_time })
+    match meaning {
+        Meaning::Record => (inputs, Ok(Uncertainty::NONE)),
+        Meaning::Constant => (inputs, if is_hidden { Err(TooShort) } else { in_time }),
+    }
 }
 
 /// The common course: at each moment the mean of the instruments, after each is moved by its mean distance from the

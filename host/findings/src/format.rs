@@ -73,6 +73,7 @@ pub fn elapsed(nanoseconds: u64) -> String {
         |amount: u64, unit: &str| if amount == 0 { String::new() } else { format!(" {amount} {unit}") };
     match seconds {
         0 if nanoseconds >= 1_000_000 => format!("{} ms", nanoseconds / 1_000_000),
+        0 if nanoseconds == 0 => "0 s".to_owned(),
         0 => duration(nanoseconds),
         1..60 => format!("{seconds} s"),
         60..3600 => format!("{} min{}", seconds / 60, part(seconds % 60, "s")),
@@ -148,8 +149,23 @@ pub fn plus_minus(value: f64, expanded_uncertainty: Option<f64>, code: &str) -> 
             let (value, expanded) = with_uncertainty(value, expanded);
             format!("{value} ± {expanded} {}", unit(code)).trim_end().to_owned()
         }
-        None => with_unit(&significant(value, 4), code),
+        None => with_unit(&significant(value, 8), code),
     }
+}
+
+/// A value between two others, with the digits that tell these apart and one more; at least four.
+pub fn between(value: f64, least: f64, greatest: f64) -> String {
+    let magnitude = least.abs().max(greatest.abs());
+    let needed = match greatest - least {
+        range if range > 0.0 && range.is_finite() => exponent_of(magnitude) - exponent_of(range) + 2,
+        _ => 8,
+    };
+    significant(value, u8::try_from(needed.clamp(4, 12)).unwrap_or(12))
+}
+
+/// A count with its noun, such as `1 reading` or `2 readings`.
+pub fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// A value with its unit as people write them; the unit `1` is left out.
@@ -240,6 +256,13 @@ mod tests {
         assert_eq!(pair(100.021_47, 0.000_35), "100.02147 ± 0.00035");
         assert_eq!(pair(6.022e23, 1.0e17), "6.0220000e23 ± 0.0000010e23");
         assert_eq!(pair(1.602e-19, 2.0e-21), "1.602e-19 ± 0.020e-19");
+    }
+
+    #[test]
+    fn a_mean_keeps_the_digits_in_which_its_readings_differ() {
+        assert_eq!(between(100.000_266_7, 100.0001, 100.0004), "100.00027");
+        assert_eq!(between(4.503_21, 2.9, 6.1), "4.503");
+        assert_eq!(between(100.0102, 100.0102, 100.0102), "100.0102");
     }
 
     #[test]

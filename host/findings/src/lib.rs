@@ -24,7 +24,7 @@
 //! | [`coverage`], [`series`], [`units`], [`mod@format`], [`numeric`] | helpers for the other modules |
 //! | `table`, `trace`, `groups` | all readings in columns; those of one instrument over time; those of one moment |
 //! | `column`, `course` | a compact list of numbers; the moments of an estimate in such lists |
-//! | `display`, `staggered` | the step of an instrument's display; two instruments that pass for one |
+//! | `display`, `witnesses` | the step of an instrument's display; the instruments that must answer for a quantity |
 //!
 //! Uncertainties are standard uncertainties (k = 1) in the sense of the GUM (JCGM 100:2008), whose clauses are cited where
 //! they are applied; times are nanoseconds since the Unix epoch.
@@ -58,10 +58,10 @@ pub mod reading;
 mod reasons;
 pub mod requirements;
 pub mod series;
-mod staggered;
 mod table;
 mod trace;
 pub mod units;
+mod witnesses;
 
 pub use axioms::language::check_expression;
 pub use conclude::{conclude, conclude_running, conclude_unless};

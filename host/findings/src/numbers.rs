@@ -21,6 +21,8 @@ pub struct Number<'a> {
     /// Corrected by the calibration, in the unit of its quantity. NaN if the reading was excluded before that, for
     /// example because its own unit does not convert.
     pub value: f64,
+    /// Standard uncertainty of `value` from all that is stated; NaN if no accuracy is stated.
+    pub uncertainty: f64,
     /// Whether an axiom excluded it.
     pub is_excluded: bool,
 }
@@ -70,6 +72,10 @@ impl<'a> Numbers<'a> {
             instrument: table.instruments[table.instrument(row) as usize],
             time: table.time[row as usize],
             value: table.value[row as usize],
+            uncertainty: match table.shared.get(row as usize) {
+                Some(shared) => table.uncertainty[row as usize].hypot(*shared),
+                None => table.uncertainty[row as usize],
+            },
             is_excluded: !judged.survives(row),
         })
     }

@@ -48,6 +48,9 @@ pub(crate) fn all(told: &ReasonInput<'_, '_>) -> Vec<String> {
     }
     reasons.extend(told.finding.requirements.iter().map(answer::sentence));
     belief(told, &mut reasons);
+    for asked in &told.finding.requirements {
+        reasons.extend(asked.advice.iter().map(|advice| answer::advice(asked, advice)));
+    }
     undetermined(told, &mut reasons);
     let given = instruments_by_quantity(told.table);
     for one in told.estimated.iter().take(MAX_LISTED) {
@@ -195,15 +198,19 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
     } else {
         format!("{instruments} of {}", plural(of, "instrument", "instruments"))
     };
-    let range = || {
-        let (least, greatest) = (one.estimate.least.value, one.estimate.greatest.value);
-        let shown = |digits: u8| [least, greatest].map(|value| format::significant(value, digits));
-        let differ = |digits: &u8| shown(*digits)[0] != shown(*digits)[1];
-        // Equal figures would say that nothing changed.
-        let digits = if least == greatest { 4 } else { (4..12).find(differ).unwrap_or(12) };
-        format!("from {}", shown(digits).join(" to "))
+    let shown = |value: f64| format::between(value, one.estimate.least.value, one.estimate.greatest.value);
+    let covered = match one.estimate.since {
+        Some(since) => format!("the readings that are kept (since {})", format::time(since)),
+        None => "the record".to_owned(),
     };
-    let over_time = if one.moments == 0 { String::new() } else { format!(" over the record, {}", range()) };
+    let over_time = match (one.moments, one.estimate.since) {
+        (0, None) => String::new(),
+        _ => format!(
+            " over {covered}, from {} to {}",
+            shown(one.estimate.least.value),
+            shown(one.estimate.greatest.value)
+        ),
+    };
     match (one.estimate.expanded_uncertainty, one.estimate.coverage_factor) {
         (Some(expanded), Some(k)) => reasons.push(format!(
             "{quantity} was determined by {by}: {}{over_time}",
@@ -211,7 +218,7 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
         )),
         _ => reasons.push(format!(
             "{quantity} was {}{over_time}, by {by}; no interval can be stated: {}",
-            format::with_unit(&format::significant(*value, 5), unit),
+            format::with_unit(&shown(*value), unit),
             one.estimate.no_interval.as_deref().unwrap_or("nothing tells how sure it is")
         )),
     }

@@ -5,14 +5,14 @@
 //! within `max_gap`, if another instrument began to lose readings within that time, or if the record has many: the
 //! cause is then probably real.
 //!
+//! These rules serve estimates and the belief. Requirements take the points alone, and have a plainer rule for gaps.
+//!
 //! [`Aligned`] puts several traces on common moments, to compare and combine instruments that sample at different
 //! times.
 
 use crate::axioms::Judged;
 use crate::display;
 use crate::numeric::{Spread, count, mean};
-use crate::series::{self, MOST_SCATTER};
-use crate::staggered;
 use crate::table::{Row, Table};
 
 /// The longest gap that counts as seen by default, in nanoseconds: one hour.
@@ -58,12 +58,7 @@ pub(crate) struct Trace {
 }
 
 /// The traces of a quantity, one for each instrument that gave a reading of it, in order of the instruments.
-pub(crate) fn traces(
-    table: &Table<'_>,
-    judged: &Judged,
-    quantity: u32,
-    max_gap: impl Fn(u32) -> Option<u64>,
-) -> Vec<Trace> {
+pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<Trace> {
     let mut rows: Vec<Row> = table
         .rows()
         .filter(|row| table.numeric[*row as usize] && table.quantity[*row as usize] == quantity)
@@ -94,7 +89,7 @@ pub(crate) fn traces(
             let instrument = table.instrument(*rows.first()?);
             let of_record = spacing.filter(|_| table.reads_record[instrument as usize]);
             let of_record = of_record.map(|interval| INTERVALS_SEEN.saturating_mul(interval));
-            let max_gap = max_gap(instrument).or(of_record).unwrap_or(by_default);
+            let max_gap = of_record.unwrap_or(by_default);
             let mut excluded: Vec<i64> = Vec::new();
             let mut points = Vec::with_capacity(rows.len());
             // Excluded readings since the last point, and the time of the last of them.
@@ -308,14 +303,8 @@ impl Trace {
             .collect()
     }
 
-    /// The value of each moment: the mean if there are several readings of it.
-    pub(crate) fn by_moment(&self) -> Vec<f64> {
-        let moments = self.points.chunk_by(|a, b| a.time == b.time);
-        moments.map(|moment| average(moment.iter().map(|point| point.value))).collect()
-    }
-
     /// Whether readings were lost beyond `end`, the first or the last point.
-    pub(crate) fn lost_beyond(&self, end: &Point) -> bool {
+    fn lost_beyond(&self, end: &Point) -> bool {
         let is_first = self.points.first().is_some_and(|first| first.time == end.time);
         let is_last = self.points.last().is_some_and(|last| last.time == end.time);
         (is_first && self.lost.first().is_some_and(|lost| *lost < end.time))
@@ -357,28 +346,6 @@ impl Trace {
         // A value between two steps of the display shows both without any scatter.
         let scatter = (variance / step - 0.25).max(0.0);
         rounding * (-2.0 * std::f64::consts::PI.powi(2) * scatter).exp()
-    }
-
-    /// The moments whose readings differ too much for one instrument with this standard uncertainty. The record mixes
-    /// two instruments, or the clock was set back.
-    pub(crate) fn ambiguous(&self, uncertainty: f64) -> Vec<i64> {
-        let moments = || self.points.chunk_by(|a, b| a.time == b.time);
-        if self.between_readings.is_none() {
-            return Vec::new();
-        }
-        if moments().all(|moment| moment.len() == 1) {
-            let readings = self.points.iter().map(|point| (point.time, point.value));
-            return staggered::since(readings, uncertainty).into_iter().collect();
-        }
-        let noise = series::noise(&self.by_moment()).min(MOST_SCATTER * uncertainty);
-        let most = 4.0 * uncertainty + 8.0 * noise;
-        // Readings of one instrument spread evenly. Those of two instruments leave a gap between them.
-        let differs = |moment: &&[Point]| {
-            let mut values: Vec<f64> = moment.iter().map(|point| point.value).collect();
-            values.sort_unstable_by(f64::total_cmp);
-            values.windows(2).any(|pair| pair[1] - pair[0] > most)
-        };
-        moments().filter(differs).map(|moment| moment[0].time).collect()
     }
 
     /// Whether the time from one point to the next counts as seen.

@@ -122,9 +122,6 @@ impl Checker<'_> {
         if words.known.contains(&word) {
             return;
         }
-        if words.unsupported.contains(&word) {
-            return self.unsupported(at, path, words.what, word, words.known);
-        }
         let known = words.known.iter().copied();
         let suggestion = suggest(word, known.clone());
         match words.others {

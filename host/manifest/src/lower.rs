@@ -250,6 +250,7 @@ fn calibration(at: At<'_>) -> Calibration {
         due: instant(at, "due"),
         points,
         drift_per_year: at.get("drift").and_then(At::text).and_then(units::per_year),
+        resolution: number(at, "resolution"),
         shared: text(at, "shared"),
     }
 }
@@ -343,6 +344,8 @@ fn allowance(at: At<'_>) -> Allowance {
         up_to: number(at, "up_to"),
         down_to: number(at, "down_to"),
         longest: at.get("for").and_then(read_duration),
+        per_excursion: at.get("per_excursion").and_then(read_duration),
+        in_total: at.get("in_total").and_then(read_duration),
         kinetic,
     }
 }

@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::spec::{
-    Analysis, Arbitration, Belief, Calibration, Capabilities, Derived, Execution, Falsification, Limits,
-    Notice, Parameters, PreflightCheck, Reporting, Requirement, SentContent, Substrate,
+    Analysis, Arbitration, ArtifactFormat, Belief, Calibration, Capabilities, Derived, Execution,
+    Falsification, Limits, Notice, Parameters, PreflightCheck, Reporting, Requirement, SentContent,
+    Substrate,
 };
 
 /// A compiled inquiry.
@@ -122,6 +123,21 @@ impl Plan {
         matches!(self.substrate, Some(Substrate::Files { .. }))
             || self.instruments.values().any(|instrument| instrument.source.is_some())
             || self.requirements.iter().any(|asked| !asked.period.is_whole())
+    }
+
+    /// Whether a member that reads only data format 3 would fail on this plan, or ignore a part of it.
+    pub fn needs_format_4(&self) -> bool {
+        let mut allowances = self.requirements.iter().flat_map(|asked| &asked.allow);
+        let mut calibrations = self.instruments.values().flat_map(|instrument| &instrument.calibrations);
+        allowances.any(|one| one.per_excursion.or(one.in_total).is_some())
+            || calibrations.any(|one| one.resolution.is_some())
+            || self.derived.iter().any(|derived| self.is_required(&derived.quantity))
+            || self.reporting.artifacts.iter().any(|artifact| artifact.format == ArtifactFormat::Pdf)
+    }
+
+    /// Whether a requirement speaks of a quantity.
+    pub fn is_required(&self, quantity: &str) -> bool {
+        self.requirements.iter().any(|asked| asked.quantity == quantity)
     }
 
     /// Whether an instrument is observed again and again. Then the inquiry runs until somebody ends it.

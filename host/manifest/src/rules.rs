@@ -456,6 +456,12 @@ impl<'m> Rules<'m> {
         let path = path.key("allow");
         for (index, allowance) in list.items().enumerate() {
             let path = path.index(index);
+            let is_precise = ["per_excursion", "in_total"].iter().any(|field| allowance.get(field).is_some());
+            if let Some(at) = allowance.get("for").filter(|_| is_precise) {
+                let message = "`for` does not say which duration it limits".to_owned();
+                let help = "write `per_excursion` or `in_total` in its place".to_owned();
+                self.push(at, Code::Conflict, &path.key("for"), message, Some(help));
+            }
             for (field, limit, beyond) in [("up_to", "max", 1.0), ("down_to", "min", -1.0)] {
                 let Some(at) = allowance.get(field) else { continue };
                 let Some(bound) = at.number() else { continue };

@@ -86,8 +86,6 @@ pub(crate) struct Words {
     pub(crate) what: &'static str,
     /// Words that this host supports.
     pub(crate) known: &'static [&'static str],
-    /// Words that are part of the format, but that this host does not support.
-    pub(crate) unsupported: &'static [&'static str],
     /// What to do with any other word.
     pub(crate) others: Others,
 }

@@ -146,7 +146,9 @@ pub fn render(
     };
     Ok(match artifact.format {
         ArtifactFormat::Html => document.html().into_bytes(),
-        ArtifactFormat::Markdown | ArtifactFormat::Json => document.markdown().into_bytes(),
+        ArtifactFormat::Markdown | ArtifactFormat::Json | ArtifactFormat::Pdf => {
+            document.markdown().into_bytes()
+        }
     })
 }
 
@@ -161,6 +163,7 @@ pub fn file_name(kind: ArtifactKind, format: ArtifactFormat) -> String {
         ArtifactFormat::Markdown => "md",
         ArtifactFormat::Html => "html",
         ArtifactFormat::Json => "json",
+        ArtifactFormat::Pdf => "pdf",
     };
     format!("{}.{ending}", kind_name(kind))
 }

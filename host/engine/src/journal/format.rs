@@ -15,8 +15,10 @@ impl DataFormat {
     pub const V2: Self = Self(2);
     /// Adds a source for each instrument, lists of files, and readings in columns.
     pub const V3: Self = Self(3);
+    /// Adds allowances per excursion and in total, requirements on derived quantities, a stated resolution, and PDF.
+    pub const V4: Self = Self(4);
     /// The newest format that this program reads.
-    pub const NEWEST: Self = Self::V3;
+    pub const NEWEST: Self = Self::V4;
 }
 
 impl std::fmt::Display for DataFormat {

@@ -4,7 +4,7 @@
 //! comparison data", Metrologia 39, 589–595; ISO 13528).
 
 use super::Outcome;
-use crate::arbitration::Input;
+use crate::arbitration::{EQUIVALENCE, Input};
 use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
 use crate::finding::Contribution;
@@ -64,7 +64,7 @@ pub(super) fn compare(
         [] => format!("all agree with {with}"),
         apart => format!("not equivalent with {with}: {}", apart.join(", ")),
     };
-    Ok(Outcome { figures, conclusion })
+    Ok(Outcome { figures, conclusion: format!("{conclusion} ({EQUIVALENCE})") })
 }
 
 fn from_consensus(one: &Contribution) -> Option<(f64, f64)> {

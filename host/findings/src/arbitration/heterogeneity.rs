@@ -34,6 +34,7 @@ pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
         p_value: ChiSquared::new(nu).ok()?.sf(q).clamp(0.0, 1.0),
         i_squared: if q > nu { (q - nu) / q } else { 0.0 },
         tau_squared,
+        tau_squared_by: None,
         birge_ratio: (q / nu).sqrt(),
     };
     let finite = [between.q, between.p_value, between.i_squared, between.tau_squared, between.birge_ratio]

@@ -36,6 +36,7 @@ use inquisitor_manifest::spec::{Arbitration, Method};
 use thiserror::Error;
 
 use crate::coverage::Uncertainty;
+use crate::finding::Heterogeneity;
 use crate::numeric::{self, count};
 
 /// What one instrument says.
@@ -300,6 +301,29 @@ pub fn method_for(method: Method, inputs: &[Input], quorum: Quorum) -> Method {
     if weighs && quorum.max_faulty > 0 && !knows_accuracy { Method::Median } else { method }
 }
 
+/// How well the inputs agree. If the method's weights use a variance between instruments, τ² is that one.
+pub(crate) fn agreement(
+    method: Method,
+    inputs: &[Input],
+    weights: &[f64],
+    quorum: Quorum,
+) -> Option<Heterogeneity> {
+    let all = heterogeneity::between(inputs)?;
+    let filled = with_unknown_accuracy(inputs).into_iter().zip(weights);
+    let counting: Vec<Input> = filled.filter(|(_, weight)| **weight > 0.0).map(|(input, _)| input).collect();
+    let (tau_squared, by) = match method_for(method, inputs, quorum) {
+        Method::MandelPaule => {
+            (random_effects::between(&counting).powi(2), "Paule and Mandel, as in the weights")
+        }
+        Method::DersimonianLaird => {
+            let tau_squared = heterogeneity::between(&counting).map_or(0.0, |between| between.tau_squared);
+            (tau_squared, "DerSimonian and Laird, as in the weights")
+        }
+        _ => (all.tau_squared, "DerSimonian and Laird; the weights do not use it"),
+    };
+    tau_squared.is_finite().then(|| Heterogeneity { tau_squared, tau_squared_by: Some(by.to_owned()), ..all })
+}
+
 /// An instrument that states no accuracy may have any systematic error. Beside others that state theirs, it counts as
 /// no better than the worst of them.
 fn with_unknown_accuracy(inputs: &[Input]) -> Vec<Input> {
@@ -374,6 +398,10 @@ fn bound(inputs: &[Input], combined: &mut Combined) {
         combined.uncertainty = widest;
     }
 }
+
+/// The convention of [`differences`] in words.
+pub const EQUIVALENCE: &str =
+    "U(d) at 95 % from the instruments' own uncertainties, without τ, after Cox 2002";
 
 /// The degree of equivalence of each input with the estimate: its difference dᵢ with
 /// u²(dᵢ) = (1 − 2wᵢ) uᵢ² + Σ wⱼ² uⱼ², as the input is part of the estimate itself (M. G. Cox 2002, "The evaluation of

@@ -64,7 +64,7 @@ fn internal(inputs: &[Input], between: f64) -> f64 {
 /// Q(τ²) = Σ (xᵢ − x̂)² / (uᵢ² + τ²) falls as τ² grows, and 1 / Q is concave: it is the harmonic mean of straight lines, one for
 /// each contrast between inputs. So Newton's method on 1 / Q climbs from zero to the root and never passes it (compare
 /// R. DerSimonian and R. Kacker 2007, Contemp. Clin. Trials 28, 105–114, who take it on Q).
-fn between(inputs: &[Input]) -> f64 {
+pub(super) fn between(inputs: &[Input]) -> f64 {
     let values = || inputs.iter().map(|input| input.value);
     let lowest = values().fold(f64::INFINITY, f64::min);
     let range = values().fold(f64::NEG_INFINITY, f64::max) - lowest;

@@ -271,14 +271,10 @@ pub(crate) fn judge<'a>(
     judged
 }
 
-/// Whether the axiom refutes a reading by other readings, and not by its value alone. Readings of other instruments can
-/// refute it only if all instruments are at one place.
-pub(crate) fn refutes(plan: &Plan, axiom: Option<usize>, is_one_place: bool) -> bool {
-    match axiom.and_then(|axiom| plan.falsification.axioms.get(axiom)) {
-        Some(Axiom::Rate { .. } | Axiom::Frozen { .. }) => true,
-        Some(Axiom::Agreement { .. }) => is_one_place,
-        _ => false,
-    }
+/// Whether the axiom refutes a reading by other readings, and not by its value alone.
+pub(crate) fn refutes(plan: &Plan, axiom: Option<usize>) -> bool {
+    let axiom = axiom.and_then(|axiom| plan.falsification.axioms.get(axiom));
+    matches!(axiom, Some(Axiom::Rate { .. } | Axiom::Frozen { .. } | Axiom::Agreement { .. }))
 }
 
 /// An axiom in words.

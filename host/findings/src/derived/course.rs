@@ -41,8 +41,12 @@ struct Cell {
 }
 
 impl OverTime {
-    /// `None` if the formula has no result at one of the moments.
-    pub(super) fn of(formula: &Formula, together: &Together) -> Result<Option<Self>, String> {
+    /// `None` if the formula has no result at one of the moments. The mean of a record has no scatter.
+    pub(super) fn of(
+        formula: &Formula,
+        together: &Together,
+        is_record: bool,
+    ) -> Result<Option<Self>, String> {
         let Together { times, rows, apart, .. } = together;
         let mut stack = Vec::new();
         let results: Vec<f64> = rows.iter().map(|row| formula.evaluate(row, &mut stack)).collect();
@@ -54,7 +58,11 @@ impl OverTime {
         }
         let of_quantity = |i: usize| over_time(&rows.iter().map(|row| row[i]).collect::<Vec<_>>());
         let means: Vec<f64> = (0..apart.len()).map(of_quantity).collect();
-        let scatter = series::of_mean(&results, true).map_err(|error| error.to_string())?;
+        let scatter = if is_record {
+            None
+        } else {
+            series::of_mean(&results, true).map_err(|error| error.to_string())?
+        };
         let Uncertainty { standard, degrees_of_freedom } = scatter.unwrap_or(Uncertainty::NONE);
         let widening = widening(times, &results, LONGEST_GAP);
         let scatter = Uncertainty {

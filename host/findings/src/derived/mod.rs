@@ -11,6 +11,7 @@ pub(crate) mod formula;
 mod monte_carlo;
 mod together;
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
@@ -61,27 +62,19 @@ pub(crate) fn calculate(
     stop: &AtomicBool,
 ) -> Vec<DerivedFinding> {
     let measured: Vec<Measured<'_>> = estimated.iter().map(|one| Measured::of(table, groups, one)).collect();
-    let mut known: Vec<Known<'_>> = measured.iter().map(Known::measured).collect();
+    let mut known: Vec<Known<'_>> = estimated
+        .iter()
+        .map(|one| Known::new(&one.estimate.quantity, &one.estimate.unit, one.estimate.value))
+        .collect();
     let mut findings = Vec::with_capacity(plan.derived.len());
     for derived in &plan.derived {
         if stop.load(Ordering::Relaxed) {
             break;
         }
         let result = Formula::new(&derived.expression).and_then(|formula| {
-            let used = formula
-                .names
-                .iter()
-                .map(|name| {
-                    known
-                        .iter()
-                        .find(|known| known.name == name)
-                        .ok_or_else(|| format!("{name} could not be determined"))
-                })
-                .collect::<Result<Vec<_>, _>>()?;
-            let converted = in_measured(derived, &formula, &used)?;
+            let converted = in_measured(derived, &formula, &used(&formula, &known)?)?;
             let zero = converted.zero;
-            let (formula, result) =
-                calculate_one(converted, &measured, &derived.quantity, seed(plan, &derived.quantity))?;
+            let (formula, result) = calculate_one(converted, &measured, plan, &derived.quantity)?;
             Ok((formula, zero, result))
         });
         let (result, refused) = match result {
@@ -103,11 +96,41 @@ pub(crate) fn calculate(
     findings
 }
 
+/// The formulas of the derived quantities that requirements speak of, in terms of measured quantities. `measured` has the name,
+/// the unit and a typical value of each of those.
+pub(crate) fn required<'p>(
+    plan: &'p Plan,
+    measured: &[(&'p str, &'p str, f64)],
+) -> BTreeMap<&'p str, Result<Formula, String>> {
+    let mut known: Vec<Known<'_>> =
+        measured.iter().map(|(name, unit, value)| Known::new(name, unit, *value)).collect();
+    let mut formulas = BTreeMap::new();
+    for derived in &plan.derived {
+        let converted = Formula::new(&derived.expression)
+            .and_then(|formula| in_measured(derived, &formula, &used(&formula, &known)?));
+        if let Ok(Converted { formula, zero, .. }) = &converted {
+            let values: Vec<f64> = used(formula, &known).into_iter().flatten().map(|one| one.value).collect();
+            let (value, formula) = (formula.evaluate(&values, &mut Vec::new()), formula.clone());
+            known.push(Known { name: &derived.quantity, unit: &derived.unit, value, zero: *zero, formula });
+        }
+        if plan.is_required(&derived.quantity) {
+            formulas.insert(derived.quantity.as_str(), converted.map(|converted| converted.formula));
+        }
+    }
+    formulas
+}
+
+/// The quantities that a formula names.
+fn used<'k, 'a>(formula: &Formula, known: &'k [Known<'a>]) -> Result<Vec<&'k Known<'a>>, String> {
+    let find = |name: &String| {
+        known.iter().find(|known| known.name == name).ok_or_else(|| format!("{name} could not be determined"))
+    };
+    formula.names.iter().map(find).collect()
+}
+
 impl<'a> Known<'a> {
-    fn measured(one: &Measured<'a>) -> Self {
-        let Estimate { quantity, unit, value, .. } = one.estimate;
-        let zero = formula::zero_point(unit);
-        Self { name: quantity, unit, value: *value, zero, formula: Formula::quantity(quantity) }
+    fn new(name: &'a str, unit: &'a str, value: f64) -> Self {
+        Self { name, unit, value, zero: formula::zero_point(unit), formula: Formula::quantity(name) }
     }
 }
 
@@ -178,16 +201,24 @@ fn in_measured(derived: &Derived, formula: &Formula, used: &[&Known<'_>]) -> Res
 fn calculate_one(
     Converted { formula, mut notes, .. }: Converted,
     measured: &[Measured<'_>],
+    plan: &Plan,
     quantity: &str,
-    seed: u64,
 ) -> Result<(Formula, DerivedResult), String> {
+    let is_record = plan.is_required(quantity);
+    let mut asked = plan.requirements.iter().filter(|asked| asked.quantity == quantity);
+    if asked.any(|asked| asked.from.or(asked.until).is_some()) {
+        notes.push(format!(
+            "this value of {quantity} covers the whole record, and not only the requirement's period"
+        ));
+    }
     let used: Vec<&Measured<'_>> = formula
         .names
         .iter()
         .filter_map(|name| measured.iter().find(|known| known.estimate.quantity == *name))
         .collect();
     let common = Together::of(&used)?;
-    let course = common.as_ref().map(|common| OverTime::of(&formula, common)).transpose()?.flatten();
+    let course =
+        common.as_ref().map(|common| OverTime::of(&formula, common, is_record)).transpose()?.flatten();
     let input = |(i, known): (usize, &&Measured<'_>)| {
         let uncertainty = if course.is_some() { Some(known.lasting) } else { known.uncertainty };
         let uncertainty = uncertainty.ok_or_else(|| without_interval(known.estimate))?;
@@ -232,8 +263,9 @@ fn calculate_one(
         return Err(without_interval(unknown.estimate));
     }
     let together = Correlated { factor: cholesky(&correlations), components };
-    let monte_carlo = monte_carlo::propagate(&mut results, &inputs, &parts, &together, scatter, seed)
-        .ok_or("the formula has no result for values that its quantities may have")?;
+    let monte_carlo =
+        monte_carlo::propagate(&mut results, &inputs, &parts, &together, scatter, seed(plan, quantity))
+            .ok_or("the formula has no result for values that its quantities may have")?;
     let lines = used.iter().zip(&inputs).zip(&parts).map(|((known, input), part)| {
         let evaluation =
             if input.uncertainty.degrees_of_freedom.is_finite() { Source::Readings } else { Source::Other };
@@ -241,7 +273,7 @@ fn calculate_one(
         BudgetLine::new(known.estimate.quantity.clone(), evaluation, part)
     });
     let in_time = BudgetLine::new("changes over the record".to_owned(), Source::Readings, scatter);
-    let budget = BudgetLine::with_shares(lines.chain([in_time]).collect());
+    let lines: Vec<BudgetLine> = lines.chain([in_time]).collect();
     let result = if monte_carlo.agrees {
         DerivedResult {
             value,
@@ -250,7 +282,7 @@ fn calculate_one(
             coverage_factor: factor(uncertainty.degrees_of_freedom),
             expanded_uncertainty: uncertainty.expanded(),
             monte_carlo,
-            budget,
+            budget: BudgetLine::combining_to(uncertainty.standard, lines, "correlation of the quantities"),
             notes,
         }
     } else {
@@ -267,7 +299,11 @@ fn calculate_one(
             coverage_factor: drawn.expanded / drawn.standard,
             expanded_uncertainty: drawn.expanded,
             monte_carlo,
-            budget,
+            budget: BudgetLine::combining_to(
+                drawn.standard,
+                lines,
+                "curvature of the formula, and correlation",
+            ),
             notes,
         }
     };

@@ -34,19 +34,12 @@ impl Kinetic {
         Self { buckets: VecDeque::new(), worst: [0.0; 3], since }
     }
 
-    pub(super) fn segment(
-        &mut self,
-        limits: &Limits,
-        of: KineticLimit,
-        guard: f64,
-        from: Sample,
-        to: Sample,
-    ) {
+    pub(super) fn segment(&mut self, limits: &Limits, of: KineticLimit, from: Sample, to: Sample) {
         let size = i64::try_from((of.window / BUCKETS).max(1)).unwrap_or(i64::MAX);
         let whole = seconds(from.time.abs_diff(to.time));
         let value = |time: i64, shift: f64| {
             let share = if whole > 0.0 { seconds(from.time.abs_diff(time)) / whole } else { 0.0 };
-            let at = |sample: Sample| sample.value + shift * guard * sample.uncertainty;
+            let at = |sample: Sample| sample.value + shift * limits.band(&sample);
             at(from) + share * (at(to) - at(from))
         };
         let mut start = from.time;

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 
 use super::tally::Tally;
@@ -69,10 +68,11 @@ impl Memory {
         self.settled
     }
 
-    /// This memory with what the table adds to it, apart from the courses. `units` are those of the table's quantities.
-    pub(super) fn after(
+    /// This memory with what the table adds to it, apart from the courses. `asked` are the quantities that an answer
+    /// rests on, and `units` those of the table's quantities.
+    pub(super) fn after<'q>(
         &self,
-        plan: &Plan,
+        asked: impl Iterator<Item = &'q String>,
         table: &Table<'_>,
         judged: &Judged,
         units: &[Option<&str>],
@@ -93,11 +93,6 @@ impl Memory {
             *called = observed.time.max(*called);
         }
         next.first_call = self.first_call.or(first_call(table));
-        let asked = plan
-            .requirements
-            .iter()
-            .map(|asked| &asked.quantity)
-            .chain(plan.belief.iter().map(|belief| &belief.quantity));
         for name in asked.filter(|_| settled.is_some()) {
             let quantity = table.quantity_named(name);
             for id in judged.incomparable(table, name) {
@@ -137,6 +132,11 @@ impl Memory {
     /// The unit in which a quantity is remembered.
     pub(crate) fn unit(&self, quantity: &str) -> Option<&str> {
         self.units.get(quantity).map(String::as_str)
+    }
+
+    /// Every quantity that is remembered, with its unit.
+    pub(crate) fn units(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.units.iter().map(|(quantity, unit)| (quantity.as_str(), unit.as_str()))
     }
 
     /// When an instrument gave its latest reading; `None` if none is remembered.

@@ -7,26 +7,8 @@ pub(super) struct Sample {
     /// Nanoseconds since the Unix epoch.
     pub(super) time: i64,
     pub(super) value: f64,
+    /// Standard uncertainty; zero if none is stated.
     pub(super) uncertainty: f64,
-    /// `None` if they are infinite.
-    pub(super) degrees_of_freedom: Option<f64>,
-}
-
-impl Sample {
-    pub(super) fn dof(&self) -> f64 {
-        self.degrees_of_freedom.unwrap_or(f64::INFINITY)
-    }
-
-    /// The value at `time` on the straight line from this sample to a later one.
-    pub(super) fn towards(&self, to: &Self, time: i64) -> Self {
-        let share = seconds(self.time.abs_diff(time)) / seconds(self.time.abs_diff(to.time));
-        Self {
-            time,
-            value: self.value + share * (to.value - self.value),
-            uncertainty: self.uncertainty.max(to.uncertainty),
-            degrees_of_freedom: self.degrees_of_freedom,
-        }
-    }
 }
 
 /// Positions of the three courses.

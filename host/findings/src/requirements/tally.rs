@@ -1,21 +1,81 @@
 //! The summary of a course: enough to judge it, and no larger however long the course gets.
 //!
-//! Samples come in time order. Between them the course is a straight line. Everything that depends on the error of the
-//! instrument is counted for three courses: as measured, and with all values shifted by the guard band, to the worse
-//! and to the better. The shift is the same for the whole record, as the error is. For permitted durations, the worse
-//! course crosses a limit as early and comes back as late as the readings allow, and the better one the other way round.
+//! Samples come in time order. Between them the course is a straight line. Durations are counted for three courses: as
+//! measured, and shifted by the guard band to the better and to the worse.
+//!
+//! Continuous inquiries store these types, and members of different versions read them. So a new field needs a default,
+//! and a field without one must still be written.
 
 use serde::{Deserialize, Serialize};
 
 use super::kinetic::Kinetic;
 use super::limits::{Limits, SideLimits};
-use super::roughness::Roughness;
-use super::sample::{BETTER, SHIFTS, Sample, WORSE, seconds};
+use super::sample::{SHIFTS, Sample, seconds};
+use super::sums::Sums;
 use crate::dissent::Dissenters;
 use crate::finding::{Excursion, Gap, MAX_STRETCHES};
-use crate::trace::rounded;
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+/// The period that is judged. The old memory covers the time up to `known_until`; the next one will cover the time up
+/// to `settled`.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Period {
+    pub(super) from: i64,
+    pub(super) until: i64,
+    pub(super) known_until: Option<i64>,
+    pub(super) settled: Option<i64>,
+}
+
+/// The two summaries of a course while it is followed.
+pub(super) struct Tallies<'l> {
+    pub(super) limits: &'l Limits,
+    pub(super) period: Period,
+    pub(super) max_gap: u64,
+    /// Up to the settled time. A running inquiry remembers it.
+    pub(super) kept: Tally,
+    /// Up to the end of the period.
+    pub(super) all: Tally,
+}
+
+impl Tallies<'_> {
+    /// Notes what happened at `time` in each summary that covers this time and does not know it yet.
+    pub(super) fn at(&mut self, time: i64, note: impl Fn(&mut Tally)) {
+        let Period { from, until, known_until, settled } = self.period;
+        if (from..=until).contains(&time) && Some(time) > known_until {
+            note(&mut self.all);
+            if Some(time) <= settled {
+                note(&mut self.kept);
+            }
+        }
+    }
+
+    /// Adds the next sample. `may_be_seen` is false if the time before it is unseen, however short it is.
+    pub(super) fn push(&mut self, sample: Sample, states_accuracy: bool, may_be_seen: bool) {
+        let (limits, max_gap) = (self.limits, self.max_gap);
+        self.at(sample.time, |tally| {
+            if !may_be_seen || tally.until.abs_diff(sample.time) > max_gap {
+                tally.gap(sample.time);
+            }
+            tally.push(limits, sample, states_accuracy);
+        });
+    }
+
+    /// Ends the course with its period.
+    pub(super) fn end(&mut self) {
+        let (tally, until) = (&mut self.all, self.period.until);
+        if tally
+            .last
+            .is_some_and(|last| last.time == tally.until && last.time.abs_diff(until) <= self.max_gap)
+        {
+            tally.assessed += tally.until.abs_diff(until.max(tally.until));
+            tally.until = until;
+        }
+        tally.gap(until);
+        tally.interrupt();
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Tally {
     /// End of the time that is covered.
     pub(super) until: i64,
@@ -29,57 +89,33 @@ pub(super) struct Tally {
     pub(super) gaps: Worst<Gap>,
     pub(super) least: Option<Sample>,
     pub(super) greatest: Option<Sample>,
-    /// Excluded samples beyond the limits.
+    pub(super) sums: Sums,
+    /// Excluded readings beyond the limits.
     pub(super) contradicting: usize,
-    /// Excluded samples beyond the limits that may be true.
-    #[serde(default)]
+    /// Those of them that may be true.
     pub(super) possibly_true: usize,
-    /// Samples beyond the limits that came after their time had been judged.
-    #[serde(default)]
-    pub(super) late: usize,
-    /// The time of a sample beyond the limits that came before its time.
-    #[serde(default)]
-    pub(super) ahead: Option<i64>,
-    /// The time of a sample beyond the limits from a clock that was set back to before the inquiry.
-    #[serde(default)]
-    pub(super) backdated: Option<i64>,
-    /// Whether one of the samples that may be true is an overload.
-    #[serde(default)]
+    /// Whether one of those is an overload.
     pub(super) has_overload: bool,
-    /// The first moment of which one instrument has two different readings.
-    #[serde(default)]
+    /// Readings beyond the limits that came after their time had been judged.
+    pub(super) late: usize,
+    /// The time of a reading beyond the limits that came before its time.
+    pub(super) ahead: Option<i64>,
+    /// The time of a reading beyond the limits from a clock that was set back to before the inquiry.
+    pub(super) backdated: Option<i64>,
+    /// The first moment of which one instrument has two different rows.
     pub(super) ambiguous: Option<i64>,
     /// In the order of [`Limits::sides`].
     pub(super) sides: Vec<Side>,
     pub(super) kinetic: Vec<Kinetic>,
-    /// Instruments that contradicted the consensus, whether outvoted or not.
+    /// Instruments with a reading that contradicted the value of its moment.
     pub(super) dissenters: Dissenters,
-    /// The standard uncertainty that the finest known step of the display adds; zero if none was seen.
-    #[serde(default)]
-    rounding: f64,
-    roughness: Roughness,
-    /// The value before the last one.
-    before: Option<f64>,
-    /// As `roughness`, over the values that differ from the one before them.
-    #[serde(default)]
-    changes: Roughness,
-    /// The value that was shown before the current one.
-    #[serde(default)]
-    before_change: Option<f64>,
-    /// Changes that led back to the value before the last change.
-    #[serde(default)]
-    returns: u64,
+    /// Members that read at most data format 3 require this field. Nothing else uses it.
+    #[serde(skip_deserializing)]
+    roughness: Empty,
 }
 
-/// Fewer changes of the value do not tell how much it scatters.
-const MIN_CHANGES: u64 = 12;
-/// A steady value that lies between two steps of a display moves up and down again by one of them. That is a second difference of
-/// two steps; the rest is for what is lost in classes.
-const BETWEEN_STEPS: f64 = 2.2;
-/// The noise, in steps of the display, from which on it shows in more than three of four second differences.
-const SHOWN: f64 = 0.65;
-/// The lower quartile of the magnitudes of second differences, for normal errors of standard deviation 1.
-const QUARTILE: f64 = 0.3186 * 2.449_489_742_783_178;
+#[derive(Debug, Clone, PartialEq, Default, Serialize)]
+struct Empty {}
 
 /// The worst stretches, and the number of all.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -89,11 +125,13 @@ pub(super) struct Worst<T> {
     kept: Vec<(f64, T)>,
 }
 
-impl<T: Clone> Worst<T> {
-    const fn new() -> Self {
+impl<T> Default for Worst<T> {
+    fn default() -> Self {
         Self { count: 0, kept: Vec::new() }
     }
+}
 
+impl<T: Copy> Worst<T> {
     fn add(&mut self, badness: f64, stretch: T) {
         self.count += 1;
         self.kept.push((badness, stretch));
@@ -104,54 +142,34 @@ impl<T: Clone> Worst<T> {
     }
 
     /// Those that are kept, in time order.
-    pub(super) fn listed(&self) -> Vec<T> {
-        self.kept.iter().map(|(_, stretch)| stretch.clone()).collect()
-    }
-}
-
-impl Worst<Gap> {
-    /// Adds a gap. It is joined with a gap that ends where it begins.
-    fn add_gap(&mut self, mut gap: Gap) {
-        if let Some(last) = self.kept.iter().position(|(_, last)| last.until == gap.from) {
-            gap.from = self.kept.remove(last).1.from;
-            self.count -= 1;
-        }
-        self.add(seconds(gap.from.abs_diff(gap.until)), gap);
+    pub(super) fn listed(&self) -> impl Iterator<Item = T> {
+        self.kept.iter().map(|(_, stretch)| *stretch)
     }
 }
 
 /// What happened beyond one limit.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Side {
-    /// The sample farthest beyond what is permitted, in units of its own uncertainty.
+    /// The sample with the greatest [`SideLimits::excess`].
     pub(super) worst: Option<Sample>,
-    /// The same among samples that were read, and not interpolated.
+    /// The same among the samples that can fail: under a guard band, those with a stated accuracy.
     pub(super) worst_read: Option<Sample>,
     /// Nanoseconds beyond the limit.
     pub(super) out: u64,
+    /// Samples beyond the limit.
+    pub(super) samples_out: u64,
     pub(super) excursions: Worst<Excursion>,
-    /// Current number of readings in a row that are beyond what is permitted by more than the guard band.
-    #[serde(default)]
-    run: u32,
-    #[serde(default)]
-    pub(super) longest_run: u32,
-    /// The same without readings that repeat the value before.
-    #[serde(default)]
-    run_of_changes: u32,
-    #[serde(default)]
-    longest_run_of_changes: u32,
     /// The excursion that still lasts, after its greatest distance from the limit.
     open: Option<(f64, Excursion)>,
-    /// For each limit of duration, the three courses: better, as measured, worse.
+    /// For each of [`SideLimits::spells`], the three courses: better, as measured, worse.
     pub(super) spells: Vec<[Spell; 3]>,
 }
 
-/// Time spent beyond a value.
+/// Time spent beyond a value, in nanoseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 pub(super) struct Spell {
-    /// Nanoseconds in all.
     pub(super) total: u64,
-    /// Nanoseconds of the longest spell.
     pub(super) longest: u64,
     current: u64,
 }
@@ -159,58 +177,31 @@ pub(super) struct Spell {
 impl Tally {
     pub(super) fn new(limits: &Limits, from: i64) -> Self {
         let side = |side: &SideLimits| Side {
-            worst: None,
-            worst_read: None,
-            out: 0,
-            excursions: Worst::new(),
-            run: 0,
-            longest_run: 0,
-            run_of_changes: 0,
-            longest_run_of_changes: 0,
-            open: None,
-            spells: vec![[Spell::default(); 3]; side.spells.len()],
+            spells: vec![Default::default(); side.spells.len()],
+            ..Side::default()
         };
         Self {
             until: from,
-            last: None,
-            samples: 0,
             accuracy_is_known: true,
-            assessed: 0,
-            unassessed: 0,
-            gaps: Worst::new(),
-            least: None,
-            greatest: None,
-            contradicting: 0,
-            possibly_true: 0,
-            late: 0,
-            ahead: None,
-            backdated: None,
-            has_overload: false,
-            ambiguous: None,
             sides: limits.sides.iter().map(side).collect(),
             kinetic: vec![Kinetic::new(from); limits.kinetic.len()],
-            dissenters: Dissenters::new(),
-            rounding: 0.0,
-            roughness: Roughness::default(),
-            before: None,
-            changes: Roughness::default(),
-            before_change: None,
-            returns: 0,
+            ..Self::default()
         }
     }
 
-    /// Adds the next sample. `is_seen`: the time since the previous sample counts as seen. `is_read`: the sample was
-    /// read, and not interpolated between two readings.
-    pub(super) fn push(&mut self, limits: &Limits, guard: f64, sample: Sample, is_seen: bool, is_read: bool) {
-        if is_seen {
-            // Before the first sample, the course is taken to have its value.
-            self.segment(limits, guard, self.last.unwrap_or(Sample { time: self.until, ..sample }), sample);
-        } else {
-            self.gap(sample.time);
-        }
-        let is_change = self.last.is_none_or(|last| last.value != sample.value);
+    /// Adds a sample. The time since `until` is seen.
+    fn push(&mut self, limits: &Limits, sample: Sample, states_accuracy: bool) {
+        let previous = self.last.filter(|last| last.time == self.until);
+        self.assessed += self.until.abs_diff(sample.time.max(self.until));
+        self.accuracy_is_known &= states_accuracy;
         for (side, of) in self.sides.iter_mut().zip(&limits.sides) {
-            side.sample(of, guard, sample, is_read, is_change);
+            if let Some(previous) = previous {
+                side.segment(limits, of, previous, sample);
+            }
+            side.sample(of, sample, states_accuracy || limits.risk.is_none());
+        }
+        for (kinetic, of) in self.kinetic.iter_mut().zip(&limits.kinetic) {
+            previous.inspect(|previous| kinetic.segment(limits, *of, *previous, sample));
         }
         if self.least.is_none_or(|least| sample.value < least.value) {
             self.least = Some(sample);
@@ -218,209 +209,83 @@ impl Tally {
         if self.greatest.is_none_or(|greatest| sample.value > greatest.value) {
             self.greatest = Some(sample);
         }
-        if let (Some(before), Some(last)) = (self.before, self.last) {
-            self.roughness.add(before - 2.0 * last.value + sample.value);
-        }
-        self.before = self.last.map(|last| last.value);
-        if is_change {
-            if let (Some(before), Some(last)) = (self.before_change, self.last) {
-                self.changes.add(before - 2.0 * last.value + sample.value);
-                self.returns += u64::from(before == sample.value);
-            }
-            self.before_change = self.before;
-        }
+        self.sums.add(sample, limits.activity(sample.value), previous.map(|previous| previous.time));
         self.samples += 1;
         self.until = self.until.max(sample.time);
         self.last = Some(sample);
     }
 
-    fn segment(&mut self, limits: &Limits, guard: f64, from: Sample, to: Sample) {
-        self.assessed += self.until.abs_diff(to.time.max(self.until));
-        for (side, of) in self.sides.iter_mut().zip(&limits.sides) {
-            side.segment(of, guard, from, to);
-        }
-        for (kinetic, of) in self.kinetic.iter_mut().zip(&limits.kinetic) {
-            kinetic.segment(limits, *of, guard, from, to);
-        }
-    }
-
-    /// Counts the time up to `until` as not seen.
+    /// Counts the time up to `until` as unseen.
     pub(super) fn gap(&mut self, until: i64) {
         if until <= self.until {
             return;
         }
         self.unassessed += self.until.abs_diff(until);
-        self.gaps.add_gap(Gap { from: self.until, until });
+        let mut gap = Gap { from: self.until, until };
+        // Only a sample separates two gaps.
+        if self.last.is_none_or(|last| last.time < gap.from)
+            && let Some(before) = self.gaps.kept.iter().position(|(_, before)| before.until == gap.from)
+        {
+            gap.from = self.gaps.kept.remove(before).1.from;
+            self.gaps.count -= 1;
+        }
+        self.gaps.add(seconds(gap.from.abs_diff(until)), gap);
         self.until = until;
-        self.sides.iter_mut().for_each(Side::interrupt);
+        self.interrupt();
     }
 
-    /// Ends the course at `until`. `is_seen`: the time since the last sample counts as seen, with the value of that
-    /// sample.
-    pub(super) fn end(&mut self, limits: &Limits, guard: f64, until: i64, is_seen: bool) {
-        if let Some(last) = self.last.filter(|_| is_seen && until > self.until) {
-            self.segment(limits, guard, last, Sample { time: until, ..last });
-            self.until = until;
+    fn interrupt(&mut self) {
+        self.sums.interrupt();
+        for side in &mut self.sides {
+            side.close();
+            side.spells.iter_mut().flatten().for_each(|spell| spell.current = 0);
         }
-        self.gap(until);
-        self.sides.iter_mut().for_each(Side::interrupt);
-    }
-
-    /// Few readings may show a step that is too large, and never one that is too small.
-    pub(super) fn remember_rounding(&mut self, rounding: f64) {
-        let known = [self.rounding, rounding].into_iter().filter(|one| *one > 0.0);
-        self.rounding = known.reduce(f64::min).unwrap_or(0.0);
-    }
-
-    /// Applies the rounding of the display to the extremes. They may have come before any step was seen.
-    pub(super) fn round(&mut self, limits: &Limits) {
-        let rounding = self.rounding;
-        let round = |sample: &mut Sample| sample.uncertainty = rounded(sample.uncertainty, rounding);
-        [&mut self.least, &mut self.greatest].into_iter().flatten().for_each(round);
-        for (side, of) in self.sides.iter_mut().zip(&limits.sides) {
-            [&mut side.worst, &mut side.worst_read].into_iter().flatten().for_each(round);
-            let extreme = if of.is_upper { self.greatest } else { self.least };
-            let both = side.worst.into_iter().chain(extreme);
-            side.worst = both.reduce(|a, b| if of.excess(&b) > of.excess(&a) { b } else { a });
-        }
-    }
-
-    /// Standard deviation of the errors that change from one sample to the next. It follows from the lower quartile of second
-    /// differences. Neither a steady course nor sudden changes at every fourth sample move this quartile.
-    ///
-    /// The quartile is zero where most samples repeat the one before. Then either the sensor is read more often than it measures, and what counts
-    /// are the changes, or the display hides the noise.
-    pub(super) fn noise(&self) -> f64 {
-        let step = self.step();
-        let most = self.roughness.quartile(0);
-        if !self.repeats(most) {
-            most / QUARTILE
-        } else if self.is_held(most) {
-            self.changes.quartile(MIN_CHANGES) / QUARTILE
-        } else {
-            // A few sudden changes do not count for more than the noise that a display can hide.
-            (self.roughness.root_mean_square(4.0 * step) / 6.0_f64.sqrt()).min(SHOWN * step)
-        }
-    }
-
-    /// The most readings in a row that are beyond what is permitted by more than the guard band. Those that a sensor gave anew, if it is
-    /// read more often than it measures.
-    pub(super) fn longest_run(&self) -> u32 {
-        let is_held = self.is_held(self.roughness.quartile(0));
-        let runs = self.sides.iter().map(|side| {
-            if !is_held {
-                return side.longest_run;
-            }
-            // A value that stays for several times as long as others was measured several times.
-            let usual = self.samples.saturating_sub(side.longest_run.into()).div_ceil(self.changes.count());
-            let usual = u32::try_from(usual).unwrap_or(u32::MAX).max(1);
-            side.longest_run_of_changes.max(side.longest_run / usual)
-        });
-        runs.max().unwrap_or(0)
-    }
-
-    /// The step of the display; zero if none was seen.
-    fn step(&self) -> f64 {
-        self.rounding * 12.0_f64.sqrt()
-    }
-
-    /// Whether more than a quarter of the second differences, of which `quartile` is the lower quartile, are zero.
-    fn repeats(&self, quartile: f64) -> bool {
-        quartile < (self.step() / 2.0).max(1e-6 * self.changes.quartile(MIN_CHANGES))
-    }
-
-    /// Whether samples repeat the one before for longer than the display explains. A load that is switched on and off has two values
-    /// and no noise.
-    fn is_held(&self, quartile: f64) -> bool {
-        self.repeats(quartile)
-            && self.changes.quartile(MIN_CHANGES) > BETWEEN_STEPS * self.step()
-            && 2 * self.returns < self.changes.count()
-    }
-}
-
-impl SideLimits {
-    /// How far a sample lies beyond what is permitted, in units of its own uncertainty.
-    fn excess(&self, sample: &Sample) -> f64 {
-        standardized(self.turned(sample.value) - self.ceiling, sample.uncertainty)
     }
 }
 
 impl Side {
-    fn sample(&mut self, limits: &SideLimits, guard: f64, sample: Sample, is_read: bool, is_change: bool) {
-        let is_worst =
-            |worst: Option<Sample>| worst.is_none_or(|worst| limits.excess(&sample) > limits.excess(&worst));
+    fn sample(&mut self, of: &SideLimits, sample: Sample, can_fail: bool) {
+        let excess = of.excess(&sample);
+        let is_worst = |worst: Option<Sample>| worst.is_none_or(|worst| excess > of.excess(&worst));
         if is_worst(self.worst) {
             self.worst = Some(sample);
         }
-        if is_read && is_worst(self.worst_read) {
+        if can_fail && is_worst(self.worst_read) {
             self.worst_read = Some(sample);
         }
-        if is_read {
-            let is_beyond = limits.turned(sample.value) - guard * sample.uncertainty > limits.ceiling;
-            self.run = if is_beyond { self.run + 1 } else { 0 };
-            self.longest_run = self.longest_run.max(self.run);
-            self.run_of_changes = if is_beyond { self.run_of_changes + u32::from(is_change) } else { 0 };
-            self.longest_run_of_changes = self.longest_run_of_changes.max(self.run_of_changes);
+        let depth = of.turned(sample.value) - of.limit;
+        if depth <= 0.0 {
+            return self.close();
         }
-        // A single sample beyond the limit is an excursion, too. Its known length is zero.
-        let depth = limits.turned(sample.value) - limits.limit;
-        if depth > 0.0 && self.open.is_none() {
-            let excursion = Excursion { from: sample.time, until: sample.time, extreme: sample.value };
-            self.open = Some((depth, excursion));
+        self.samples_out += 1;
+        let alone = Excursion { from: sample.time, until: sample.time, extreme: sample.value };
+        let (deepest, open) = self.open.get_or_insert((depth, alone));
+        if depth > *deepest {
+            (*deepest, open.extreme) = (depth, sample.value);
         }
     }
 
-    fn segment(&mut self, limits: &SideLimits, guard: f64, from: Sample, to: Sample) {
+    fn segment(&mut self, limits: &Limits, of: &SideLimits, from: Sample, to: Sample) {
         let length = from.time.abs_diff(to.time);
-        let beyond = |sample: Sample, value: f64, shift: f64| {
-            limits.turned(sample.value) + shift * guard * sample.uncertainty - value
+        let beyond = |level: f64, shift: f64| {
+            [from, to].map(|sample| of.turned(sample.value) + shift * limits.band(&sample) - level)
         };
-        if let Some((start, end)) = above(beyond(from, limits.limit, 0.0), beyond(to, limits.limit, 0.0)) {
+        let depths = beyond(of.limit, 0.0);
+        if let Some((start, end)) = above(depths) {
             self.out += part(length, end - start);
             let at = |share: f64| from.time.saturating_add_unsigned(part(length, share));
-            let extreme =
-                if limits.turned(to.value) > limits.turned(from.value) { to.value } else { from.value };
-            let deepest = limits.turned(extreme) - limits.limit;
-            let excursion = Excursion { from: at(start), until: at(end), extreme };
-            let (depth, open) = self.open.get_or_insert((deepest, excursion));
-            open.until = at(end);
-            if deepest > *depth {
-                (*depth, open.extreme) = (deepest, extreme);
-            }
-            if end < 1.0 {
-                self.close();
+            let begun = Excursion { from: at(start), until: at(end), extreme: to.value };
+            self.open.get_or_insert((depths[1], begun)).1.until = at(end);
+        }
+        for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
+            for (spell, shift) in spells.iter_mut().zip(SHIFTS) {
+                let depths = beyond(spell_limit.beyond, shift);
+                let lasted = above(depths).map_or(0, |(start, end)| part(length, end - start));
+                spell.total += lasted;
+                spell.longest = spell.longest.max(spell.current + lasted);
+                spell.current = if depths[1] > 0.0 { spell.current + lasted } else { 0 };
             }
         }
-        for (spells, of) in self.spells.iter_mut().zip(&limits.spells) {
-            for (course, (spell, shift)) in spells.iter_mut().zip(SHIFTS).enumerate() {
-                let (first, last) = (beyond(from, of.beyond, shift), beyond(to, of.beyond, shift));
-                match above(first, last) {
-                    Some((start, end)) => {
-                        if start > 0.0 {
-                            spell.current = 0;
-                        }
-                        // The value may have crossed the limit at any time between the two readings.
-                        let lasted = match course {
-                            BETTER if first.min(last) <= 0.0 => 0,
-                            WORSE => length,
-                            _ => part(length, end - start),
-                        };
-                        spell.total += lasted;
-                        spell.current += lasted;
-                        spell.longest = spell.longest.max(spell.current);
-                        if end < 1.0 {
-                            spell.current = 0;
-                        }
-                    }
-                    None => spell.current = 0,
-                }
-            }
-        }
-    }
-
-    fn interrupt(&mut self) {
-        self.close();
-        self.spells.iter_mut().flatten().for_each(|spell| spell.current = 0);
     }
 
     fn close(&mut self) {
@@ -431,21 +296,12 @@ impl Side {
 }
 
 /// The part of a straight line from `a` to `b` that lies above zero, as shares of its length.
-fn above(a: f64, b: f64) -> Option<(f64, f64)> {
+fn above([a, b]: [f64; 2]) -> Option<(f64, f64)> {
     match (a > 0.0, b > 0.0) {
         (true, true) => Some((0.0, 1.0)),
         (false, false) => None,
         (true, false) => Some((0.0, a / (a - b))),
         (false, true) => Some((-a / (b - a), 1.0)),
-    }
-}
-
-/// A distance in standard uncertainties; infinite if there is no uncertainty.
-pub(super) fn standardized(distance: f64, uncertainty: f64) -> f64 {
-    match uncertainty > 0.0 {
-        true => distance / uncertainty,
-        false if distance > 0.0 => f64::INFINITY,
-        false => f64::NEG_INFINITY,
     }
 }
 

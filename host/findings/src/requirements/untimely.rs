@@ -6,44 +6,36 @@ use std::collections::BTreeMap;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 
-use super::course::{Course, Period};
 use super::limits::Limits;
-use crate::axioms::Judged;
-use crate::table::Table;
-use crate::trace::{Point, Trace};
+use super::record::{Excluded, Record};
+use super::tally::Period;
+use crate::trace::Point;
 
 /// One instrument's readings under one requirement.
 pub(super) struct Judging<'t, 'a> {
     pub(super) plan: &'t Plan,
-    pub(super) table: &'t Table<'a>,
-    pub(super) trace: &'t Trace,
-    pub(super) limits: &'t Limits,
+    pub(super) record: &'t Record<'t, 'a>,
+    /// `None` for an input of a formula. The limits say nothing about its readings, so each one is doubtful.
+    pub(super) limits: Option<&'t Limits>,
     pub(super) period: Period,
 }
 
 impl Judging<'_, '_> {
     /// Tells whether a reading lies beyond the limits or in their guard band.
     fn doubt(&self) -> impl Fn(&Point) -> bool {
-        let guard = self.limits.guard(f64::INFINITY);
-        move |point| {
-            let row = point.row as usize;
-            // NaN marks an uncertainty that is not stated.
-            let own = self.table.uncertainty[row].max(0.0);
-            let uncertainty = own.hypot(self.table.shared.get(row).copied().unwrap_or(0.0));
-            !self.limits.includes(point.value, -guard * uncertainty)
-        }
+        move |point| self.limits.is_none_or(|limits| !limits.is_inside(&self.record.value(point).sample()))
     }
 
     /// How many moments of the period got a doubtful reading only after they had been judged. Rows may be pushed late.
     /// `called` and `heard` have the times of each instrument's latest call and reading that were judged.
     pub(super) fn late(&self, called: &BTreeMap<String, i64>, heard: &BTreeMap<String, i64>) -> usize {
         let Some(settled) = self.period.known_until else { return 0 };
-        let id = self.table.instruments[self.trace.instrument as usize];
+        let id = self.record.id;
         let (called, is_doubtful) = (called.get(id).copied(), self.doubt());
-        let is_known = |point: &&Point| Some(self.table.observed(point.row).time) <= called;
+        let is_known = |point: &&Point| Some(self.record.table.observed(point.row).time) <= called;
         // A file may be read again. Without any of the judged readings, only those after all of them are certainly new.
         let can_compare = self.plan.source_of_id(id).is_some_and(Substrate::is_read_once)
-            || self.trace.points.iter().any(|point| is_known(&point));
+            || self.record.points.iter().any(|point| is_known(&point));
         let new_after = heard.get(id).copied().filter(|_| !can_compare);
         let is_late = |moment: &&[Point]| {
             let known = || moment.iter().filter(is_known).map(|point| point.value);
@@ -53,7 +45,7 @@ impl Judging<'_, '_> {
             moment.iter().any(|point| is_doubtful(point) && !(least..=greatest).contains(&point.value))
         };
         let judged = self.period.from..=self.period.until.min(settled);
-        let moments = self.trace.points.chunk_by(|a, b| a.time == b.time);
+        let moments = self.record.points.chunk_by(|a, b| a.time == b.time);
         moments
             .filter(|moment| judged.contains(&moment[0].time) && Some(moment[0].time) > new_after)
             .filter(is_late)
@@ -67,52 +59,41 @@ impl Judging<'_, '_> {
             return None;
         }
         let is_doubtful = self.doubt();
-        let mut later = self.trace.points.iter().rev().take_while(|point| point.time > until);
+        let mut later = self.record.points.iter().rev().take_while(|point| point.time > until);
         later
-            .find(|point| (from..=until).contains(&self.table.heard(point.row)) && is_doubtful(point))
+            .find(|point| (from..=until).contains(&self.record.table.heard(point.row)) && is_doubtful(point))
             .map(|point| point.time)
     }
 
-    /// As [`Self::late`], for excluded readings of the course that may be true.
-    pub(super) fn late_excluded(
-        &self,
-        judged: &Judged,
-        course: &Course,
-        called: &BTreeMap<String, i64>,
-    ) -> usize {
-        let Some(settled) = self.period.known_until.filter(|_| !course.contradicting.is_empty()) else {
-            return 0;
-        };
-        let called = called.get(self.table.instruments[self.trace.instrument as usize]).copied();
-        // Moment → whether all its excluded readings are from new calls.
-        let mut is_new = BTreeMap::new();
-        for (row, _) in
-            judged.excluded().filter(|(row, _)| self.table.instrument(*row) == self.trace.instrument)
-        {
-            *is_new.entry(self.table.time[row as usize]).or_insert(true) &=
-                Some(self.table.observed(row).time) > called;
-        }
+    /// As [`Self::late`], for excluded readings that may be true.
+    pub(super) fn late_excluded(&self, excluded: &[Excluded], called: &BTreeMap<String, i64>) -> usize {
+        let Some(settled) = self.period.known_until else { return 0 };
+        let called = called.get(self.record.id).copied();
         let past = self.period.from..=self.period.until.min(settled);
-        let is_late = |time: &i64| past.contains(time) && is_new.get(time) == Some(&true);
-        course.contradicting.iter().filter(|(time, _, may_be_true)| *may_be_true && is_late(time)).count()
+        let is_late = |one: &Excluded| {
+            one.may_be_true
+                && past.contains(&one.time)
+                && Some(self.record.table.observed(one.row).time) > called
+        };
+        excluded.chunk_by(|a, b| a.time == b.time).filter(|moment| moment.iter().all(is_late)).count()
     }
 
     /// Nanoseconds that a reading may be ahead, and still be judged before its round is forgotten. Settling takes up to half
     /// of the history, and the summary may lag by another third.
     pub(super) fn slack(&self) -> u64 {
-        let planned = self.plan.instruments.get(self.table.instruments[self.trace.instrument as usize]);
+        let planned = self.plan.instruments.get(self.record.id);
         let interval = planned.and_then(|planned| planned.probe_interval).unwrap_or(u64::MAX);
-        self.trace.max_gap.min(interval.saturating_mul(self.plan.execution.history.into()) / 8)
+        self.record.max_gap.min(interval.saturating_mul(self.plan.execution.history.into()) / 8)
     }
 
     /// The time of a doubtful reading that is dated before the period and before `since`, and that came after readings which
     /// are not. A device that restarts may count from 1970 again.
     pub(super) fn backdated(&self, since: i64) -> Option<i64> {
-        let (points, is_doubtful) = (&self.trace.points, self.doubt());
+        let (points, is_doubtful) = (&self.record.points, self.doubt());
         let (before, after) =
             points.split_at(points.partition_point(|point| point.time < since.min(self.period.from)));
         let first_call =
-            |points: &[Point]| points.iter().map(|point| self.table.observed(point.row).time).min();
+            |points: &[Point]| points.iter().map(|point| self.record.table.observed(point.row).time).min();
         let later = first_call(after)?.saturating_add(1).max(self.period.from)..=self.period.until;
         let is_backdated = |moment: &&[Point]| {
             first_call(moment).is_some_and(|call| later.contains(&call)) && moment.iter().any(&is_doubtful)

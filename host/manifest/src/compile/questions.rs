@@ -35,19 +35,14 @@ impl<'a> Compiler<'a> {
 
     fn requirement(&mut self, at: Option<At<'a>>, path: &str, asked: &Requirement, plugins: &[&PluginInfo]) {
         let quantity_at = at.and_then(|at| at.get("quantity"));
-        if self.manifest.derived.iter().any(|derived| derived.quantity == asked.quantity) {
-            let message = format!(
-                "{} is a derived quantity, and requirements are judged on readings",
-                quote(&asked.quantity)
-            );
-            let help = Some("ask for the quantities that it is calculated from".to_owned());
-            self.complain(
-                quantity_at,
-                &format!("{path}.quantity"),
-                Code::ImpossibleRequirement,
-                message,
-                help,
-            );
+        if let Some(derived) = self.manifest.derived.iter().find(|derived| derived.quantity == asked.quantity)
+        {
+            let unit = asked.unit.as_deref().unwrap_or(&derived.unit);
+            if let Err(reason) = self.catalogue.check_conversion(&derived.unit, unit) {
+                let message = format!("{} has another unit: {reason}", quote(&asked.quantity));
+                let unit_at = at.and_then(|at| at.get("unit"));
+                self.complain(unit_at, &format!("{path}.unit"), Code::ImpossibleRequirement, message, None);
+            }
             return;
         }
         let instruments = self.manifest.instruments.iter().zip(plugins);

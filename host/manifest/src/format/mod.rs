@@ -48,7 +48,7 @@ const fn object(name: &'static str, about: &'static str, fields: &'static [Field
 }
 
 const fn closed(what: &'static str, known: &'static [&'static str]) -> Words {
-    Words { what, known, unsupported: &[], others: Others::Refused }
+    Words { what, known, others: Others::Refused }
 }
 
 const ANY: Shape = Shape::Text(TextRule::Any);
@@ -206,7 +206,6 @@ static STEP: Object = object(
 static STEP_KINDS: Words = Words {
     what: "step type",
     known: &["measurement", "diagnostic", "calibration", "analysis", "reporting", "cleanup"],
-    unsupported: &[],
     others: Others::Warned,
 };
 
@@ -258,7 +257,7 @@ static CALIBRATION: Object = object(
         optional(
             "unit",
             Shape::Text(TextRule::Unit),
-            "UCUM code of the points and the drift; the reading's own where none is given.",
+            "UCUM code of the points, the drift and the resolution; the reading's own where none is given.",
         ),
         optional("certificate", NAME, "Number of the certificate."),
         optional("serial", NAME, "Serial number of the instrument."),
@@ -273,6 +272,11 @@ static CALIBRATION: Object = object(
             "drift",
             Shape::Text(TextRule::Drift),
             "How far the error may move since the calibration, as `0.05/a` for 0.05 a year.",
+        ),
+        optional(
+            "resolution",
+            POSITIVE,
+            "The step of the display, if the stated accuracy does not include it.",
         ),
         optional(
             "shared",

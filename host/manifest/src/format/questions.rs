@@ -130,7 +130,7 @@ static REQUIREMENT: Object = Object {
         optional(
             "max_gap",
             Shape::Duration { min: 1 },
-            "Longest time between two readings that counts as seen; three sampling intervals.",
+            "Longest time between two readings that counts as seen; three times each instrument's usual interval.",
         ),
         optional("allow", list_of(&ALLOWANCE_ITEM, MAX_REQUIREMENTS), "Excursions that are permitted."),
         optional("decision", Shape::Object(&DECISION), "How measurement uncertainty enters the decision."),
@@ -147,7 +147,21 @@ static ALLOWANCE: Object = Object {
     fields: &[
         optional("up_to", ANY_NUMBER, "Largest value during the excursion."),
         optional("down_to", ANY_NUMBER, "Smallest value during the excursion."),
-        optional("for", Shape::Duration { min: 1 }, "Its longest duration; any."),
+        optional(
+            "per_excursion",
+            Shape::Duration { min: 1 },
+            "Longest duration of each excursion, such as an alarm delay or a defrost.",
+        ),
+        optional(
+            "in_total",
+            Shape::Duration { min: 1 },
+            "Longest duration of all excursions together, such as a stability budget.",
+        ),
+        optional(
+            "for",
+            Shape::Duration { min: 1 },
+            "A duration that decides only if `per_excursion` and `in_total` would give the same answer.",
+        ),
         optional(
             "mean_kinetic_temperature",
             Shape::Object(&KINETIC_BOUND),
@@ -155,7 +169,7 @@ static ALLOWANCE: Object = Object {
         ),
     ],
     rest: None,
-    one_of: &["up_to", "down_to"],
+    one_of: &["up_to", "down_to", "per_excursion", "in_total"],
 };
 static KINETIC_BOUND: Object = object(
     "kinetic-bound",

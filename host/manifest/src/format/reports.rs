@@ -37,7 +37,6 @@ static CHART: Object = object(
 static CHARTS: Words = Words {
     what: "visualization",
     known: &["time_series", "scatter_plot", "histogram", "equivalence"],
-    unsupported: &[],
     others: Others::Unsupported,
 };
 
@@ -67,12 +66,7 @@ static ARTIFACTS: Words = closed(
     "artifact type",
     &["executive_summary", "detailed_report", "console_summary", "compliance_report"],
 );
-static ARTIFACT_FORMATS: Words = Words {
-    what: "artifact format",
-    known: &["markdown", "html", "json"],
-    unsupported: &["pdf"],
-    others: Others::Refused,
-};
+static ARTIFACT_FORMATS: Words = closed("artifact format", &["markdown", "html", "json", "pdf"]);
 static DESTINATION_ITEM: Shape = Shape::Tagged(&DESTINATIONS);
 static DESTINATIONS: Tagged = Tagged {
     what: "destination type",

@@ -182,7 +182,7 @@ pub struct Instrument {
 pub struct Calibration {
     /// The quantity it is for; `None` is every quantity of the instrument.
     pub quantity: Option<String>,
-    /// UCUM code of the points and the drift; `None` is the readings' own unit.
+    /// UCUM code of the points, the drift and the resolution; `None` is the readings' own unit.
     pub unit: Option<String>,
     /// Number of the certificate.
     pub certificate: Option<String>,
@@ -196,6 +196,9 @@ pub struct Calibration {
     pub points: Vec<CalibrationPoint>,
     /// Largest change of the error in a year.
     pub drift_per_year: Option<f64>,
+    /// The step of the instrument's display.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resolution: Option<f64>,
     /// The reference that it was calibrated against. Instruments that name the same one share its error.
     pub shared: Option<String>,
 }

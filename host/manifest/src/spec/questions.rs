@@ -172,15 +172,21 @@ pub enum Subject {
     Consensus,
 }
 
-/// A permitted excursion. Has at least one of the two bounds.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+/// A permitted excursion. Without `up_to` and `down_to`, it may reach any value beyond either limit.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Allowance {
     /// Largest value during the excursion, above the requirement's `max`.
     pub up_to: Option<f64>,
     /// Smallest value during the excursion, below the requirement's `min`.
     pub down_to: Option<f64>,
-    /// Longest excursion in nanoseconds; `None` is any length.
+    /// The manifest's `for`, in nanoseconds. It may mean either of the next two fields.
     pub longest: Option<u64>,
+    /// Longest duration of each excursion, in nanoseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_excursion: Option<u64>,
+    /// Longest duration of all excursions together, in nanoseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_total: Option<u64>,
     /// Bound of the mean kinetic temperature.
     pub kinetic: Option<KineticBound>,
 }

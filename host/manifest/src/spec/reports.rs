@@ -111,6 +111,8 @@ pub enum ArtifactFormat {
     Html,
     /// JSON.
     Json,
+    /// PDF, with the finding and the readings attached.
+    Pdf,
 }
 
 /// Where to write artifacts.

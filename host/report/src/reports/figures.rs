@@ -125,7 +125,7 @@ pub(super) fn contributions(blocks: &mut Vec<Block>, finding: &Finding) {
 
 pub(super) fn agreement(blocks: &mut Vec<Block>, finding: &Finding) {
     let determined = together(finding);
-    let rows = determined.filter_map(|estimate| Some((estimate, estimate.heterogeneity?))).map(
+    let rows = determined.filter_map(|estimate| Some((estimate, estimate.heterogeneity.as_ref()?))).map(
         |(estimate, between)| {
             vec![
                 estimate.quantity.clone(),

@@ -152,6 +152,8 @@ pub fn storage(of: Subject) -> Requirement {
         allow: vec![Allowance {
             up_to: Some(15.0),
             down_to: None,
+            per_excursion: None,
+            in_total: None,
             longest: Some(24 * 3600 * SECOND.unsigned_abs()),
             kinetic: Some(KineticBound { max: 8.0, window: 24 * 3600 * SECOND.unsigned_abs() }),
         }],

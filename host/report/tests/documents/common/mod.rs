@@ -276,6 +276,8 @@ pub(crate) fn violated() -> Case {
     plan.requirements[0].allow = vec![Allowance {
         up_to: Some(15.0),
         down_to: None,
+        per_excursion: None,
+        in_total: None,
         longest: Some(4 * 60 * MINUTE.unsigned_abs()),
         kinetic: Some(KineticBound { max: 8.0, window: DAY.unsigned_abs() }),
     }];

@@ -1,7 +1,12 @@
-//! The answer to a requirement as a sentence that can be quoted, with its decision rule and risk.
+//! The answer to a requirement in words: a short verdict, a sentence that can be quoted, and the rule with its numbers.
 
-use crate::finding::{Decision, Finding, RequirementFinding, SubjectFinding};
-use crate::format::{plain, significant, time, with_unit};
+mod rule;
+mod scale;
+
+pub use self::rule::rule;
+pub use self::scale::Scale;
+use crate::finding::{Advice, Decision, Finding, RequirementFinding, SubjectFinding};
+use crate::format::{significant, time, with_unit};
 
 /// Sentences of one kind that are given one by one; the rest are counted.
 pub(crate) const MAX_LISTED: usize = 20;
@@ -10,8 +15,6 @@ pub(crate) const MAX_LISTED: usize = 20;
 const MAX_NAMED: usize = 5;
 /// Subjects for which a sentence gives the reason.
 const MAX_TOLD: usize = 3;
-/// Digits that show a limit as it was written. More would come from converting the unit.
-pub(crate) const LIMIT_DIGITS: u8 = 12;
 
 /// The leading reasons of a finding: silent instruments, then the answers to what was asked. The other reasons say what
 /// the answer rests on.
@@ -23,6 +26,50 @@ pub fn answers(finding: &Finding) -> &[String] {
     let before = first.unwrap_or_else(|| finding.silent.len().min(MAX_LISTED + 1));
     let asked = finding.requirements.len() + usize::from(finding.belief.is_some());
     &reasons[..(before + asked).min(reasons.len())]
+}
+
+/// The answer in a few words, such as `Does not conform: 6 h 17 min above 8 °C, peak 13.0 °C`.
+pub fn short(finding: &RequirementFinding) -> String {
+    let deciding = of(finding, finding.decision);
+    let scale = Scale::of(finding);
+    let word = match finding.decision {
+        Decision::Conforms => "Conforms",
+        Decision::Undecided => "Undecided",
+        Decision::DoesNotConform => "Does not conform",
+    };
+    if finding.decision == Decision::Conforms {
+        let least = deciding.iter().filter_map(|one| Some(one.least?.value)).reduce(f64::min);
+        let greatest = deciding.iter().filter_map(|one| Some(one.greatest?.value)).reduce(f64::max);
+        let range = least
+            .zip(greatest)
+            .map(|(least, greatest)| format!(": readings {}", scale.range(least, greatest)));
+        let excursions = match deciding.iter().map(|one| one.excursion_count as u64).sum() {
+            _ if finding.allowances.is_empty() => String::new(),
+            0 => String::new(),
+            count => format!(", with {}", crate::format::counted(count, "permitted excursion")),
+        };
+        return format!("{word} to {}{}{excursions}", limits(finding), range.unwrap_or_default());
+    }
+    let depth = |one: &&&SubjectFinding| {
+        let above = one.greatest.zip(finding.max).map(|(greatest, max)| greatest.value - max);
+        let below = one.least.zip(finding.min).map(|(least, min)| min - least.value);
+        above.into_iter().chain(below).fold(f64::NEG_INFINITY, f64::max)
+    };
+    // Of equal ones, `max_by` takes the last.
+    let Some(worst) = deciding.iter().rev().max_by(|a, b| depth(a).total_cmp(&depth(b))) else {
+        return format!("{word}: no instrument measured {}", finding.quantity);
+    };
+    let fact = worst.summary.as_ref().or(worst.reasons.first()).map_or("", String::as_str);
+    match (finding.subjects.len(), deciding.len()) {
+        (1, _) => format!("{word}: {fact}"),
+        (_, 1) => format!("{word} at {}: {fact}", worst.subject),
+        (all, some) => format!("{word} at {} and {} more of {all}: {fact}", worst.subject, some - 1),
+    }
+}
+
+/// A line that would settle a requirement, as a sentence.
+pub fn advice(finding: &RequirementFinding, advice: &Advice) -> String {
+    format!("to settle {}, write `{}` {}", finding.id, advice.line(), advice.condition)
 }
 
 /// The answer in one sentence.
@@ -37,7 +84,7 @@ pub fn sentence(finding: &RequirementFinding) -> String {
             format!(
                 "{quantity} conforms to {limits} {}{period}{although}{}",
                 named(finding, &all),
-                rule(finding)
+                in_brackets(finding)
             )
         }
         Decision::DoesNotConform => {
@@ -46,7 +93,7 @@ pub fn sentence(finding: &RequirementFinding) -> String {
                 "{quantity} does not conform to {limits} {}{period}{}{}",
                 named(finding, &against),
                 why(&against),
-                rule(finding)
+                in_brackets(finding)
             )
         }
         Decision::Undecided => {
@@ -55,7 +102,7 @@ pub fn sentence(finding: &RequirementFinding) -> String {
                 "it is undecided whether {quantity} conformed to {limits} {}{period}{}{}",
                 named(finding, &open),
                 why(&open),
-                rule(finding)
+                in_brackets(finding)
             )
         }
     }
@@ -77,14 +124,15 @@ fn why(subjects: &[&SubjectFinding]) -> String {
 
 /// `2 to 8 °C`, `at least 2 °C`.
 pub fn limits(finding: &RequirementFinding) -> String {
-    let value = |value: f64| significant(value, LIMIT_DIGITS);
+    let scale = Scale::of(finding);
+    let value = |value: f64| scale.limit_number(value);
     let range = match (finding.min, finding.max) {
         (Some(min), Some(max)) => format!("{} to {}", value(min), value(max)),
         (Some(min), None) => format!("at least {}", value(min)),
         (None, Some(max)) => format!("at most {}", value(max)),
         (None, None) => "any value".to_owned(),
     };
-    with_unit(&range, &finding.unit)
+    with_unit(&range, scale.unit())
 }
 
 /// The unit of differences: kelvin for degrees Celsius.
@@ -95,25 +143,36 @@ pub fn difference_unit(code: &str) -> &str {
 /// `guard band 0.28 K; risk of a false statement at most 5 % for each instrument`.
 pub fn rule_in_words(finding: &RequirementFinding) -> String {
     let Some(risk) = finding.risk else {
-        return "simple acceptance: the readings are taken as they are, and the risk of a false statement is up to 50 % near a \
-                limit"
-            .to_owned();
+        let extremes = || finding.subjects.iter().filter_map(|subject| subject.greatest);
+        let unknown = if extremes().any(|one| one.expanded_uncertainty.is_none()) {
+            ", no accuracy is stated"
+        } else {
+            ""
+        };
+        return format!(
+            "simple acceptance: the readings are taken as they are{unknown}, and the risk of a false statement is up to 50 % near a limit"
+        );
     };
     let guard = finding.subjects.iter().filter_map(|subject| subject.guard_band).reduce(f64::max);
-    let band = guard.map(|guard| {
-        format!("guard band {}; ", with_unit(&significant(guard, 2), difference_unit(&finding.unit)))
-    });
+    let at = finding.max.or(finding.min).unwrap_or_default();
+    let band = guard.map(|guard| format!("guard band {}; ", Scale::of(finding).difference(at, guard)));
     let each = if finding.subjects.len() > 1 { " for each instrument" } else { "" };
-    format!("{}risk of a false statement at most {} %{each}", band.unwrap_or_default(), plain(100.0 * risk))
+    format!(
+        "{}risk of a false statement at most {} %{each}",
+        band.unwrap_or_default(),
+        significant(100.0 * risk, 6)
+    )
 }
 
-fn rule(finding: &RequirementFinding) -> String {
+fn in_brackets(finding: &RequirementFinding) -> String {
     format!(" ({})", rule_in_words(finding))
 }
 
 fn period(finding: &RequirementFinding) -> String {
-    if finding.until == 0 {
-        // Without readings there is no period.
+    let is_untimed =
+        !finding.records.is_empty() && finding.records.iter().all(|record| record.max_gap.is_none());
+    if finding.until == 0 || is_untimed {
+        // Without readings, or without their times, there is no period.
         return String::new();
     }
     if finding.from == finding.until {
@@ -133,21 +192,25 @@ fn named(finding: &RequirementFinding, subjects: &[&SubjectFinding]) -> String {
     if subjects.is_empty() {
         return "as no instrument measured it".to_owned();
     }
+    if let Some(expression) = finding.expression.as_ref().filter(|_| subjects[0].subject == finding.quantity)
+    {
+        return format!("as {expression}");
+    }
     if let [only] = subjects
         && only.subject == "consensus"
     {
         return match listed {
             [] => "by consensus of the instruments".to_owned(),
-            listed => format!("by consensus of {}", names(listed.iter().map(String::as_str))),
+            listed => format!("by consensus of {}", names(listed.iter().map(String::as_str), MAX_NAMED)),
         };
     }
-    format!("at {}", names(subjects.iter().map(|subject| subject.subject.as_str())))
+    format!("at {}", names(subjects.iter().map(|subject| subject.subject.as_str()), MAX_NAMED))
 }
 
 /// The first names of a list; the others are counted.
-fn names<'a>(all: impl ExactSizeIterator<Item = &'a str>) -> String {
-    let more = all.len().saturating_sub(MAX_NAMED);
-    let named: Vec<&str> = all.take(MAX_NAMED).collect();
+fn names<'a>(all: impl ExactSizeIterator<Item = &'a str>, most: usize) -> String {
+    let more = all.len().saturating_sub(most);
+    let named: Vec<&str> = all.take(most).collect();
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };
     format!("{}{more}", named.join(", "))
 }

@@ -1,8 +1,14 @@
 //! The finding: the answer to an inquiry, with how sure it is and why.
 
+mod requirement;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::requirement::{
+    ACTIVATION_ENERGY, Advice, AllowanceUse, Combination, Decision, Excursion, Extreme, Gap, MAX_STRETCHES,
+    Mean, Permitted, RecordFinding, RequirementFinding, SubjectFinding,
+};
 use crate::coverage::Uncertainty;
 use crate::numeric;
 
@@ -60,7 +66,8 @@ pub enum Verdict {
     Falsified,
 }
 
-/// The estimate of one quantity: its mean over the record.
+/// The estimate of one quantity: its mean over the record. If a requirement speaks of the quantity, the estimate covers the
+/// requirement's period, and changes over time add nothing to its uncertainty.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Estimate {
     /// Name of the quantity.
@@ -112,6 +119,10 @@ pub struct Estimate {
     /// no course.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub course: Vec<Moment>,
+    /// Set if a continuous inquiry has forgotten older readings: the figures here begin at this time, in nanoseconds since the
+    /// Unix epoch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<i64>,
 }
 
 /// A value at a moment.
@@ -134,7 +145,7 @@ pub struct BudgetLine {
     pub standard_uncertainty: f64,
     /// Degrees of freedom; `None` if they are infinite.
     pub degrees_of_freedom: Option<f64>,
-    /// Its share of the result's variance, 0 to 1.
+    /// Its share of the result's variance. The shares sum to 1. A line with a negative share is subtracted from the variance.
     pub share: f64,
 }
 
@@ -168,6 +179,23 @@ impl BudgetLine {
         let total = numeric::sum(lines.iter().map(square));
         for line in &mut lines {
             line.share = square(line) / total;
+        }
+        lines.sort_by(|a, b| b.share.total_cmp(&a.share));
+        lines
+    }
+
+    /// As [`Self::with_shares`], with one more line, named `rest`, if the lines do not combine to `total`.
+    pub(crate) fn combining_to(total: f64, mut lines: Vec<Self>, rest: &str) -> Vec<Self> {
+        lines.retain(|line| line.standard_uncertainty > 0.0);
+        if total == 0.0 || !total.is_finite() {
+            return Vec::new();
+        }
+        lines.iter_mut().for_each(|line| line.share = (line.standard_uncertainty / total).powi(2));
+        let share = 1.0 - numeric::sum(lines.iter().map(|line| line.share));
+        if share.abs() > 1e-6 {
+            let source = if share < 0.0 { format!("{rest} (subtracted)") } else { rest.to_owned() };
+            let part = Uncertainty::known(total * share.abs().sqrt());
+            lines.push(Self { share, ..Self::new(source, Source::Other, part) });
         }
         lines.sort_by(|a, b| b.share.total_cmp(&a.share));
         lines
@@ -232,7 +260,7 @@ pub struct Contribution {
 }
 
 /// How well instruments agree.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Heterogeneity {
     /// Cochran's Q.
     pub q: f64,
@@ -244,147 +272,11 @@ pub struct Heterogeneity {
     pub i_squared: f64,
     /// Variance between instruments.
     pub tau_squared: f64,
+    /// How `tau_squared` was estimated, and whether the weights use it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tau_squared_by: Option<String>,
     /// Birge ratio, √(Q / ν).
     pub birge_ratio: f64,
-}
-
-/// Whether a requirement was met.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct RequirementFinding {
-    /// Its id in the manifest.
-    pub id: String,
-    /// Name of the quantity.
-    pub quantity: String,
-    /// The instruments that it lists; empty if it holds for all that measure the quantity.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub instruments: Vec<String>,
-    /// UCUM code of every figure here.
-    pub unit: String,
-    /// Smallest value that conforms.
-    pub min: Option<f64>,
-    /// Largest value that conforms.
-    pub max: Option<f64>,
-    /// Beginning of the period, nanoseconds since the Unix epoch.
-    pub from: i64,
-    /// Its end.
-    pub until: i64,
-    /// Largest probability of a false statement; `None` for simple acceptance, which does not bound it.
-    pub risk: Option<f64>,
-    /// The worst answer of `subjects`; undecided if there are none.
-    pub decision: Decision,
-    /// The answer for each instrument, or for the consensus.
-    pub subjects: Vec<SubjectFinding>,
-}
-
-/// An answer to a requirement.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-pub enum Decision {
-    /// It was met.
-    #[serde(rename = "conforms")]
-    Conforms,
-    /// Neither answer keeps within the allowed risk, or part of the time was not seen.
-    #[serde(rename = "undecided")]
-    Undecided,
-    /// It was not met.
-    #[serde(rename = "does not conform")]
-    DoesNotConform,
-}
-
-impl Decision {
-    /// In words.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Conforms => "conforms",
-            Self::Undecided => "undecided",
-            Self::DoesNotConform => "does not conform",
-        }
-    }
-}
-
-/// Whether a requirement was met at one instrument, or by the consensus.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct SubjectFinding {
-    /// Id of the instrument, or `consensus`.
-    pub subject: String,
-    /// The answer.
-    pub decision: Decision,
-    /// Reasons for the answer. May be empty if the requirement was met.
-    pub reasons: Vec<String>,
-    /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub from: Option<i64>,
-    /// End of the subject's own period, if its record ends early.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub until: Option<i64>,
-    /// Probability that, while it was seen, the value was always within the limits or the widest permitted excursion.
-    /// `None` if nothing was seen or the accuracy is unknown.
-    pub probability: Option<f64>,
-    /// Width of the guard band at the limits.
-    pub guard_band: Option<f64>,
-    /// The last value that was seen.
-    #[serde(default)]
-    pub latest: Option<f64>,
-    /// The least value that was seen.
-    pub least: Option<Extreme>,
-    /// The greatest value that was seen.
-    pub greatest: Option<Extreme>,
-    /// Nanoseconds with usable readings.
-    pub assessed: u64,
-    /// Nanoseconds without usable readings.
-    pub unassessed: u64,
-    /// Nanoseconds beyond the limits, as measured.
-    pub out_of_range: u64,
-    /// The longest stretches without usable readings, at most [`MAX_STRETCHES`], in time order.
-    pub gaps: Vec<Gap>,
-    /// Number of all gaps, listed or not.
-    pub gap_count: usize,
-    /// The excursions that went farthest beyond the limits, at most [`MAX_STRETCHES`], in time order.
-    pub excursions: Vec<Excursion>,
-    /// Number of all excursions, listed or not.
-    pub excursion_count: usize,
-    /// The highest mean kinetic temperature over the window of a permitted excursion.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mean_kinetic_temperature: Option<f64>,
-    /// Excluded readings that lie beyond the limits.
-    pub contradicting: usize,
-    /// What the uncertainty of the instrument's readings is made of, the largest part first. Empty for the consensus:
-    /// see [`Estimate::budget`].
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub budget: Vec<BudgetLine>,
-}
-
-/// Gaps and excursions that a finding lists for each subject; the others are counted.
-pub const MAX_STRETCHES: usize = 100;
-
-/// An extreme with its uncertainty.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct Extreme {
-    /// Nanoseconds since the Unix epoch.
-    pub time: i64,
-    /// The value.
-    pub value: f64,
-    /// Expanded uncertainty, 95 %; `None` if the accuracy is unknown.
-    pub expanded_uncertainty: Option<f64>,
-}
-
-/// A stretch of time without usable readings.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Gap {
-    /// Nanoseconds since the Unix epoch.
-    pub from: i64,
-    /// End, nanoseconds since the Unix epoch.
-    pub until: i64,
-}
-
-/// A stretch of time beyond the limits.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct Excursion {
-    /// Nanoseconds since the Unix epoch.
-    pub from: i64,
-    /// End, nanoseconds since the Unix epoch.
-    pub until: i64,
-    /// The value farthest beyond the limit.
-    pub extreme: f64,
 }
 
 /// A quantity that was calculated from others.

@@ -1,0 +1,156 @@
+//! The decision rule of one requirement in sentences, with its numbers. A reader who has them and the readings can recompute
+//! the decision.
+
+use std::collections::BTreeMap;
+
+use super::{Scale, limits, names};
+use crate::coverage;
+use crate::finding::{ACTIVATION_ENERGY, Combination, Permitted, RequirementFinding};
+use crate::format::{elapsed_in_full, plain, significant};
+
+/// The rule, one step in each item.
+pub fn rule(finding: &RequirementFinding) -> Vec<String> {
+    let scale = Scale::of(finding);
+    let mut steps = vec![format!(
+        "The limits are {}. Readings of the period count, corrected by their calibration. A reading that an axiom excluded is missing.",
+        limits(finding)
+    )];
+    steps.extend(finding.expression.iter().map(|expression| {
+        format!(
+            "{} = {expression} is calculated at each time at which an input has a reading. Its uncertainty is propagated from the \
+             inputs, which are taken as independent unless their calibrations share a reference.",
+            finding.quantity
+        )
+    }));
+    steps.push(guard_band(finding, &scale));
+    let unless = if finding.allowances.is_empty() { "" } else { ", and no allowance covers it" };
+    let or = if finding.allowances.is_empty() { "" } else { " or is covered by an allowance" };
+    steps.push(format!(
+        "The record does not conform if a reading lies beyond a limit by more than w{unless}."
+    ));
+    steps.push(format!(
+        "The record conforms if every reading is inside the limits by at least w{or}, and all of the period was seen. Otherwise it is undecided."
+    ));
+    steps.extend(finding.allowances.iter().map(|one| allowance(one, &scale)));
+    if finding.allowances.iter().any(|one| one.per_excursion.or(one.in_total).or(one.either).is_some()) {
+        steps.push(
+            "Between two readings the course is straight, and unseen time ends an excursion. Durations are measured at the limit \
+             moved inwards by w to conform, and at the limit moved outwards by w to fail."
+                .to_owned(),
+        );
+    }
+    steps.extend(gaps(finding));
+    steps.extend(finding.combination.map(consensus));
+    steps.push(
+        "These facts also leave a record undecided: rows that could not be read, a failed step, two different rows for one moment, \
+         and an excluded reading beyond a limit, unless a consensus outvoted it, or a rate axiom or a bounds axiom wider than the \
+         limits excluded it."
+            .to_owned(),
+    );
+    steps
+}
+
+fn guard_band(finding: &RequirementFinding, scale: &Scale) -> String {
+    let Some(risk) = finding.risk else {
+        return "Simple acceptance: the readings are taken as shown, so the guard band w is 0.".to_owned();
+    };
+    let factor = significant(coverage::quantile(1.0 - risk, f64::INFINITY), 5);
+    let at = finding.max.or(finding.min).unwrap_or_default();
+    let mut bands: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for subject in &finding.subjects {
+        let Some(band) = subject.guard_band else { continue };
+        let band = significant(scale.convert_difference(at, band), 4);
+        let band = crate::format::with_unit(&band, super::difference_unit(scale.unit()));
+        bands.entry(band).or_default().push(&subject.subject);
+    }
+    let bands = by_value(&bands).map(|bands| format!(" At the extreme readings, w is {bands}."));
+    format!(
+        "The guard band of a reading is w = {factor} × u, for a risk of {} % (JCGM 106). Its standard uncertainty u combines the stated \
+         accuracy / √3, the certificate, drift, resolution and the reading's own uncertainty.{}",
+        significant(100.0 * risk, 6),
+        bands.unwrap_or_default()
+    )
+}
+
+fn allowance(one: &Permitted, scale: &Scale) -> String {
+    let side = |level: Option<f64>, bound: Option<f64>, direction: &str, reach: &str| {
+        let bound = bound.map(|bound| format!(" and {reach} {}", scale.limit(bound)));
+        Some(format!("{direction} {}{}", scale.limit(level?), bound.unwrap_or_default()))
+    };
+    let sides =
+        [side(one.above, one.up_to, "above", "up to"), side(one.below, one.down_to, "below", "down to")];
+    let duration = |limit: Option<u64>, what: &str| Some(format!("for {} {what}", elapsed_in_full(limit?)));
+    let conditions = [
+        duration(one.per_excursion, "per excursion"),
+        duration(one.in_total, "in total"),
+        duration(one.either, "(per excursion and in total must give the same answer)"),
+        one.mean_kinetic_temperature.map(|(max, window)| {
+            format!(
+                "while the mean kinetic temperature ({} kJ/mol) over every {} is at most {}",
+                plain(ACTIVATION_ENERGY),
+                elapsed_in_full(window),
+                scale.limit(max)
+            )
+        }),
+    ];
+    let conditions = conditions.into_iter().flatten().reduce(|a, b| format!("{a} and {b}"));
+    let sides: Vec<String> = sides.into_iter().flatten().collect();
+    format!(
+        "An allowance covers readings {}, {}.",
+        sides.join(", or "),
+        conditions.as_deref().unwrap_or("for any time")
+    )
+}
+
+fn gaps(finding: &RequirementFinding) -> Vec<String> {
+    let mut gaps: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for record in &finding.records {
+        let Some(max_gap) = record.max_gap else { continue };
+        let ids = gaps.entry(elapsed_in_full(max_gap)).or_default();
+        if !ids.contains(&record.instrument.as_str()) {
+            ids.push(&record.instrument);
+        }
+    }
+    let timed = by_value(&gaps).map(|gaps| {
+        format!(
+            "Time is unseen where two readings are more than max_gap apart, and where an end of the period is more than max_gap \
+             from a reading. max_gap is {gaps}."
+        )
+    });
+    let has_untimed = finding.records.iter().any(|record| record.max_gap.is_none());
+    timed
+        .into_iter()
+        .chain(has_untimed.then(|| "Rows without times are judged one by one.".to_owned()))
+        .collect()
+}
+
+fn consensus(Combination { is_median, max_faulty }: Combination) -> String {
+    let value = match (is_median, max_faulty) {
+        (true, _) => "their median".to_owned(),
+        (false, 0) => "their mean, weighted by 1/u²".to_owned(),
+        (false, _) => format!(
+            "their mean, weighted by 1/u², without the {max_faulty} greatest and the {max_faulty} least values (one fewer each for every \
+             missing instrument)"
+        ),
+    };
+    let but = if max_faulty == 0 { String::new() } else { format!(" but {max_faulty}") };
+    let more = if max_faulty == 0 {
+        "an instrument is".to_owned()
+    } else {
+        format!("more than {max_faulty} instruments are")
+    };
+    format!(
+        "The consensus conforms if all instruments{but} conform alone, and it fails if all{but} fail alone. Otherwise the rule is applied \
+         at each time at which an instrument has a reading, to {value}. A moment is undecided if {more} missing, or on the other side \
+         of a limit by more than w."
+    )
+}
+
+/// The only value, or each value with the names that have it.
+fn by_value(values: &BTreeMap<String, Vec<&str>>) -> Option<String> {
+    let each = |(value, ids): (&String, &Vec<&str>)| match values.len() {
+        1 => value.clone(),
+        _ => format!("{value} for {}", names(ids.iter().copied(), usize::MAX)),
+    };
+    values.iter().map(each).reduce(|a, b| format!("{a}; {b}"))
+}

@@ -1,0 +1,140 @@
+//! The figures of a requirement as people read them: in the unit in which its limits were written, with the digits that matter.
+
+use crate::finding::RequirementFinding;
+use crate::format::{significant, with_unit};
+use crate::units::Converter;
+
+/// Digits that show a limit as it was written. More would come from converting the unit.
+const LIMIT_DIGITS: u8 = 12;
+/// A value with at most so many digits is shown in full, as the instrument showed it.
+const READING_DIGITS: u8 = 8;
+/// Part of its distance from a limit by which a calculated value may be rounded.
+const ROUNDED: f64 = 0.1;
+
+/// Writes values of a requirement's quantity. All arguments are in [`RequirementFinding::unit`].
+#[derive(Debug)]
+pub struct Scale {
+    unit: String,
+    converter: Option<Converter>,
+    /// The limits and the bounds of allowances, converted.
+    limits: Vec<f64>,
+    /// Decimal places that the extremes of all subjects need.
+    places: usize,
+}
+
+impl Scale {
+    /// The scale of a requirement.
+    pub fn of(finding: &RequirementFinding) -> Self {
+        // On a scale that runs backwards, "above" would mean "below".
+        let written = finding.written_unit.as_ref().and_then(|written| {
+            let converter = Converter::between(&finding.unit, written).ok()?;
+            (converter.value(2.0) > converter.value(1.0)).then_some((written, converter))
+        });
+        let (unit, converter) = written.unzip();
+        let mut scale =
+            Self { unit: unit.unwrap_or(&finding.unit).clone(), converter, limits: Vec::new(), places: 0 };
+        let bounds = finding.allowances.iter().flat_map(|one| [one.up_to, one.down_to]);
+        scale.limits =
+            bounds.chain([finding.min, finding.max]).flatten().map(|one| scale.convert(one)).collect();
+        let extremes =
+            finding.subjects.iter().flat_map(|subject| [subject.least, subject.greatest]).flatten();
+        scale.places = extremes.map(|one| places(scale.convert(one.value), &scale.limits)).max().unwrap_or(0);
+        scale
+    }
+
+    /// UCUM code of everything that this scale writes.
+    pub fn unit(&self) -> &str {
+        &self.unit
+    }
+
+    /// A value in [`Self::unit`].
+    pub fn convert(&self, value: f64) -> f64 {
+        self.converter.as_ref().map_or(value, |converter| converter.value(value))
+    }
+
+    /// An uncertainty or a guard band of the value `at`, in [`Self::unit`].
+    pub fn convert_difference(&self, at: f64, difference: f64) -> f64 {
+        self.converter.as_ref().map_or(difference, |converter| converter.uncertainty(at, difference))
+    }
+
+    /// A reading without its unit, such as `13.0`.
+    pub fn number(&self, value: f64) -> String {
+        let value = self.convert(value);
+        fixed(value, self.places.max(places(value, &self.limits)))
+    }
+
+    /// A reading, such as `13.0 °C`.
+    pub fn value(&self, value: f64) -> String {
+        with_unit(&self.number(value), &self.unit)
+    }
+
+    /// A mean without its unit. It has one more decimal place than the readings.
+    pub fn mean(&self, value: f64) -> String {
+        fixed(self.convert(value), self.places + 1)
+    }
+
+    /// A calculated value, with the digits that tell it from `limit`.
+    pub fn beside(&self, value: f64, limit: f64) -> String {
+        let value = self.convert(value);
+        with_unit(&significant(value, digits_beside(value, &[self.convert(limit)])), &self.unit)
+    }
+
+    /// Two readings, such as `2.9 to 6.0 °C`.
+    pub fn range(&self, least: f64, greatest: f64) -> String {
+        if least == greatest {
+            self.value(least)
+        } else {
+            format!("{} to {}", self.number(least), self.value(greatest))
+        }
+    }
+
+    /// A limit without its unit, as it was written.
+    pub fn limit_number(&self, limit: f64) -> String {
+        let limit = self.convert(limit);
+        // A zero on a temperature scale keeps a remainder from its conversions.
+        let is_zero = limit.abs() < 1e-10 && matches!(self.unit.as_str(), "Cel" | "[degF]");
+        if is_zero { "0".to_owned() } else { significant(limit, LIMIT_DIGITS) }
+    }
+
+    /// A limit, such as `8 °C`.
+    pub fn limit(&self, limit: f64) -> String {
+        with_unit(&self.limit_number(limit), &self.unit)
+    }
+
+    /// An uncertainty or a guard band of the value `at` with two digits, such as `0.47 K`.
+    pub fn difference(&self, at: f64, difference: f64) -> String {
+        with_unit(
+            &significant(self.convert_difference(at, difference), 2),
+            super::difference_unit(&self.unit),
+        )
+    }
+}
+
+/// The decimal places of a reading. A calculated value gets those that tell it from the limits.
+fn places(value: f64, limits: &[f64]) -> usize {
+    let as_read = significant(value, READING_DIGITS);
+    let is_read = as_read == significant(value, LIMIT_DIGITS);
+    let text = if is_read { as_read } else { significant(value, digits_beside(value, limits)) };
+    text.split_once('.').filter(|_| !text.contains('e')).map_or(0, |(_, decimals)| decimals.len())
+}
+
+/// The significant digits that show how far a value lies from every limit that it does not equal; at least four.
+fn digits_beside(value: f64, limits: &[f64]) -> u8 {
+    let rounded = |value: f64, digits: u8| significant(value, digits).parse().unwrap_or(value);
+    let is_true = |digits: &u8| {
+        let error: f64 = (rounded(value, *digits) - value).abs();
+        limits.iter().all(|limit| {
+            let limit = rounded(*limit, LIMIT_DIGITS);
+            limit == rounded(value, LIMIT_DIGITS) || error <= ROUNDED * (value - limit).abs()
+        })
+    };
+    (4..LIMIT_DIGITS).find(is_true).unwrap_or(LIMIT_DIGITS)
+}
+
+fn fixed(value: f64, places: usize) -> String {
+    if value != 0.0 && !(1e-6..1e12).contains(&value.abs()) {
+        return significant(value, READING_DIGITS);
+    }
+    // Adding zero removes the sign of -0.
+    format!("{:.places$}", value + 0.0)
+}

@@ -1,0 +1,287 @@
+//! The answer to one requirement, with every number that its rule uses.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{BudgetLine, Spot};
+
+/// The activation energy of every mean kinetic temperature, in kJ/mol. USP <1079.2> takes it for all drug products.
+pub const ACTIVATION_ENERGY: f64 = 83.144;
+
+/// Whether a requirement was met.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct RequirementFinding {
+    /// Its id in the manifest.
+    pub id: String,
+    /// Name of the quantity.
+    pub quantity: String,
+    /// The instruments that it lists; empty if it holds for all that measure the quantity.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub instruments: Vec<String>,
+    /// UCUM code of every figure here.
+    pub unit: String,
+    /// Smallest value that conforms.
+    pub min: Option<f64>,
+    /// Largest value that conforms.
+    pub max: Option<f64>,
+    /// Beginning of the period, nanoseconds since the Unix epoch.
+    pub from: i64,
+    /// Its end.
+    pub until: i64,
+    /// Largest probability of a false statement; `None` for simple acceptance, which does not bound it.
+    pub risk: Option<f64>,
+    /// The worst answer of `subjects`; undecided if there are none.
+    pub decision: Decision,
+    /// The answer for each instrument, or for the consensus.
+    pub subjects: Vec<SubjectFinding>,
+    /// UCUM code in which the manifest states the limits, if that differs from `unit`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written_unit: Option<String>,
+    /// The formula, if the quantity is derived.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expression: Option<String>,
+    /// The excursions that are permitted, in the manifest's order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allowances: Vec<Permitted>,
+    /// The records that were judged.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub records: Vec<RecordFinding>,
+    /// How several instruments are combined, if they are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub combination: Option<Combination>,
+    /// Lines of the manifest that would settle an undecided requirement.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub advice: Vec<Advice>,
+}
+
+/// An allowance in figures. Durations are in nanoseconds.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Permitted {
+    /// The allowance counts the time above this value: the limit, or the `up_to` of the next milder allowance.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub above: Option<f64>,
+    /// The greatest value that it covers. With `above` and without this, it covers any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub up_to: Option<f64>,
+    /// As `above`, for the lower limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub below: Option<f64>,
+    /// The least value that it covers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub down_to: Option<f64>,
+    /// Longest duration of each excursion.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub per_excursion: Option<u64>,
+    /// Longest duration of all excursions together.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_total: Option<u64>,
+    /// A duration that may mean either.
+    #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
+    pub either: Option<u64>,
+    /// The greatest mean kinetic temperature, and the window over which it is taken.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mean_kinetic_temperature: Option<(f64, u64)>,
+}
+
+/// One instrument's readings of one quantity.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RecordFinding {
+    /// Id of the instrument.
+    pub instrument: String,
+    /// Name of the quantity.
+    pub quantity: String,
+    /// Longest time between two readings that counts as seen, in nanoseconds; `None` for rows without times.
+    pub max_gap: Option<u64>,
+    /// The answer for this instrument alone, if it is part of a consensus.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alone: Option<Decision>,
+}
+
+/// How the instruments of a consensus are combined at each moment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Combination {
+    /// Whether the value is their median. If not, it is their weighted mean.
+    pub is_median: bool,
+    /// How many instruments may be missing or wrong at one moment.
+    pub max_faulty: usize,
+}
+
+/// A line of the manifest that would settle an undecided requirement.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Advice {
+    /// Name of the field, such as `max_gap`.
+    pub field: String,
+    /// Its value in YAML, such as `2h`.
+    pub value: String,
+    /// When it is right to write the line. The text begins with "if".
+    pub condition: String,
+}
+
+impl Advice {
+    /// The line, such as `max_gap: 2h`.
+    pub fn line(&self) -> String {
+        format!("{}: {}", self.field, self.value)
+    }
+}
+
+/// An answer to a requirement.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, JsonSchema)]
+pub enum Decision {
+    /// It was met.
+    #[serde(rename = "conforms")]
+    Conforms,
+    /// Neither answer keeps within the allowed risk, or part of the time was not seen.
+    #[default]
+    #[serde(rename = "undecided")]
+    Undecided,
+    /// It was not met.
+    #[serde(rename = "does not conform")]
+    DoesNotConform,
+}
+
+impl Decision {
+    /// In words.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Conforms => "conforms",
+            Self::Undecided => "undecided",
+            Self::DoesNotConform => "does not conform",
+        }
+    }
+}
+
+/// Whether a requirement was met at one instrument, or by the consensus.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+pub struct SubjectFinding {
+    /// Id of the instrument, `consensus`, or the name of a derived quantity.
+    pub subject: String,
+    /// The answer.
+    pub decision: Decision,
+    /// Reasons for the answer. May be empty if the requirement was met.
+    pub reasons: Vec<String>,
+    /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<i64>,
+    /// End of the subject's own period, if its record ends early.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<i64>,
+    /// Probability that, while it was seen, the value was always within the limits or the widest permitted excursion.
+    /// `None` if nothing was seen or the accuracy is unknown.
+    pub probability: Option<f64>,
+    /// Width of the guard band at the limits.
+    pub guard_band: Option<f64>,
+    /// The last value that was seen.
+    #[serde(default)]
+    pub latest: Option<f64>,
+    /// The least value that was seen.
+    pub least: Option<Extreme>,
+    /// The greatest value that was seen.
+    pub greatest: Option<Extreme>,
+    /// Nanoseconds with usable readings.
+    pub assessed: u64,
+    /// Nanoseconds without usable readings.
+    pub unassessed: u64,
+    /// Nanoseconds beyond the limits, as measured.
+    pub out_of_range: u64,
+    /// The longest stretches without usable readings, at most [`MAX_STRETCHES`], in time order.
+    pub gaps: Vec<Gap>,
+    /// Number of all gaps, listed or not.
+    pub gap_count: usize,
+    /// The excursions that went farthest beyond the limits, at most [`MAX_STRETCHES`], in time order.
+    pub excursions: Vec<Excursion>,
+    /// Number of all excursions, listed or not.
+    pub excursion_count: usize,
+    /// The highest mean kinetic temperature over the window of a permitted excursion.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mean_kinetic_temperature: Option<f64>,
+    /// Excluded readings that lie beyond the limits.
+    pub contradicting: usize,
+    /// What the uncertainty of the instrument's readings is made of, the largest part first. Empty for the consensus:
+    /// see [`Estimate::budget`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub budget: Vec<BudgetLine>,
+    /// The decisive fact in a few words, such as `6 h 17 min above 8 °C, peak 13.0 °C`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub summary: Option<String>,
+    /// How many values were judged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub readings: Option<u64>,
+    /// How many of them lie beyond the limits. A value that stands alone has no duration in `out_of_range`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub readings_out_of_range: Option<u64>,
+    /// The part of `out_of_range` above `max`. The rest is below `min`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_above: Option<u64>,
+    /// The means over the period.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mean: Option<Mean>,
+    /// How much of each allowance with a duration was used.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allowances: Vec<AllowanceUse>,
+    /// The course of a derived quantity for charts: the extremes of equal stretches of time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub course: Vec<Spot>,
+}
+
+/// The means of a record. Each value counts for the time around it.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Mean {
+    /// The time-weighted mean.
+    pub value: f64,
+    /// Expanded uncertainty of the instrument, 95 %; `None` if the accuracy is unknown.
+    pub expanded_uncertainty: Option<f64>,
+    /// The mean kinetic temperature for [`ACTIVATION_ENERGY`]; `None` if the quantity is no temperature.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kinetic_temperature: Option<f64>,
+    /// Set if the means begin later than the period, in nanoseconds since the Unix epoch. A continuous inquiry may have been
+    /// started by a version of the host that kept no sums.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<i64>,
+}
+
+/// The time that counts against an allowance, in nanoseconds. Each pair has the duration beyond limit + guard band, and then
+/// the duration beyond limit − guard band.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AllowanceUse {
+    /// Position in [`RequirementFinding::allowances`], from 0.
+    pub allowance: usize,
+    /// The longest excursion.
+    pub longest: (u64, u64),
+    /// All excursions together.
+    pub total: (u64, u64),
+}
+
+/// Gaps and excursions that a finding lists for each subject; the others are counted.
+pub const MAX_STRETCHES: usize = 100;
+
+/// An extreme with its uncertainty.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Extreme {
+    /// Nanoseconds since the Unix epoch.
+    pub time: i64,
+    /// The value.
+    pub value: f64,
+    /// Expanded uncertainty, 95 %; `None` if the accuracy is unknown.
+    pub expanded_uncertainty: Option<f64>,
+}
+
+/// A stretch of time without usable readings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Gap {
+    /// Nanoseconds since the Unix epoch.
+    pub from: i64,
+    /// End, nanoseconds since the Unix epoch.
+    pub until: i64,
+}
+
+/// A stretch of time beyond the limits.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Excursion {
+    /// Nanoseconds since the Unix epoch.
+    pub from: i64,
+    /// End, nanoseconds since the Unix epoch.
+    pub until: i64,
+    /// The value farthest beyond the limit.
+    pub extreme: f64,
+}

@@ -1,0 +1,195 @@
+//! Several records as one course: the consensus of instruments, or a formula over quantities.
+//!
+//! The course has a value at each time at which one of the records has a reading. Every other record is read off its
+//! straight line there.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::limits::Limits;
+use super::record::{Record, Value};
+use super::sample::{Sample, seconds};
+use super::tally::{Period, Tallies};
+use crate::derived::formula::Formula;
+use crate::dissent::{self, Dissent};
+use crate::finding::Combination;
+use crate::trace::Point;
+
+/// The instruments that should measure one quantity.
+pub(super) struct Group<'r, 't, 'a> {
+    /// The records of those that gave readings.
+    pub(super) records: Vec<&'r Record<'t, 'a>>,
+    /// How many instruments must have a value at each moment.
+    pub(super) needed: usize,
+}
+
+impl<'r, 't, 'a> Group<'r, 't, 'a> {
+    fn cursors(&self, period: Period) -> Vec<Cursor<'r, 't, 'a>> {
+        self.records.iter().map(|record| Cursor { record, last: None, rest: record.within(period) }).collect()
+    }
+}
+
+/// Adds the course of a formula over the groups to the tallies. Without a formula, there is one group, and the course is
+/// its consensus. `each` gets every value of the course.
+pub(super) fn follow(
+    groups: &[Group<'_, '_, '_>],
+    formula: Option<&Formula>,
+    combination: Combination,
+    tallies: &mut Tallies<'_>,
+    stop: &AtomicBool,
+    mut each: impl FnMut(&Sample),
+) {
+    let (period, limits) = (tallies.period, tallies.limits);
+    let mut cursors: Vec<Vec<_>> = groups.iter().map(|group| group.cursors(period)).collect();
+    let is_seen = |cursors: &[Vec<Cursor<'_, '_, '_>>]| {
+        let seeing = |cursors: &[Cursor<'_, '_, '_>]| cursors.iter().filter(|one| one.sees(period)).count();
+        groups.iter().zip(cursors).all(|(group, cursors)| seeing(cursors) >= group.needed)
+    };
+    let mut was_lost = false;
+    while let Some(time) = cursors.iter().flatten().filter_map(|one| Some(one.rest.first()?.time)).min() {
+        if stop.load(Ordering::Relaxed) {
+            return;
+        }
+        was_lost |= !is_seen(&cursors);
+        let mut parts: Vec<Vec<Part<'_>>> = cursors
+            .iter_mut()
+            .map(|cursors| cursors.iter_mut().filter_map(|one| one.advance(time, period)).collect())
+            .collect();
+        let combine = |(group, parts): (&Group<'_, '_, '_>, &mut Vec<Part<'_>>)| {
+            let spare = parts.len().checked_sub(group.needed)?;
+            combine(parts, spare, combination.is_median)
+        };
+        let values: Option<Vec<f64>> = groups.iter().zip(&mut parts).map(combine).collect();
+        let value = values.and_then(|values| match formula {
+            Some(formula) => evaluate(formula, values, &mut parts),
+            None => values.first().copied(),
+        });
+        let Some(value) = value else {
+            tallies.at(time, |tally| tally.gap(time));
+            was_lost = true;
+            continue;
+        };
+        if formula.is_none() && !is_agreed(&parts[0], groups[0].needed, value, limits, tallies) {
+            continue;
+        }
+        let uncertainty = uncertainty(parts.iter().flatten());
+        let sample = Sample { time, value, uncertainty: uncertainty.max(0.0) };
+        tallies.push(sample, !uncertainty.is_nan(), !std::mem::take(&mut was_lost));
+        each(&sample);
+    }
+    if was_lost || !is_seen(&cursors) {
+        tallies.all.gap(period.until);
+    }
+}
+
+/// A position in a record, between the last moment and the next.
+struct Cursor<'r, 't, 'a> {
+    record: &'r Record<'t, 'a>,
+    last: Option<Value>,
+    rest: &'r [Point],
+}
+
+/// What one record contributes to a moment.
+struct Part<'a> {
+    id: &'a str,
+    reference: Option<u32>,
+    value: Value,
+    /// The change of the result for a change of this value.
+    weight: f64,
+}
+
+impl<'a> Cursor<'_, '_, 'a> {
+    /// Whether the time at this position is seen.
+    fn sees(&self, period: Period) -> bool {
+        let start = period.from.max(period.known_until.unwrap_or(i64::MIN));
+        let (last, next) = (self.last.map(|last| last.time), self.rest.first().map(|next| next.time));
+        let (from, until) = (last.unwrap_or(start), next.unwrap_or(period.until));
+        last.or(next).is_some() && until <= from.saturating_add_unsigned(self.record.max_gap)
+    }
+
+    /// The record's value at `time`, which must not be after its next reading; `None` if it does not see that time.
+    fn advance(&mut self, time: i64, period: Period) -> Option<Part<'a>> {
+        let moment = self.rest.chunk_by(|a, b| a.time == b.time).next();
+        let next = moment.map(|points| self.record.mean(points));
+        let value = match (self.last, next) {
+            (_, Some(next)) if next.time == time => {
+                self.rest = &self.rest[moment.map_or(0, <[Point]>::len)..];
+                *self.last.insert(next)
+            }
+            _ if !self.sees(period) => return None,
+            (Some(last), Some(next)) => {
+                let share = seconds(last.time.abs_diff(time)) / seconds(last.time.abs_diff(next.time));
+                let between = |a: f64, b: f64| a + share * (b - a);
+                let value = between(last.value, next.value);
+                let (own, shared) = (between(last.own, next.own), between(last.shared, next.shared));
+                Value { time, value, extremes: [value; 2], own, shared }
+            }
+            (last, next) => Value { time, ..last.or(next)? },
+        };
+        Some(Part { id: self.record.id, reference: self.record.reference, value, weight: 0.0 })
+    }
+}
+
+/// Sets the weights, and returns the weighted mean. The `spare` greatest and the `spare` least values get no weight.
+fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64> {
+    parts.sort_by(|a, b| a.value.value.total_cmp(&b.value.value));
+    let most = parts.len().checked_sub(1)? / 2;
+    let dropped = if is_median { most } else { spare.min(most) };
+    let end = parts.len() - dropped;
+    let kept = &mut parts[dropped..end];
+    let is_weighted = !is_median && kept.iter().all(|part| part.value.own > 0.0);
+    // Relative to the smallest uncertainty, so that squares neither overflow nor underflow.
+    let smallest = kept.iter().map(|part| part.value.own).fold(f64::INFINITY, f64::min);
+    let weight = |part: &Part<'_>| if is_weighted { (smallest / part.value.own).powi(2) } else { 1.0 };
+    let total: f64 = kept.iter().map(weight).sum();
+    kept.iter_mut().for_each(|part| part.weight = weight(part) / total);
+    let least = kept[0].value.value;
+    Some(least + kept.iter().map(|part| part.weight * (part.value.value - least)).sum::<f64>())
+}
+
+/// The result of a formula; `None` if it has none. Multiplies each weight by the sensitivity to its quantity (GUM 5.1.3).
+fn evaluate(formula: &Formula, mut values: Vec<f64>, parts: &mut [Vec<Part<'_>>]) -> Option<f64> {
+    let mut stack = Vec::new();
+    for (at, parts) in parts.iter_mut().enumerate() {
+        let (value, step) = (values[at], uncertainty(parts.iter()));
+        if step > 0.0 {
+            let [below, above] = [value - step, value + step].map(|moved| {
+                values[at] = moved;
+                formula.evaluate(&values, &mut stack)
+            });
+            values[at] = value;
+            let sensitivity = Some((above - below) / (2.0 * step)).filter(|slope| slope.is_finite())?;
+            parts.iter_mut().for_each(|part| part.weight *= sensitivity);
+        }
+    }
+    Some(formula.evaluate(&values, &mut stack)).filter(|result| result.abs() <= crate::MAX_MAGNITUDE)
+}
+
+/// The standard uncertainty of the weighted sum; NaN if a part that counts states none. Errors of a shared reference add up.
+fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
+    let (mut variance, mut shared) = (0.0, BTreeMap::new());
+    for part in parts.filter(|part| part.weight != 0.0) {
+        variance += (part.weight * part.value.own).powi(2);
+        if let Some(reference) = part.reference {
+            *shared.entry(reference).or_insert(0.0) += part.weight * part.value.shared;
+        }
+    }
+    (variance + shared.values().map(|part: &f64| part.powi(2)).sum::<f64>()).sqrt()
+}
+
+/// Whether enough instruments do not contradict the combined value. Notes those that do.
+fn is_agreed(
+    parts: &[Part<'_>],
+    needed: usize,
+    value: f64,
+    limits: &Limits,
+    tallies: &mut Tallies<'_>,
+) -> bool {
+    let against = || parts.iter().filter_map(|part| Some((part.id, part.value.against(limits, value)?)));
+    let is_outvoted = parts.len() - against().count() >= needed;
+    for (id, Sample { time, value, .. }) in against() {
+        let dissent = Dissent { instrument: 0, time, value, is_outvoted };
+        tallies.at(time, |tally| dissent::remember(&mut tally.dissenters, id, dissent));
+    }
+    is_outvoted
+}

@@ -1,0 +1,82 @@
+//! Everything that was observed, as requirements and the belief get it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{Axiom, SETTLING_ROUNDS};
+
+use super::memory::{Clock, Memory};
+use crate::axioms;
+use crate::derived::formula::Formula;
+use crate::estimate::Estimator;
+use crate::reading::StepFailure;
+use crate::table::Table;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Evidence<'t, 'a> {
+    pub(crate) plan: &'t Plan,
+    pub(crate) table: &'t Table<'a>,
+    pub(crate) judged: &'t axioms::Judged,
+    pub(crate) units: &'t [Option<&'a str>],
+    pub(crate) estimator: &'t Estimator<'t, 'a>,
+    /// Derived quantity → its formula in measured quantities, or why there is none.
+    pub(crate) formulas: &'t BTreeMap<&'t str, Result<Formula, String>>,
+    pub(crate) clock: Option<Clock>,
+    pub(crate) failures: &'t [StepFailure],
+    pub(crate) stop: &'t AtomicBool,
+}
+
+impl Evidence<'_, '_> {
+    /// A sentence about a value that nobody knows, if more than `tolerated` of these instruments have one: a step failed, or a
+    /// reading is no number in the quantity's unit. In a running inquiry, a failed step is a gap instead.
+    pub(crate) fn unknown_value(
+        &self,
+        memory: &Memory,
+        quantity: &str,
+        is_witness: impl Fn(&str) -> bool,
+        tolerated: usize,
+    ) -> Option<String> {
+        let failed =
+            || self.failures.iter().filter(|one| self.clock.is_none() && is_witness(&one.instrument));
+        let remembered = memory.incomparable.get(quantity).into_iter().flatten().map(String::as_str);
+        let incomparable =
+            remembered.chain(self.judged.incomparable(self.table, quantity)).filter(|id| is_witness(id));
+        let instruments: BTreeSet<&str> =
+            failed().map(|one| one.instrument.as_str()).chain(incomparable).collect();
+        let first = instruments.first().filter(|_| instruments.len() > tolerated)?;
+        Some(match failed().map(|one| &one.step).min() {
+            Some(step) => format!("the step {step} failed, so nobody knows what it would have read"),
+            None => format!(
+                "{first} gave a reading of {quantity} that is no number, or whose unit does not convert"
+            ),
+        })
+    }
+
+    /// The time before which no axiom can exclude a reading any more; `None` if the inquiry is not running.
+    fn settled(&self) -> Option<i64> {
+        let clock = self.clock?;
+        let frozen = self.plan.falsification.axioms.iter().filter_map(|axiom| match axiom {
+            Axiom::Frozen { longest, .. } => Some(*longest),
+            _ => None,
+        });
+        let frozen = frozen.max().unwrap_or(0);
+        let intervals = self.plan.instruments.values().filter_map(|planned| planned.probe_interval);
+        let settling = intervals.max().unwrap_or(0).saturating_mul(u64::from(SETTLING_ROUNDS));
+        Some(clock.now.saturating_sub_unsigned(settling.max(frozen)).max(clock.since))
+    }
+
+    /// The memory with what the readings add to it, apart from the courses.
+    pub(super) fn remember(&self, memory: &Memory) -> Memory {
+        let required = self.plan.requirements.iter().map(|asked| &asked.quantity);
+        let believed = self.plan.belief.iter().map(|belief| &belief.quantity);
+        let inputs = self.formulas.values().flatten().flat_map(|formula| &formula.names);
+        memory.after(
+            required.chain(believed).chain(inputs),
+            self.table,
+            self.judged,
+            self.units,
+            self.settled(),
+        )
+    }
+}

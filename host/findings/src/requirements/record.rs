@@ -1,0 +1,235 @@
+//! One instrument's readings of one quantity, as the rule sees them.
+
+use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
+
+use super::evidence::Evidence;
+use super::limits::Limits;
+use super::sample::Sample;
+use super::tally::Period;
+use crate::numeric::mean_of;
+use crate::table::{Place, Row, Table};
+use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, Point, Trace, traces};
+use crate::units::Converter;
+
+pub(super) struct Record<'t, 'a> {
+    pub(super) table: &'t Table<'a>,
+    pub(super) id: &'a str,
+    /// Numbers of the instrument and the quantity in the table.
+    pub(super) of: (u32, u32),
+    /// The readings that no axiom excluded, in time order.
+    pub(super) points: Vec<Point>,
+    /// First and last time of the record, with excluded and missing readings.
+    pub(super) span: (i64, i64),
+    /// Longest time between two readings that counts as seen.
+    pub(super) max_gap: u64,
+    pub(super) kind: Kind,
+    /// The reference whose error it shares with other instruments.
+    pub(super) reference: Option<u32>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// Answers of a device. Samples of one moment are repeats.
+    Answers,
+    /// Rows of a table. Each row is judged by itself.
+    Rows,
+    /// Rows without times. They have no gaps and no durations.
+    Untimed,
+}
+
+/// A reading, or the mean of the readings of one moment.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Value {
+    pub(super) time: i64,
+    pub(super) value: f64,
+    /// The least and the greatest of the readings.
+    pub(super) extremes: [f64; 2],
+    /// The instrument's own standard uncertainty; NaN if none is stated.
+    pub(super) own: f64,
+    /// The standard uncertainty of its reference.
+    pub(super) shared: f64,
+}
+
+impl Value {
+    pub(super) fn sample(&self) -> Sample {
+        let uncertainty = if self.shared > 0.0 { self.own.hypot(self.shared) } else { self.own };
+        // `max` turns NaN into zero.
+        Sample { time: self.time, value: self.value, uncertainty: uncertainty.max(0.0) }
+    }
+
+    /// The first of its readings that is on the other side of a limit than `value`, by more than the guard band.
+    pub(super) fn against(&self, limits: &Limits, value: f64) -> Option<Sample> {
+        let readings = self.extremes.map(|value| Sample { value, ..self.sample() });
+        readings.into_iter().find(|reading| limits.separates(reading, value))
+    }
+}
+
+/// An excluded reading that lies beyond a limit.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Excluded {
+    pub(super) row: Row,
+    pub(super) time: i64,
+    pub(super) value: f64,
+    /// Whether it blocks conformity.
+    pub(super) may_be_true: bool,
+}
+
+impl<'t, 'a> Record<'t, 'a> {
+    /// The records of a quantity, one for each instrument that gave a reading of it.
+    pub(super) fn all(evidence: &Evidence<'t, 'a>, asked: &Requirement, quantity: &str) -> Vec<Self> {
+        let Evidence { plan, table, judged, clock, .. } = *evidence;
+        let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
+        let traces = traces(table, judged, quantity);
+        // An instrument that was read once has no interval of its own.
+        let shortest = traces.iter().filter_map(|trace| trace.sampling_interval).min();
+        let record = |trace: Trace| {
+            let id = table.instruments[trace.instrument as usize];
+            let is_table = |source: &Substrate| source.is_read_again() || !source.blobs().is_empty();
+            let has_rows =
+                table.reads_record[trace.instrument as usize] && plan.source_of_id(id).is_some_and(is_table);
+            let is_untimed = clock.is_none()
+                && asked.from.or(asked.until).is_none()
+                && trace.between_readings.is_none()
+                && (trace.points.len() > 1 || trace.points.iter().any(|point| !has_time(table, point.row)));
+            let kind = match (has_rows, is_untimed) {
+                (false, _) => Kind::Answers,
+                (true, false) => Kind::Rows,
+                (true, true) => Kind::Untimed,
+            };
+            let probe_interval =
+                clock.and(plan.instruments.get(id).and_then(|planned| planned.probe_interval));
+            let interval = probe_interval.or(trace.sampling_interval).or(shortest);
+            let by_default = interval.map_or(LONGEST_GAP, |interval| interval.saturating_mul(INTERVALS_SEEN));
+            Self {
+                table,
+                id,
+                of: (trace.instrument, quantity),
+                points: trace.points,
+                span: trace.span,
+                max_gap: if kind == Kind::Untimed { u64::MAX } else { asked.max_gap.unwrap_or(by_default) },
+                kind,
+                reference: evidence.estimator.calibrations.reference(trace.instrument, quantity),
+            }
+        };
+        traces.into_iter().map(record).collect()
+    }
+
+    /// Gives rows without times the time `time`, so that the date of their file has no effect.
+    pub(super) fn date_untimed_rows(&mut self, time: i64) {
+        if self.kind == Kind::Untimed {
+            self.points.iter_mut().for_each(|point| point.time = time);
+            self.span = (time, time);
+        }
+    }
+
+    /// The readings of the period.
+    pub(super) fn within(&self, period: Period) -> &[Point] {
+        let first = self.points.partition_point(|point| point.time < period.from);
+        &self.points[first..self.points.partition_point(|point| point.time <= period.until).max(first)]
+    }
+
+    pub(super) fn value(&self, point: &Point) -> Value {
+        let row = point.row as usize;
+        let (own, shared) = (self.table.uncertainty[row], self.table.shared.get(row).copied().unwrap_or(0.0));
+        Value { time: point.time, value: point.value, extremes: [point.value; 2], own, shared }
+    }
+
+    /// The mean of one or more readings of one moment.
+    pub(super) fn mean(&self, points: &[Point]) -> Value {
+        let first = self.value(&points[0]);
+        if points.len() == 1 {
+            return first;
+        }
+        let mean = |part: fn(Value) -> f64| {
+            mean_of(points.iter().map(|point| part(self.value(point)))).unwrap_or(f64::NAN)
+        };
+        let values = || points.iter().map(|point| point.value);
+        let [least, greatest] = [values().fold(first.value, f64::min), values().fold(first.value, f64::max)];
+        Value {
+            value: mean(|one| one.value).clamp(least, greatest),
+            extremes: [least, greatest],
+            own: mean(|one| one.own),
+            shared: mean(|one| one.shared),
+            ..first
+        }
+    }
+
+    /// The values that are judged if the instrument answers alone. A row that was read twice counts once.
+    pub(super) fn values(&self, period: Period) -> impl Iterator<Item = Value> {
+        let is_repeat = move |a: &Point, b: &Point| match self.kind {
+            Kind::Answers => a.time == b.time,
+            Kind::Rows => a.time == b.time && a.value == b.value && has_time(self.table, a.row),
+            Kind::Untimed => false,
+        };
+        self.within(period).chunk_by(is_repeat).map(|points| self.mean(points))
+    }
+
+    /// The times of which the record has two different rows.
+    pub(super) fn ambiguous(&self, period: Period) -> impl Iterator<Item = i64> {
+        let rows = if self.kind == Kind::Rows { self.within(period) } else { &[] };
+        let differ = |pair: &&[Point]| {
+            pair[0].time == pair[1].time
+                && pair[0].value != pair[1].value
+                && has_time(self.table, pair[0].row)
+        };
+        rows.windows(2).filter(differ).map(|pair| pair[0].time)
+    }
+
+    /// Whether a moment is that of a reading, or lies between two readings that are at most `max_gap` apart.
+    pub(super) fn sees(&self, time: i64) -> bool {
+        let next = self.points.partition_point(|point| point.time < time);
+        let (before, after) = (next.checked_sub(1).map(|at| &self.points[at]), self.points.get(next));
+        match (before, after) {
+            (_, Some(exact)) if exact.time == time => true,
+            (Some(before), Some(after)) => before.time.abs_diff(after.time) <= self.max_gap,
+            (Some(only), None) | (None, Some(only)) => only.time.abs_diff(time) <= self.max_gap,
+            (None, None) => false,
+        }
+    }
+
+    /// Its excluded readings, each with the position of the axiom that excluded it.
+    pub(super) fn exclusions(
+        &self,
+        evidence: &Evidence<'t, 'a>,
+    ) -> impl Iterator<Item = (Row, Option<usize>)> {
+        let is_its = |row: Row| (self.table.instrument(row), self.table.quantity[row as usize]) == self.of;
+        evidence.judged.excluded().filter(move |(row, _)| is_its(*row))
+    }
+
+    /// Its excluded readings beyond the limits, in time order. An input of a formula has no limits, so all are listed.
+    pub(super) fn excluded(&self, evidence: &Evidence<'t, 'a>, limits: Option<&Limits>) -> Vec<Excluded> {
+        let table = self.table;
+        let unit = evidence.units[self.of.1 as usize].unwrap_or("1");
+        let excluded = |(row, axiom): (Row, Option<usize>)| {
+            let value = Some(table.value[row as usize]).filter(|value| !value.is_nan())?;
+            let side = limits.map(|limits| limits.beyond(value).ok_or(())).transpose().ok()?;
+            let is_refuted = match axiom.and_then(|axiom| evidence.plan.falsification.axioms.get(axiom)) {
+                Some(Axiom::Rate { .. }) => true,
+                Some(Axiom::Bounds { unit: written, min, max, .. }) => side.is_none_or(|side| {
+                    let written =
+                        written.as_deref().unwrap_or(table.units[table.unit[row as usize] as usize]);
+                    let convert = |bound: &f64| Some(Converter::between(written, unit).ok()?.value(*bound));
+                    [min, max]
+                        .into_iter()
+                        .flatten()
+                        .filter_map(convert)
+                        .any(|bound| side.turned(bound) > side.limit)
+                }),
+                _ => false,
+            };
+            let time = if self.kind == Kind::Untimed { self.span.0 } else { table.time[row as usize] };
+            Some(Excluded { row, time, value, may_be_true: !is_refuted })
+        };
+        let mut excluded: Vec<Excluded> = self.exclusions(evidence).filter_map(excluded).collect();
+        excluded.sort_by_key(|one| (one.time, one.row));
+        excluded
+    }
+}
+
+/// Whether a reading has a time of its own, and not that of its step.
+fn has_time(table: &Table<'_>, row: Row) -> bool {
+    match table.place(row) {
+        Place::Single(reading) => reading.time.is_some(),
+        Place::Of(series) => !series.times.is_empty(),
+    }
+}

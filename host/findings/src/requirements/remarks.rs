@@ -1,0 +1,113 @@
+//! Suspicions about a record. They stand beside the verdict, and never change it.
+
+use inquisitor_manifest::spec::Requirement;
+
+use super::record::{Kind, Record};
+use super::tally::Period;
+use crate::answer::MAX_LISTED;
+use crate::finding::RequirementFinding;
+use crate::format::{elapsed, time};
+use crate::units::Converter;
+
+/// Fewer equal readings are common by chance.
+const MIN_EQUAL: usize = 20;
+
+/// Remarks on a requirement and its records.
+pub(super) fn of(
+    asked: &Requirement,
+    finding: &RequirementFinding,
+    records: &[&Record<'_, '_>],
+    period: Period,
+) -> Vec<String> {
+    let unchanged = records.iter().filter_map(|record| unchanged(record, period));
+    let of_records = unchanged.chain(copies(records)).take(MAX_LISTED);
+    differences(asked, finding).into_iter().chain(short_records(finding)).chain(of_records).collect()
+}
+
+/// A sentence about a value that does not change for a tenth of the record or longer.
+fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<String> {
+    let points = record.within(period);
+    let run = points.chunk_by(|a, b| a.value == b.value).max_by_key(|run| run.len())?;
+    let (from, until) = (run.first()?.time, run.last()?.time);
+    let is_long = record.kind == Kind::Rows && run.len() >= MIN_EQUAL.max(points.len() / 10) && from < until;
+    is_long.then(|| {
+        format!(
+            "{} showed one value for {} from {}; if only a broken sensor does that, add an axiom such as `{{ quantity: {}, \
+             frozen: 1h }}`",
+            record.id,
+            elapsed(from.abs_diff(until)),
+            time(from),
+            record.table.quantities[record.of.1 as usize]
+        )
+    })
+}
+
+/// Sentences about records that are equal to an earlier one, although their values change.
+fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = String> {
+    let readings = |record: &Record<'_, '_>, at: usize| (record.points[at].time, record.points[at].value);
+    records.iter().enumerate().filter_map(move |(position, record)| {
+        let mut changes = record.points.windows(2).filter(|pair| pair[0].value != pair[1].value);
+        changes.nth(MIN_EQUAL)?;
+        let is_equal = |other: &&&Record<'_, '_>| {
+            other.points.len() == record.points.len()
+                && (0..record.points.len()).all(|at| readings(record, at) == readings(other, at))
+        };
+        let first = records[..position].iter().find(is_equal)?;
+        Some(format!(
+            "{} has the same readings as {}; if they are one logger, name only one of them",
+            record.id, first.id
+        ))
+    })
+}
+
+/// A sentence about limits in °C or °F for readings in kelvin that are too cold to be temperatures, or the other way round.
+fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<String> {
+    const DEEP_COLD: f64 = 273.15 / 2.0;
+    let written = asked.unit.as_deref()?;
+    let kelvin = Converter::between(&finding.unit, "K").ok()?;
+    let reading = kelvin.value(finding.subjects.iter().find_map(|subject| subject.latest)?);
+    let limit = kelvin.value(finding.max.or(finding.min)?);
+    let has_other_zero = Converter::between(written, &finding.unit).ok()?.value(0.0) != 0.0;
+    (has_other_zero && reading.min(limit) < DEEP_COLD && (reading - limit).abs() > DEEP_COLD).then(|| {
+        format!(
+            "if {} is a difference of temperatures, write its limits with `unit: {}`",
+            asked.quantity, finding.unit
+        )
+    })
+}
+
+/// A sentence for each subject whose record starts late or ends early.
+fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = String> {
+    let short = asked.subjects.iter().filter_map(|subject| {
+        let late = subject
+            .from
+            .map(|own| format!("starts {} late, at {}", elapsed(own.abs_diff(asked.from)), time(own)));
+        let early = subject
+            .until
+            .map(|own| format!("ends {} early, at {}", elapsed(own.abs_diff(asked.until)), time(own)));
+        let ends = late.into_iter().chain(early).reduce(|a, b| format!("{a}, and {b}"))?;
+        Some(format!("the record of {} {ends}", subject.subject))
+    });
+    uncovered(asked).into_iter().chain(short.take(MAX_LISTED))
+}
+
+/// A sentence about the longest time between the records that none of them covers.
+fn uncovered(asked: &RequirementFinding) -> Option<String> {
+    let own =
+        asked.subjects.iter().map(|one| (one.from.unwrap_or(asked.from), one.until.unwrap_or(asked.until)));
+    let mut periods: Vec<(i64, i64)> = own.collect();
+    periods.sort_unstable();
+    let mut covered = periods.first()?.1;
+    let between = periods.into_iter().filter_map(|(from, until)| {
+        let before = covered;
+        covered = covered.max(until);
+        (from > before).then_some((before, from))
+    });
+    let (from, until) = between.max_by_key(|(from, until)| from.abs_diff(*until))?;
+    Some(format!(
+        "no record covers the {} from {} to {}",
+        elapsed(from.abs_diff(until)),
+        time(from),
+        time(until)
+    ))
+}

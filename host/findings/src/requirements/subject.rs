@@ -1,0 +1,272 @@
+//! Judges one subject: an instrument alone, a consensus, or a derived quantity.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use inquisitor_manifest::spec::{Extent, Requirement};
+
+use super::combined::{self, Group};
+use super::decision::{self, Cause, decide};
+use super::evidence::Evidence;
+use super::limits::Limits;
+use super::memory::Memory;
+use super::record::{Excluded, Kind, Record};
+use super::sample::Sample;
+use super::tally::{Period, Tallies, Tally};
+use super::untimely::Judging;
+use crate::course::Thinning;
+use crate::derived::formula::Formula;
+use crate::dissent::{self, Dissent};
+use crate::finding::{Combination, Decision, Spot};
+use crate::reading::is_overload;
+
+/// One requirement while it is judged.
+pub(super) struct Judge<'r, 't, 'a> {
+    pub(super) evidence: &'r Evidence<'t, 'a>,
+    pub(super) memory: &'r Memory,
+    pub(super) asked: &'r Requirement,
+    pub(super) limits: &'r Limits,
+    pub(super) period: Period,
+    pub(super) combination: Combination,
+    /// Subject → what a running inquiry remembers of it.
+    pub(super) courses: &'r mut BTreeMap<String, Tally>,
+}
+
+/// A subject that was judged.
+pub(super) struct Judged<'r, 't, 'a> {
+    pub(super) name: String,
+    pub(super) period: Period,
+    pub(super) tally: Tally,
+    pub(super) causes: Vec<Cause>,
+    pub(super) records: Vec<&'r Record<'t, 'a>>,
+    /// The first excluded reading beyond the limits, or the first of those that may be true.
+    pub(super) excluded: Option<Excluded>,
+    /// Instruments that should have contributed, and gave no usable reading.
+    pub(super) silent: Vec<String>,
+    /// The instruments of a consensus, each with its answer alone.
+    pub(super) members: Vec<(String, Decision)>,
+    pub(super) course: Vec<Spot>,
+}
+
+impl<'r, 't, 'a> Judge<'r, 't, 'a> {
+    /// An instrument by itself.
+    pub(super) fn alone(&mut self, id: &str, record: Option<&'r Record<'t, 'a>>) -> Judged<'r, 't, 'a> {
+        let records = Vec::from_iter(record);
+        let mut tallies = self.begin(id, &records);
+        let mut excluded = Vec::new();
+        if let Some(record) = record {
+            for value in record.values(tallies.period) {
+                tallies.push(value.sample(), !value.own.is_nan(), true);
+                // Repeats that differ may hide a reading beyond a limit in their mean.
+                let differ =
+                    value.extremes[0] < value.extremes[1] && self.limits.beyond(value.value).is_none();
+                if let Some(Sample { time, value, .. }) =
+                    differ.then(|| value.against(self.limits, value.value)).flatten()
+                {
+                    let dissent = Dissent { instrument: record.of.0, time, value, is_outvoted: false };
+                    tallies.at(time, |tally| dissent::remember(&mut tally.dissenters, id, dissent));
+                }
+            }
+            excluded = record.excluded(self.evidence, Some(self.limits));
+            self.note_faults(record, Some(self.limits), &excluded, &mut tallies);
+        }
+        let mut judged = self.end(id, tallies, records, &excluded);
+        judged.causes.extend(self.unjudged(id, &self.asked.quantity, record));
+        judged
+    }
+
+    /// The consensus of the instruments `ids`, of which those in `records` gave readings.
+    pub(super) fn consensus(
+        &mut self,
+        name: &str,
+        ids: &[&str],
+        records: &[&'r Record<'t, 'a>],
+    ) -> Judged<'r, 't, 'a> {
+        let needed = ids.len().saturating_sub(self.combination.max_faulty).max(1);
+        let mut tallies = self.begin(name, records);
+        let group = Group { records: records.to_vec(), needed };
+        combined::follow(&[group], None, self.combination, &mut tallies, self.evidence.stop, |_| ());
+        let mut excluded = Vec::new();
+        for record in records {
+            let others =
+                |time| records.iter().filter(|other| other.id != record.id && other.sees(time)).count();
+            let own = record.excluded(self.evidence, Some(self.limits)).into_iter();
+            excluded.extend(
+                own.map(|one| Excluded { may_be_true: one.may_be_true && others(one.time) < needed, ..one }),
+            );
+        }
+        let mut judged = self.end(name, tallies, records.to_vec(), &excluded);
+
+        // Each instrument alone is judged over the same period.
+        let asked = Requirement { period: Extent::Whole, ..self.asked.clone() };
+        let mut judge = Judge { asked: &asked, period: judged.period, courses: &mut *self.courses, ..*self };
+        let (mut faults, mut faulty) = (Vec::new(), BTreeSet::new());
+        for id in ids {
+            let record = records.iter().copied().find(|record| record.id == *id);
+            let alone = judge.alone(id, record);
+            judged.members.push(((*id).to_owned(), decide(&alone.causes)));
+            if alone.tally.samples == 0 {
+                judged.silent.push((*id).to_owned());
+            }
+            for fault in
+                alone.causes.into_iter().filter(|one| matches!(one, Cause::Ambiguous(_) | Cause::Unjudged(_)))
+            {
+                faulty.insert(*id);
+                faults.push(fault);
+            }
+        }
+        faulty.extend(judged.silent.iter().chain(judged.tally.dissenters.keys()).map(String::as_str));
+        if faulty.len() > self.combination.max_faulty {
+            judged.causes.extend(faults);
+        }
+        let count = |decision| judged.members.iter().filter(|(_, alone)| *alone == decision).count();
+        let failing = count(Decision::DoesNotConform);
+        if count(Decision::Conforms) >= needed {
+            judged.causes.clear();
+        } else if failing >= needed && decide(&judged.causes) != Decision::DoesNotConform {
+            judged.causes.insert(0, Cause::EachFails(failing));
+        }
+        judged
+    }
+
+    /// A formula. `inputs` has the instruments and the records of each of its quantities. The course that is returned
+    /// has the extremes of `stretches` equal stretches of time.
+    pub(super) fn derived(
+        &mut self,
+        name: &str,
+        formula: &Formula,
+        inputs: &[(Vec<&str>, Vec<&'r Record<'t, 'a>>)],
+        stretches: usize,
+    ) -> Judged<'r, 't, 'a> {
+        let records: Vec<&Record<'_, '_>> = inputs.iter().flat_map(|(_, records)| records).copied().collect();
+        let mut tallies = self.begin(name, &records);
+        let (mut groups, mut causes, mut silent) = (Vec::new(), Vec::new(), Vec::new());
+        for ((ids, records), quantity) in inputs.iter().zip(&formula.names) {
+            let spare = self.combination.max_faulty.min(ids.len().saturating_sub(1) / 2);
+            groups.push(Group { records: records.clone(), needed: (ids.len() - spare).max(1) });
+            for id in ids {
+                let record = records.iter().copied().find(|record| record.id == *id);
+                causes.extend(self.unjudged(id, quantity, record));
+                if record.is_none_or(|record| record.points.is_empty()) {
+                    silent.push(format!("{id} ({quantity})"));
+                }
+            }
+        }
+        let mut course = Thinning::over(tallies.period.from, tallies.period.until, stretches);
+        if records.iter().any(|record| record.kind == Kind::Untimed && record.points.len() > 1) {
+            let why = "its rows have no times, so nothing tells which values belong together; add a column of times";
+            causes.push(Cause::Unjudged(why.to_owned()));
+        } else {
+            let each = |sample: &Sample| course.add(Spot { time: sample.time, value: sample.value });
+            combined::follow(
+                &groups,
+                Some(formula),
+                self.combination,
+                &mut tallies,
+                self.evidence.stop,
+                each,
+            );
+        }
+        let mut excluded = Vec::new();
+        for record in &records {
+            let mut own = record.excluded(self.evidence, None);
+            own.retain(|one| one.may_be_true);
+            self.note_faults(record, None, &own, &mut tallies);
+            excluded.extend(own);
+        }
+        let mut judged = self.end(name, tallies, records, &excluded);
+        judged.causes.extend(causes);
+        Judged { silent, course: course.spots(), ..judged }
+    }
+
+    fn begin(&self, name: &str, records: &[&Record<'_, '_>]) -> Tallies<'r> {
+        let period = self.period_of(records);
+        let earlier = self.courses.get(name).cloned().unwrap_or_else(|| Tally::new(self.limits, period.from));
+        // Readings may be so rare that the kept rounds have none.
+        let max_gap = records.iter().map(|record| record.max_gap).max().or(self.asked.max_gap).unwrap_or(0);
+        Tallies { limits: self.limits, period, max_gap, kept: earlier.clone(), all: earlier }
+    }
+
+    /// Under `period: recorded`, an end that the requirement leaves open is that of the time which all records cover.
+    fn period_of(&self, records: &[&Record<'_, '_>]) -> Period {
+        let timed = records.iter().filter(|record| record.kind != Kind::Untimed).map(|record| record.span);
+        let (from, until) = match timed.reduce(|a, b| (a.0.max(b.0), a.1.min(b.1))) {
+            None if !records.is_empty() => (self.period.from, self.period.from),
+            Some((first, last)) if self.asked.period == Extent::Recorded => {
+                (self.asked.from.unwrap_or(first), self.asked.until.unwrap_or(last))
+            }
+            _ => return self.period,
+        };
+        if from <= until { Period { from, until, ..self.period } } else { self.period }
+    }
+
+    /// Notes what is wrong with the times of a record.
+    fn note_faults(
+        &self,
+        record: &Record<'_, '_>,
+        limits: Option<&Limits>,
+        excluded: &[Excluded],
+        tallies: &mut Tallies<'_>,
+    ) {
+        for time in record.ambiguous(tallies.period) {
+            tallies.at(time, |tally| tally.ambiguous = tally.ambiguous.or(Some(time)));
+        }
+        let Some(clock) = self.evidence.clock else { return };
+        let Memory { called, heard, .. } = self.memory;
+        let judging = Judging { plan: self.evidence.plan, record, limits, period: self.period };
+        let late = judging.late(called, heard) + judging.late_excluded(excluded, called);
+        let ahead = judging.ahead(self.asked.until);
+        // A reading that is a little ahead is judged when its time has come. Others may be forgotten before.
+        let far_ahead = ahead.filter(|time| time.abs_diff(self.period.until) > judging.slack());
+        let backdated = judging.backdated(clock.since);
+        for (tally, ahead) in
+            [(&mut tallies.kept, far_ahead), (&mut tallies.all, limits.and(ahead).or(far_ahead))]
+        {
+            tally.late += late;
+            tally.ahead = tally.ahead.or(ahead);
+            tally.backdated = tally.backdated.or(backdated);
+        }
+    }
+
+    /// Why data of an instrument could not be judged.
+    fn unjudged(&self, id: &str, quantity: &str, record: Option<&Record<'_, '_>>) -> Option<Cause> {
+        let lacks_times = || {
+            let has_rows =
+                record.is_some_and(|record| record.kind == Kind::Untimed && record.points.len() > 1);
+            (has_rows && self.asked.max_gap.is_some())
+                .then(|| "its rows have no times, so `max_gap` cannot be checked; leave it out".to_owned())
+        };
+        let unknown = || self.evidence.unknown_value(self.memory, quantity, |other| other == id, 0);
+        self.memory.unjudged(id).or_else(unknown).or_else(lacks_times).map(Cause::Unjudged)
+    }
+
+    fn end(
+        &mut self,
+        name: &str,
+        mut tallies: Tallies<'_>,
+        records: Vec<&'r Record<'t, 'a>>,
+        excluded: &[Excluded],
+    ) -> Judged<'r, 't, 'a> {
+        for one in excluded {
+            tallies.at(one.time, |tally| {
+                tally.contradicting += 1;
+                tally.possibly_true += usize::from(one.may_be_true);
+                tally.has_overload |= one.may_be_true && is_overload(one.value);
+            });
+        }
+        tallies.end();
+        let Tallies { period, kept, all: tally, .. } = tallies;
+        self.courses.insert(name.to_owned(), kept);
+        let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
+        Judged {
+            name: name.to_owned(),
+            period,
+            causes: decision::causes(self.limits, &tally),
+            tally,
+            records,
+            excluded: of_period.min_by_key(|one| (!one.may_be_true, one.time)).copied(),
+            silent: Vec::new(),
+            members: Vec::new(),
+            course: Vec::new(),
+        }
+    }
+}

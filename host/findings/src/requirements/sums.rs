@@ -1,0 +1,56 @@
+//! Running sums for the means of a course.
+//!
+//! A sample counts for half of the interval on each side. At the end of a seen stretch, it counts for the whole interval on
+//! its other side. For equal intervals, the mean is therefore the plain average.
+
+use serde::{Deserialize, Serialize};
+
+use super::sample::{Sample, seconds};
+
+/// A weight, and that weight times value, uncertainty and kinetic activity.
+type Terms = [f64; 4];
+
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+pub(super) struct Sums {
+    /// The time of the first sample.
+    pub(super) since: Option<i64>,
+    pub(super) samples: u64,
+    /// Each sample with the weight 1.
+    plain: Terms,
+    /// Each sample with its time in seconds.
+    weighted: Terms,
+    /// The last sample, and the interval before it if that was seen.
+    last: Option<(Terms, Option<f64>)>,
+}
+
+impl Sums {
+    /// `previous` is the time of the sample before, if the time between them is seen.
+    pub(super) fn add(&mut self, sample: Sample, activity: f64, previous: Option<i64>) {
+        let terms = [1.0, sample.value, sample.uncertainty, activity];
+        let interval = previous.map(|previous| seconds(previous.abs_diff(sample.time)));
+        if let Some(((last, before), interval)) = self.last.zip(interval) {
+            add(&mut self.weighted, last, before.unwrap_or(interval).midpoint(interval));
+        }
+        add(&mut self.plain, terms, 1.0);
+        self.since.get_or_insert(sample.time);
+        self.samples += 1;
+        self.last = Some((terms, interval));
+    }
+
+    /// Ends a seen stretch.
+    pub(super) fn interrupt(&mut self) {
+        if let Some((last, Some(before))) = self.last.take() {
+            add(&mut self.weighted, last, before);
+        }
+    }
+
+    /// The means of value, uncertainty and activity. If no time was seen, every sample counts the same.
+    pub(super) fn means(&self) -> Option<[f64; 3]> {
+        let [weight, rest @ ..] = if self.weighted[0] > 0.0 { self.weighted } else { self.plain };
+        (weight > 0.0).then(|| rest.map(|sum| sum / weight))
+    }
+}
+
+fn add(sums: &mut Terms, terms: Terms, weight: f64) {
+    sums.iter_mut().zip(terms).for_each(|(sum, term)| *sum += weight * term);
+}
