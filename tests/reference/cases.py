@@ -698,7 +698,7 @@ def narrow_limits():
         ("narrow-centred", "A tolerance of ± 0.5 and U = 0.5, centred: met with 0.954, just enough", 5.0, 0.25, 4.5,
          5.5),
         ("narrow-off-centre",
-         "The same, 0.08 from the centre: each limit alone would let it pass, both together do not", 5.08, 0.25, 4.5,
+         "The same, 0.08 from the centre: the risk is that at one limit, and each limit lets it pass", 5.08, 0.25, 4.5,
          5.5),
         ("narrower-than-uncertainty",
          "In the middle of limits that are ten times closer than the interval of the instrument: met with 0.16", 5.0,
@@ -706,7 +706,7 @@ def narrow_limits():
     ):
         yield required(
             name, about, "JCGM 106, 7.4 and 8.3; scipy.stats", [logger("a", value, 1, u=u)],
-            decide([value], u, low, high), low=low, high=high,
+            CONFORMS if min(value - low, high - value) >= stats.norm.ppf(0.95) * u else OPEN, low=low, high=high,
         )
     yield required(
         "blind-instrument",
@@ -802,8 +802,8 @@ def gaps():
          [logger("a", 5, **shorter)], CONFORMS, {}),
         ("gap-too-long-by-default", "Readings every 5 minutes and a gap of 20", [logger("a", 5, **short)], OPEN, {}),
         ("gap-above-an-hour",
-         "Readings every 30 minutes and a gap of 90: three intervals, but an hour is the most by default",
-         [logger("a", 5, 24, 1800, silent=(6, 7.5))], OPEN, {}),
+         "Readings every 30 minutes and a gap of 90: three intervals are allowed by default, however long they are",
+         [logger("a", 5, 24, 1800, silent=(6, 7.5))], CONFORMS, {}),
         ("late-start", "Asked from the beginning, logged from the third hour on", [logger("a", 5, 4, delay=7200)], OPEN,
          {"from": at(0), "until": at(6)}),
         ("before-the-period", "25 °C before the period that is asked about", [logger("a", excursion(25, 0, 2), 12)],

@@ -159,6 +159,9 @@ impl Estimator<'_, '_> {
             combined => combined.map(|combined| (combined, None)),
         };
         let (mut combined, no_interval) = combined?;
+        if meaning == Meaning::Record && is_course && inputs.iter().all(|input| input.states_accuracy) {
+            combined.uncertainty = arbitration::as_stated(&inputs, &combined.weights);
+        }
         let mut budget = self.budget(&traces, &errors, &inputs, &combined, rounding);
         combined.uncertainty = with_rounding(combined.uncertainty, rounding);
         let no_interval = no_interval.or_else(|| in_time.err().map(|error| error.to_string()));
@@ -521,6 +524,9 @@ fn distances(
                 .map(|(value, common)| value - common)
                 .filter(|distance| !distance.is_nan())
                 .collect();
+            if meaning == Meaning::Record && errors.stated.is_some() {
+                return errors.input(center + mean(&apart).unwrap_or(f64::NAN), None);
+            }
             let scatter = match series::of_mean(&apart, true) {
                 Ok(scatter) => scatter,
                 // The distance drifts, so its mean is known no better than one reading.

@@ -138,6 +138,9 @@ pub fn unit(code: &str) -> String {
         "[degF]" => "°F".to_owned(),
         "deg" => "°".to_owned(),
         "[ppm]" | "[ppth]" | "[ppb]" | "[pH]" => code.trim_matches(['[', ']']).to_owned(),
+        _ if code.starts_with('{') && code.find('}') == Some(code.len() - 1) => {
+            code.trim_matches(['{', '}']).to_owned()
+        }
         _ => code.replace("Ohm", "Ω").replace('.', "·").replace("um", "µm").replace("10*", "10^"),
     }
 }
@@ -153,8 +156,12 @@ pub fn plus_minus(value: f64, expanded_uncertainty: Option<f64>, code: &str) -> 
     }
 }
 
-/// A value between two others, with the digits that tell these apart and one more; at least four.
+/// A value between two others, with the digits that tell these apart and one more; at least four. A value that is short
+/// enough to be a reading keeps all its digits.
 pub fn between(value: f64, least: f64, greatest: f64) -> String {
+    if significant(value, 7) == significant(value, 12) {
+        return significant(value, 7);
+    }
     let magnitude = least.abs().max(greatest.abs());
     let needed = match greatest - least {
         range if range > 0.0 && range.is_finite() => exponent_of(magnitude) - exponent_of(range) + 2,
@@ -261,7 +268,7 @@ mod tests {
     #[test]
     fn a_mean_keeps_the_digits_in_which_its_readings_differ() {
         assert_eq!(between(100.000_266_7, 100.0001, 100.0004), "100.00027");
-        assert_eq!(between(4.503_21, 2.9, 6.1), "4.503");
+        assert_eq!(between(4.503_213_7, 2.9, 6.1), "4.503");
         assert_eq!(between(100.0102, 100.0102, 100.0102), "100.0102");
     }
 

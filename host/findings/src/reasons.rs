@@ -247,10 +247,11 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
     {
         reasons.push(format!(
             "the instruments differ in {quantity} by more than their uncertainties explain (Q = {} with {} degrees of \
-             freedom, {}), which widens the interval",
+             freedom, {}){}",
             format::significant(between.q, 3),
             between.degrees_of_freedom,
-            format::p_value(between.p_value)
+            format::p_value(between.p_value),
+            if one.estimate.degrees_of_freedom.is_some() { ", which widens the interval" } else { "" }
         ));
     }
     let apart: Vec<&str> = one

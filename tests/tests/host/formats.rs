@@ -73,6 +73,13 @@ fn assert_whole(folder: TempDir, format: u16) {
     server.until("a new finding of the continuous inquiry", || {
         (document(&server, &format!("{running}/findings"))["at"] != drawn).then_some(())
     });
+    if format >= 3 {
+        // The summary of the forgotten rounds goes on. The release kept no sums for a mean.
+        let subject =
+            &document(&server, &format!("{running}/findings"))["finding"]["requirements"][0]["subjects"][0];
+        assert!(subject["assessed"].as_u64() > Some(12_000_000_000), "{subject}");
+        assert!(subject["mean"]["since"].is_i64(), "{subject}");
+    }
     server.ask("POST", &format!("{running}/cancel"), b"").unwrap();
     server.until("its conclusion", || (document(&server, running)["status"] == "concluded").then_some(()));
     let new = server.submit_and_finish(text("manifest"));
@@ -109,4 +116,14 @@ fn a_directory_of_format_2_opens_whole_and_keeps_its_format() {
 #[test]
 fn a_backup_of_format_2_is_restored_whole_and_keeps_its_format() {
     assert_whole(restore(2), 2);
+}
+
+#[test]
+fn a_directory_of_format_3_opens_whole_and_keeps_its_format() {
+    assert_whole(unpack(3), 3);
+}
+
+#[test]
+fn a_backup_of_format_3_is_restored_whole_and_keeps_its_format() {
+    assert_whole(restore(3), 3);
 }

@@ -34,7 +34,7 @@ pub fn rule(finding: &RequirementFinding) -> Vec<String> {
     steps.extend(finding.allowances.iter().map(|one| allowance(one, &scale)));
     if finding.allowances.iter().any(|one| one.per_excursion.or(one.in_total).or(one.either).is_some()) {
         steps.push(
-            "Between two readings the course is straight, and unseen time ends an excursion. Durations are measured at the limit \
+            "Durations are measured at the limit \
              moved inwards by w to conform, and at the limit moved outwards by w to fail."
                 .to_owned(),
         );
@@ -114,7 +114,7 @@ fn gaps(finding: &RequirementFinding) -> Vec<String> {
     let timed = by_value(&gaps).map(|gaps| {
         format!(
             "Time is unseen where two readings are more than max_gap apart, and where an end of the period is more than max_gap \
-             from a reading. max_gap is {gaps}."
+             from a reading. max_gap is {gaps}. Otherwise the course between two readings is straight. Unseen time ends an excursion."
         )
     });
     let has_untimed = finding.records.iter().any(|record| record.max_gap.is_none());
@@ -142,7 +142,7 @@ fn consensus(Combination { is_median, max_faulty }: Combination) -> String {
     format!(
         "The consensus conforms if all instruments{but} conform alone, and it fails if all{but} fail alone. Otherwise the rule is applied \
          at each time at which an instrument has a reading, to {value}. A moment is undecided if {more} missing, or on the other side \
-         of a limit by more than w."
+         of a limit than that value, by more than 2 u."
     )
 }
 

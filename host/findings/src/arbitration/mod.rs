@@ -440,6 +440,11 @@ pub fn differences(inputs: &[Input], combined: &Combined) -> Vec<Difference> {
         .collect()
 }
 
+/// The uncertainty of Σ wᵢ xᵢ from the inputs' own uncertainties and the errors that they share, however far apart they are.
+pub(crate) fn as_stated(inputs: &[Input], weights: &[f64]) -> Uncertainty {
+    propagated(inputs, weights).unwrap_or(Uncertainty::NONE).and(Uncertainty::known(shared(inputs, weights)))
+}
+
 /// The standard uncertainty of Σ wᵢ xᵢ that comes from errors that inputs share.
 fn shared(inputs: &[Input], weights: &[f64]) -> f64 {
     numeric::sum(shared_by_reference(inputs, weights).values().map(|part| part * part)).sqrt()

@@ -79,6 +79,12 @@ impl Lines<'_, '_, '_> {
                     0.0,
                 );
                 self.add(
+                    "time",
+                    "false",
+                    "if the rows are separate things, in the parameters of `table`",
+                    0.0,
+                );
+                self.add(
                     "where",
                     "{ COLUMN: LABEL }",
                     "if the file holds several loggers, in the instrument's parameters",

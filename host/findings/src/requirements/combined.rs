@@ -69,12 +69,14 @@ pub(super) fn follow(
             was_lost = true;
             continue;
         };
+        let may_be_seen = !std::mem::take(&mut was_lost);
         if formula.is_none() && !is_agreed(&parts[0], groups[0].needed, value, limits, tallies) {
+            tallies.skip(time, may_be_seen);
             continue;
         }
         let uncertainty = uncertainty(parts.iter().flatten());
         let sample = Sample { time, value, uncertainty: uncertainty.max(0.0) };
-        tallies.push(sample, !uncertainty.is_nan(), !std::mem::take(&mut was_lost));
+        tallies.push(sample, !uncertainty.is_nan(), may_be_seen);
         each(&sample);
     }
     if was_lost || !is_seen(&cursors) {
@@ -94,6 +96,8 @@ struct Part<'a> {
     id: &'a str,
     reference: Option<u32>,
     value: Value,
+    /// The readings that `value` was read off.
+    between: [Value; 2],
     /// The change of the result for a change of this value.
     weight: f64,
 }
@@ -111,6 +115,7 @@ impl<'a> Cursor<'_, '_, 'a> {
     fn advance(&mut self, time: i64, period: Period) -> Option<Part<'a>> {
         let moment = self.rest.chunk_by(|a, b| a.time == b.time).next();
         let next = moment.map(|points| self.record.mean(points));
+        let between = [self.last.or(next)?, next.or(self.last)?];
         let value = match (self.last, next) {
             (_, Some(next)) if next.time == time => {
                 self.rest = &self.rest[moment.map_or(0, <[Point]>::len)..];
@@ -119,14 +124,15 @@ impl<'a> Cursor<'_, '_, 'a> {
             _ if !self.sees(period) => return None,
             (Some(last), Some(next)) => {
                 let share = seconds(last.time.abs_diff(time)) / seconds(last.time.abs_diff(next.time));
-                let between = |a: f64, b: f64| a + share * (b - a);
-                let value = between(last.value, next.value);
-                let (own, shared) = (between(last.own, next.own), between(last.shared, next.shared));
+                let line = |a: f64, b: f64| a + share * (b - a);
+                let value = line(last.value, next.value);
+                let (own, shared) = (line(last.own, next.own), line(last.shared, next.shared));
                 Value { time, value, extremes: [value; 2], own, shared }
             }
             (last, next) => Value { time, ..last.or(next)? },
         };
-        Some(Part { id: self.record.id, reference: self.record.reference, value, weight: 0.0 })
+        let between = if between[1].time == time { [value; 2] } else { between };
+        Some(Part { id: self.record.id, reference: self.record.reference, value, between, weight: 0.0 })
     }
 }
 
@@ -185,11 +191,14 @@ fn is_agreed(
     limits: &Limits,
     tallies: &mut Tallies<'_>,
 ) -> bool {
-    let against = || parts.iter().filter_map(|part| Some((part.id, part.value.against(limits, value)?)));
+    let against = || parts.iter().filter(|part| part.value.against(limits, value).is_some());
     let is_outvoted = parts.len() - against().count() >= needed;
-    for (id, Sample { time, value, .. }) in against() {
-        let dissent = Dissent { instrument: 0, time, value, is_outvoted };
-        tallies.at(time, |tally| dissent::remember(&mut tally.dissenters, id, dissent));
+    for part in against() {
+        // People look for a reading in their file, and not for a point between two.
+        let read =
+            part.between.iter().find_map(|one| one.against(limits, value)).unwrap_or(part.value.sample());
+        let dissent = Dissent { instrument: 0, time: read.time, value: read.value, is_outvoted };
+        tallies.at(part.value.time, |tally| dissent::remember(&mut tally.dissenters, part.id, dissent));
     }
     is_outvoted
 }

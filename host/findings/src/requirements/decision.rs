@@ -85,9 +85,10 @@ pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
     } else {
         allowances(limits, tally, &mut causes);
     }
+    let is_contradicted = tally.dissenters.values().any(|one| !one.is_outvoted);
     let facts = [
-        (tally.dissenters.values().any(|one| !one.is_outvoted), Cause::Contradicted),
-        (tally.samples == 0, Cause::NoReading),
+        (is_contradicted, Cause::Contradicted),
+        (tally.samples == 0 && !is_contradicted, Cause::NoReading),
         (tally.samples > 0 && tally.unassessed > 0, Cause::Unseen),
         (tally.possibly_true > 0, Cause::Excluded),
     ];

@@ -22,6 +22,8 @@ pub(super) struct Record<'t, 'a> {
     pub(super) span: (i64, i64),
     /// Longest time between two readings that counts as seen.
     pub(super) max_gap: u64,
+    /// The median time between two readings.
+    pub(super) interval: Option<u64>,
     pub(super) kind: Kind,
     /// The reference whose error it shares with other instruments.
     pub(super) reference: Option<u32>,
@@ -57,7 +59,7 @@ impl Value {
         Sample { time: self.time, value: self.value, uncertainty: uncertainty.max(0.0) }
     }
 
-    /// The first of its readings that is on the other side of a limit than `value`, by more than the guard band.
+    /// The first of its readings that is on the other side of a limit than `value`. See [`Limits::separates`].
     pub(super) fn against(&self, limits: &Limits, value: f64) -> Option<Sample> {
         let readings = self.extremes.map(|value| Sample { value, ..self.sample() });
         readings.into_iter().find(|reading| limits.separates(reading, value))
@@ -107,6 +109,7 @@ impl<'t, 'a> Record<'t, 'a> {
                 points: trace.points,
                 span: trace.span,
                 max_gap: if kind == Kind::Untimed { u64::MAX } else { asked.max_gap.unwrap_or(by_default) },
+                interval: trace.sampling_interval,
                 kind,
                 reference: evidence.estimator.calibrations.reference(trace.instrument, quantity),
             }

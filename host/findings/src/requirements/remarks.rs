@@ -20,7 +20,7 @@ pub(super) fn of(
     period: Period,
 ) -> Vec<String> {
     let unchanged = records.iter().filter_map(|record| unchanged(record, period));
-    let of_records = unchanged.chain(copies(records)).take(MAX_LISTED);
+    let of_records = unchanged.chain(copies(records)).chain(missed(records, period)).take(MAX_LISTED);
     differences(asked, finding).into_iter().chain(short_records(finding)).chain(of_records).collect()
 }
 
@@ -40,6 +40,23 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<String> {
             record.table.quantities[record.of.1 as usize]
         )
     })
+}
+
+/// A sentence about the longest time without a reading, if `max_gap` accepts it although readings are missing.
+fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<String> {
+    let longest = records.iter().filter(|record| record.kind == Kind::Rows).filter_map(|record| {
+        let pauses =
+            record.within(period).windows(2).map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
+        let ((length, from), usual) = (pauses.max()?, record.interval?);
+        // Twice the usual interval, by a clock that is not exact.
+        (length / 19 >= usual / 10 && length > usual && length <= record.max_gap)
+            .then_some((length, from, usual, record.id))
+    });
+    let (length, from, usual, id) = longest.max()?;
+    let (length, from, usual) = (elapsed(length), time(from), elapsed(usual));
+    Some(format!(
+        "{id} has no reading for {length} from {from}, which `max_gap` accepts; its usual interval is {usual}"
+    ))
 }
 
 /// Sentences about records that are equal to an earlier one, although their values change.

@@ -41,7 +41,7 @@ impl Telling<'_, '_, '_> {
             .filter(|side| !is_told(*side))
             .filter_map(|side| self.excursion(side));
         if decision == Decision::Conforms {
-            sentences.extend(excursions.map(|(fact, when)| (format!("permitted excursions: {fact}"), when)));
+            sentences.extend(excursions.map(|(fact, when)| (format!("allowances cover {fact}"), when)));
         } else {
             sentences.extend(excursions);
         }
@@ -60,7 +60,7 @@ impl Telling<'_, '_, '_> {
         if tally.samples > 0 && !silent.is_empty() {
             sentences.push((format!("{} gave no usable reading", silent.join(", ")), String::new()));
         }
-        if !causes.contains(&Cause::Contradicted) {
+        if !causes.iter().any(|cause| matches!(cause, Cause::Contradicted | Cause::EachFails(_))) {
             sentences.extend(
                 self.dissenters(true).map(|named| (format!("{named}, and was outvoted"), String::new())),
             );
@@ -262,7 +262,8 @@ impl Telling<'_, '_, '_> {
         let example =
             excluded.map(|one| format!(", such as {}{}", self.scale.value(one.value), self.at(one.time)));
         let doubt = if tally.possibly_true > 0 { ", which may be true" } else { "" };
-        (format!("{readings} beyond the limits"), example.unwrap_or_default() + doubt)
+        let lie = if tally.contradicting == 1 { "lies" } else { "lie" };
+        (format!("{readings} {lie} beyond the limits"), example.unwrap_or_default() + doubt)
     }
 
     fn dissenters(&self, is_outvoted: bool) -> Option<String> {

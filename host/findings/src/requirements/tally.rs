@@ -50,27 +50,28 @@ impl Tallies<'_> {
 
     /// Adds the next sample. `may_be_seen` is false if the time before it is unseen, however short it is.
     pub(super) fn push(&mut self, sample: Sample, states_accuracy: bool, may_be_seen: bool) {
-        let (limits, max_gap) = (self.limits, self.max_gap);
+        let (limits, max_gap) = (self.limits, if may_be_seen { self.max_gap } else { 0 });
         self.at(sample.time, |tally| {
-            if !may_be_seen || tally.until.abs_diff(sample.time) > max_gap {
-                tally.gap(sample.time);
-            }
-            tally.push(limits, sample, states_accuracy);
+            let previous = tally.last.filter(|last| last.time == tally.until);
+            let is_seen = tally.reach(sample.time, max_gap);
+            tally.push(limits, previous.filter(|_| is_seen), sample, states_accuracy);
+        });
+    }
+
+    /// Passes a moment that was seen, but has no agreed value.
+    pub(super) fn skip(&mut self, time: i64, may_be_seen: bool) {
+        let max_gap = if may_be_seen { self.max_gap } else { 0 };
+        self.at(time, |tally| {
+            tally.reach(time, max_gap);
+            tally.interrupt();
         });
     }
 
     /// Ends the course with its period.
     pub(super) fn end(&mut self) {
-        let (tally, until) = (&mut self.all, self.period.until);
-        if tally
-            .last
-            .is_some_and(|last| last.time == tally.until && last.time.abs_diff(until) <= self.max_gap)
-        {
-            tally.assessed += tally.until.abs_diff(until.max(tally.until));
-            tally.until = until;
-        }
-        tally.gap(until);
-        tally.interrupt();
+        let has_begun = self.all.samples > 0 || !self.all.dissenters.is_empty();
+        self.all.reach(self.period.until, if has_begun { self.max_gap } else { 0 });
+        self.all.interrupt();
     }
 }
 
@@ -189,10 +190,20 @@ impl Tally {
         }
     }
 
-    /// Adds a sample. The time since `until` is seen.
-    fn push(&mut self, limits: &Limits, sample: Sample, states_accuracy: bool) {
-        let previous = self.last.filter(|last| last.time == self.until);
-        self.assessed += self.until.abs_diff(sample.time.max(self.until));
+    /// Goes on to `time`. Returns whether the time until then counts as seen.
+    fn reach(&mut self, time: i64, max_gap: u64) -> bool {
+        let length = self.until.abs_diff(time.max(self.until));
+        if length > max_gap {
+            self.gap(time);
+            return false;
+        }
+        self.assessed += length;
+        self.until = self.until.max(time);
+        true
+    }
+
+    /// `previous` is the sample before, if a straight line leads from it to this one.
+    fn push(&mut self, limits: &Limits, previous: Option<Sample>, sample: Sample, states_accuracy: bool) {
         self.accuracy_is_known &= states_accuracy;
         for (side, of) in self.sides.iter_mut().zip(&limits.sides) {
             if let Some(previous) = previous {
@@ -211,7 +222,6 @@ impl Tally {
         }
         self.sums.add(sample, limits.activity(sample.value), previous.map(|previous| previous.time));
         self.samples += 1;
-        self.until = self.until.max(sample.time);
         self.last = Some(sample);
     }
 

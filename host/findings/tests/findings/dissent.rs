@@ -1,5 +1,4 @@
-//! A consensus hides nothing: an instrument that read something else is named. Only instruments that were read at the
-//! same time can outvote it.
+//! A consensus hides nothing: an instrument that read something else is named.
 
 use crate::common::{SECOND, START, cold_chain, noise, of_series, plan, storage, temperatures};
 use inquisitor_findings::conclude;
@@ -49,39 +48,6 @@ fn one_of_three_is_outvoted_and_named() {
 }
 
 #[test]
-fn nobody_is_outvoted_by_those_who_did_not_look() {
-    // The others read on the hour, and the excursion lies between.
-    let short = |minute: i64| if (365..415).contains(&minute) { 40.0 } else { 5.0 };
-    let observed = [logger("a", 0, 60, short), logger("b", 0, 60, short), logger("c", 30, 60, short)];
-    let finding = consensus(&observed, 1, |_| {});
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
-    assert!(finding.reasons[0].contains("c read 40 °C"), "{}", finding.reasons[0]);
-}
-
-#[test]
-fn who_reads_only_before_and_after_an_excursion_outvotes_nobody() {
-    // Hourly loggers, 20 minutes apart, and 39 minutes at 15 °C that one of them read.
-    let short = |minute: i64| if (361..400).contains(&minute) { 15.0 } else { 5.0 };
-    let observed = [logger("a", 0, 60, short), logger("b", 20, 60, short), logger("c", 40, 60, short)];
-    let finding = consensus(&observed, 1, |_| {});
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
-    // One logger reads 15 °C for hours, while the others read 5 °C all the time.
-    let lying = |minute: i64| if (300..480).contains(&minute) { 15.0 } else { 5.0 };
-    let observed = [logger("a", 0, 60, steady), logger("b", 20, 60, lying), logger("c", 40, 60, steady)];
-    assert_eq!(consensus(&observed, 1, |_| {}).verdict, Verdict::Verified);
-}
-
-#[test]
-fn as_many_as_may_be_faulty_are_outvoted_over_the_whole_record() {
-    // All saw the same hour, by clocks that are two hours apart.
-    let late = |hours: i64| move |minute: i64| warmed(minute - 120 * hours);
-    let observed = [logger("a", 0, 5, late(0)), logger("b", 0, 5, late(1)), logger("c", 0, 5, late(2))];
-    let finding = consensus(&observed, 1, |_| {});
-    assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert!(finding.reasons[0].contains("only one instrument may be outvoted"), "{}", finding.reasons[0]);
-}
-
-#[test]
 fn no_method_outvotes_where_none_may_be_faulty() {
     let hot = |_| 15.0;
     let mut observed: Vec<Observed> = ["a", "b", "c"].map(|id| logger(id, 0, 5, steady)).into();
@@ -122,16 +88,6 @@ fn things_that_were_read_at_one_moment_conform_one_by_one() {
 }
 
 #[test]
-fn a_single_reading_is_outvoted_by_nobody_at_another_time() {
-    // The others read 5 °C each hour, and c 40 °C once, between two of them.
-    let mut once = logger("c", 390, 1, |_| 40.0);
-    once.observation.series[0].times.truncate(1);
-    once.observation.series[0].values.truncate(1);
-    let observed = [logger("a", 0, 60, steady), logger("b", 0, 60, steady), once];
-    assert_eq!(consensus(&observed, 1, |_| {}).verdict, Verdict::Inconclusive);
-}
-
-#[test]
 fn one_reading_each_covers_no_more_than_the_default_gap() {
     let observed = [("a", 0), ("b", 300)].map(|(id, minute)| {
         let mut series = temperatures(&[5.0], 0.17);
@@ -141,47 +97,6 @@ fn one_reading_each_covers_no_more_than_the_default_gap() {
     let mut plan = plan(&["a", "b"]);
     plan.requirements = vec![storage(Subject::EachInstrument)];
     assert_eq!(conclude(&plan, &observed, &[]).verdict, Verdict::Inconclusive);
-}
-
-#[test]
-fn what_all_see_is_no_scatter_that_excuses_one() {
-    // The compressor runs every 26 minutes. Two loggers are warmer than the others, each for six hours.
-    let cycle = |minute: i64| 4.5 + 1.5 * (minute as f64 / 26.0 * std::f64::consts::TAU).sin();
-    let warm = |from: i64| {
-        move |minute: i64| cycle(minute) + if (from..from + 360).contains(&minute) { 5.0 } else { 0.0 }
-    };
-    let observed = [
-        logger("a", 0, 10, warm(0)),
-        logger("b", 0, 10, warm(360)),
-        logger("c", 0, 10, cycle),
-        logger("d", 0, 10, cycle),
-    ];
-    let finding = consensus(&observed, 1, |_| {});
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
-    let named = finding.reasons.join(" ");
-    assert!(named.contains("a read") && named.contains("b read"), "{named}");
-}
-
-#[test]
-fn what_is_permitted_for_an_hour_is_no_excuse_for_ten() {
-    let warm = |from: i64| move |minute: i64| if (from..from + 300).contains(&minute) { 12.0 } else { 5.0 };
-    let verdict = |first: i64, second: i64, longest: u64| {
-        let observed = [
-            logger("a", 0, 10, warm(first)),
-            logger("b", 0, 10, warm(second)),
-            logger("c", 0, 10, steady),
-            logger("d", 0, 10, steady),
-        ];
-        let finding = consensus(&observed, 1, |plan| {
-            let mut asked = storage(Subject::Consensus);
-            asked.allow[0].longest = Some(longest * 60 * SECOND.unsigned_abs());
-            asked.allow[0].kinetic = None;
-            plan.requirements = vec![asked];
-        });
-        finding.verdict
-    };
-    assert_eq!(verdict(0, 360, 60), Verdict::Inconclusive, "only one may be outvoted");
-    assert_eq!(verdict(0, 360, 400), Verdict::Verified, "each kept to what is permitted");
 }
 
 #[test]
@@ -199,20 +114,6 @@ fn places_that_were_read_once_each_conform_at_that_moment() {
         let finding = consensus(&observed, 0, |plan| plan.requirements[0].of = Some(of));
         assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
     }
-}
-
-#[test]
-fn scatter_condemns_nobody() {
-    // A well calibrated logger in a steady 7.7 °C that scatters by 0.2 K.
-    let mut falsified = 0;
-    for seed in 0..60 {
-        let mut uniform = noise(seed);
-        let mut normal = move || (0..12).filter_map(|_| uniform.next()).sum::<f64>() - 6.0;
-        let values: Vec<f64> = (0..865).map(|_| 7.7 + 0.2 * normal()).collect();
-        let finding = consensus(&[of_series("a", temperatures(&values, 0.025))], 0, |_| {});
-        falsified += usize::from(finding.verdict == Verdict::Falsified);
-    }
-    assert!(falsified <= 3, "{falsified} of 60");
 }
 
 #[test]

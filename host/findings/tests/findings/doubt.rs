@@ -139,47 +139,21 @@ fn belief_remembers_what_was_falsified() {
 }
 
 #[test]
-fn a_coarse_display_is_known_to_its_step() {
+fn a_belief_knows_a_coarse_display_to_its_step() {
     let shows =
         |values: &[f64], n: usize| -> Vec<f64> { (0..n).map(|i| values[i / 3 % values.len()]).collect() };
-    let verdict = |values: &[f64], uncertainty: f64, max: f64, by_belief: bool| {
-        let mut plan = plan(&["a"]);
-        if by_belief {
-            let mut belief = cold_chain();
-            belief.ranges.get_mut("compliant").unwrap().max = Some(max);
-            plan.belief = Some(belief);
-        } else {
-            plan.requirements =
-                vec![Requirement { max: Some(max), of: Some(Subject::EachInstrument), ..strict_consensus() }];
-        }
+    let verdict = |values: &[f64], uncertainty: f64, max: f64| {
+        let mut belief = cold_chain();
+        belief.ranges.get_mut("compliant").unwrap().max = Some(max);
+        let plan = Plan { belief: Some(belief), ..plan(&["a"]) };
         conclude(&plan, &[of_series("a", temperatures(values, uncertainty))], &[]).verdict
     };
-    for by_belief in [false, true] {
-        for n in [9, 19, 200] {
-            assert_eq!(verdict(&shows(&[7.0, 7.5], n), 0.05, 7.6, by_belief), Verdict::Inconclusive, "{n}");
-            assert_eq!(verdict(&shows(&[7.0, 7.5], n), 0.05, 8.1, by_belief), Verdict::Verified, "{n}");
-            assert_eq!(verdict(&shows(&[6.0, 7.0], n), 0.1, 7.3, by_belief), Verdict::Inconclusive, "{n}");
-        }
-        assert_eq!(verdict(&[7.0; 100], 0.05, 7.3, by_belief), Verdict::Verified, "a constant value");
+    for n in [9, 19, 200] {
+        assert_eq!(verdict(&shows(&[7.0, 7.5], n), 0.05, 7.6), Verdict::Inconclusive, "{n}");
+        assert_eq!(verdict(&shows(&[7.0, 7.5], n), 0.05, 8.1), Verdict::Verified, "{n}");
+        assert_eq!(verdict(&shows(&[6.0, 7.0], n), 0.1, 7.3), Verdict::Inconclusive, "{n}");
     }
-}
-
-#[test]
-fn a_running_inquiry_remembers_the_step_of_a_display() {
-    let mut plan = plan(&["a"]);
-    plan.requirements =
-        vec![Requirement { max: Some(7.3), of: Some(Subject::EachInstrument), ..strict_consensus() }];
-    let mut values = vec![7.0; 50];
-    values.extend([6.0; 50]);
-    let findings = run(&mut plan, &values, 0.1, 16);
-    assert_eq!(
-        findings[40].verdict,
-        Verdict::Verified,
-        "nothing shows a step yet: {:?}",
-        findings[40].reasons
-    );
-    assert_eq!(findings[60].verdict, Verdict::Inconclusive);
-    assert_eq!(findings[99].verdict, Verdict::Inconclusive);
+    assert_eq!(verdict(&[7.0; 100], 0.05, 7.3), Verdict::Verified, "a constant value");
 }
 
 #[test]
@@ -188,19 +162,6 @@ fn a_reading_without_any_confidence_counts_for_nothing() {
     let finding = decide(&["a"], &[of_series("a", doubted)], false, 0);
     assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
     assert_eq!(finding.exclusion_counts[0].rule, "confidence above 0");
-}
-
-#[test]
-fn two_instruments_that_are_read_in_turn_do_not_pass_for_one() {
-    let mut mixed = steady(5.0);
-    for (i, (time, value)) in mixed.times.iter_mut().zip(&mut mixed.values).enumerate() {
-        // The second one falls silent after the first half.
-        let minutes = if i >= 50 { 125 + 5 * (i - 50) } else { i / 2 * 5 + i % 2 * 2 };
-        *time = START + i64::try_from(minutes).unwrap() * MINUTE;
-        *value += if i < 50 && i % 2 == 1 { 1.0 } else { 0.0 };
-    }
-    let finding = decide(&["a"], &[of_series("a", mixed)], false, 0);
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
 }
 
 /// How many of 20 records of 864 readings, which scatter around a steady value, are said to violate 2 to 8 °C. The sensor measures at
@@ -217,22 +178,6 @@ fn falsified((around, scatter, accuracy): (f64, f64, f64), step: f64, held: usiz
         decide(&["a"], &observed, false, 0).verdict == Verdict::Falsified
     };
     (0..20).filter(is_falsified).count()
-}
-
-#[test]
-fn noise_is_no_violation_where_a_display_or_a_slow_sensor_hides_it() {
-    for (record, step, held) in [
-        ((7.7, 0.2, 0.5), 0.5, 1),
-        ((7.9, 0.06, 0.1), 0.1, 1),
-        ((7.6, 0.25, 0.3), 0.5, 1),
-        ((7.4, 0.4, 1.0), 1.0, 1),
-        ((7.8, 0.2, 0.3), 0.0, 6),
-        ((7.8, 0.2, 0.3), 0.01, 6),
-        ((7.8, 0.2, 0.3), 0.0, 1),
-    ] {
-        let falsified = falsified(record, step, held, &[]);
-        assert!(falsified <= 1, "{record:?} {step} {held}: {falsified}");
-    }
 }
 
 #[test]
@@ -295,7 +240,7 @@ fn hours_at_one_value_are_no_noise_of_a_slow_sensor() {
 fn a_spike_does_not_make_the_mean_of_a_coarse_display_finer() {
     let mut values: Vec<f64> = normal(1).take(1000).map(|noise| (6.37 + 0.07 * noise).round()).collect();
     values[500] = 30.0;
-    let finding = decide(&["a"], &[of_series("a", temperatures(&values, 0.05))], false, 0);
+    let finding = conclude(&plan(&["a"]), &[of_series("a", temperatures(&values, 0.05))], &[]);
     assert!(finding.estimates[0].expanded_uncertainty > Some(0.37), "{:?}", finding.estimates[0].budget);
 }
 

@@ -83,7 +83,7 @@ fn a_clock_that_is_set_back_hides_no_violation() {
 #[test]
 fn a_late_reading_that_an_axiom_excludes_may_still_be_true() {
     let mut plan = two_places();
-    plan.falsification.axioms = vec![bounds("temperature", "Cel", 0.0, 10.0)];
+    plan.falsification.axioms = vec![bounds("temperature", "Cel", 2.0, 8.0)];
     is_withheld(&run(&plan, |round| (round == 30).then(|| reading(3, 11.0))), "came after that time");
 }
 

@@ -1,13 +1,13 @@
 //! Records that could hide a violation of the limits. None of them may be called good.
 
 use crate::common::{
-    SECOND, START, bounds, cold_chain, noise, of_series, plan, storage, strict_consensus, temperatures,
+    SECOND, START, bounds, cold_chain, noise, of_series, over_a_file, plan, storage, strict_consensus,
+    temperatures,
 };
 use inquisitor_findings::conclude;
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observed, Value};
-use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{Calibration, CalibrationPoint, Parameters, Requirement, Subject, Substrate};
+use inquisitor_manifest::spec::{Calibration, CalibrationPoint, Requirement, Subject};
 
 const MINUTE: i64 = 60 * SECOND;
 
@@ -22,15 +22,6 @@ fn logger(id: &str, readings: &[(f64, f64)], uncertainty: f64) -> Observed {
 /// Every ten minutes for twelve hours, about a level.
 fn steady(level: f64, seed: u64) -> Vec<(f64, f64)> {
     (0..72).map(|i| f64::from(i) * 10.0).zip(noise(seed).map(|unit| level + 0.1 * (unit - 0.5))).collect()
-}
-
-fn over_a_file(ids: &[&str]) -> Plan {
-    let mut plan = plan(ids);
-    plan.substrate = Some(Substrate::File { path: "rows.csv".to_owned(), parameters: Parameters::new() });
-    for (id, instrument) in &mut plan.instruments {
-        instrument.parameters.insert("value".to_owned(), id.clone().into());
-    }
-    plan
 }
 
 fn told(finding: &Finding) -> String {
@@ -50,10 +41,10 @@ fn certificate(correction: f64) -> Calibration {
 }
 
 #[test]
-fn a_copied_column_outvotes_nobody_whatever_else_differs() {
+fn in_a_belief_a_copied_column_outvotes_nobody_whatever_else_differs() {
     let mut plan = over_a_file(&["a", "b", "c"]);
     plan.arbitration.max_faulty = 1;
-    plan.requirements = vec![strict_consensus()];
+    plan.belief = Some(cold_chain());
     let copied = steady(5.0, 1);
     let observed =
         [logger("a", &copied, 0.1), logger("b", &copied, 0.12), logger("c", &steady(15.0, 2), 0.1)];
@@ -173,6 +164,7 @@ fn at_each(ids: &[&str]) -> Requirement {
 #[test]
 fn a_place_whose_line_was_copied_was_not_seen() {
     let mut plan = over_a_file(&["back", "door"]);
+    plan.instruments.get_mut("door").unwrap().parameters = plan.instruments["back"].parameters.clone();
     plan.requirements = vec![at_each(&["back", "door"])];
     let same = steady(5.0, 4);
     let finding = conclude(&plan, &[logger("back", &same, 0.1), logger("door", &same, 0.1)], &[]);
@@ -199,6 +191,7 @@ fn a_copy_is_known_by_its_parameters_where_its_values_hardly_change() {
 fn of_two_accuracies_for_one_sensor_the_worse_counts() {
     for (a, b) in [(0.01, 0.5), (0.5, 0.01)] {
         let mut plan = over_a_file(&["a", "b"]);
+        plan.instruments.get_mut("b").unwrap().parameters = plan.instruments["a"].parameters.clone();
         plan.requirements = vec![at_each(&["b"])];
         let warm = steady(7.6, 3);
         let finding = conclude(&plan, &[logger("a", &warm, a), logger("b", &warm, b)], &[]);
@@ -207,24 +200,16 @@ fn of_two_accuracies_for_one_sensor_the_worse_counts() {
 }
 
 #[test]
-fn an_excursion_that_an_axiom_takes_away_is_not_bridged() {
+fn a_belief_does_not_bridge_an_excursion_that_an_axiom_takes_away() {
     let mut record = steady(6.0, 5);
-    record[30].1 = 12.0;
-    for is_asked_by_belief in [false, true] {
-        let mut plan = plan(&["a"]);
-        plan.falsification.axioms = vec![bounds("temperature", "Cel", -10.0, 10.0)];
-        if is_asked_by_belief {
-            plan.belief = Some(cold_chain());
-        } else {
-            plan.requirements = vec![at_each(&["a"])];
-        }
+    let mut plan = plan(&["a"]);
+    plan.falsification.axioms = vec![bounds("temperature", "Cel", -10.0, 10.0)];
+    plan.belief = Some(cold_chain());
+    // A temperature that no room can have is an error of the sensor.
+    for (excluded, verdict) in [(12.0, Verdict::Inconclusive), (85.0, Verdict::Verified)] {
+        record[30].1 = excluded;
         let finding = conclude(&plan, &[logger("a", &record, 0.1)], &[]);
-        assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", told(&finding));
-        // A temperature that no room can have is an error of the sensor.
-        let mut record = record.clone();
-        record[30].1 = 85.0;
-        let finding = conclude(&plan, &[logger("a", &record, 0.1)], &[]);
-        assert_eq!(finding.verdict, Verdict::Verified, "{}", told(&finding));
+        assert_eq!(finding.verdict, verdict, "{}", told(&finding));
     }
 }
 

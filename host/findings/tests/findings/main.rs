@@ -7,14 +7,17 @@
     reason = "a panic is how a test fails"
 )]
 
+mod advice;
 mod common;
 mod coverage;
 mod derived;
 mod dissent;
 mod doubt;
+mod figures;
 mod finding;
 mod forgetting;
 mod hidden;
 mod nist;
 mod reference;
 mod requirements;
+mod rule;

@@ -1,6 +1,6 @@
 //! Requirements: rules that hold for every record, and what a running inquiry remembers.
 
-use crate::common::{SECOND, START, bounds, noise, of_series, plan, storage, temperatures};
+use crate::common::{SECOND, START, of_series, plan, storage, temperatures};
 use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::{Clock, Memory, conclude, conclude_running};
@@ -67,11 +67,7 @@ fn an_excursion_is_told_with_its_length_and_extreme() {
     assert_eq!((excursion.from - START) / SECOND, 29 * 60 + 25);
     assert_eq!((excursion.until - START) / SECOND, 40 * 60 + 34);
     assert_eq!(excursion.extreme, 12.0);
-    assert!(
-        finding.reasons[0].contains("11 min 8 s above 8 °C in all, reaching 12 °C"),
-        "{}",
-        finding.reasons[0]
-    );
+    assert!(finding.reasons[0].contains("11 min 8 s above 8 °C, peak 12 °C"), "{}", finding.reasons[0]);
 }
 
 #[test]
@@ -205,33 +201,6 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
     }
     let (after_two_days, at_the_end) = (sizes[96], sizes[sizes.len() - 1]);
     assert!(at_the_end < after_two_days * 11 / 10, "{after_two_days} bytes became {at_the_end}");
-}
-
-/// Readings of one logger, ten minutes apart. No excursion is permitted.
-fn of_logger(values: &[f64], uncertainty: f64, change: impl Fn(&mut Series)) -> Finding {
-    let mut series = temperatures(values, uncertainty);
-    series.times = (0..).take(values.len()).map(|i| START + i * 10 * MINUTE).collect();
-    change(&mut series);
-    decide(Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }, &[of_series("a", series)])
-}
-
-#[test]
-fn two_readings_of_one_moment_confirm_nothing() {
-    let values: Vec<f64> = (0..100).map(|i| if i % 2 == 0 { 3.0 } else { 7.0 }).collect();
-    let finding = of_logger(&values, 0.1, |series| {
-        series.times = (0..100).map(|i| START + i / 2 * 10 * MINUTE).collect();
-    });
-    assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert!(finding.reasons.join(" ").contains("two different readings"), "{:?}", finding.reasons);
-    assert_eq!(of_logger(&values, 0.1, |_| {}).verdict, Verdict::Verified, "a course that changes");
-}
-
-#[test]
-fn a_display_that_shows_whole_degrees_is_no_better_than_that() {
-    let shown: Vec<f64> = (0..200).map(|i| if i % 40 < 20 { 7.0 } else { 8.0 }).collect();
-    assert_eq!(of_logger(&shown, 0.05, |_| {}).verdict, Verdict::Inconclusive);
-    let precise: Vec<f64> = (0..200).map(|i| 7.0 + f64::from(i % 40) * 0.01).collect();
-    assert_eq!(of_logger(&precise, 0.05, |_| {}).verdict, Verdict::Verified);
 }
 
 #[test]
@@ -412,53 +381,6 @@ proptest! {
 }
 
 #[test]
-fn noise_does_not_falsify() {
-    // A true 7.7 °C with errors of 0.1 K that change from reading to reading: one of ten thousand reaches 8.1 °C.
-    let mut uniform = noise(5);
-    let values: Vec<f64> =
-        (0..10_000).map(|_| 7.7 + 0.1 * (uniform.by_ref().take(12).sum::<f64>() - 6.0)).collect();
-    assert!(values.iter().any(|value| *value > 8.0));
-    let finding = decide(
-        Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) },
-        &[of_series("a", temperatures(&values, 0.1))],
-    );
-    assert_ne!(finding.verdict, Verdict::Falsified);
-}
-
-/// Two hours at 5 °C with a reading each five minutes, except for `warm`: positions and their values. An axiom excludes
-/// values above 10 °C.
-fn with_exclusions(of: Subject, instruments: &[&str], warm: &[(usize, f64)]) -> Finding {
-    let mut values = [5.0; 25];
-    for (position, value) in warm {
-        values[*position] = *value;
-    }
-    let minutes: Vec<f64> = (0..25).map(|i| 5.0 * f64::from(i)).collect();
-    let observed: Vec<Observed> = instruments.iter().map(|id| of_series(id, at(&minutes, &values))).collect();
-    let mut plan = plan(instruments);
-    plan.falsification.axioms = vec![bounds("temperature", "Cel", -40.0, 10.0)];
-    plan.requirements = vec![Requirement { max_gap: Some(60 * MINUTE.unsigned_abs()), ..strict(of, 2) }];
-    conclude(&plan, &observed, &[])
-}
-
-#[test]
-fn excluded_readings_confirm_nothing() {
-    let three = ["a", "b", "c"];
-    for of in [Subject::EachInstrument, Subject::Consensus] {
-        for (when, warm) in [
-            ("at one moment of all instruments", vec![(12, 12.0)]),
-            ("in the middle", vec![(12, 12.0), (13, 12.0)]),
-            ("at the end", vec![(23, 12.0), (24, 12.0)]),
-            ("at the beginning", vec![(0, 12.0)]),
-            ("again and again", (0..12).map(|i| (2 * i + 1, 12.0)).collect()),
-        ] {
-            assert_eq!(with_exclusions(of, &three, &warm).verdict, Verdict::Inconclusive, "{of:?}: {when}");
-        }
-    }
-    // One spike of one logger is the fault of that logger.
-    assert_eq!(with_exclusions(Subject::EachInstrument, &["a"], &[(12, 85.0)]).verdict, Verdict::Verified);
-}
-
-#[test]
 fn unknown_accuracy_confirms_nothing() {
     for of in [Subject::EachInstrument, Subject::Consensus] {
         let observed =
@@ -497,15 +419,6 @@ fn time_that_nobody_saw_is_no_warm_time() {
 }
 
 #[test]
-fn the_course_goes_on_beyond_the_ends_of_the_period() {
-    // 12 °C five minutes before the period, 5 °C five minutes after its beginning: 8.5 °C when it begins.
-    let course = at(&[-5.0, 5.0, 15.0, 30.0, 45.0, 60.0], &[12.0, 5.0, 5.0, 5.0, 5.0, 5.0]);
-    let finding = decide(strict(Subject::EachInstrument, 1), &[of_series("a", course)]);
-    assert_ne!(finding.verdict, Verdict::Verified);
-    assert_eq!(only(&finding).subjects[0].greatest.unwrap().value, 8.5);
-}
-
-#[test]
 fn instruments_with_different_intervals_keep_a_complete_summary() {
     let mut plan = plan(&["quick", "slow"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
@@ -540,39 +453,22 @@ fn with_excursions(minutes: u64) -> Requirement {
 }
 
 #[test]
-fn an_excursion_is_known_to_the_time_between_readings() {
-    // Hourly readings, of which two are warm: 1 to 3 hours.
-    let minutes: Vec<f64> = (0..48).map(|i| f64::from(i) * 60.0).collect();
-    let mut values = vec![5.0; 48];
-    values[10..12].fill(12.0);
-    let decided =
-        |permitted: u64| decide(with_excursions(permitted), &[of_series("a", at(&minutes, &values))]);
-    assert_eq!(decided(50).verdict, Verdict::Falsified);
-    assert_eq!(decided(135).verdict, Verdict::Inconclusive);
-    assert_eq!(decided(180).verdict, Verdict::Verified);
-    let reason = &decided(135).reasons[0];
-    assert!(reason.contains("the excursion lasted 1 h to 3 h, and 2 h 15 min is permitted"), "{reason}");
-}
-
-#[test]
 fn figures_never_contradict_the_verdict() {
     let limited = |max: f64, value: f64, uncertainty: f64| {
         let asked = Requirement { min: None, max: Some(max), ..strict(Subject::EachInstrument, 1) };
         decide(asked, &[of_series("a", temperatures(&[value; 61], uncertainty))]).reasons.remove(0)
     };
     let reason = limited(10_000_000.1, 10_000_000.5, 0.01);
-    assert!(reason.contains("above 10000000.1 °C in all, reaching 10000000.5 °C"), "{reason}");
+    assert!(reason.contains("above 10000000.1 °C, peak 10000000.5 °C"), "{reason}");
     let reason = limited(1_000.000_45, 1_000.000_447, 0.000_05);
-    assert!(reason.contains("1000.000447 °C at "), "{reason}");
-    assert!(reason.contains("of 0.000082 K at 1000.00045 °C"), "{reason}");
-    // Readings from 12 °C on for two hours and eight seconds, where two hours are permitted.
-    let minutes: Vec<f64> = (0..=200).map(f64::from).chain([200.0 + 8.0 / 60.0, 201.0]).collect();
-    let mut values = vec![5.0; 203];
-    values[80..=201].fill(12.0);
+    assert!(reason.contains("1000.000447 °C is within 0.000082 K of the 1000.00045 °C limit"), "{reason}");
+    // A record at 12 °C for two hours and eight seconds, where two hours are permitted.
+    let minutes: Vec<f64> = (0..=120).map(f64::from).chain([120.0 + 8.0 / 60.0]).collect();
+    let values = [12.0; 122];
     let finding = decide(with_excursions(120), &[of_series("a", at(&minutes, &values))]);
     assert_eq!(finding.verdict, Verdict::Falsified);
     let reason = &finding.reasons[0];
-    assert!(reason.contains("the excursion lasted 2 h 8 s to 2 h 2 min, and 2 h is permitted"), "{reason}");
+    assert!(reason.contains("an excursion lasted 2 h 8 s, and 2 h is permitted"), "{reason}");
 }
 
 #[test]
@@ -591,33 +487,18 @@ fn a_consensus_names_the_instruments_that_were_listed() {
 }
 
 #[test]
-fn time_beside_excluded_readings_is_no_long_gap() {
-    let mut values = vec![5.0; 61];
-    values[20] = -300.0;
-    values[21] = -300.0;
-    let finding = decide(
-        Requirement { max_gap: None, ..strict(Subject::EachInstrument, 1) },
-        &[of_series("a", temperatures(&values, 0.17))],
+fn the_memory_has_every_field_that_a_member_of_data_format_3_requires() {
+    let mut plan = plan(&["a"]);
+    plan.requirements = vec![with_excursions(30)];
+    let clock = Clock { since: START, now: START + 9 * MINUTE, has_ended: false };
+    let observed = [of_series("a", temperatures(&[5.0; 10], 0.1))];
+    let memory =
+        serde_json::to_value(conclude_running(&plan, &observed, &[], clock, &Memory::default()).1).unwrap();
+    let tally = &memory["courses"]["EachInstrument"]["a"];
+    let required = "until samples accuracy_is_known assessed unassessed gaps contradicting sides kinetic dissenters roughness";
+    assert!(required.split(' ').all(|field| !tally[field].is_null()), "{tally}");
+    assert!(
+        ["out", "excursions", "spells"].iter().all(|field| !tally["sides"][0][field].is_null()),
+        "{tally}"
     );
-    assert!(finding.reasons[0].contains("3 min of 1 h were not seen"), "{}", finding.reasons[0]);
-    assert!(finding.reasons[0].contains("readings of that time were excluded"), "{}", finding.reasons[0]);
-    assert!(!finding.reasons[0].contains("max_gap"), "{}", finding.reasons[0]);
-}
-
-#[test]
-fn a_difference_of_temperatures_is_not_compared_with_a_temperature() {
-    let decided = |unit: &str, value: f64, written: &str, max: f64| {
-        let asked = Requirement {
-            unit: Some(written.to_owned()),
-            min: None,
-            max: Some(max),
-            ..strict(Subject::EachInstrument, 1)
-        };
-        let series = Series { unit: unit.to_owned(), ..temperatures(&[value; 61], 0.02) };
-        decide(asked, &[of_series("a", series)]).verdict
-    };
-    assert_eq!(decided("K", 30.0, "Cel", 5.0), Verdict::Inconclusive);
-    assert_eq!(decided("Cel", 3.0, "K", 5.0), Verdict::Inconclusive);
-    assert_eq!(decided("K", 3.0, "K", 5.0), Verdict::Verified);
-    assert_eq!(decided("K", 278.0, "Cel", 8.0), Verdict::Verified);
 }

@@ -102,7 +102,7 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
         ("/belief/states", json!(["one"]), false),
         ("/belief/decide_at", json!(0.5), false),
         ("/analysis/visualizations/0/type", json!("heat_map"), false),
-        ("/reporting/artifacts/0/format", json!("pdf"), false),
+        ("/reporting/artifacts/0/format", json!("docx"), false),
         ("/reporting/destinations/0/type", json!("s3"), false),
         ("/limits/memory", json!("64 MiB"), true),
         ("/limits/memory", json!("64 mib"), false),

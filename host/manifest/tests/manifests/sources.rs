@@ -153,3 +153,21 @@ fn only_plans_with_a_new_field_need_data_format_3() {
         assert!(plan(text).needs_format_3(), "{text}");
     }
 }
+
+#[test]
+fn only_plans_with_a_new_field_need_data_format_4() {
+    let with = |rest: &str| plan(&format!("substrate: {{ source: a.csv }}\n{rest}")).needs_format_4();
+    let allowing = |allowance: &str| {
+        with(&format!(
+            "instruments: [{{ type: table }}]\nrequirements: [{{ quantity: t, max: 8, allow: [{allowance}] }}]"
+        ))
+    };
+    assert!(!allowing("{ up_to: 9, for: 1h }"));
+    assert!(allowing("{ per_excursion: 1h }") && allowing("{ up_to: 9, in_total: 1h }"));
+    assert!(with("instruments: [{ type: table, calibration: { resolution: 0.5 } }]"));
+    assert!(with(
+        "instruments: [{ type: table }]\nreporting: { artifacts: [{ type: compliance_report, format: pdf }] }"
+    ));
+    let derived = "instruments: [{ type: table }]\nderived: [{ quantity: d, unit: K, expression: a - b }]";
+    assert!(!with(derived) && with(&format!("{derived}\nrequirements: [{{ quantity: d, max: 1 }}]")));
+}

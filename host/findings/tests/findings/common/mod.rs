@@ -10,7 +10,7 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
     Allowance, Analysis, Arbitration, Axiom, Belief, Capabilities, Center, DEFAULT_RISK,
     DEFAULT_TRANSITION_TIME, DecisionRule, Execution, Falsification, KineticBound, Limits, Parameters,
-    Reporting, Requirement, StateRange, Subject,
+    Reporting, Requirement, StateRange, Subject, Substrate,
 };
 
 pub const SECOND: i64 = 1_000_000_000;
@@ -68,6 +68,16 @@ pub fn plan(instruments: &[&str]) -> Plan {
         notify: Vec::new(),
         capabilities: Capabilities::default(),
     }
+}
+
+/// As [`plan`], where each instrument reads a column of its own from a file.
+pub fn over_a_file(ids: &[&str]) -> Plan {
+    let mut plan = plan(ids);
+    plan.substrate = Some(Substrate::File { path: "rows.csv".to_owned(), parameters: Parameters::new() });
+    for (id, instrument) in &mut plan.instruments {
+        instrument.parameters.insert("value".to_owned(), id.clone().into());
+    }
+    plan
 }
 
 /// What an instrument gave at the time of its last reading.
@@ -205,4 +215,39 @@ pub fn normal(seed: u64) -> impl Iterator<Item = f64> {
         let (radius, angle) = (uniform.next()?, uniform.next()?);
         Some((-2.0 * radius.max(f64::MIN_POSITIVE).ln()).sqrt() * (std::f64::consts::TAU * angle).cos())
     })
+}
+
+pub const MINUTE: i64 = 60 * SECOND;
+
+/// A logger with an accuracy of ± 0.5 K that reads every `interval` minutes. NaN is a missing reading.
+pub fn logger(id: &str, interval: i64, values: &[f64]) -> Observed {
+    let read = (0..).zip(values).filter(|(_, value)| !value.is_nan());
+    let (times, values) = read.map(|(i, value)| (START + i * interval * MINUTE, *value)).unzip();
+    of_series(id, Series { times, values, ..temperatures(&[], 0.5 / 3.0_f64.sqrt()) })
+}
+
+/// Between 2 and 8 °C at each instrument, without excursions.
+pub fn fridge() -> Requirement {
+    Requirement { id: "storage".to_owned(), allow: Vec::new(), ..storage(Subject::EachInstrument) }
+}
+
+/// The finding about loggers in a file. `change` adjusts the plan, whose requirement is [`fridge`].
+pub fn checked(
+    observed: &[Observed],
+    change: impl FnOnce(&mut Plan),
+) -> inquisitor_findings::finding::Finding {
+    let ids: Vec<&str> = observed.iter().map(|one| one.instrument.as_str()).collect();
+    let mut plan = over_a_file(&ids);
+    plan.requirements = vec![fridge()];
+    change(&mut plan);
+    inquisitor_findings::conclude(&plan, observed, &[])
+}
+
+/// 5 °C, except for these runs of readings: first position, length and value.
+pub fn record(length: usize, runs: &[(usize, usize, f64)]) -> Vec<f64> {
+    let mut values = vec![5.0; length];
+    for (first, length, value) in runs {
+        values[*first..first + length].fill(*value);
+    }
+    values
 }
