@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Scale, limits, names};
+use super::{Scale, difference_unit, limits, names};
 use crate::coverage;
 use crate::finding::{ACTIVATION_ENERGY, Combination, Permitted, RequirementFinding};
-use crate::format::{elapsed_in_full, plain, significant};
+use crate::format::{elapsed_in_full, plain, significant, with_unit};
 
 /// The rule, one step in each item.
 pub fn rule(finding: &RequirementFinding) -> Vec<String> {
@@ -41,6 +41,7 @@ pub fn rule(finding: &RequirementFinding) -> Vec<String> {
     }
     steps.extend(gaps(finding));
     steps.extend(finding.combination.map(consensus));
+    steps.extend(uncertainties(finding, &scale));
     steps.push(
         "These facts also leave a record undecided: rows that could not be read, a failed step, two different rows for one moment, \
          and an excluded reading beyond a limit, unless a consensus outvoted it, or a rate axiom or a bounds axiom wider than the \
@@ -59,9 +60,7 @@ fn guard_band(finding: &RequirementFinding, scale: &Scale) -> String {
     let mut bands: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for subject in &finding.subjects {
         let Some(band) = subject.guard_band else { continue };
-        let band = significant(scale.convert_difference(at, band), 4);
-        let band = crate::format::with_unit(&band, super::difference_unit(scale.unit()));
-        bands.entry(band).or_default().push(&subject.subject);
+        bands.entry(exactly(scale, at, band)).or_default().push(&subject.subject);
     }
     let bands = by_value(&bands).map(|bands| format!(" At the extreme readings, w is {bands}."));
     format!(
@@ -141,9 +140,30 @@ fn consensus(Combination { is_median, max_faulty }: Combination) -> String {
     };
     format!(
         "The consensus conforms if all instruments{but} conform alone, and it fails if all{but} fail alone. Otherwise the rule is applied \
-         at each time at which an instrument has a reading, to {value}. A moment is undecided if {more} missing, or on the other side \
+         at each time at which an instrument has a reading, to {value}. A moment has no value, and the consensus cannot conform, if {more} missing, or on the other side \
          of a limit than that value, by more than 2 u."
     )
+}
+
+/// The uncertainties that weigh the instruments of a consensus.
+fn uncertainties(finding: &RequirementFinding, scale: &Scale) -> Option<String> {
+    let at = finding.max.or(finding.min).unwrap_or_default();
+    let mut values: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for record in finding.records.iter().filter(|record| record.alone.is_some()) {
+        let value = record.standard_uncertainty.map(|uncertainty| exactly(scale, at, uncertainty));
+        values
+            .entry(value.unwrap_or_else(|| "that of each reading".to_owned()))
+            .or_default()
+            .push(&record.instrument);
+    }
+    by_value(&values)
+        .filter(|_| finding.risk.is_some() || values.len() > 1)
+        .map(|values| format!("The instruments' u is {values}."))
+}
+
+/// A guard band or an uncertainty with the digits that a reader needs to recompute the decision.
+fn exactly(scale: &Scale, at: f64, difference: f64) -> String {
+    with_unit(&significant(scale.convert_difference(at, difference), 4), difference_unit(scale.unit()))
 }
 
 /// The only value, or each value with the names that have it.

@@ -1,13 +1,13 @@
 //! The figures of a requirement as people read them: in the unit in which its limits were written, with the digits that matter.
 
-use crate::finding::RequirementFinding;
-use crate::format::{significant, with_unit};
+use crate::finding::{Extreme, RequirementFinding};
+use crate::format::{significant, with_uncertainty, with_unit};
 use crate::units::Converter;
 
 /// Digits that show a limit as it was written. More would come from converting the unit.
 const LIMIT_DIGITS: u8 = 12;
 /// A value with at most so many digits is shown in full, as the instrument showed it.
-const READING_DIGITS: u8 = 8;
+const READING_DIGITS: u8 = 10;
 /// Part of its distance from a limit by which a calculated value may be rounded.
 const ROUNDED: f64 = 0.1;
 
@@ -38,7 +38,12 @@ impl Scale {
             bounds.chain([finding.min, finding.max]).flatten().map(|one| scale.convert(one)).collect();
         let extremes =
             finding.subjects.iter().flat_map(|subject| [subject.least, subject.greatest]).flatten();
-        scale.places = extremes.map(|one| places(scale.convert(one.value), &scale.limits)).max().unwrap_or(0);
+        let places = |one: Extreme| {
+            let uncertainty =
+                one.expanded_uncertainty.map(|expanded| scale.convert_difference(one.value, expanded));
+            places(scale.convert(one.value), uncertainty, &scale.limits)
+        };
+        scale.places = extremes.map(places).max().unwrap_or(0);
         scale
     }
 
@@ -60,7 +65,7 @@ impl Scale {
     /// A reading without its unit, such as `13.0`.
     pub fn number(&self, value: f64) -> String {
         let value = self.convert(value);
-        fixed(value, self.places.max(places(value, &self.limits)))
+        fixed(value, self.places.max(places(value, None, &self.limits)))
     }
 
     /// A reading, such as `13.0 °C`.
@@ -110,15 +115,20 @@ impl Scale {
     }
 }
 
-/// The decimal places of a reading. A calculated value gets those that tell it from the limits.
-fn places(value: f64, limits: &[f64]) -> usize {
+/// The decimal places of a reading. A calculated value gets those of its uncertainty, and those that tell it from the limits.
+fn places(value: f64, uncertainty: Option<f64>, limits: &[f64]) -> usize {
+    let decimals =
+        |text: String| text.split_once('.').filter(|_| !text.contains('e')).map_or(0, |(_, rest)| rest.len());
     let as_read = significant(value, READING_DIGITS);
-    let is_read = as_read == significant(value, LIMIT_DIGITS);
-    let text = if is_read { as_read } else { significant(value, digits_beside(value, limits)) };
-    text.split_once('.').filter(|_| !text.contains('e')).map_or(0, |(_, decimals)| decimals.len())
+    if as_read == significant(value, LIMIT_DIGITS) {
+        return decimals(as_read);
+    }
+    let of_uncertainty =
+        uncertainty.filter(|one| *one > 0.0).map_or(0, |one| decimals(with_uncertainty(value, one).0));
+    decimals(significant(value, digits_beside(value, limits))).max(of_uncertainty)
 }
 
-/// The significant digits that show how far a value lies from every limit that it does not equal; at least four.
+/// The significant digits that show how far a value lies from every limit that it does not equal; at least three.
 fn digits_beside(value: f64, limits: &[f64]) -> u8 {
     let rounded = |value: f64, digits: u8| significant(value, digits).parse().unwrap_or(value);
     let is_true = |digits: &u8| {
@@ -128,7 +138,7 @@ fn digits_beside(value: f64, limits: &[f64]) -> u8 {
             limit == rounded(value, LIMIT_DIGITS) || error <= ROUNDED * (value - limit).abs()
         })
     };
-    (4..LIMIT_DIGITS).find(is_true).unwrap_or(LIMIT_DIGITS)
+    (3..LIMIT_DIGITS).find(is_true).unwrap_or(LIMIT_DIGITS)
 }
 
 fn fixed(value: f64, places: usize) -> String {

@@ -85,7 +85,7 @@ pub struct Permitted {
 }
 
 /// One instrument's readings of one quantity.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RecordFinding {
     /// Id of the instrument.
     pub instrument: String,
@@ -93,6 +93,9 @@ pub struct RecordFinding {
     pub quantity: String,
     /// Longest time between two readings that counts as seen, in nanoseconds; `None` for rows without times.
     pub max_gap: Option<u64>,
+    /// The standard uncertainty of its readings in the unit of their quantity, if all have the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standard_uncertainty: Option<f64>,
     /// The answer for this instrument alone, if it is part of a consensus.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alone: Option<Decision>,

@@ -138,7 +138,7 @@ impl<'a> Cursor<'_, '_, 'a> {
 
 /// Sets the weights, and returns the weighted mean. The `spare` greatest and the `spare` least values get no weight.
 fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64> {
-    parts.sort_by(|a, b| a.value.value.total_cmp(&b.value.value));
+    parts.sort_by(|a, b| a.value.value.total_cmp(&b.value.value).then(a.value.own.total_cmp(&b.value.own)));
     let most = parts.len().checked_sub(1)? / 2;
     let dropped = if is_median { most } else { spare.min(most) };
     let end = parts.len() - dropped;

@@ -120,14 +120,15 @@ impl Limits {
         self.sides.iter().all(|side| side.turned(sample.value) + self.band(sample) <= side.limit)
     }
 
-    /// Whether a limit or a bound of an allowance separates a sample from a value, by more than twice the sample's uncertainty.
+    /// Whether a sample is on the other side of a limit than a value, by more than twice its uncertainty.
     pub(super) fn separates(&self, sample: &Sample, value: f64) -> bool {
         self.sides.iter().any(|side| {
-            let (own, other, band) =
-                (side.turned(sample.value), side.turned(value), 2.0 * sample.uncertainty);
-            let mut levels =
-                [side.limit, side.ceiling].into_iter().chain(side.spells.iter().map(|one| one.beyond));
-            levels.any(|level| if other > level { own + band <= level } else { own - band > level })
+            let (own, margin) = (side.turned(sample.value), 2.0 * sample.uncertainty);
+            if side.turned(value) > side.limit {
+                own + margin <= side.limit
+            } else {
+                own - margin > side.limit
+            }
         })
     }
 

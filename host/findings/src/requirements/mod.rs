@@ -180,6 +180,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
                 instrument: record.id.to_owned(),
                 quantity: self.table.quantities[record.of.1 as usize].to_owned(),
                 max_gap: (record.kind != Kind::Untimed).then_some(record.max_gap),
+                standard_uncertainty: record.uncertainty(),
                 alone: judged.members.iter().find(|(id, _)| id == record.id).map(|(_, alone)| *alone),
             }));
         }

@@ -137,6 +137,16 @@ impl<'t, 'a> Record<'t, 'a> {
         Value { time: point.time, value: point.value, extremes: [point.value; 2], own, shared }
     }
 
+    /// The standard uncertainty of all its readings; `None` if it is unknown or varies.
+    pub(super) fn uncertainty(&self) -> Option<f64> {
+        let first = self.value(self.points.first()?);
+        let is_same = |value: Value| {
+            (value.own - first.own).abs() + (value.shared - first.shared).abs()
+                <= 1e-9 * (first.own + first.shared)
+        };
+        self.points.iter().all(|point| is_same(self.value(point))).then(|| first.sample().uncertainty)
+    }
+
     /// The mean of one or more readings of one moment.
     pub(super) fn mean(&self, points: &[Point]) -> Value {
         let first = self.value(&points[0]);
