@@ -157,6 +157,7 @@ impl<'a> Table<'a> {
                     continue;
                 }
                 let (quantity, unit) = (quantities.id(&reading.quantity), units.id(&reading.unit));
+                self.widen_record((rank, quantity), &reading.attributes);
                 let (number, confidence) = (reading.value.as_f64(), reading.confidence);
                 let is_number = number.is_some();
                 self.describe(&Run { source, position, quantity, unit, is_number, confidence }, 1);
@@ -174,10 +175,7 @@ impl<'a> Table<'a> {
                     continue;
                 }
                 let (quantity, unit) = (quantities.id(&series.quantity), units.id(&series.unit));
-                if let Some((from, until)) = record(series) {
-                    let known = self.records.entry((rank, quantity)).or_insert((from, until));
-                    *known = (known.0.min(from), known.1.max(until));
-                }
+                self.widen_record((rank, quantity), &series.attributes);
                 let confidence = series.confidence;
                 self.describe(&Run { source, position, quantity, unit, is_number: true, confidence }, n);
                 self.push_numbers(series, one.time);
@@ -189,6 +187,14 @@ impl<'a> Table<'a> {
         self.units = units.list;
         self.value = self.raw.clone();
         self.uncertainty = self.raw_uncertainty.clone();
+    }
+
+    /// Note the span of an instrument's record of a quantity, if these attributes state it.
+    fn widen_record(&mut self, of: (u32, u32), attributes: &BTreeMap<String, Value>) {
+        if let Some((from, until)) = record(attributes) {
+            let known = self.records.entry(of).or_insert((from, until));
+            *known = (known.0.min(from), known.1.max(until));
+        }
     }
 
     /// Add what the next `rows` rows have in common.
@@ -295,10 +301,10 @@ impl<'a> Table<'a> {
     }
 }
 
-/// Begin and end of the record of a series, if its instrument states them. The record may be longer than its values, as
+/// Begin and end of a record, if its instrument states them. The record may be longer than its values, as
 /// the first and the last may be missing.
-fn record(series: &Series) -> Option<(i64, i64)> {
-    let time = |name: &str| match series.attributes.get(name)? {
+fn record(attributes: &BTreeMap<String, Value>) -> Option<(i64, i64)> {
+    let time = |name: &str| match attributes.get(name)? {
         Value::Integer(time) => Some(*time),
         _ => None,
     };

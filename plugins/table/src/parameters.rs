@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_columns::substrate::{named, unit_or};
-use inquisitor_sdk::{ColumnInfo, ColumnType, Error, Value, is_quantity_name};
+use inquisitor_sdk::{Accuracy, ColumnInfo, ColumnType, Error, Value, is_quantity_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -44,6 +44,16 @@ pub(crate) enum Uncertainty {
     Column(String),
 }
 
+/// The column of times, or `false`.
+#[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "write the name of a column, or `false`")]
+pub(crate) enum Time {
+    /// A column of timestamps.
+    Column(String),
+    /// `false`: the rows have no times.
+    Used(bool),
+}
+
 /// A value to select rows by.
 #[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]
 #[serde(untagged)]
@@ -81,13 +91,14 @@ pub(crate) struct Parameters {
     #[schemars(extend("format" = "ucum"))]
     pub(crate) unit: Option<String>,
     /// The column that holds the time of each row. By default `time` or `timestamp`, else the only one
-    /// of timestamps.
-    pub(crate) time: Option<String>,
+    /// of timestamps. `false` ignores the times, for rows that are separate items and no record over time.
+    pub(crate) time: Option<Time>,
     /// Standard uncertainty (k = 1) of the values: a number in their unit, or the name of a column that holds one for
     /// each row.
     pub(crate) uncertainty: Option<Uncertainty>,
     /// In place of `uncertainty`, what a data sheet says: the true value lies within ± this of the reading, in its unit.
-    pub(crate) accuracy: Option<f64>,
+    /// Write `0.3`, or `{ percent_of_reading: 0.5, percent_of_range: 0.1, range: 10, absolute: 0.02 }`.
+    pub(crate) accuracy: Option<Accuracy>,
     /// Only rows in which each of these columns equals the value.
     #[serde(default, rename = "where")]
     pub(crate) conditions: BTreeMap<String, Wanted>,
@@ -102,7 +113,7 @@ fn full_confidence() -> f64 {
 }
 
 impl Parameters {
-    /// Converts an accuracy into a standard uncertainty (GUM 4.3.7).
+    /// Checks the parameters. An accuracy that is the same for all readings becomes their standard uncertainty.
     pub(crate) fn checked(mut self) -> Result<Self, Error> {
         match (self.accuracy, &self.uncertainty) {
             (None, _) => {}
@@ -112,10 +123,12 @@ impl Parameters {
                     "says the same as `uncertainty`; give only one of them",
                 ));
             }
-            (Some(accuracy), None) if accuracy.is_finite() && accuracy >= 0.0 => {
-                self.uncertainty = Some(Uncertainty::Constant(accuracy / 3.0_f64.sqrt()));
-            }
-            (Some(_), None) => return Err(Error::invalid("/accuracy", "must be zero or more")),
+            // A plain zero says that the values are exact.
+            (Some(Accuracy::Absolute(0.0)), None) => {}
+            (Some(accuracy), None) => accuracy.check().map_err(|why| Error::invalid("/accuracy", why))?,
+        }
+        if let Some(constant) = self.accuracy.and_then(|accuracy| accuracy.constant()) {
+            (self.accuracy, self.uncertainty) = (None, Some(Uncertainty::Constant(constant)));
         }
         self.check()?;
         Ok(self)
@@ -140,6 +153,12 @@ impl Parameters {
                     "must be lower-case letters, digits and underscores, a letter first",
                 ));
             }
+        }
+        if self.time == Some(Time::Used(true)) {
+            return Err(Error::invalid(
+                "/time",
+                "must name a column, or be `false`; leave it out to find the column",
+            ));
         }
         if self.unit.as_deref() == Some("") {
             return Err(Error::invalid(
@@ -173,6 +192,8 @@ pub(crate) struct Plan<'a> {
     pub(crate) values: Vec<ValueColumn>,
     pub(crate) time: Option<String>,
     pub(crate) uncertainty: Option<Uncertainty>,
+    /// In place of `uncertainty`, if it depends on the reading.
+    pub(crate) accuracy: Option<Accuracy>,
     pub(crate) conditions: BTreeMap<String, &'a Wanted>,
     /// A column that may name the sensor of each row, although the parameters do not mention it.
     pub(crate) label: Option<String>,
@@ -192,7 +213,8 @@ impl<'a> Plan<'a> {
             .map(|(name, pointer)| value_column(parameters, columns, name, &pointer))
             .collect::<Result<Vec<_>, _>>()?;
         let time = match &parameters.time {
-            Some(name) => {
+            Some(Time::Used(_)) => None,
+            Some(Time::Column(name)) => {
                 let column = named(columns, name, "/time")?;
                 if column.kind != ColumnType::Timestamp {
                     return Err(Error::invalid("/time", column.no_times()));
@@ -216,11 +238,11 @@ impl<'a> Plan<'a> {
                 return Err(Error::invalid("/uncertainty", message));
             }
         }
-        if parameters.uncertainty.is_some()
+        if (parameters.uncertainty.is_some() || parameters.accuracy.is_some())
             && let Some(column) = values.iter().find(|column| !is_numeric(column.kind))
         {
             return Err(Error::invalid(
-                "/uncertainty",
+                if parameters.accuracy.is_some() { "/accuracy" } else { "/uncertainty" },
                 format!(
                     "column `{}` holds {} values, which have no uncertainty",
                     column.name,
@@ -244,6 +266,7 @@ impl<'a> Plan<'a> {
             values,
             time,
             uncertainty,
+            accuracy: parameters.accuracy,
             conditions,
             confidence: parameters.confidence,
         })
@@ -280,7 +303,7 @@ fn value_column(
     Ok(ValueColumn { name: column.name.clone(), kind: column.kind, quantity, unit })
 }
 
-pub(crate) fn is_numeric(kind: ColumnType) -> bool {
+fn is_numeric(kind: ColumnType) -> bool {
     matches!(kind, ColumnType::Number | ColumnType::Integer)
 }
 

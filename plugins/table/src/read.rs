@@ -4,7 +4,7 @@ use inquisitor_sdk::{
     Batch, ColumnType, Context, Error, Observation, Reading, Selection, Series, SeriesBuilder, log,
 };
 
-use crate::parameters::{Plan, Uncertainty, ValueColumn, is_numeric};
+use crate::parameters::{Plan, Uncertainty, ValueColumn};
 
 /// Rows that are requested at a time. The cost of a call is then negligible, and a batch of a few columns fits in a
 /// second-level cache.
@@ -24,11 +24,18 @@ struct Output<'p> {
     column: &'p ValueColumn,
     /// Also counts the rows that are left out because their value is missing or not finite.
     series: SeriesBuilder,
+    /// The readings of a column that does not become a series.
+    singles: Vec<Reading>,
+    /// The first and the last time of such a column's rows, with or without a value.
+    span: Option<(i64, i64)>,
+    /// Readings for which the accuracy states nothing.
+    unspecified: u64,
 }
 
 /// Whether the column becomes a series. Integers stay integers, unless they have an uncertainty and so are measured numbers.
 fn is_series(column: &ValueColumn, plan: &Plan<'_>) -> bool {
-    column.kind == ColumnType::Number || (column.kind == ColumnType::Integer && plan.uncertainty.is_some())
+    let is_measured = plan.uncertainty.is_some() || plan.accuracy.is_some();
+    column.kind == ColumnType::Number || (column.kind == ColumnType::Integer && is_measured)
 }
 
 pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Error> {
@@ -38,7 +45,7 @@ pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Er
     }
     let mut observation = context.observation();
     let mut outputs: Vec<Output<'_>> = plan.values.iter().map(|column| Output::new(column, plan)).collect();
-    let mut rows = 0;
+    let (mut rows, mut singles) = (0, 0);
     for batch in context.substrate().rows(&selection)?.batch_rows(BATCH_ROWS) {
         if context.cancelled() {
             return Err(Error::failed("the inquiry was cancelled"));
@@ -49,7 +56,7 @@ pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Er
             if is_series(output.column, plan) {
                 output.extend(&batch, plan)?;
             } else {
-                output.push_each(&batch, plan, &mut observation)?;
+                output.push_each(&batch, plan, &mut singles)?;
             }
         }
         SeriesBuilder::check_limit(outputs.iter().map(|output| &output.series))?;
@@ -90,7 +97,13 @@ impl<'p> Output<'p> {
         if plan.values.len() > 1 {
             template = template.attribute("column", column.name.as_str());
         }
-        Self { column, series: SeriesBuilder::like(template) }
+        Self {
+            column,
+            series: SeriesBuilder::like(template),
+            singles: Vec::new(),
+            span: None,
+            unspecified: 0,
+        }
     }
 
     /// Add a batch's values to the series.
@@ -105,6 +118,7 @@ impl<'p> Output<'p> {
         if let Some(all) = values.all_present()
             && all.iter().all(|value| value.is_finite())
             && uncertainties.is_none()
+            && plan.accuracy.is_none()
             && let Some(times) = times.as_ref().map_or(Some(&[][..]), |times| times.all_present())
         {
             self.series.extend(all, times);
@@ -127,25 +141,27 @@ impl<'p> Output<'p> {
             if let Some(lacks) = lacks {
                 return Err(self.incomplete(batch, row, lacks));
             }
-            self.series.push(value, time.flatten(), uncertainty.flatten());
+            let specified = plan.accuracy.map(|accuracy| accuracy.uncertainty(value));
+            self.unspecified += u64::from(specified == Some(None));
+            self.series.push(value, time.flatten(), uncertainty.or(specified).flatten());
         }
         Ok(())
     }
 
-    /// Add a batch's values as single readings.
-    fn push_each(
-        &mut self,
-        batch: &Batch,
-        plan: &Plan<'_>,
-        observation: &mut Observation,
-    ) -> Result<(), Error> {
+    /// Add a batch's values as single readings. `count` counts those of all columns.
+    fn push_each(&mut self, batch: &Batch, plan: &Plan<'_>, count: &mut usize) -> Result<(), Error> {
         let times = plan.time.as_deref().map(|name| batch.time_column(name)).transpose()?;
         for row in 0..batch.rows() {
+            if let Some(&time) = times.as_ref().and_then(|times| times.get(row)) {
+                let (first, last) = self.span.unwrap_or((time, time));
+                self.span = Some((first.min(time), last.max(time)));
+            }
             let Some(value) = batch.value(&self.column.name, row)? else {
                 self.series.skip(None);
                 continue;
             };
-            if observation.readings().len() == MAX_SINGLE_READINGS {
+            *count += 1;
+            if *count > MAX_SINGLE_READINGS {
                 return Err(Error::failed(format!(
                     "there are more than {MAX_SINGLE_READINGS} readings of {} columns; select fewer with `where`",
                     self.column.kind.name()
@@ -162,7 +178,7 @@ impl<'p> Output<'p> {
             if let Some(times) = &times {
                 reading.time = Some(*times.get(row).ok_or_else(|| self.incomplete(batch, row, "time"))?);
             }
-            observation.push(reading)?;
+            self.singles.push(reading);
         }
         Ok(())
     }
@@ -217,14 +233,18 @@ impl<'p> Output<'p> {
         rows
     }
 
-    /// Log what was left out, and add the series to the observation.
-    fn finish(self, plan: &Plan<'_>, observation: &mut Observation) -> Result<(), Error> {
+    /// Log what was left out, and add the readings to the observation.
+    fn finish(mut self, plan: &Plan<'_>, observation: &mut Observation) -> Result<(), Error> {
         let column = self.column;
         let absent = self.series.skipped();
         if absent > 0 {
             log::warn!(rows = absent; "column `{}` has no value in {absent} rows; they are left out", column.name);
         }
-        if !is_numeric(column.kind) || self.series.is_empty() {
+        if let rows @ 1.. = self.unspecified {
+            log::warn!(rows = rows; "`accuracy` does not cover {rows} values of `{}`; they have no uncertainty", column.name);
+        }
+        self.finish_singles(observation)?;
+        if self.series.is_empty() {
             return Ok(());
         }
         if self.is_of_several(plan.label.is_none()) {
@@ -237,12 +257,24 @@ impl<'p> Output<'p> {
             return Err(Error::invalid(
                 "/where",
                 format!(
-                    "many times stand in several rows with different values of `{}`, as if they were of several sensors; {choose}",
+                    "many times stand in several rows with different values of `{}`, as if they were of several sensors; {choose}. If the rows are separate items, write `time: false`",
                     column.name
                 ),
             ));
         }
         self.series.finish(observation)
+    }
+
+    /// Add the single readings. The last one states the span of the record if values are missing at one of its ends.
+    fn finish_singles(&mut self, observation: &mut Observation) -> Result<(), Error> {
+        let mut singles = std::mem::take(&mut self.singles);
+        let is_read = |end: i64| singles.iter().any(|reading| reading.time == Some(end));
+        if let Some((from, until)) = self.span.filter(|(from, until)| !(is_read(*from) && is_read(*until)))
+            && let Some(last) = singles.pop()
+        {
+            singles.push(last.of_record(from, until));
+        }
+        Ok(singles.into_iter().try_for_each(|reading| observation.push(reading))?)
     }
 }
 

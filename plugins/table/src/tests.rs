@@ -111,6 +111,9 @@ fn a_wrong_parameter_is_pointed_at() {
         (json!({ "value": "resistivity", "time": "day" }), "/time", "holds integer values where timestamps"),
         (json!({ "value": "resistivity", "uncertainty": "v" }), "/uncertainty", "no column `v`"),
         (json!({ "value": "resistivity", "uncertainty": -1.0 }), "/uncertainty", "zero or more"),
+        (json!({ "value": "resistivity", "accuracy": -1.0 }), "/accuracy", "zero or more"),
+        (json!({ "value": "resistivity", "accuracy": { "percent_of_range": 1 } }), "/accuracy", "no range"),
+        (json!({ "value": "resistivity", "time": true }), "/time", "or be `false`"),
         (json!({ "value": "resistivity", "confidence": 1.5 }), "/confidence", "between 0 and 1"),
         (json!({ "value": "resistivity", "where": { "a/b": 1 } }), "/where/a~1b", "no column `a/b`"),
         (json!({ "value": ["day", "u"], "quantity": "q" }), "/quantity", "only for one column"),
@@ -196,4 +199,45 @@ fn a_column_without_values_is_no_mistake_of_the_manifest() {
     };
     assert!(error(&[]).to_string().contains("no row has a value"));
     assert!(error(&["OVERRANGE"]).to_string().contains("/uncertainty"));
+}
+
+#[test]
+fn a_percentage_gives_each_reading_its_own_uncertainty() {
+    let accuracy = json!({ "percent_of_reading": 1, "percent_of_range": 0.1, "range": 10, "absolute": 0.02 });
+    let observation = observe("v\n5\n13\n-10\n", json!({ "value": "v", "accuracy": accuracy })).unwrap();
+    let [specified, beyond_the_range] = observation.series() else { panic!("{observation:?}") };
+    assert_eq!(specified.values, [5.0, -10.0]);
+    let half_widths = specified.uncertainties.iter().map(|one| (one * 3.0_f64.sqrt() * 1e6).round() / 1e6);
+    assert_eq!(half_widths.collect::<Vec<_>>(), [0.08, 0.13]);
+    assert_eq!(beyond_the_range.values, [13.0]);
+    assert!(beyond_the_range.uncertainties.is_empty());
+}
+
+#[test]
+fn an_absolute_accuracy_is_one_uncertainty_for_the_series() {
+    for (accuracy, half_width) in [(json!(0.3), 0.3), (json!({ "absolute": 0.3 }), 0.3), (json!(0), 0.0)] {
+        let observation = observe("v\n5.5\n6.5\n", json!({ "value": "v", "accuracy": accuracy })).unwrap();
+        assert_eq!(observation.series()[0].uncertainties, [half_width / 3.0_f64.sqrt()]);
+    }
+}
+
+#[test]
+fn times_can_be_ignored() {
+    let csv = "time,mass\n2026-02-16T00:00:00Z,500.2\n2026-02-16T00:00:00Z,455.0\n";
+    let observation = observe(csv, json!({ "value": "mass", "time": false })).unwrap();
+    assert_eq!(observation.series()[0].values, [500.2, 455.0]);
+    assert!(observation.series()[0].times.is_empty());
+}
+
+#[test]
+fn whole_numbers_that_end_early_keep_the_span_of_their_record() {
+    let last_attributes = |end: &str| {
+        let csv =
+            format!("time,t\n1970-01-01T00:00:01Z,5\n1970-01-01T00:00:02Z,6\n1970-01-01T00:00:03Z,{end}\n");
+        let observation = observe(&csv, json!({ "value": "t" })).unwrap();
+        observation.readings().last().unwrap().attributes[1..].to_vec()
+    };
+    let span = [("record_from", 1_000_000_000), ("record_until", 3_000_000_000)];
+    assert_eq!(last_attributes(""), span.map(|(name, time)| (name.to_owned(), Value::Integer(time))));
+    assert_eq!(last_attributes("7"), []);
 }

@@ -14,6 +14,7 @@ use crate::{Error, write_if_changed};
 pub const SDK: &[(&str, &str)] = files!("../../python/":
     "inquisitor/__init__.py"
     "inquisitor/_about.py"
+    "inquisitor/_accuracy.py"
     "inquisitor/_component/event_loop.py"
     "inquisitor/_component/inquisitor_component.py"
     "inquisitor/_component/instrument.py"

@@ -14,6 +14,8 @@
 //! | `accuracy` a, the true value lies within ± a | rectangular | a / √3 | 4.3.7 |
 //! | `precision` d, the step of the display | rectangular, ± d/2 | d / √12 | F.2.2.1 |
 //!
+//! An accuracy with a percentage gives each reading its own a. A reading that the accuracy does not cover has no uncertainty.
+//!
 //! If none of the three is given, the uncertainty of a reading from the substrate is unknown, and the reading has
 //! none. A simulated reading estimates the mean of the simulation. It differs from that mean by `deviation`, which is
 //! a further contribution.
@@ -185,7 +187,8 @@ impl Probe {
                         )));
                     }
                     Some(value) if value.is_finite() => {
-                        series.push(self.response.of(*value, &mut random), moment.flatten(), None);
+                        let reading = self.response.of(*value, &mut random);
+                        series.push(reading, moment.flatten(), self.response.own_uncertainty(reading));
                     }
                     _ => series.skip(moment.flatten()),
                 }
@@ -238,12 +241,14 @@ impl Probe {
         let mean = self.parameters.baseline.unwrap_or(self.kind.baseline);
         let deviation = self.parameters.deviation.unwrap_or(self.kind.deviation);
         let truth = random.normal(mean, deviation).clamp(self.kind.range.0, self.kind.range.1);
-        let mut reading = Reading::of(self.kind.quantity, self.response.of(truth, &mut random))
+        let value = self.response.of(truth, &mut random);
+        let mut reading = Reading::of(self.kind.quantity, value)
             .unit(self.parameters.unit.as_deref().unwrap_or(self.kind.unit))
             .confidence(self.parameters.confidence.min(SIMULATED_CONFIDENCE))
             .at(context.now())
             .attribute("simulated", true);
-        reading.uncertainty = Some(self.response.uncertainty().unwrap_or(0.0).hypot(deviation));
+        let stated = self.response.own_uncertainty(value).or(self.response.uncertainty());
+        reading.uncertainty = Some(stated.unwrap_or(0.0).hypot(deviation));
         let mut observation = context.observation();
         observation.push(reading)?;
         Ok(observation)

@@ -1,6 +1,6 @@
 //! Parameters of a probe.
 
-use inquisitor_sdk::Error;
+use inquisitor_sdk::{Accuracy, Error};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -42,9 +42,9 @@ pub struct Parameters {
     pub noise: f64,
     /// The step to which values are rounded; it contributes step/√12 to the uncertainty.
     pub precision: Option<f64>,
-    /// The true value lies within ± this of the reading; it contributes accuracy/√3 to the uncertainty.
-    #[schemars(range(min = 0.0))]
-    pub accuracy: Option<f64>,
+    /// The true value lies within ± this of the reading; it contributes accuracy/√3 to the uncertainty. Write `0.3`, or
+    /// `{ percent_of_reading: 0.5, percent_of_range: 0.1, range: 100, absolute: 0.2 }`.
+    pub accuracy: Option<Accuracy>,
     /// How far to trust the readings, 0 to 1. Simulated ones get at most 0.5.
     #[schemars(range(min = 0.0, max = 1.0))]
     pub confidence: f64,
@@ -83,9 +83,11 @@ impl Parameters {
 
     /// Check everything that does not need the substrate.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        let at_least_zero =
-            [("/noise", Some(self.noise)), ("/accuracy", self.accuracy), ("/deviation", self.deviation)];
-        for (pointer, value) in at_least_zero {
+        // A plain zero says that the values are exact.
+        if let Some(accuracy) = self.accuracy.filter(|accuracy| *accuracy != Accuracy::Absolute(0.0)) {
+            accuracy.check().map_err(|why| Error::invalid("/accuracy", why))?;
+        }
+        for (pointer, value) in [("/noise", Some(self.noise)), ("/deviation", self.deviation)] {
             if value.is_some_and(|value| !(value.is_finite() && value >= 0.0)) {
                 return Err(Error::invalid(pointer, "must be zero or more"));
             }

@@ -1,6 +1,6 @@
 //! How a probe turns a true value into a reading. The crate's documentation has the model and its sources.
 
-use inquisitor_sdk::Random;
+use inquisitor_sdk::{Accuracy, Random};
 
 use crate::Parameters;
 
@@ -10,13 +10,16 @@ pub(crate) struct Response {
     gain: f64,
     noise: f64,
     precision: Option<f64>,
+    /// Combines the contributions that are the same for all readings.
     uncertainty: Option<f64>,
+    /// The accuracy, if it depends on the reading.
+    varying: Option<Accuracy>,
 }
 
 impl Response {
     pub(crate) fn new(parameters: &Parameters) -> Self {
         let noise = Some(parameters.noise).filter(|noise| *noise > 0.0);
-        let accuracy = parameters.accuracy.map(|accuracy| accuracy / 3.0_f64.sqrt());
+        let accuracy = parameters.accuracy.and_then(|accuracy| accuracy.constant());
         let precision = parameters.precision.map(|step| step / 12.0_f64.sqrt());
         let contributions = [noise, accuracy, precision];
         let uncertainty = if contributions.iter().all(Option::is_none) {
@@ -30,6 +33,7 @@ impl Response {
             noise: parameters.noise,
             precision: parameters.precision,
             uncertainty,
+            varying: parameters.accuracy.filter(|_| accuracy.is_none()),
         }
     }
 
@@ -45,9 +49,14 @@ impl Response {
         }
     }
 
-    /// The combined standard uncertainty; `None` if nothing is known about it.
+    /// The combined standard uncertainty of all readings; `None` if nothing is known about it, or if each has its own.
     pub(crate) fn uncertainty(&self) -> Option<f64> {
-        self.uncertainty
+        self.uncertainty.filter(|_| self.varying.is_none())
+    }
+
+    /// The combined standard uncertainty of one reading; `None` if all have the same, or if the accuracy does not cover it.
+    pub(crate) fn own_uncertainty(&self, reading: f64) -> Option<f64> {
+        Some(self.varying?.uncertainty(reading)?.hypot(self.uncertainty.unwrap_or(0.0)))
     }
 }
 
@@ -81,7 +90,7 @@ mod tests {
         let uncertainty = |parameters| Response::new(&parameters).uncertainty();
         assert_eq!(uncertainty(parameters(0.0, None, None)), None);
         assert_eq!(uncertainty(parameters(0.3, None, None)), Some(0.3));
-        let all = uncertainty(parameters(0.3, Some(0.5), Some(0.1))).unwrap();
+        let all = uncertainty(parameters(0.3, Some(Accuracy::Absolute(0.5)), Some(0.1))).unwrap();
         let expected = (0.09_f64 + 0.25 / 3.0 + 0.01 / 12.0).sqrt();
         assert!((all - expected).abs() < 1e-15, "{all} {expected}");
     }

@@ -96,6 +96,8 @@ fn a_wrong_parameter_is_pointed_at() {
         (json!({ "time": "place" }), "/time"),
         (json!({ "sensor": "north", "sensor_column": "probe" }), "/sensor"),
         (json!({ "noise": -1.0 }), "/noise"),
+        (json!({ "accuracy": -1.0 }), "/accuracy"),
+        (json!({ "accuracy": { "percent_of_range": 1.0 } }), "/accuracy"),
         (json!({ "precision": 0.0 }), "/precision"),
         (json!({ "gain": 0.0 }), "/gain"),
         (json!({ "confidence": 2.0 }), "/confidence"),
@@ -117,4 +119,26 @@ fn a_wrong_parameter_is_pointed_at() {
 fn a_sensor_that_is_not_there_is_named() {
     let error = bench(json!({ "sensor": "west" })).observe(json!({})).unwrap_err();
     assert_eq!(error, Error::failed("the substrate has no temperature of the sensor `west`"));
+}
+
+#[test]
+fn a_percentage_is_of_each_reading_and_combines_with_the_resolution() {
+    let accuracy = json!({ "percent_of_reading": 10, "absolute": 0.2 });
+    let bench = bench(json!({ "sensor": "north", "offset": 1.0, "precision": 0.1, "accuracy": accuracy }));
+    let observation = bench.observe(json!({})).unwrap();
+    let series = &observation.series()[0];
+    assert_eq!((series.values.as_slice(), series.uncertainties.len()), ([5.3, 5.5].as_slice(), 2));
+    for (found, half_width) in series.uncertainties.iter().zip([0.73_f64, 0.75]) {
+        let expected = (half_width.powi(2) / 3.0 + 0.01 / 12.0).sqrt();
+        assert!((found - expected).abs() < 1e-12, "{found} {expected}");
+    }
+}
+
+#[test]
+fn a_reading_beyond_the_specified_range_has_no_uncertainty() {
+    let bench = bench(json!({ "precision": 0.01, "accuracy": { "percent_of_range": 1, "range": 4 } }));
+    let observation = bench.observe(json!({})).unwrap();
+    let found: Vec<_> =
+        observation.series().iter().map(|one| (one.values.clone(), one.uncertainties.len())).collect();
+    assert_eq!(found, [(vec![4.26, 4.51], 2), (vec![5.0], 0)]);
 }

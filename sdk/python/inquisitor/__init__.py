@@ -11,8 +11,9 @@ optional. The same lines run as a script in a manifest, as a plugin of their own
 """
 
 from . import http, script
+from ._accuracy import uncertainty
 from ._errors import InvalidParameter, Unavailable
 from ._reading import Reading, Value
 from ._step import Step
 
-__all__ = ["InvalidParameter", "Reading", "Step", "Unavailable", "Value", "http", "script"]
+__all__ = ["InvalidParameter", "Reading", "Step", "Unavailable", "Value", "http", "script", "uncertainty"]

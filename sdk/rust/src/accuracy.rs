@@ -18,7 +18,7 @@ const OVERRANGE: f64 = 1.2;
 )]
 pub enum Accuracy {
     /// ± this, in the unit of the readings.
-    Absolute(f64),
+    Absolute(#[schemars(range(min = 0.0))] f64),
     /// ± (% of the reading + % of the range).
     Specified(Specification),
 }
@@ -74,6 +74,13 @@ impl Accuracy {
         (half_width > 0.0).then(|| half_width / 3.0_f64.sqrt())
     }
 
+    /// The standard uncertainty of all readings, if the accuracy does not depend on the reading. A series then needs to
+    /// hold only this one.
+    pub fn constant(&self) -> Option<f64> {
+        let Specification { percent_of_reading, range, absolute, .. } = self.parts();
+        (percent_of_reading == 0.0 && range.is_none()).then(|| absolute / 3.0_f64.sqrt())
+    }
+
     fn parts(&self) -> Specification {
         match *self {
             Self::Absolute(absolute) => Specification { absolute, ..Specification::default() },
@@ -107,6 +114,19 @@ mod tests {
         let sheet = accuracy(r#"{"percent_of_reading":1,"range":10}"#);
         assert_eq!(sheet.uncertainty(13.0), None, "beyond the range");
         assert_eq!(sheet.uncertainty(0.0), None, "a percentage of nothing");
+    }
+
+    #[test]
+    fn only_an_absolute_accuracy_is_the_same_for_all_readings() {
+        for absolute in ["0.3", r#"{"absolute":0.3}"#] {
+            assert_eq!(accuracy(absolute).constant(), Some(0.3 / 3.0_f64.sqrt()));
+        }
+        assert_eq!(accuracy(r#"{"percent_of_reading":1,"absolute":0.3}"#).constant(), None);
+        assert_eq!(
+            accuracy(r#"{"percent_of_range":1,"range":10}"#).constant(),
+            None,
+            "it ends with the range"
+        );
     }
 
     #[test]

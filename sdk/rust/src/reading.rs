@@ -153,6 +153,13 @@ impl Reading {
         self
     }
 
+    /// Set when the whole record of the quantity began and ended, as [`Series::of_record`] does. It is enough that one
+    /// reading says so.
+    #[must_use]
+    pub fn of_record(self, from: i64, until: i64) -> Self {
+        self.attribute("record_from", from).attribute("record_until", until)
+    }
+
     /// Further information about the reading.
     #[must_use]
     pub fn attribute(mut self, name: impl Into<String>, value: impl Into<Value>) -> Self {

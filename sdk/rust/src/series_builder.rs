@@ -26,12 +26,18 @@ const PART: usize = 1 << 16;
 pub struct SeriesBuilder {
     /// What all parts have in common.
     template: Series,
-    /// All but the last have [`PART`] readings.
-    parts: Vec<Part>,
+    /// The readings that have an uncertainty of their own.
+    own: Parts,
+    /// The readings that have the uncertainty of the template, or none.
+    plain: Parts,
     skipped: u64,
     /// The first and the last time of the skipped rows.
     silence: Option<(i64, i64)>,
 }
+
+/// All but the last have [`PART`] readings.
+#[derive(Debug, Default)]
+struct Parts(Vec<Part>);
 
 #[derive(Debug, Default)]
 struct Part {
@@ -44,12 +50,13 @@ impl SeriesBuilder {
     /// An empty series with the quantity, unit, confidence and attributes of `template`, and with its uncertainty unless
     /// the readings bring their own.
     pub fn like(template: Series) -> Self {
-        Self { template, parts: Vec::new(), skipped: 0, silence: None }
+        Self { template, own: Parts::default(), plain: Parts::default(), skipped: 0, silence: None }
     }
 
-    /// Add a reading. Either all readings have a time or none has; the same holds for the uncertainty.
+    /// Add a reading. Either all readings have a time or none has. If only some have an uncertainty, the others follow
+    /// them in series of their own.
     pub fn push(&mut self, value: f64, time: Option<i64>, uncertainty: Option<f64>) {
-        let part = self.open_part();
+        let part = if uncertainty.is_some() { self.own.open() } else { self.plain.open() };
         part.values.push(value);
         part.times.extend(time);
         part.uncertainties.extend(uncertainty);
@@ -58,7 +65,7 @@ impl SeriesBuilder {
     /// Add many readings. `times` is empty or has one for each value.
     pub fn extend(&mut self, mut values: &[f64], mut times: &[i64]) {
         while !values.is_empty() {
-            let part = self.open_part();
+            let part = self.plain.open();
             let here = values.len().min(PART - part.values.len());
             let timed = times.len().min(here);
             part.values.extend_from_slice(&values[..here]);
@@ -75,12 +82,12 @@ impl SeriesBuilder {
 
     /// The number of readings.
     pub fn len(&self) -> usize {
-        self.parts.last().map_or(0, |last| (self.parts.len() - 1) * PART + last.values.len())
+        self.own.len() + self.plain.len()
     }
 
     /// Whether there are no readings.
     pub fn is_empty(&self) -> bool {
-        self.parts.is_empty()
+        self.len() == 0
     }
 
     /// The number of rows without a value.
@@ -90,7 +97,8 @@ impl SeriesBuilder {
 
     /// Time and value of each reading; nothing if the readings have no times.
     pub fn timed(&self) -> impl Iterator<Item = (i64, f64)> {
-        self.parts.iter().flat_map(|part| part.times.iter().copied().zip(part.values.iter().copied()))
+        let parts = self.own.0.iter().chain(&self.plain.0);
+        parts.flat_map(|part| part.times.iter().copied().zip(part.values.iter().copied()))
     }
 
     /// Check all series of an observation against [`MAX_READINGS`]. Call this after each batch, so that the rest of a
@@ -102,7 +110,7 @@ impl SeriesBuilder {
         let (mut readings, mut limit, mut kind) = (0, MAX_READINGS, "");
         for one in all {
             readings += one.len();
-            if one.parts.first().is_some_and(|first| !first.uncertainties.is_empty()) {
+            if one.own.len() > 0 {
                 (limit, kind) = (MAX_READINGS / 3 * 2, " with an uncertainty each");
             }
         }
@@ -124,7 +132,7 @@ impl SeriesBuilder {
         let span = self.silence.and_then(|_| self.timed().map(|(time, _)| time).fold(None, widened));
         let ends = span.map(|(first, last)| vec![first, last]).unwrap_or_default();
         let template = self.template.times(ends).of_record(self.silence);
-        for Part { values, times, uncertainties } in self.parts {
+        for Part { values, times, uncertainties } in self.own.0.into_iter().chain(self.plain.0) {
             let mut series = Series { values, times, ..template.clone() };
             if !uncertainties.is_empty() {
                 series.uncertainties = uncertainties;
@@ -133,20 +141,27 @@ impl SeriesBuilder {
         }
         Ok(())
     }
+}
+
+impl Parts {
+    /// The number of readings.
+    fn len(&self) -> usize {
+        self.0.last().map_or(0, |last| (self.0.len() - 1) * PART + last.values.len())
+    }
 
     /// The last part, which has room for another reading.
-    fn open_part(&mut self) -> &mut Part {
-        match self.parts.last() {
-            None => self.parts.push(Part::default()),
-            Some(full) if full.values.len() == PART => self.parts.push(Part {
+    fn open(&mut self) -> &mut Part {
+        match self.0.last() {
+            None => self.0.push(Part::default()),
+            Some(full) if full.values.len() == PART => self.0.push(Part {
                 values: Vec::with_capacity(PART),
                 times: Vec::with_capacity(full.times.len()),
                 uncertainties: Vec::with_capacity(full.uncertainties.len()),
             }),
             Some(_) => {}
         }
-        let last = self.parts.len() - 1;
-        &mut self.parts[last]
+        let last = self.0.len() - 1;
+        &mut self.0[last]
     }
 }
 

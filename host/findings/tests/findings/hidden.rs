@@ -238,6 +238,31 @@ fn a_logger_that_wrote_down_its_silence_was_silent_at_the_end() {
 }
 
 #[test]
+fn single_readings_state_the_span_of_their_record_too() {
+    let mut plan = plan(&["a"]);
+    plan.requirements = vec![at_each(&["a"])];
+    let mut observed = logger("a", &steady(5.0, 6), 0.1);
+    let series = observed.observation.series.remove(0);
+    let single = |time: &i64| inquisitor_findings::reading::Reading {
+        quantity: series.quantity.clone(),
+        value: Value::Integer(5),
+        unit: series.unit.clone(),
+        uncertainty: Some(0.1),
+        confidence: 1.0,
+        time: Some(*time),
+        attributes: Default::default(),
+    };
+    observed.observation.readings = series.times.iter().map(single).collect();
+    assert_eq!(conclude(&plan, &[observed.clone()], &[]).verdict, Verdict::Verified);
+    let span = [("record_from", START), ("record_until", series.times[71] + 5 * 60 * MINUTE)];
+    observed.observation.readings[71]
+        .attributes
+        .extend(span.map(|(name, at)| (name.to_owned(), Value::Integer(at))));
+    let finding = conclude(&plan, &[observed], &[]);
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", told(&finding));
+}
+
+#[test]
 fn a_certificate_with_one_point_reaches_as_far_in_every_unit() {
     let verdict = |unit: &str, at: f64, value: f64, max: f64| {
         let mut plan = plan(&["a"]);
