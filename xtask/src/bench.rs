@@ -34,7 +34,7 @@ enum Part {
     Server,
     /// Rows of files, of PostgreSQL and in line protocol through the release binary into a finding, against the bare reader of each.
     Sources,
-    /// Time and peak memory of the release binary for a CSV file of one million and of ten million rows.
+    /// Time and peak memory of the release binary for a CSV file of one million and of ten million rows, beside pandas.
     Files,
     /// Three hosts beside three members of etcd: durable writes, linearizable reads, the leader's death. Needs `etcd`.
     Etcd,
@@ -83,6 +83,9 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     }
     if parts.contains(&Part::Sources) {
         peers::debian(&peers::POSTGRESQL)?;
+    }
+    if parts.contains(&Part::Files) {
+        peers::pandas(repository)?;
     }
     if parts.contains(&Part::Etcd) {
         peers::debian(&peers::ETCD)?;

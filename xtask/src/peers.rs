@@ -86,8 +86,16 @@ pub(crate) fn debian(program: &Program) -> anyhow::Result<()> {
 /// # Errors
 /// When Python is missing or a package cannot be installed.
 pub(crate) fn python(repository: &Path) -> anyhow::Result<PathBuf> {
-    let (folder, list) =
-        (plugins::target_dir(repository).join("python/tests"), repository.join("tests/requirements.txt"));
+    environment(repository, "python/tests", "tests/requirements.txt")
+}
+
+/// Like [`python`], with pandas for the benchmark `files`. Tests do not wait for its installation.
+pub(crate) fn pandas(repository: &Path) -> anyhow::Result<PathBuf> {
+    environment(repository, "python/pandas", "tests/benches/files/requirements.txt")
+}
+
+fn environment(repository: &Path, folder: &str, list: &str) -> anyhow::Result<PathBuf> {
+    let (folder, list) = (plugins::target_dir(repository).join(folder), repository.join(list));
     let (wanted, done) = (read(&list)?, folder.join("installed.txt"));
     if !read(&done).is_ok_and(|installed| installed == wanted) {
         run(Command::new("python3").args(["-m", "venv"]).arg(&folder))

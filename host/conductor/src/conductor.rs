@@ -481,6 +481,10 @@ impl Journal for Conductor {
         self.node.use_format(format).await
     }
 
+    fn format(&self) -> DataFormat {
+        self.node.format()
+    }
+
     async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
         Ok(self.inquiry_into(id, |inquiry| inquiry).await?)
     }

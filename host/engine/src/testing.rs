@@ -189,6 +189,10 @@ impl Journal for MemoryJournal {
         }
     }
 
+    fn format(&self) -> DataFormat {
+        if self.old_member.lock().unwrap().is_some() { DataFormat::V2 } else { DataFormat::NEWEST }
+    }
+
     async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
         Ok(self.inquiries().get(id).cloned())
     }

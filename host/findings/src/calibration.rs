@@ -56,7 +56,7 @@ impl<'p> Calibrations<'p> {
         // A certificate without a unit is in the unit of its instrument's readings.
         let mut shown: BTreeMap<(u32, u32), &str> = BTreeMap::new();
         if plan.instruments.values().any(|planned| !planned.calibrations.is_empty()) {
-            for row in table.rows() {
+            for row in table.firsts() {
                 let at = row as usize;
                 let of = (table.instrument(row), table.quantity[at]);
                 shown.entry(of).or_insert(table.units[table.unit[at] as usize]);
@@ -142,6 +142,11 @@ impl<'p> Calibrations<'p> {
         time: i64,
     ) -> Option<Corrected> {
         Some(self.prepared.get(&(instrument, quantity))?.correct(value, stated, time))
+    }
+
+    /// Whether an instrument has a calibration for a quantity.
+    pub(crate) fn corrects(&self, instrument: u32, quantity: u32) -> bool {
+        self.prepared.contains_key(&(instrument, quantity))
     }
 }
 

@@ -20,7 +20,8 @@ const OTHER: &str = "(other values)";
 /// Summaries of the readings that are left, by instrument and quantity.
 pub(crate) fn summarize(table: &Table<'_>, survives: impl Fn(Row) -> bool) -> Vec<Categorical> {
     let mut counts: BTreeMap<(u32, u32), BTreeMap<String, usize>> = BTreeMap::new();
-    for row in table.rows().filter(|row| !table.numeric[*row as usize] && survives(*row)) {
+    // Every row of a series is a number.
+    for row in table.firsts().filter(|row| !table.numeric[*row as usize] && survives(*row)) {
         let Place::Single(reading) = table.place(row) else { continue };
         let values = counts.entry((table.instrument(row), table.quantity[row as usize])).or_default();
         let mut text = shown(&reading.value);

@@ -56,6 +56,12 @@ impl<'a, T: Cell> Column<'a, T> {
         (at < self.len).then(|| &self[at])
     }
 
+    /// The value of all cells, if the column stores only that one. `None` does not mean that they differ.
+    pub(crate) fn constant(&self) -> Option<T> {
+        let first = self.blocks.first()?[0];
+        self.blocks.iter().all(|block| matches!(**block, [only] if only.is(first))).then_some(first)
+    }
+
     pub(crate) fn push(&mut self, cell: T) {
         let offset = self.len % BLOCK;
         match self.blocks.last_mut().filter(|_| offset > 0) {
@@ -172,5 +178,8 @@ mod tests {
         unknown.repeat(f64::NAN, 10 * BLOCK);
         unknown.set(7, f64::NAN);
         assert_eq!(owned_cells(&unknown), 10);
+        assert!(unknown.constant().is_some_and(f64::is_nan));
+        unknown.push(1.0);
+        assert_eq!((unknown.constant(), column.constant()), (None, None));
     }
 }

@@ -217,11 +217,11 @@ fn estimate_all(
     let table = estimator.table;
     let mut given = vec![(0_usize, false); table.quantities.len()];
     let mut left = vec![0_usize; table.quantities.len()];
-    for row in table.rows() {
-        let quantity = table.quantity[row as usize] as usize;
-        given[quantity].0 += 1;
-        given[quantity].1 |= table.numeric[row as usize];
-        left[quantity] += usize::from(judged.survives(row));
+    for run in table.runs() {
+        let quantity = table.quantity[run.start as usize] as usize;
+        given[quantity].0 += run.len();
+        given[quantity].1 |= table.numeric[run.start as usize];
+        left[quantity] += judged.survivors(run);
     }
     let mut estimated = Vec::new();
     let mut undetermined = Vec::new();
@@ -349,23 +349,25 @@ fn summaries(table: &Table<'_>, judged: &Judged, units: &[Option<&str>]) -> Vec<
         })
         .collect();
     let mut latest: BTreeMap<(u32, u32), (Spot, Option<Spot>)> = BTreeMap::new();
-    for row in table.rows() {
-        let (instrument, at) = (table.instrument(row), row as usize);
-        let is_usable = judged.survives(row);
+    for run in table.runs() {
+        let (instrument, quantity) = (table.instrument(run.start), table.quantity[run.start as usize]);
         let summary = &mut summaries[instrument as usize];
-        summary.readings += 1;
-        summary.excluded += usize::from(!is_usable);
+        summary.readings += run.len();
+        summary.excluded += run.len() - judged.survivors(run.clone());
+        let called = table.observed(run.start).time;
+        let spot = |at: usize| Spot { time: table.time[at].min(called), value: table.value[at] };
         // Skip readings that have no value in the quantity's unit.
-        let spot = Spot { time: table.heard(row), value: table.value[at] };
-        if !spot.value.is_finite() {
-            continue;
-        }
-        let (last, usable) = latest.entry((instrument, table.quantity[at])).or_insert((spot, None));
-        if spot.time >= last.time {
-            *last = spot;
-        }
-        if is_usable && usable.is_none_or(|usable| spot.time >= usable.time) {
-            *usable = Some(spot);
+        let mut spots =
+            run.map(|row| (row, spot(row as usize))).filter(|(_, spot)| spot.value.is_finite()).peekable();
+        let Some((_, first)) = spots.peek() else { continue };
+        let (last, usable) = latest.entry((instrument, quantity)).or_insert((*first, None));
+        for (row, spot) in spots {
+            if spot.time >= last.time {
+                *last = spot;
+            }
+            if judged.survives(row) && usable.is_none_or(|usable| spot.time >= usable.time) {
+                *usable = Some(spot);
+            }
         }
     }
     for ((instrument, quantity), (last, usable)) in latest {

@@ -12,7 +12,7 @@ pub(crate) struct Course<'t> {
     without: usize,
     /// How many of those lie before each moment.
     skipped: Column<'static, usize>,
-    value: Column<'static, f64>,
+    value: Column<'t, f64>,
     standard_uncertainty: Column<'static, f64>,
     degrees_of_freedom: Column<'static, f64>,
     instruments: Column<'static, usize>,
@@ -22,6 +22,17 @@ impl<'t> Course<'t> {
     /// An empty course. [`Self::push`] adds a moment for each of these times.
     pub(crate) fn at(times: &'t [i64]) -> Self {
         Self { times, ..Self::default() }
+    }
+
+    /// The course with these values, whose moments are otherwise all like `first`.
+    pub(crate) fn like(first: Moment, times: &'t [i64], values: &'t [f64]) -> Self {
+        let mut course = Self::at(times);
+        course.value.borrow(values);
+        course.skipped.repeat(0, values.len());
+        course.standard_uncertainty.repeat(first.standard_uncertainty, values.len());
+        course.degrees_of_freedom.repeat(first.uncertainty().degrees_of_freedom, values.len());
+        course.instruments.repeat(first.instruments, values.len());
+        course
     }
 
     /// Adds the moment at the next time; `None` if it could not be arbitrated.
@@ -61,7 +72,7 @@ impl<'t> Course<'t> {
     }
 
     /// Time and value of each moment.
-    pub(crate) fn points(&self) -> impl Iterator<Item = (i64, f64)> {
+    pub(crate) fn points(&self) -> impl DoubleEndedIterator<Item = (i64, f64)> {
         (0..self.len()).map(|i| (self.times[i + self.skipped[i]], self.value[i]))
     }
 
@@ -147,6 +158,12 @@ mod tests {
         assert!(thinned.iter().any(|m| m.value == 50.0) && thinned.iter().any(|m| m.value == -50.0));
         assert!(thinned.windows(2).all(|pair| pair[0].time < pair[1].time));
         assert_eq!(thin(&course[..100], 100), course[..100]);
+    }
+
+    #[test]
+    fn a_course_of_like_moments_has_each_time_and_value() {
+        let course = Course::like(moment(10, 1.0), &[10, 20], &[1.0, 2.0]);
+        assert_eq!(course.thin(10), [moment(10, 1.0), moment(20, 2.0)]);
     }
 
     #[test]

@@ -27,6 +27,7 @@ use inquisitor_manifest::spec::Arbitration;
 
 use crate::arbitration::{self, Combined, Input, Quorum, Refusal};
 use crate::calibration::Calibrations;
+use crate::column::Column;
 use crate::course::Course;
 use crate::coverage::{self, Uncertainty};
 use crate::finding::{BudgetLine, Contribution, Estimate, Moment, Source, Spot};
@@ -136,8 +137,7 @@ impl Estimator<'_, '_> {
         let rounding =
             if meaning == Meaning::Constant { trace::rounding_of_means(self.table, &traces) } else { 0.0 };
         let aligned = Aligned::of(&traces);
-        let mut course = Course::at(&aligned.times);
-        self.course(&aligned, &traces, &errors, quorum, 0, |moment| course.push(moment));
+        let mut course = self.course(&aligned, &traces, &errors, quorum);
         // There is no course if each instrument was read only once, or if common moments do not link the instruments.
         let is_course = course.len() >= MIN_COURSE
             && traces.iter().any(|trace| trace.between_readings.is_some())
@@ -214,7 +214,7 @@ impl Estimator<'_, '_> {
             ))
             .to_owned(),
             readings: traces.iter().map(|trace| trace.points.len()).sum(),
-            latest: spot(seen(!course.is_empty()).max_by_key(|point| point.0)),
+            latest: spot(course.points().next_back().or_else(|| seen(false).max_by_key(|point| point.0))),
             least: spot(least),
             greatest: spot(greatest),
             accuracy_is_known: errors
@@ -260,15 +260,21 @@ impl Estimator<'_, '_> {
     pub(crate) fn errors(&self, quantity: u32, trace: &Trace) -> Errors {
         let table = self.table;
         let rows = || trace.points.iter().map(|point| point.row as usize);
+        let mean = |column: &Column<'_, f64>| {
+            column
+                .constant()
+                .filter(|_| !trace.points.is_empty())
+                .or_else(|| mean_of(rows().map(|row| column[row])))
+        };
         let reference = self.calibrations.reference(trace.instrument, quantity);
         let shared = reference
             .filter(|_| !table.shared.is_empty())
-            .map(|reference| (reference, mean_of(rows().map(|row| table.shared[row])).unwrap_or(0.0)));
+            .map(|reference| (reference, mean(&table.shared).unwrap_or(0.0)));
         Errors {
             // If one reading has no accuracy, that of the others says nothing about it, and the mean is unknown.
-            stated: mean_of(rows().map(|row| table.uncertainty[row])).filter(|stated| !stated.is_nan()),
+            stated: mean(&table.uncertainty).filter(|stated| stated.is_finite()),
             shared,
-            confidence: mean_of(rows().map(|row| table.confidence[row])).unwrap_or(0.0).clamp(0.0, 1.0),
+            confidence: mean(&table.confidence).unwrap_or(0.0).clamp(0.0, 1.0),
         }
     }
 
@@ -279,16 +285,37 @@ impl Estimator<'_, '_> {
         (own, self.table.shared.get(row as usize).copied().unwrap_or(0.0))
     }
 
-    /// Passes the arbitration of each moment to `take`; `None` if fewer than `needed` instruments have a value, or if arbitration fails.
-    fn course(
+    /// The moments that can be arbitrated.
+    fn course<'c>(
+        &self,
+        aligned: &'c Aligned,
+        traces: &[Trace],
+        errors: &[Errors],
+        quorum: Quorum,
+    ) -> Course<'c> {
+        let mut moments = self.moments(aligned, traces, errors, quorum, 0).peekable();
+        // The arbitration of one instrument passes its value on, and otherwise depends only on the errors.
+        if let ([only], [values]) = (traces, aligned.values.as_slice())
+            && !self.stated_varies(only)
+            && values.iter().all(|value| value.is_finite())
+            && let Some(Some(first)) = moments.peek()
+        {
+            return Course::like(*first, &aligned.times, values);
+        }
+        let mut course = Course::at(&aligned.times);
+        moments.for_each(|moment| course.push(moment));
+        course
+    }
+
+    /// The arbitration of each moment; `None` if fewer than `needed` instruments have a value, or if arbitration fails.
+    fn moments(
         &self,
         aligned: &Aligned,
         traces: &[Trace],
         errors: &[Errors],
         quorum: Quorum,
         needed: usize,
-        take: impl FnMut(Option<Moment>),
-    ) {
+    ) -> impl Iterator<Item = Option<Moment>> {
         let scatters = traces.iter().zip(&aligned.values).zip(errors).map(|((trace, values), errors)| {
             if trace.between_readings.is_none() && trace.points.len() > 1 {
                 // Repeated readings of one moment, of which the mean counts.
@@ -305,7 +332,7 @@ impl Estimator<'_, '_> {
             errors.iter().zip(&scatters).map(|(errors, scatter)| errors.input(0.0, *scatter)).collect();
         let stated: Vec<Option<Vec<f64>>> =
             traces.iter().map(|trace| self.stated_at(trace, &aligned.times)).collect();
-        let input = |instrument: usize, i: usize| {
+        let input = move |instrument: usize, i: usize| {
             let value = aligned.values[instrument][i];
             let own = stated[instrument].as_ref().map(|stated| stated[i]).filter(|own| !own.is_nan());
             let input = match own {
@@ -316,8 +343,8 @@ impl Estimator<'_, '_> {
             };
             (!value.is_nan()).then_some(input)
         };
-        let mut inputs: Vec<Input> = Vec::with_capacity(templates.len());
-        let moment = |(i, time): (usize, &i64)| {
+        let mut inputs: Vec<Input> = Vec::with_capacity(traces.len());
+        aligned.times.iter().enumerate().map(move |(i, time)| {
             inputs.clear();
             inputs.extend((0..traces.len()).filter_map(|instrument| input(instrument, i)));
             if inputs.len() < needed {
@@ -332,16 +359,19 @@ impl Estimator<'_, '_> {
                 degrees_of_freedom: Some(degrees_of_freedom).filter(|dof| dof.is_finite()),
                 instruments: inputs.len(),
             })
-        };
-        aligned.times.iter().enumerate().map(moment).for_each(take);
+        })
     }
 
     /// The standard uncertainty that an instrument states at each of the times; `None` if it is constant.
     fn stated_at(&self, trace: &Trace, times: &[i64]) -> Option<Vec<f64>> {
+        self.stated_varies(trace).then(|| trace.at(times, |point| self.table.uncertainty[point.row as usize]))
+    }
+
+    fn stated_varies(&self, trace: &Trace) -> bool {
         let stated = |point: &Point| self.table.uncertainty[point.row as usize];
-        let first = trace.points.first().map(stated)?;
-        let varies = trace.points.iter().map(stated).any(|own| (own - first).abs() > 1e-6 * first);
-        varies.then(|| trace.at(times, stated))
+        let Some(first) = trace.points.first().map(stated) else { return false };
+        self.table.uncertainty.constant().is_none()
+            && trace.points.iter().map(stated).any(|own| (own - first).abs() > 1e-6 * first)
     }
 
     /// The consensus of the instruments at each moment; `None` if fewer than `needed` of them gave a usable reading, or
@@ -355,11 +385,7 @@ impl Estimator<'_, '_> {
     ) -> Vec<(i64, Option<Moment>)> {
         let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
         let aligned = Aligned::with_lost(traces);
-        let mut moments = Vec::with_capacity(aligned.times.len());
-        self.course(&aligned, traces, &errors, quorum, needed, |moment| {
-            moments.push((aligned.times[moments.len()], moment));
-        });
-        moments
+        aligned.times.iter().copied().zip(self.moments(&aligned, traces, &errors, quorum, needed)).collect()
     }
 
     fn contributions(&self, traces: &[Trace], inputs: &[Input], combined: &Combined) -> Vec<Contribution> {

@@ -30,14 +30,8 @@ pub(crate) fn choose<'a>(
 ) -> Vec<Option<&'a str>> {
     // For each quantity its units in the order of appearance, each with the instruments that use it.
     let mut candidates: Vec<Vec<(u32, BTreeSet<u32>)>> = vec![Vec::new(); table.quantities.len()];
-    // Readings come in runs of one source, quantity and unit; only the first of a run is looked at.
-    let mut last = None;
-    for row in table.rows() {
+    for row in table.firsts().filter(|row| table.numeric[*row as usize]) {
         let i = row as usize;
-        let run = (table.source[i], table.quantity[i], table.unit[i]);
-        if !table.numeric[i] || last.replace(run) == Some(run) {
-            continue;
-        }
         let units = &mut candidates[table.quantity[i] as usize];
         match units.iter().position(|(unit, _)| *unit == table.unit[i]) {
             Some(known) => {

@@ -281,9 +281,8 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
 
 /// How many instruments gave readings of each quantity, before falsification.
 fn instruments_by_quantity<'a>(table: &Table<'a>) -> BTreeMap<&'a str, usize> {
-    // `collect` would first copy all rows into a list.
-    let mut pairs = BTreeSet::new();
-    pairs.extend(table.rows().map(|row| (table.quantity[row as usize], table.instrument(row))));
+    let pairs: BTreeSet<_> =
+        table.firsts().map(|row| (table.quantity[row as usize], table.instrument(row))).collect();
     let mut given = BTreeMap::new();
     for (quantity, _) in pairs {
         *given.entry(table.quantities[quantity as usize]).or_default() += 1;

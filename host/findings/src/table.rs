@@ -238,6 +238,22 @@ impl<'a> Table<'a> {
         0..Row::try_from(self.len()).unwrap_or(Row::MAX)
     }
 
+    /// The rows in runs: a single reading, or a whole series. The rows of a run differ only in time, value and uncertainty.
+    pub(crate) fn runs(&self) -> impl Iterator<Item = Range<Row>> {
+        let run = |first: Row| {
+            self.rows().contains(&first).then(|| match self.place(first) {
+                Place::Single(_) => first..first + 1,
+                Place::Of(series) => first..first + series.values.len() as Row,
+            })
+        };
+        std::iter::successors(run(0), move |last| run(last.end))
+    }
+
+    /// The first row of each run, which stands for the others in all that they share.
+    pub(crate) fn firsts(&self) -> impl Iterator<Item = Row> {
+        self.runs().map(|run| run.start)
+    }
+
     pub(crate) fn instrument(&self, row: Row) -> u32 {
         self.sources[self.source[row as usize] as usize].1
     }
@@ -245,7 +261,7 @@ impl<'a> Table<'a> {
     /// Whether an instrument gave numbers of more than one quantity.
     pub(crate) fn gives_several(&self, instrument: u32) -> bool {
         let mut own =
-            self.rows().filter(|row| self.instrument(*row) == instrument && self.numeric[*row as usize]);
+            self.firsts().filter(|row| self.instrument(*row) == instrument && self.numeric[*row as usize]);
         let first = own.next().map(|row| self.quantity[row as usize]);
         own.any(|row| Some(self.quantity[row as usize]) != first)
     }
@@ -289,9 +305,11 @@ impl<'a> Table<'a> {
     /// The time of the latest reading of each instrument, by rank; `None` if it gave none.
     pub(crate) fn latest(&self) -> Vec<Option<i64>> {
         let mut latest = vec![None; self.instruments.len()];
-        for row in self.rows() {
-            let latest = &mut latest[self.instrument(row) as usize];
-            *latest = (*latest).max(Some(self.heard(row)));
+        for run in self.runs() {
+            let (latest, called) =
+                (&mut latest[self.instrument(run.start) as usize], self.observed(run.start).time);
+            let last = run.map(|row| self.time[row as usize]).max();
+            *latest = (*latest).max(last.min(Some(called)));
         }
         latest
     }

@@ -10,6 +10,8 @@
 //! [`Aligned`] puts several traces on common moments, to compare and combine instruments that sample at different
 //! times.
 
+use std::collections::BTreeMap;
+
 use crate::axioms::Judged;
 use crate::display;
 use crate::numeric::{Spread, count, mean};
@@ -59,18 +61,18 @@ pub(crate) struct Trace {
 
 /// The traces of a quantity, one for each instrument that gave a reading of it, in order of the instruments.
 pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<Trace> {
-    let mut rows: Vec<Row> = table
-        .rows()
-        .filter(|row| table.numeric[*row as usize] && table.quantity[*row as usize] == quantity)
-        .collect();
-    let key = |row: &Row| (table.instrument(*row), table.time[*row as usize], *row);
-    if !rows.is_sorted_by_key(key) {
-        rows.sort_unstable_by_key(key);
-    }
     let time = |row: &Row| table.time[*row as usize];
-    let by_instrument = || rows.chunk_by(|a, b| table.instrument(*a) == table.instrument(*b));
-    let spacings: Vec<Option<u64>> =
-        by_instrument().map(|rows| interval(sampled(table, rows).map(time))).collect();
+    let mut of_instruments: BTreeMap<u32, Vec<Row>> = BTreeMap::new();
+    for run in table.runs() {
+        if table.numeric[run.start as usize] && table.quantity[run.start as usize] == quantity {
+            of_instruments.entry(table.instrument(run.start)).or_default().extend(run);
+        }
+    }
+    for rows in of_instruments.values_mut().filter(|rows| !rows.is_sorted_by_key(time)) {
+        rows.sort_by_key(time);
+    }
+    let by_instrument = || of_instruments.values();
+    let spacings: Vec<Option<u64>> = by_instrument().map(|rows| sampling_interval(table, rows)).collect();
     let densest = spacings.iter().flatten().min().copied();
     // Clocks are not exact: an hourly logger may be a little late.
     let longest = LONGEST_GAP + LONGEST_GAP / SAME_MOMENT;
@@ -78,6 +80,7 @@ pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<T
         densest.map_or(LONGEST_GAP, |interval| INTERVALS_SEEN.saturating_mul(interval).min(longest));
     // Time and instrument of each first reading that was lost.
     let mut lost: Vec<(i64, u32)> = by_instrument()
+        .filter(|_| judged.excluded().next().is_some())
         .flat_map(|rows| rows.chunk_by(|a, b| judged.survives(*a) == judged.survives(*b)))
         .filter_map(|run| run.first().filter(|row| !judged.survives(**row)))
         .map(|row| (time(row), table.instrument(*row)))
@@ -88,6 +91,7 @@ pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<T
         .filter_map(|(rows, spacing)| {
             let instrument = table.instrument(*rows.first()?);
             let of_record = spacing.filter(|_| table.reads_record[instrument as usize]);
+            let between_readings = of_record.or_else(|| interval(rows.iter().map(time)));
             let of_record = of_record.map(|interval| INTERVALS_SEEN.saturating_mul(interval));
             let max_gap = of_record.unwrap_or(by_default);
             let mut excluded: Vec<i64> = Vec::new();
@@ -136,27 +140,25 @@ pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<T
                 lost: excluded,
                 max_gap,
                 span: (first, last),
-                between_readings: interval(rows.iter().map(time)),
+                between_readings,
                 sampling_interval: *spacing,
             })
         })
         .collect()
 }
 
-/// The rows of one instrument that show its sampling interval: of a call that measured for at most [`LONGEST_SAMPLE`],
-/// only the first row.
-fn sampled<'a>(table: &'a Table<'_>, rows: &'a [Row]) -> impl Iterator<Item = &'a Row> {
+/// The interval of one instrument's rows. Of a call that measured for at most [`LONGEST_SAMPLE`], only the first row counts.
+fn sampling_interval(table: &Table<'_>, rows: &[Row]) -> Option<u64> {
     let time = |row: &Row| table.time[*row as usize];
+    if table.reads_record[table.instrument(*rows.first()?) as usize] {
+        return interval(rows.iter().map(time));
+    }
     let calls = rows.chunk_by(|a, b| table.source[*a as usize] == table.source[*b as usize]);
-    calls.flat_map(move |call| match call {
-        [first, .., last]
-            if !table.reads_record[table.instrument(*first) as usize]
-                && time(first).abs_diff(time(last)) <= LONGEST_SAMPLE =>
-        {
-            &call[..1]
-        }
+    let sampled = calls.flat_map(|call| match call {
+        [first, .., last] if time(first).abs_diff(time(last)) <= LONGEST_SAMPLE => &call[..1],
         _ => call,
-    })
+    });
+    interval(sampled.map(time))
 }
 
 /// Whether another instrument began to lose readings within `together` nanoseconds.
@@ -170,16 +172,21 @@ fn another_lost(lost: &[(i64, u32)], at: i64, instrument: u32, together: u64) ->
 }
 
 /// Median distance of distinct times, which must be in order; `None` if there is only one time.
-pub(crate) fn interval(times: impl Iterator<Item = i64>) -> Option<u64> {
+pub(crate) fn interval(times: impl Iterator<Item = i64> + Clone) -> Option<u64> {
     let mut last = None;
-    let mut gaps: Vec<u64> =
-        times.filter_map(|time| last.replace(time).map(|last: i64| time.abs_diff(last))).collect();
-    gaps.retain(|gap| *gap > 0);
-    if gaps.is_empty() {
-        return None;
+    let gaps = times
+        .filter_map(move |time| last.replace(time).map(|last: i64| time.abs_diff(last)))
+        .filter(|gap| *gap > 0);
+    // Most records have one distance more than half of the time. That is their median, and no list is needed to find it.
+    let first = gaps.clone().next()?;
+    let (equal, all) =
+        gaps.clone().fold((0, 0), |(equal, all), gap| (equal + usize::from(gap == first), all + 1));
+    if 2 * equal > all {
+        return Some(first);
     }
-    let middle = (gaps.len() - 1) / 2;
-    Some(*gaps.select_nth_unstable(middle).1)
+    let mut sorted = Vec::with_capacity(all);
+    sorted.extend(gaps);
+    Some(*sorted.select_nth_unstable((all - 1) / 2).1)
 }
 
 /// Several traces on common moments.
@@ -193,6 +200,13 @@ pub(crate) struct Aligned {
 
 impl Aligned {
     pub(crate) fn of(traces: &[Trace]) -> Self {
+        // The moments of one trace with distinct times are its points.
+        if let [Trace { points, .. }] = traces
+            && points.is_sorted_by(|a, b| a.time < b.time)
+        {
+            let times = points.iter().map(|point| point.time).collect();
+            return Self { times, values: vec![points.iter().map(|point| point.value).collect()] };
+        }
         Self::at(traces, moments(traces, false))
     }
 

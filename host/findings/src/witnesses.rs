@@ -31,7 +31,7 @@ pub(crate) fn measuring<'p>(
     let number = table.quantity_named(quantity);
     let mut gave_it = vec![false; table.instruments.len()];
     let mut gave_anything = vec![false; table.instruments.len()];
-    for row in table.rows() {
+    for row in table.firsts() {
         let instrument = table.instrument(row) as usize;
         gave_anything[instrument] = true;
         gave_it[instrument] |= Some(table.quantity[row as usize]) == number;

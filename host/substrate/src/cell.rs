@@ -190,6 +190,19 @@ impl Gathering {
         }
     }
 
+    /// Adds a row of a column of times that is present; as [`Self::push_number`].
+    #[inline]
+    pub(crate) fn push_time(&mut self, moment: i64) -> usize {
+        match (&mut self.values, &self.present) {
+            (ColumnValues::Timestamp(values), None) => {
+                values.push(moment);
+                self.rows += 1;
+                8
+            }
+            _ => self.push(Cell::Timestamp(moment)),
+        }
+    }
+
     pub(crate) fn truncate(&mut self, rows: usize) {
         match &mut self.values {
             ColumnValues::Number(values) => values.truncate(rows),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::events::Observer;
-use inquisitor_engine::journal::{Abort, Checkpoint, Inquiry, InquiryId, Journal, Status};
+use inquisitor_engine::journal::{Abort, Checkpoint, DataFormat, Inquiry, InquiryId, Journal, Status};
 use inquisitor_engine::secrets::AllowedSecrets;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_manifest::plan::Plan;
@@ -80,6 +80,10 @@ pub(super) async fn execute(
             .to_owned(),
     };
     let host = host::open(&data_dir, runtime, catalogue, secrets(args, settings)).await?;
+    if temporary.is_some() {
+        // No earlier version will open this folder, and later formats store readings more quickly.
+        host.conductor.use_format(DataFormat::NEWEST).await?;
+    }
     let base_dir = Some(manifest.folder.clone());
     let submission = Submission::local(plan, manifest.text, base_dir);
     let outcome = drive(&host.engine, &host.conductor, submission, args.quiet).await;

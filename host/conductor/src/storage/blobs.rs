@@ -32,6 +32,9 @@ pub(crate) struct Blobs {
     recent: Arc<RecentDigests<Hash>>,
     /// Blobs whose names were on the disk when they were looked for.
     synced: Arc<RecentDigests<Hash>>,
+    /// Folders whose own names are known to be on the disk. Each is made for its first blob, because a short run would
+    /// spend a tenth of its time on making and removing all 256.
+    durable_folders: Arc<Mutex<HashSet<PathBuf>>>,
     /// Blobs that the next sweep has to look at: new ones, and those that were too young for the last.
     candidates: Arc<Mutex<HashSet<Hash>>>,
 }
@@ -43,18 +46,11 @@ pub(crate) struct Totals {
 }
 
 impl Blobs {
-    /// Makes the folders, removes what interrupted writes left, and counts the rest. Blocking.
+    /// Makes the folder, removes what interrupted writes left, and counts the rest. Blocking.
     pub(crate) fn open(dir: PathBuf) -> Result<Self> {
-        // All folders at once, so that none is used before its own entry is durable.
-        let missing: Vec<PathBuf> = folders(&dir).filter(|folder| !folder.is_dir()).collect();
-        if !missing.is_empty() {
-            for folder in missing {
-                std::fs::create_dir_all(&folder).map_err(ConductorError::io("create", &folder))?;
-            }
-            sync_dir(&dir).map_err(ConductorError::io("sync", &dir))?;
-        }
-        let (totals, recent, synced, candidates) = Default::default();
-        let blobs = Self { dir, totals, recent, synced, candidates };
+        std::fs::create_dir_all(&dir).map_err(ConductorError::io("create", &dir))?;
+        let (totals, recent, synced, durable_folders, candidates) = Default::default();
+        let blobs = Self { dir, totals, recent, synced, durable_folders, candidates };
         let mut totals = Totals::default();
         blobs.for_each(|path| {
             if digest_of(path).is_some() {
@@ -84,7 +80,7 @@ impl Blobs {
 
     /// Walks all files of the folder.
     fn for_each(&self, mut work: impl FnMut(&Path) -> std::io::Result<()>) -> Result<()> {
-        folders(&self.dir).try_for_each(|folder| {
+        folders(&self.dir).filter(|folder| folder.exists()).try_for_each(|folder| {
             let files = std::fs::read_dir(&folder);
             let walked = files.and_then(|mut files| files.try_for_each(|file| work(&file?.path())));
             walked.map_err(ConductorError::io("read", &folder))
@@ -184,7 +180,7 @@ impl Blobs {
             }
             tracing::warn!(blob = %digest, "a stored blob did not match its digest and is written anew");
         }
-        let file = write(&self.dir, &path, bytes).map_err(|error| failed(chain(&error)))?;
+        let file = self.write(&path, bytes).map_err(|error| failed(chain(&error)))?;
         let mut totals = self.lock();
         // Another task may have put the same bytes, or this replaces a damaged file, so the totals change by the difference.
         let before = std::fs::metadata(&path).ok().map(|metadata| metadata.len());
@@ -220,8 +216,28 @@ impl Blobs {
     /// A temporary file for a blob that arrives in pieces, and the path that it gets once it is whole. Blocking.
     pub(crate) fn draft(&self, digest: &[u8; 32]) -> Result<(tempfile::NamedTempFile, PathBuf)> {
         let path = self.path(&Hash(*digest));
-        let file = draft(&self.dir, &path).map_err(ConductorError::io("create", &path))?;
+        let file = self.incoming(&path).map_err(ConductorError::io("create", &path))?;
         Ok((file, path))
+    }
+
+    /// A temporary file in the folder where the blob will be.
+    fn incoming(&self, path: &Path) -> std::io::Result<tempfile::NamedTempFile> {
+        let folder = path.parent().unwrap_or(&self.dir);
+        let durable = || self.durable_folders.lock().unwrap_or_else(PoisonError::into_inner);
+        if !durable().contains(folder) {
+            std::fs::create_dir_all(folder)?;
+            sync_dir(&self.dir)?;
+            durable().insert(folder.to_owned());
+        }
+        tempfile::Builder::new().prefix(INCOMING).tempfile_in(folder)
+    }
+
+    /// Writes a temporary file and syncs it. The caller gives it its name, and syncs the folder.
+    fn write(&self, path: &Path, bytes: &[u8]) -> std::io::Result<tempfile::NamedTempFile> {
+        let mut file = self.incoming(path)?;
+        file.write_all(bytes)?;
+        file.as_file().sync_all()?;
+        Ok(file)
     }
 
     /// Bytes of a blob; `None` if there is no blob with this digest. Blocking.
@@ -304,19 +320,6 @@ fn digest_of(path: &Path) -> Option<Hash> {
     let folder = path.parent()?.file_name()?.to_str()?;
     let file = path.file_name()?.to_str()?;
     format!("{folder}{file}").parse().ok()
-}
-
-/// A temporary file in the folder where the blob will be.
-fn draft(dir: &Path, path: &Path) -> std::io::Result<tempfile::NamedTempFile> {
-    tempfile::Builder::new().prefix(INCOMING).tempfile_in(path.parent().unwrap_or(dir))
-}
-
-/// Writes a temporary file and syncs it. The caller gives it its name, and syncs the folder.
-fn write(dir: &Path, path: &Path, bytes: &[u8]) -> std::io::Result<tempfile::NamedTempFile> {
-    let mut file = draft(dir, path)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_all()?;
-    Ok(file)
 }
 
 /// Makes a folder's new entries durable.

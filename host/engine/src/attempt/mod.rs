@@ -28,7 +28,7 @@ use crate::error::EngineError;
 use crate::events::{Event, Observer};
 use crate::idle::{self, Owner};
 use crate::journal::{
-    Attached, DataFormat, Inquiry, JournalError, MAX_ATTACHED_BYTES, MAX_BLOB_BYTES,
+    Attached, DataFormat, Encoding, Inquiry, JournalError, MAX_ATTACHED_BYTES, MAX_BLOB_BYTES,
     MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult, encode_readings,
 };
 use crate::now;
@@ -351,8 +351,10 @@ impl Engine {
             let record = StepRecord::without_call(StepResult::Failed(failure), started, now());
             Ok(StepRecord { usage, denials: denials.clone(), ..record })
         };
+        let count = result.as_ref().map_or(0, Observation::len);
+        let encoding = Encoding::of(count, self.journal.format());
         let readings = match &result {
-            Ok(observation) => encode_readings(observation),
+            Ok(observation) => encode_readings(observation, encoding),
             Err(_) => Some(Vec::new()),
         };
         let Some(readings) = readings else {
@@ -367,8 +369,7 @@ impl Engine {
         {
             return not_kept(Failure::Unavailable { message, retry_after: None });
         }
-        let count = result.as_ref().map_or(0, Observation::len);
-        if count > MAX_JSON_READINGS {
+        if encoding == Encoding::Columns {
             match self.journal.use_format(DataFormat::V3).await {
                 Err(JournalError::TooEarly(why)) => {
                     let message =
@@ -389,9 +390,9 @@ impl Engine {
             Ok(observation) if readings.len() <= MAX_INLINE_READINGS_BYTES => StepResult::Inline(observation),
             Ok(observation) => {
                 // A finding from JSON may be drawn by an earlier version, which needs more memory.
-                let memory = match count > MAX_JSON_READINGS {
-                    true => observation.memory_under(&inquiry.plan),
-                    false => observation.memory(),
+                let memory = match encoding {
+                    Encoding::Columns => observation.memory_under(&inquiry.plan),
+                    Encoding::Json => observation.memory(),
                 };
                 drop(observation);
                 StepResult::Blob { digest: self.journal.put_blob(readings).await?, readings: count, memory }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub use self::command::{Abort, Applied, Command, Refusal};
 pub use self::format::DataFormat;
 pub use self::inquiry::{Inquiry, Interim, Outline, Status, StepState, Token};
-pub use self::readings::{MAX_JSON_READINGS, decode_readings, encode_readings};
+pub use self::readings::{Encoding, MAX_JSON_READINGS, decode_readings, encode_readings};
 pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
 
 /// Identifier of an inquiry: a UUIDv7 in its usual text form.
@@ -81,6 +81,9 @@ pub trait Journal: Send + Sync {
     /// # Errors
     /// [`JournalError::TooEarly`] if a member is not known to read the format.
     async fn use_format(&self, format: DataFormat) -> Result<(), JournalError>;
+
+    /// The format that the cluster has, as far as this member knows. It never goes back.
+    fn format(&self) -> DataFormat;
 
     /// The inquiry as it stands.
     async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError>;

@@ -1,7 +1,7 @@
 //! The readings of an attempt as a blob.
 //!
-//! Up to [`MAX_JSON_READINGS`] are the JSON of their [`Observation`], which every version reads. More are stored in
-//! columns, with all numbers in little-endian order:
+//! A blob is the JSON of its [`Observation`], which every version reads, or has columns, which are far quicker to write and
+//! to read. [`Encoding::of`] chooses. In columns, all numbers are in little-endian order:
 //!
 //! | bytes | content |
 //! |---|---|
@@ -14,16 +14,38 @@ use std::io::{self, Write};
 
 use inquisitor_findings::reading::{Observation, Series};
 
-use super::MAX_BLOB_BYTES;
+use super::{DataFormat, MAX_BLOB_BYTES, MAX_INLINE_READINGS_BYTES};
 
 /// Most readings that are stored as JSON. Versions that read no columns never recorded more.
 pub const MAX_JSON_READINGS: usize = 1_000_000;
 
 const MAGIC: &[u8; 8] = b"INQCOLS1";
 
+/// How readings are stored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Encoding {
+    /// As JSON.
+    Json,
+    /// In columns. This needs [`DataFormat::V3`].
+    Columns,
+}
+
+impl Encoding {
+    /// The encoding for this many readings in a cluster that has this format. Speed alone is no reason to switch the
+    /// format, because that ends rollback.
+    pub fn of(readings: usize, format: DataFormat) -> Self {
+        // Readings that may fit into their record stay JSON. Each takes more than a byte.
+        let most = if format >= DataFormat::V3 { MAX_INLINE_READINGS_BYTES } else { MAX_JSON_READINGS };
+        if readings <= most { Self::Json } else { Self::Columns }
+    }
+}
+
 /// The blob of an observation; `None` if it would be larger than [`MAX_BLOB_BYTES`].
-pub fn encode_readings(observation: &Observation) -> Option<Vec<u8>> {
-    if observation.len() <= MAX_JSON_READINGS { json(observation) } else { columns(observation) }
+pub fn encode_readings(observation: &Observation, encoding: Encoding) -> Option<Vec<u8>> {
+    match encoding {
+        Encoding::Json => json(observation),
+        Encoding::Columns => columns(observation),
+    }
 }
 
 /// The observation in a blob of either encoding.
@@ -124,20 +146,21 @@ mod tests {
     #[test]
     fn both_encodings_hold_the_same_readings() {
         let observation = decode_readings(JSON.as_bytes()).unwrap();
-        assert_eq!(encode_readings(&observation).unwrap(), JSON.as_bytes());
-        assert_eq!(columns(&observation).unwrap(), stored_columns());
+        assert_eq!(encode_readings(&observation, Encoding::Json).unwrap(), JSON.as_bytes());
+        assert_eq!(encode_readings(&observation, Encoding::Columns).unwrap(), stored_columns());
         assert_eq!(decode_readings(&stored_columns()), Ok(observation));
     }
 
     #[test]
-    fn columns_are_used_only_for_more_readings_than_earlier_versions_took() {
-        let mut observation =
-            decode_readings(br#"{"series":[{"quantity":"n","unit":"1","values":[],"confidence":1}]}"#)
-                .unwrap();
-        observation.series[0].values = vec![0.0; MAX_JSON_READINGS];
-        assert!(encode_readings(&observation).unwrap().starts_with(b"{"));
-        observation.series[0].values.push(1.0);
-        assert!(encode_readings(&observation).unwrap().starts_with(MAGIC));
+    fn format_2_gets_columns_only_for_more_readings_than_its_versions_took() {
+        assert_eq!(Encoding::of(MAX_JSON_READINGS, DataFormat::V2), Encoding::Json);
+        assert_eq!(Encoding::of(MAX_JSON_READINGS + 1, DataFormat::V2), Encoding::Columns);
+    }
+
+    #[test]
+    fn later_formats_get_columns_for_all_but_few_readings() {
+        assert_eq!(Encoding::of(1_000, DataFormat::V3), Encoding::Json);
+        assert_eq!(Encoding::of(100_000, DataFormat::V3), Encoding::Columns);
     }
 
     #[test]

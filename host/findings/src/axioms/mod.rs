@@ -24,6 +24,7 @@ mod nature;
 pub mod rate;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
@@ -33,7 +34,7 @@ use crate::calibration::Calibrations;
 use crate::finding::{Exclusion, ExclusionCount, MAX_LISTED_EXCLUSIONS};
 use crate::format::plain;
 use crate::groups::{Group, group};
-use crate::table::{MAX_MAGNITUDE, Row, Table};
+use crate::table::{MAX_MAGNITUDE, Place, Row, Table};
 use crate::units::Converter;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -94,6 +95,14 @@ impl Judged {
 
     pub(crate) fn survives(&self, row: Row) -> bool {
         !self.excluded[row as usize]
+    }
+
+    /// How many of these readings are left.
+    pub(crate) fn survivors(&self, rows: Range<Row>) -> usize {
+        self.excluded[rows.start as usize..rows.end as usize]
+            .iter()
+            .filter(|is_excluded| !**is_excluded)
+            .count()
     }
 
     /// The instruments with a reading of this quantity that is no number in its unit.
@@ -422,7 +431,9 @@ fn intake<'a>(
         let corrected = calibrations.correct(instrument, quantity, value, converted, table.time[i]);
         Some(corrected.map_or((value, converted, 0.0), |one| (one.value, one.own, one.shared)))
     };
-    for row in table.rows() {
+    let to_judge =
+        table.runs().filter(|run| is_continuous || !is_final(table, run.start, units, calibrations));
+    for row in to_judge.collect::<Vec<_>>().into_iter().flatten() {
         let (value, own, shared) = take_in(table, row).unwrap_or((f64::NAN, f64::NAN, 0.0));
         table.value.set(row as usize, value);
         table.uncertainty.set(row as usize, own);
@@ -432,6 +443,25 @@ fn intake<'a>(
     }
 }
 
+/// Whether the run that begins at this row is a series in which [`intake`] has nothing to exclude, convert or correct.
+/// This holds for most records, and is far quicker to see than to take in their readings one by one.
+fn is_final(table: &Table<'_>, first: Row, units: &[Option<&str>], calibrations: &Calibrations<'_>) -> bool {
+    const BELOW_OVERLOAD: f64 = 1e37;
+    let Place::Of(series) = table.place(first) else { return false };
+    let (quantity, possible) =
+        (table.quantity[first as usize], nature::Range::of(&series.quantity, &series.unit));
+    let is_ordinary =
+        |value: &f64| value.abs() < BELOW_OVERLOAD && possible.is_none_or(|range| range.has(*value));
+    units[quantity as usize] == Some(&series.unit)
+        && !calibrations.corrects(table.instrument(first), quantity)
+        && (0.0..=1.0).contains(&series.confidence)
+        // The table marks lists of unequal length in this way.
+        && !table.raw_uncertainty[first as usize].is_infinite()
+        && series.uncertainties.iter().all(|stated| (0.0..=MAX_MAGNITUDE).contains(stated))
+        && series.values.iter().all(is_ordinary)
+        && crate::units::validate(&series.unit).is_ok()
+}
+
 fn confidence(minimum: f64, table: &Table<'_>, judged: &mut Judged) {
     let words = if minimum > 0.0 {
         format!("confidence at least {}", plain(minimum))
@@ -439,11 +469,11 @@ fn confidence(minimum: f64, table: &Table<'_>, judged: &mut Judged) {
         "confidence above 0".to_owned()
     };
     let rule = judged.rule(None, words);
-    for row in table.rows() {
-        let confidence = table.confidence[row as usize];
+    for run in table.runs() {
+        let confidence = table.confidence[run.start as usize];
         // An instrument without any confidence in a reading says nothing.
-        if judged.survives(row) && (confidence < minimum || confidence == 0.0) {
-            judged.exclude(row, rule, Some(minimum - confidence));
+        if confidence < minimum || confidence == 0.0 {
+            run.for_each(|row| judged.exclude(row, rule, Some(minimum - confidence)));
         }
     }
 }

@@ -131,6 +131,7 @@ impl<'t, 'a> Record<'t, 'a> {
         &self.points[first..self.points.partition_point(|point| point.time <= period.until).max(first)]
     }
 
+    #[inline]
     pub(super) fn value(&self, point: &Point) -> Value {
         let row = point.row as usize;
         let (own, shared) = (self.table.uncertainty[row], self.table.shared.get(row).copied().unwrap_or(0.0));
@@ -148,6 +149,7 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 
     /// The mean of one or more readings of one moment.
+    #[inline]
     pub(super) fn mean(&self, points: &[Point]) -> Value {
         let first = self.value(&points[0]);
         if points.len() == 1 {

@@ -25,6 +25,7 @@ pub(super) struct Sums {
 
 impl Sums {
     /// `previous` is the time of the sample before, if the time between them is seen.
+    #[inline]
     pub(super) fn add(&mut self, sample: Sample, activity: f64, previous: Option<i64>) {
         let terms = [1.0, sample.value, sample.uncertainty, activity];
         let interval = previous.map(|previous| seconds(previous.abs_diff(sample.time)));

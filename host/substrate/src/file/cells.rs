@@ -93,6 +93,23 @@ fn why_no_number(text: &[u8], mark: u8) -> String {
     }
 }
 
+/// The quick way of [`read`] for a time in the most common form. `None` if the field has anything else.
+#[inline]
+pub(super) fn usual_time(
+    dialect: &Dialect,
+    column: usize,
+    record: &Record,
+    memory: &mut Memory,
+) -> Option<i64> {
+    let text = record.get(column);
+    if dialect.numbers.is_null(text) || memory.last_time.is_some_and(|(line, _)| line == record.line) {
+        return None;
+    }
+    let moment = dialect.clock.read_usual(text, &mut memory.history)?;
+    memory.last_time = Some((record.line, moment));
+    Some(moment)
+}
+
 #[inline]
 fn time(dialect: &Dialect, column: usize, record: &Record, memory: &mut Memory) -> Result<i64, String> {
     if let Some((line, moment)) = memory.last_time

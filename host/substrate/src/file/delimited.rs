@@ -191,6 +191,7 @@ impl Delimited {
     }
 
     /// Reads the next record; false at the end. A comment is an empty record.
+    #[inline]
     fn split(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         let Layout { delimiter, comment, .. } = *self.layout;
         record.clear();

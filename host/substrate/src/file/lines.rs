@@ -25,6 +25,7 @@ impl Lines {
     }
 
     /// Goes to the next line; false at the end.
+    #[inline]
     pub(super) fn advance(&mut self) -> Result<bool, SourceError> {
         self.line.clear();
         loop {

@@ -207,7 +207,15 @@ impl Records for FileRecords {
     fn gather(&mut self, column: usize, target: &mut Gathering) -> Result<usize, SourceError> {
         let (of, numbers) = (&self.dialect.columns[column], &self.dialect.numbers);
         let kind = of.info.kind;
-        // Plain numbers, which most fields are, go straight into their column.
+        // Plain times and numbers, which most fields are, go straight into their column.
+        if self.dialect.time_column == Some(column)
+            && kind == ColumnType::Timestamp
+            && let Some(time) =
+                cells::usual_time(&self.dialect, column, &self.record, &mut self.memories.get_mut()[column])
+        {
+            self.time = Some(time);
+            return Ok(target.push_time(time));
+        }
         if of.unit_column.is_none() && numbers.null_numbers.is_empty() {
             let field = self.record.get(column);
             let bytes = match kind {

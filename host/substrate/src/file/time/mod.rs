@@ -116,6 +116,17 @@ impl Clock {
         self.place(shown, history)
     }
 
+    /// The quick way of [`Self::read`] for the form of [`Written::scan_usual`]. `None` for another form, and for a mistake.
+    #[inline]
+    pub(super) fn read_usual(&self, text: &[u8], history: &mut History) -> Option<i64> {
+        let written = Written::scan_usual(text).filter(|_| matches!(self.format, Format::Written))?;
+        let shown = written.shown(None)?;
+        match written.offset {
+            Some(_utc) => Some(shown),
+            None => history.0.place(self.zone.as_ref()?, shown).ok(),
+        }
+    }
+
     /// The moment at which the clock showed a time.
     pub(super) fn place(&self, shown: i64, history: &mut History) -> Result<i64, String> {
         let Some(zone) = &self.zone else {
@@ -235,6 +246,25 @@ mod tests {
 
     fn utc(text: &str) -> Option<i64> {
         crate::parameters::rfc3339(text)
+    }
+
+    #[test]
+    fn the_quick_way_reads_the_same_moments() {
+        let zone = NamedZone::parse("Europe/Berlin");
+        let clock = Clock { format: Format::Written, order: None, zone, since: 0 };
+        let (mut quick, mut general) = (History::default(), History::default());
+        for text in [
+            "2026-02-28T23:59:59Z",
+            "2026-02-29 00:00:00",
+            "2026-03-29 02:30:00",
+            "2026-10-25 01:30:00",
+            "2026-10-25 02:30:00",
+            "2026-10-25T02:30:00",
+            "2500-01-01 00:00:00",
+        ] {
+            let text = text.as_bytes();
+            assert_eq!(clock.read_usual(text, &mut quick), clock.read(text, false, &mut general).ok());
+        }
     }
 
     #[test]

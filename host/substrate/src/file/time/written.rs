@@ -128,7 +128,7 @@ impl Written {
 
     /// The quick way for the most common form: `2026-03-02 08:00:00`, or the same with `T` and `Z`.
     #[inline]
-    fn scan_usual(text: &[u8]) -> Option<Self> {
+    pub(super) fn scan_usual(text: &[u8]) -> Option<Self> {
         let (text, rest) = text.split_first_chunk::<19>()?;
         let is_usual =
             matches!([text[4], text[7], text[10], text[13], text[16]], [b'-', b'-', b'T' | b' ', b':', b':']);

@@ -122,6 +122,7 @@ pub(super) struct Placer {
 }
 
 impl Placer {
+    #[inline]
     pub(super) fn place(&mut self, zone: &NamedZone, shown: i64) -> Result<i64, Unplaced> {
         let day = shown.div_euclid(DAY);
         let moment = match self.plain_day {
