@@ -121,9 +121,9 @@ fn of_strangers(bytes: &[u8], on_terminal: bool) -> Cow<'_, [u8]> {
 pub(crate) fn finding(
     global: &Global,
     summary: &inquisitor_report::Summary<'_>,
-    order: inquisitor_report::Order,
+    audience: inquisitor_report::Audience,
 ) -> anyhow::Result<()> {
-    text(&inquisitor_report::console_summary_in(order, summary, width(), color_stdout(global)))
+    text(&inquisitor_report::console_summary(summary, audience, width(), color_stdout(global)))
 }
 
 /// Write a file that the user asked for, and say so.

@@ -197,7 +197,7 @@ fn render(
     }
     for visualization in &plan.analysis.visualizations {
         let name = inquisitor_report::chart_file_name(visualization.kind);
-        let chart = inquisitor_report::chart(visualization, input.finding, numbers)
+        let chart = inquisitor_report::chart(visualization, input, numbers)
             .map_err(|error| EngineError::Report { name: name.clone(), message: error.to_string() })?;
         if !hand_over(&name, chart.svg.into_bytes()) {
             return Ok(());

@@ -7,6 +7,10 @@ use serde::{Deserialize, Serialize};
 pub struct FileRead {
     /// Path as written in the manifest.
     pub path: String,
+    /// SHA-256 of the file as it is stored, lower-case hex. The host records it for its own files, if a one-time inquiry
+    /// writes a report and the file does not change while the step reads it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sha256: Option<String>,
     /// The numeric columns that the instrument read.
     pub columns: Vec<ColumnRead>,
     /// Data rows of the file, whether the instrument selected them or not.

@@ -23,6 +23,9 @@ pub struct Plan {
     pub manifest_digest: String,
     /// The tenant named in the manifest, if any.
     pub tenant: Option<String>,
+    /// The author named in the manifest, if any. Reports print it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub author: Option<String>,
     /// The type of inquiry, if named.
     pub kind: Option<String>,
     /// Tags for search.

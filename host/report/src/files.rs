@@ -7,6 +7,7 @@ use inquisitor_findings::format;
 
 use crate::StepOutcome;
 use crate::text;
+use crate::times::Times;
 
 /// Columns, labels or line numbers that a sentence lists. The others are counted.
 const MAX_LISTED: usize = 5;
@@ -14,6 +15,8 @@ const MAX_LISTED: usize = 5;
 /// What was read from one file.
 pub(crate) struct Account<'a> {
     pub(crate) path: &'a str,
+    /// Its SHA-256. There are several if the file changed between steps.
+    pub(crate) digests: Vec<&'a str>,
     /// Columns, units, rows, period, zone and skipped lines.
     pub(crate) summary: String,
     /// What needs attention: assumptions, missing readings, and rows that no instrument selected.
@@ -21,7 +24,7 @@ pub(crate) struct Account<'a> {
 }
 
 /// One account for each file, in the order of the steps.
-pub(crate) fn accounts(steps: &[StepOutcome]) -> Vec<Account<'_>> {
+pub(crate) fn accounts<'a>(steps: &'a [StepOutcome], times: &Times) -> Vec<Account<'a>> {
     let mut files: Vec<Vec<&FileRead>> = Vec::new();
     for read in steps.iter().flat_map(|step| &step.files) {
         match files.iter_mut().find(|reads| reads[0].path == read.path) {
@@ -31,10 +34,10 @@ pub(crate) fn accounts(steps: &[StepOutcome]) -> Vec<Account<'_>> {
             None => files.push(vec![read]),
         }
     }
-    files.iter().map(|reads| account(reads)).collect()
+    files.iter().map(|reads| account(reads, times)).collect()
 }
 
-fn account<'a>(reads: &[&'a FileRead]) -> Account<'a> {
+fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
     let (first, columns) = (reads[0], merged_columns(reads));
     let labels = || reads.iter().flat_map(|read| &read.labels);
     let selected: BTreeSet<(&str, &str)> = labels().filter(|one| one.is_selected).map(key).collect();
@@ -49,10 +52,11 @@ fn account<'a>(reads: &[&'a FileRead]) -> Account<'a> {
     parts.push(count(first.rows, "row", "rows"));
     let periods = reads.iter().filter_map(|read| read.period);
     let period = periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
-    parts.extend(period.map(|(from, until)| text::span(from, until)));
+    parts.extend(period.map(|(from, until)| times.span(from, until)));
     parts.push(match &first.zone {
         Zone::NoTimes => "no times".to_owned(),
-        Zone::AsWritten => "no time zone (times taken as written, shown as UTC)".to_owned(),
+        Zone::AsWritten if times.is_as_written() => "no time zone (times taken as written)".to_owned(),
+        Zone::AsWritten => "no time zone (times taken as UTC)".to_owned(),
         Zone::OwnOffset => "times with their own zone".to_owned(),
         Zone::Stated(zone) => format!("zone {zone} from the file"),
         Zone::Given(zone) => format!("zone {zone}"),
@@ -75,7 +79,8 @@ fn account<'a>(reads: &[&'a FileRead]) -> Account<'a> {
         };
         notes.push(format!("no instrument selected {}", listed(others.iter().map(rows))));
     }
-    Account { path: &first.path, summary: parts.join(", "), notes }
+    let digests: BTreeSet<&str> = reads.iter().filter_map(|read| read.sha256.as_deref()).collect();
+    Account { path: &first.path, digests: digests.into_iter().collect(), summary: parts.join(", "), notes }
 }
 
 fn key(label: &Label) -> (&str, &str) {

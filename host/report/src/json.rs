@@ -1,15 +1,16 @@
 //! Reports as JSON: the same content in fields, for programs.
 
 use inquisitor_findings::finding::{
-    BeliefFinding, Categorical, DerivedFinding, Estimate, Exclusion, ExclusionCount, InstrumentSummary,
-    RequirementFinding, Silence, TestResult, Undetermined, Verdict,
+    ACTIVATION_ENERGY, BeliefFinding, Categorical, DerivedFinding, Estimate, Exclusion, ExclusionCount,
+    InstrumentSummary, RequirementFinding, Silence, TestResult, Undetermined, Verdict,
 };
-use inquisitor_findings::format;
+use inquisitor_findings::{answer, format};
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, Requirement};
 use serde::Serialize;
 
-use crate::{ReportError, ReportInput, StepOutcome, kind_name};
+use crate::times::Times;
+use crate::{ReportError, ReportInput, SOFTWARE, StepOutcome, kind_name};
 
 /// What every report begins with, and the parts that its kind adds.
 #[derive(Serialize)]
@@ -18,6 +19,10 @@ struct Report<'a> {
     title: &'a str,
     verdict: Verdict,
     reasons: &'a [String],
+    remarks: &'a [String],
+    answers: Vec<Answer<'a>>,
+    /// Of every mean kinetic temperature.
+    activation_energy_kj_per_mol: f64,
     requirements: &'a [RequirementFinding],
     estimates: &'a [Estimate],
     undetermined: &'a [Undetermined],
@@ -32,6 +37,14 @@ struct Report<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     details: Option<Details<'a>>,
     provenance: Provenance<'a>,
+}
+
+/// The answer to a requirement in words.
+#[derive(Serialize)]
+struct Answer<'a> {
+    requirement: &'a str,
+    short: String,
+    rule: Vec<String>,
 }
 
 /// What is required and asserted, and the rules.
@@ -61,6 +74,11 @@ struct Details<'a> {
 struct Provenance<'a> {
     inquiry: &'a str,
     submitted: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    author: Option<&'a str>,
+    software: &'static str,
+    /// The zone in which the other formats show times.
+    time_zone: String,
     manifest_id: &'a str,
     manifest_digest: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -92,6 +110,7 @@ pub(crate) fn write(
     kind: ArtifactKind,
     title: &str,
     input: &ReportInput<'_>,
+    times: &Times,
 ) -> Result<Vec<u8>, ReportError> {
     let finding = input.finding;
     let plan = input.plan;
@@ -102,6 +121,17 @@ pub(crate) fn write(
         title,
         verdict: finding.verdict,
         reasons: &finding.reasons,
+        remarks: &finding.remarks,
+        answers: finding
+            .requirements
+            .iter()
+            .map(|asked| Answer {
+                requirement: &asked.id,
+                short: answer::short(asked),
+                rule: answer::rule(asked),
+            })
+            .collect(),
+        activation_energy_kj_per_mol: ACTIVATION_ENERGY,
         requirements: &finding.requirements,
         estimates: &finding.estimates,
         undetermined: &finding.undetermined,
@@ -126,6 +156,9 @@ pub(crate) fn write(
         provenance: Provenance {
             inquiry: input.inquiry,
             submitted: format::time(input.submitted),
+            author: plan.author.as_deref(),
+            software: SOFTWARE,
+            time_zone: times.name(),
             manifest_id: &plan.manifest_id,
             manifest_digest: &plan.manifest_digest,
             tenant: plan.tenant.as_deref(),

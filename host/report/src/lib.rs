@@ -1,23 +1,33 @@
-//! Findings as text: markdown, HTML, JSON, charts in SVG, and the summary that a terminal shows.
+//! Findings for people: reports in Markdown, HTML, PDF and JSON, charts in SVG, and the summary that a terminal shows.
 //!
-//! Everything here is a pure function of its arguments: the same finding gives the same bytes, with no clock, no fonts
-//! and no files. This crate decides nothing: a report only holds what is in the finding. It writes no files either: the
-//! engine keeps what [`render`] and [`chart()`] return.
+//! Everything here is a pure function of its arguments: the same finding gives the same bytes, with no clock, no installed
+//! fonts and no files. This crate decides nothing, and a report holds only what is in the finding and its readings. The engine
+//! keeps what [`render`] and [`chart()`] return.
 //!
-//! Names, messages and values come from manifests and plugins that nobody trusts. Text reaches a report only in three
-//! ways: through [`document`], whose writers escape it; through `chart::svg`, which does the same; or through
-//! `text::printable`, which leaves no control characters for a terminal.
+//! Names, messages and values come from manifests and plugins that nobody trusts. Text reaches a reader only through the
+//! writers of `document` and `drawing`, which escape it, through `attachments`, which keeps formulas out of a spreadsheet, or
+//! through [`printable`], which leaves no control characters for a terminal.
 //!
-//! Start with [`render`]; `reports` says what each report contains, [`document`] how it is written.
+//! | module | does |
+//! |---|---|
+//! | `reports`, `json`, `console` | say what each report contains |
+//! | `verdict`, `key_figures`, `files`, `times`, `text` | the wording that all of them share |
+//! | `document`, `attachments` | write a report as Markdown, HTML or PDF, and the files within a PDF |
+//! | `chart`, `drawing` | draw charts; the shapes that both SVG and PDF are made from |
 
-pub mod chart;
+mod attachments;
+mod chart;
 mod console;
-pub mod document;
+mod document;
+mod drawing;
 mod files;
 mod json;
+mod key_figures;
 mod parameters;
 mod reports;
 mod text;
+mod times;
+mod verdict;
 
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::finding::Finding;
@@ -27,9 +37,16 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, ChartKind};
 use serde::Serialize;
 
-pub use crate::chart::{chart, check_chart};
-pub use crate::console::{Order, console_summary, console_summary_in};
+use crate::attachments::Attachments;
+pub use crate::chart::{Chart, chart, check_chart};
+pub use crate::console::{Audience, console_summary};
+use crate::document::Properties;
+use crate::reports::Report;
 pub use crate::text::printable;
+use crate::times::Times;
+
+/// The software and its version, as reports name it.
+pub const SOFTWARE: &str = concat!("Inquisitor ", env!("CARGO_PKG_VERSION"));
 
 /// Why there is no report or chart.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -40,6 +57,9 @@ pub enum ReportError {
     /// The finding cannot be written as JSON.
     #[error("the report cannot be written as JSON: {0}")]
     Json(String),
+    /// The report cannot be written as PDF.
+    #[error("the report cannot be written as PDF: {0}")]
+    Pdf(String),
 }
 
 /// How a step of the inquiry ended.
@@ -124,7 +144,7 @@ impl<'a> ReportInput<'a> {
     }
 }
 
-/// Writes an artifact. `numbers` is what charts in the report are drawn from.
+/// Writes an artifact. Its charts and attachments are made from `numbers`.
 ///
 /// # Errors
 /// When a parameter of the artifact or of one of the plan's charts is wrong.
@@ -135,21 +155,18 @@ pub fn render(
 ) -> Result<Vec<u8>, ReportError> {
     let options = parameters::artifact(&artifact.parameters).map_err(ReportError::Parameters)?;
     let title = options.title.as_deref().unwrap_or(&input.plan.name);
-    if artifact.format == ArtifactFormat::Json {
-        return json::write(artifact.kind, title, input);
-    }
-    let document = match artifact.kind {
-        ArtifactKind::ExecutiveSummary => reports::executive_summary(title, input),
-        ArtifactKind::DetailedReport => reports::detailed_report(title, input, numbers)?,
-        ArtifactKind::ComplianceReport => reports::compliance_report(title, input, numbers)?,
-        ArtifactKind::ConsoleSummary => reports::console(title, input),
-    };
-    Ok(match artifact.format {
-        ArtifactFormat::Html => document.html().into_bytes(),
-        ArtifactFormat::Markdown | ArtifactFormat::Json | ArtifactFormat::Pdf => {
-            document.markdown().into_bytes()
+    let times = Times::of(input.steps, options.time_zone);
+    let document = |attached| Report::new(input, numbers, &times, attached).write(artifact.kind, title);
+    match artifact.format {
+        ArtifactFormat::Json => json::write(artifact.kind, title, input, &times),
+        ArtifactFormat::Markdown => Ok(document(&[])?.markdown().into_bytes()),
+        ArtifactFormat::Html => Ok(document(&[])?.html().into_bytes()),
+        ArtifactFormat::Pdf => {
+            let Attachments { files, described } = Attachments::of(input.finding, numbers, &times)?;
+            let author = input.plan.author.as_deref();
+            document(&described)?.pdf(&Properties { author, created: input.submitted, attachments: &files })
         }
-    })
+    }
 }
 
 /// Problems with the parameters of an artifact; empty if there are none. For checks before an inquiry runs.

@@ -2,17 +2,26 @@
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use jiff::tz::TimeZone;
 use serde_json::Value;
+
+use crate::times::zone_named;
 
 #[derive(Debug, Default)]
 pub(crate) struct ArtifactOptions {
     /// Title in place of the manifest's name.
     pub(crate) title: Option<String>,
+    /// Zone of the times, in place of that of the input files.
+    pub(crate) time_zone: Option<TimeZone>,
 }
 
 pub(crate) fn artifact(parameters: &Parameters) -> Result<ArtifactOptions, Vec<ParameterProblem>> {
-    let mut reader = Reader::new(parameters, &["title"]);
-    let options = ArtifactOptions { title: reader.text("title") };
+    let mut reader = Reader::new(parameters, &["title", "time_zone"]);
+    let time_zone = reader.text("time_zone").map(|name| zone_named(&name));
+    if matches!(time_zone, Some(None)) {
+        reader.problem("time_zone", "must be a zone such as Europe/Berlin, or an offset such as +02:00");
+    }
+    let options = ArtifactOptions { title: reader.text("title"), time_zone: time_zone.flatten() };
     reader.finish(options)
 }
 

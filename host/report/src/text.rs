@@ -26,6 +26,23 @@ fn is_unprintable(c: char) -> bool {
     c.is_control() || is_invisible
 }
 
+/// Escapes a text so that HTML shows it unchanged, also in an attribute.
+pub(crate) fn escape_html(text: &str) -> String {
+    let text = printable(text);
+    let mut escaped = String::with_capacity(text.len() + 8);
+    for c in text.chars() {
+        match c {
+            '&' => escaped.push_str("&amp;"),
+            '<' => escaped.push_str("&lt;"),
+            '>' => escaped.push_str("&gt;"),
+            '"' => escaped.push_str("&quot;"),
+            '\'' => escaped.push_str("&#39;"),
+            c => escaped.push(c),
+        }
+    }
+    escaped
+}
+
 pub(crate) fn verdict(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Verified => "VERIFIED",
@@ -35,29 +52,17 @@ pub(crate) fn verdict(verdict: Verdict) -> &'static str {
     }
 }
 
-/// A sentence of a finding with a capital letter and a full stop. A name that is no plain word, such as `pH`, gets no
-/// capital.
-pub(crate) fn sentence(text: &str) -> String {
+/// A text with a capital letter. A name that is no plain word, such as `pH`, gets none.
+pub(crate) fn capitalized(text: &str) -> String {
     let first = text.split(' ').next().unwrap_or_default();
     let is_word = first.chars().all(|c| c.is_ascii_lowercase());
     let capital = if is_word { first.get(..1).unwrap_or_default().to_uppercase() } else { String::new() };
-    let stop = if text.ends_with('.') { "" } else { "." };
-    format!("{capital}{}{stop}", &text[capital.len()..])
+    format!("{capital}{}", &text[capital.len()..])
 }
 
-/// The beginning and the end of a stretch of time. From 10 s on they are given to the second, because the moment at
-/// which a line between two readings crosses a limit has meaningless digits.
-pub(crate) fn ends(from: i64, until: i64) -> (String, String) {
-    const SECOND: i64 = 1_000_000_000;
-    let is_long = from.abs_diff(until) >= 10 * SECOND.unsigned_abs();
-    let at = |at: i64| format::time(if is_long { at.div_euclid(SECOND) * SECOND } else { at });
-    (at(from), at(until))
-}
-
-/// A stretch of time in words.
-pub(crate) fn span(from: i64, until: i64) -> String {
-    let (begin, end) = ends(from, until);
-    if from == until { format!("at {begin}") } else { format!("{begin} to {end}") }
+/// A sentence of a finding with a capital letter and a full stop.
+pub(crate) fn sentence(text: &str) -> String {
+    capitalized(text) + if text.ends_with('.') { "" } else { "." }
 }
 
 /// The interval of a method that gives one.
@@ -74,10 +79,29 @@ pub(crate) fn is_of_places(finding: &Finding, quantity: &str) -> bool {
     asked.any(|asked| asked.subjects.len() > 1)
 }
 
+/// Whether a requirement speaks of a quantity. Its figures are then those of the requirement, not those of its estimate.
+pub(crate) fn is_required(finding: &Finding, quantity: &str) -> bool {
+    finding.requirements.iter().any(|asked| asked.quantity == quantity)
+}
+
+/// The estimate's value, with its expanded uncertainty if it has one.
+pub(crate) fn estimated(estimate: &Estimate) -> String {
+    match estimate.expanded_uncertainty {
+        None => format::with_unit(&reading_of(estimate, estimate.value), &estimate.unit),
+        expanded => format::plus_minus(estimate.value, expanded, &estimate.unit),
+    }
+}
+
+/// A value with the digits in which the readings of an estimate differ.
+pub(crate) fn reading_of(estimate: &Estimate, value: f64) -> String {
+    format::between(value, estimate.least.value, estimate.greatest.value)
+}
+
 /// A share in percent. Only a share of exactly 0 is shown as 0 %, and only one of exactly 1 as 100 %.
 pub(crate) fn percent(share: f64) -> String {
     match share * 100.0 {
         percent if percent > 0.0 && percent < 0.5 => "< 1 %".to_owned(),
+        percent if percent < 0.0 && percent > -0.5 => "> -1 %".to_owned(),
         percent if (99.5..100.0).contains(&percent) => "> 99 %".to_owned(),
         percent => format!("{percent:.0} %"),
     }
@@ -104,12 +128,6 @@ mod tests {
         assert_eq!(sentence("t_1 conforms."), "t_1 conforms.");
         assert_eq!(sentence("3 readings"), "3 readings.");
         assert_eq!(sentence(""), ".");
-    }
-
-    #[test]
-    fn long_stretches_are_told_to_the_second() {
-        assert_eq!(span(1_714_285_714, 600_000_000_001), "1970-01-01T00:00:01Z to 1970-01-01T00:10:00Z");
-        assert_eq!(span(5_500_000_000, 5_750_000_000), "1970-01-01T00:00:05.5Z to 1970-01-01T00:00:05.75Z");
     }
 
     #[test]

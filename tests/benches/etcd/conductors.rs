@@ -142,6 +142,7 @@ fn submit(inquiry: String, manifest: String) -> Command {
         name: "x".repeat(PAYLOAD_BYTES / 2),
         manifest_digest: manifest.clone(),
         tenant: None,
+        author: None,
         kind: None,
         tags: Vec::new(),
         instruments: BTreeMap::new(),

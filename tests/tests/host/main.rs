@@ -19,6 +19,7 @@ mod installed;
 mod large;
 mod metrics;
 mod python;
+mod reports;
 mod rule;
 mod run;
 mod sources;

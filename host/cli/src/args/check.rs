@@ -16,8 +16,9 @@ use crate::quantity::Period;
 #[command(group = ArgGroup::new("limits").required(true).multiple(true))]
 #[command(after_help = "\
 Examples:
-  inquisitor check logger-*.csv --min 2 --max 8 --unit °C --accuracy 0.5 --report shipment.html
+  inquisitor check logger-*.csv --min 2 --max 8 --unit °C --accuracy 0.5 --report shipment.pdf
   inquisitor check freezer.xlsx --max -15 --unit C --from 2026-03-02 --until 2026-03-09
+  inquisitor check fridge.csv --min 2 --max 8 --allow-per-excursion 30min --allow-up-to 15
   inquisitor check mapping.csv --min 15 --max 25 --unit C --column 'Probe *' --save mapping.yaml
 
 Exit codes: 0 verified, 1 error, 2 usage or a question about a file, 3 inconclusive, 4 falsified.")]
@@ -47,13 +48,33 @@ pub(crate) struct Check {
     #[arg(long)]
     pub(crate) consensus: bool,
 
-    /// Write the compliance report to this file: .html, .md or .json.
+    /// Write the compliance report to this file: .pdf, .html, .md or .json.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) report: Option<PathBuf>,
+
+    /// The author that the report and the saved manifest name.
+    #[arg(long, value_parser = author, value_name = "NAME")]
+    pub(crate) author: Option<String>,
 
     /// Write the manifest to a new file, with every detected option. `inquisitor run FILE` repeats the check.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) save: Option<PathBuf>,
+
+    /// Permit excursions that each last at most this long, as `30min`: an alarm delay or a defrost.
+    #[arg(long, value_name = "DURATION", help_heading = ALLOWANCE)]
+    pub(crate) allow_per_excursion: Option<Period>,
+
+    /// Permit excursions that together last at most this long, as `2h`: a stability budget.
+    #[arg(long, value_name = "DURATION", help_heading = ALLOWANCE)]
+    pub(crate) allow_in_total: Option<Period>,
+
+    /// Permit excursions above --max up to this value. [default: with a duration and neither bound, any value on both sides]
+    #[arg(long, requires = "max", allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER", help_heading = ALLOWANCE)]
+    pub(crate) allow_up_to: Option<f64>,
+
+    /// Permit excursions below --min down to this value.
+    #[arg(long, requires = "min", allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER", help_heading = ALLOWANCE)]
+    pub(crate) allow_down_to: Option<f64>,
 
     /// The start of the period, as `2026-03-02 08:00` in the files' zone or with an offset. A date means the start of that day.
     /// [default: each logger's first reading]
@@ -101,6 +122,7 @@ pub(crate) struct Check {
     pub(crate) sources: PluginSources,
 }
 
+const ALLOWANCE: &str = "Permitted excursions";
 const PERIOD: &str = "Period";
 const READING: &str = "Where a file does not settle it";
 const RUNNING: &str = "Running";
@@ -118,6 +140,17 @@ fn unit(text: &str) -> Result<Unit, String> {
     let code = inquisitor_substrate::ucum_of(text)
         .ok_or("write °C, C, °F, %RH, or a UCUM code such as kPa or mg")?;
     Ok(Unit { is_humidity: code == "%" && text.trim() != "%", code })
+}
+
+fn author(text: &str) -> Result<String, String> {
+    const MAX_LETTERS: usize = 120;
+    let name = text.trim();
+    let is_plain = inquisitor_report::printable(name) == name && !name.contains("${");
+    if is_plain && (1..=MAX_LETTERS).contains(&name.chars().count()) {
+        Ok(name.to_owned())
+    } else {
+        Err(format!("write a name of 1 to {MAX_LETTERS} characters on one line, without `${{`"))
+    }
 }
 
 fn finite(text: &str) -> Result<f64, String> {

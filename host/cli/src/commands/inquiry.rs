@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use inquisitor_findings::format::significant;
-use inquisitor_report::{Order, printable};
+use inquisitor_report::{Audience, printable};
 use inquisitor_server::api::artifacts::Artifacts;
 use inquisitor_server::api::inquiries::{
     FindingDocument, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary, StepLogs,
@@ -121,7 +121,7 @@ async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<()> 
     if let Some(finding) = details.finding.as_ref().or(interim) {
         let note = if details.finding.is_none() { "\nThe finding so far:\n" } else { "" };
         print::text(note)?;
-        watch::show_finding(global, &details, finding, None, Order::VerdictFirst)?;
+        watch::show_finding(global, &details, finding, None, Audience::Manifest)?;
     }
     Ok(())
 }
@@ -279,7 +279,7 @@ async fn findings(global: &Global, client: &Client, id: &str) -> anyhow::Result<
         let details: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
         let provenance = &document.provenance;
         let checkpoint = Some((provenance.checkpoint.size, provenance.checkpoint.root.as_str()));
-        watch::show_finding(global, &details, &document.finding, checkpoint, Order::VerdictFirst)?;
+        watch::show_finding(global, &details, &document.finding, checkpoint, Audience::Manifest)?;
         if let Some(index) = provenance.index {
             print::text(&format!("Proof    inquisitor ledger prove {index}"))?;
         }

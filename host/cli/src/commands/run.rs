@@ -11,7 +11,7 @@ use inquisitor_engine::journal::{Abort, Checkpoint, DataFormat, Inquiry, Inquiry
 use inquisitor_engine::secrets::AllowedSecrets;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_report::{Order, StepOutcome, Summary};
+use inquisitor_report::{Audience, StepOutcome, Summary};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
@@ -23,13 +23,13 @@ use crate::{exit, host, input, print, progress};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest)?;
-    execute(global, settings, args, manifest, Delivery { order: Order::VerdictFirst, report: None }).await
+    execute(global, settings, args, manifest, Delivery { audience: Audience::Manifest, report: None }).await
 }
 
 /// How the results of a run reach the user.
 #[derive(Clone, Copy)]
 pub(super) struct Delivery<'a> {
-    pub(super) order: Order,
+    pub(super) audience: Audience,
     /// The file for the manifest's first artifact.
     pub(super) report: Option<&'a Path>,
 }
@@ -252,7 +252,7 @@ async fn show(
                     checkpoint: Some((ledger.size, ledger.root.as_str())),
                     steps: &steps,
                 };
-                print::finding(global, &summary, delivery.order)?;
+                print::finding(global, &summary, delivery.audience)?;
             }
             // After the finding, so that an error with the files cannot hide it.
             if let Some((file, (_, digest))) = delivery.report.zip(artifacts.first()) {

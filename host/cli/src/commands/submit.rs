@@ -10,7 +10,7 @@ use anyhow::{Context as _, bail};
 use inquisitor_folder::Folder;
 use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Style};
-use inquisitor_report::{Order, printable};
+use inquisitor_report::{Audience, printable};
 use inquisitor_server::api::inquiries::{SubmittedInquiry, ValidationReport};
 use inquisitor_substrate::table::unfinished;
 use reqwest::Method;
@@ -50,7 +50,7 @@ pub(crate) async fn run(
         if !args.quiet && !sent.is_replayed {
             print::note(&format!("inquiry {}", sent.id));
         }
-        return Ok(watch::to_its_end(global, &client, &sent.id, args.quiet, Order::VerdictFirst).await?.code);
+        return Ok(watch::to_its_end(global, &client, &sent.id, args.quiet, Audience::Manifest).await?.code);
     }
     print::result(global.output, &sent.answer, || Ok(sent.id.clone()))?;
     Ok(ExitCode::SUCCESS)

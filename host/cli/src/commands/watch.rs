@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::process::ExitCode;
 
-use inquisitor_report::{Order, StepOutcome, Summary};
+use inquisitor_report::{Audience, StepOutcome, Summary};
 use inquisitor_runtime::request::LogLevel;
 use inquisitor_server::api::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
 use inquisitor_server::api::inquiries::{FindingDocument, InquiryDetails};
@@ -29,7 +29,7 @@ pub(crate) async fn to_its_end(
     client: &Client,
     id: &str,
     quiet: bool,
-    order: Order,
+    audience: Audience,
 ) -> anyhow::Result<Ended> {
     let display = progress::display(quiet);
     let followed = async {
@@ -59,7 +59,7 @@ pub(crate) async fn to_its_end(
         return Ok(Ended { code: ExitCode::from(exit::INTERRUPTED), artifacts: Vec::new() });
     }
     let answer = client.get(&["v1", "inquiries", id], &[]).await?;
-    let code = conclusion(global, client, &answer, order).await?;
+    let code = conclusion(global, client, &answer, audience).await?;
     Ok(Ended { code, artifacts: answer.typed::<InquiryDetails>()?.artifacts })
 }
 
@@ -68,7 +68,7 @@ async fn conclusion(
     global: &Global,
     client: &Client,
     answer: &Answer,
-    order: Order,
+    audience: Audience,
 ) -> anyhow::Result<ExitCode> {
     let details: InquiryDetails = answer.typed()?;
     if global.output != Output::Text {
@@ -90,7 +90,7 @@ async fn conclusion(
             client.get(&["v1", "inquiries", &details.inquiry.id, "findings"], &[]).await?.typed()?;
         let checkpoint = &document.provenance.checkpoint;
         let checkpoint = Some((checkpoint.size, checkpoint.root.as_str()));
-        show_finding(global, &details, finding, checkpoint, order)?;
+        show_finding(global, &details, finding, checkpoint, audience)?;
     }
     Ok(exit::of(finding.verdict))
 }
@@ -101,7 +101,7 @@ pub(crate) fn show_finding(
     details: &InquiryDetails,
     finding: &inquisitor_findings::finding::Finding,
     checkpoint: Option<(u64, &str)>,
-    order: Order,
+    audience: Audience,
 ) -> anyhow::Result<()> {
     let steps: Vec<StepOutcome> = details
         .step_details
@@ -127,7 +127,7 @@ pub(crate) fn show_finding(
             checkpoint,
             steps: &steps,
         },
-        order,
+        audience,
     )
 }
 

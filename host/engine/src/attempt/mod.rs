@@ -175,6 +175,7 @@ impl Engine {
         let mut report = self.call_prepared(attempt, instrument, &prepared, &mut held.memory, called).await;
         if let (Ok(observation), Some(data)) = (&report.result, &prepared.data) {
             held.files = data.files_read(observation);
+            self.add_digests(inquiry, data, &mut held.files).await;
         }
         if let (Err(failure), Some(first)) = (&mut report.result, instrument.script_line) {
             in_manifest(failure, first);

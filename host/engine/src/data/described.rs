@@ -52,6 +52,7 @@ fn file_read(path: &str, description: Description, unit: Option<&str>, most: usi
     labels.sort_by_key(|label| !label.is_selected);
     FileRead {
         path: path.to_owned(),
+        sha256: None,
         columns: description.columns_read.into_iter().take(most.min(MAX_COLUMNS)).map(column).collect(),
         rows: description.rows,
         period: description.period,

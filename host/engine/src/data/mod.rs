@@ -3,6 +3,7 @@
 
 mod api;
 mod described;
+mod digest;
 mod kept;
 mod mysql;
 mod postgres;
@@ -62,6 +63,8 @@ pub(crate) struct OpenData {
     pub(crate) bytes: u64,
     /// Each file of the source, with its path as the manifest has it.
     files: Vec<(String, Arc<dyn Source>)>,
+    /// For each of `files`, the version that gets a digest.
+    originals: Vec<Option<digest::Original>>,
     _places: [Option<Share>; 2],
     _stops: Vec<StopsWork>,
 }
@@ -208,8 +211,10 @@ impl Engine {
             place = Some(descriptors.map_err(unavailable)?);
         }
         let (mut sources, mut stops, mut written, mut bytes) = (Vec::new(), Vec::new(), None, 0_u64);
+        let mut originals = Vec::new();
         for part in parts(source) {
             let part = with_secrets(part, secrets)?;
+            originals.push(self.original(inquiry, &part));
             let kept = match rows.take() {
                 None => self.kept(&part, inquiry, step).await?,
                 fetched => fetched,
@@ -234,7 +239,15 @@ impl Engine {
         if !secret::names_in(source.parameters()).is_empty() {
             files.clear();
         }
-        Ok(OpenData { source: whole, written, bytes, files, _places: [place, room], _stops: stops })
+        Ok(OpenData {
+            source: whole,
+            written,
+            bytes,
+            files,
+            originals,
+            _places: [place, room],
+            _stops: stops,
+        })
     }
 
     /// The data, what ends reading them, when they were written, and their size. `kept` is the file with the data, if the host already has it.

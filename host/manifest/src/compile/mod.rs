@@ -78,6 +78,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
         name: manifest.name.clone(),
         manifest_digest: parsed.digest.clone(),
         tenant: manifest.tenant.clone(),
+        author: Some(manifest.metadata.author.clone()).filter(|author| !author.is_empty()),
         kind: manifest.kind.clone(),
         tags: manifest.metadata.tags.clone(),
         instruments: compiler.planned(&resolved),

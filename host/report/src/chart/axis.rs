@@ -1,8 +1,10 @@
-//! Axes: the positions of values, and the labels.
+//! Axes: the positions of values, and their labels.
 
 use inquisitor_findings::format;
-use jiff::Timestamp;
-use jiff::tz::Offset;
+use jiff::civil::{DateTime, Time};
+use jiff::{Span, Unit, ZonedDateTime};
+
+use crate::times::{self, Times};
 
 /// Maps a range of values to a range of the drawing.
 #[derive(Debug, Clone, Copy)]
@@ -13,33 +15,40 @@ pub(super) struct Axis {
     to: f64,
 }
 
-/// Letters that fit beside the axis.
+/// Longer labels are written with an exponent.
 const MAX_LABEL: usize = 9;
+/// Labels on an axis of time.
+const MAX_MOMENTS: i64 = 12;
 
-/// A labelled value.
+/// A labelled position.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Tick {
     pub(super) at: f64,
     pub(super) label: String,
+    /// A second line, such as the day of an hour. May be empty.
+    pub(super) below: String,
+}
+
+/// The least and the greatest value; `None` without values.
+pub(super) fn range(values: impl Iterator<Item = f64>) -> Option<(f64, f64)> {
+    values
+        .filter(|value| value.is_finite())
+        .map(|value| (value, value))
+        .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
+}
+
+/// A range with room at both ends, so that no value lies on the frame.
+pub(super) fn padded((low, high): (f64, f64)) -> (f64, f64) {
+    let room = 0.1 * (high - low);
+    (low - room, high + room)
 }
 
 impl Axis {
-    /// An axis that shows `low` to `high` between the positions `from` and `to`; if both values are equal, they lie in
-    /// the middle.
+    /// An axis that shows `low` to `high` between the positions `from` and `to`. If both values are equal, they lie in the
+    /// middle.
     pub(super) fn new(low: f64, high: f64, from: f64, to: f64) -> Self {
-        let (low, high) = if low < high {
-            (low, high)
-        } else {
-            let room = (low.abs() * 0.1).max(0.5);
-            (low - room, low + room)
-        };
-        Self { low, high, from, to }
-    }
-
-    /// The same axis with the ends on labelled values.
-    pub(super) fn rounded(self) -> Self {
-        let step = self.step();
-        Self { low: (self.low / step).floor() * step, high: (self.high / step).ceil() * step, ..self }
+        let room = if low < high { 0.0 } else { (low.abs() * 0.1).max(0.5) };
+        Self { low: low - room, high: high + room, from, to }
     }
 
     /// Where a value lies.
@@ -47,17 +56,11 @@ impl Axis {
         self.from + (value - self.low) / (self.high - self.low) * (self.to - self.from)
     }
 
-    /// Distance of labelled values: 1, 2 or 5 times a power of ten, some six of them on the axis.
+    /// Distance of labelled values: 1, 2 or 5 times a power of ten, at most eight of them on the axis.
     fn step(&self) -> f64 {
-        let rough = (self.high - self.low) / 6.0;
-        #[allow(clippy::cast_possible_truncation)]
+        let rough = (self.high - self.low) / 8.0;
         let power = 10_f64.powi(rough.log10().floor() as i32);
-        let step = match rough / power {
-            ratio if ratio <= 1.0 => power,
-            ratio if ratio <= 2.0 => 2.0 * power,
-            ratio if ratio <= 5.0 => 5.0 * power,
-            _ => 10.0 * power,
-        };
+        let step = power * [1.0, 2.0, 5.0].into_iter().find(|factor| rough <= factor * power).unwrap_or(10.0);
         if step.is_normal() { step } else { f64::MIN_POSITIVE }
     }
 
@@ -65,91 +68,114 @@ impl Axis {
     pub(super) fn numbers(&self) -> Vec<Tick> {
         let step = self.step();
         let first = (self.low / step).ceil();
-        (0_u32..20)
-            .map(|n| (first + f64::from(n)) * step)
-            .take_while(|value| *value <= self.high + step * 1e-9)
+        let values = (0_u32..20).map(|n| (first + f64::from(n)) * step);
+        let tick = |value: f64| {
             // The product may be off by a rounding error.
-            .map(|value| {
-                let shown = if value.abs() < step / 2.0 { 0.0 } else { value };
-                let label = format::significant(shown, 12);
-                let label = if label.len() > MAX_LABEL { format!("{shown:.4e}") } else { label };
-                Tick { at: self.at(value), label }
-            })
-            .collect()
+            let plain = format::significant(if value.abs() < step / 2.0 { 0.0 } else { value }, 14);
+            let short = format!("{:e}", plain.parse().unwrap_or(value));
+            let label = if plain.len() > MAX_LABEL && short.len() < plain.len() { short } else { plain };
+            Tick { at: self.at(value), label, below: String::new() }
+        };
+        values.take_while(|value| *value <= self.high + step * 1e-9).map(tick).collect()
     }
 
-    /// Labelled moments. Values are seconds after `base`, which is in nanoseconds since the Unix epoch. If the record
-    /// is shorter than two seconds, the labels are seconds since `base`.
-    pub(super) fn moments(&self, base: i64) -> Vec<Tick> {
-        let length = self.high - self.low;
-        #[allow(clippy::cast_precision_loss)]
-        let base_seconds = base as f64 / 1e9;
-        if self.low < 0.0 {
-            // The record is a single moment, with some room around it.
-            return vec![Tick { at: self.at(0.0), label: moment(base_seconds, 1.0) }];
-        }
-        if length < 2.0 {
-            return self
-                .numbers()
-                .into_iter()
-                .map(|tick| Tick { label: format!("+{} s", tick.label), ..tick })
-                .collect();
-        }
-        let step = STEPS.iter().copied().find(|step| length / step <= 7.0).unwrap_or_else(|| {
-            // Powers of ten of days.
-            #[allow(clippy::cast_possible_truncation)]
-            let power = (length / 86_400.0 / 7.0).log10().ceil() as i32;
-            10_f64.powi(power) * 86_400.0
-        });
-        let first = ((base_seconds + self.low) / step).ceil();
-        (0_u32..20)
-            .map(|n| (first + f64::from(n)) * step)
-            .take_while(|value| value - base_seconds <= self.high)
-            .map(|value| Tick { at: self.at(value - base_seconds), label: moment(value, step) })
-            .collect()
+    /// Labelled whole numbers.
+    pub(super) fn whole_numbers(&self) -> Vec<Tick> {
+        self.numbers().into_iter().filter(|tick| !tick.label.contains('.')).collect()
     }
 }
 
-/// Distances of labelled moments in seconds.
-const STEPS: &[f64] = &[
-    1.0,
-    2.0,
-    5.0,
-    10.0,
-    15.0,
-    30.0,
-    60.0,
-    120.0,
-    300.0,
-    600.0,
-    900.0,
-    1800.0,
-    3600.0,
-    7200.0,
-    10_800.0,
-    21_600.0,
-    43_200.0,
-    86_400.0,
-    172_800.0,
-    604_800.0,
-    1_209_600.0,
-    2_592_000.0,
+/// An axis from one moment to another, in nanoseconds since the Unix epoch.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct TimeAxis {
+    pub(super) first: i64,
+    pub(super) last: i64,
+    /// In seconds after `first`.
+    seconds: Axis,
+}
+
+/// Distances of labelled moments: the unit, about how many seconds it lasts, and how many of it.
+const STEPS: [(Unit, i64, &[i64]); 6] = [
+    (Unit::Second, 1, &[1, 2, 5, 10, 15, 30]),
+    (Unit::Minute, 60, &[1, 2, 5, 10, 15, 30]),
+    (Unit::Hour, 3600, &[1, 2, 3, 6, 12]),
+    (Unit::Day, 86_400, &[1, 2, 7, 14]),
+    (Unit::Month, 31 * 86_400, &[1, 2, 3, 6]),
+    (Unit::Year, 366 * 86_400, &[1, 2, 5, 10, 20, 50]),
 ];
 
-/// The label of a moment whose neighbours are `step` seconds away.
-fn moment(seconds: f64, step: f64) -> String {
-    #[allow(clippy::cast_possible_truncation)]
-    let Ok(time) = Timestamp::from_second(seconds.round() as i64) else {
-        return format::plain(seconds);
-    };
-    let time = Offset::UTC.to_datetime(time);
-    if step >= 86_400.0 {
-        time.date().to_string()
-    } else if step >= 60.0 {
-        format!("{:02}-{:02} {:02}:{:02}", time.month(), time.day(), time.hour(), time.minute())
-    } else {
-        format!("{:02}:{:02}:{:02}", time.hour(), time.minute(), time.second())
+impl TimeAxis {
+    pub(super) fn new(first: i64, last: i64, from: f64, to: f64) -> Self {
+        Self { first, last, seconds: Axis::new(0.0, seconds(first, last), from, to) }
     }
+
+    pub(super) fn at(&self, time: i64) -> f64 {
+        self.seconds.at(seconds(self.first, time))
+    }
+
+    /// Round moments of the local clock. The larger part of a date is written where it changes.
+    pub(super) fn ticks(&self, times: &Times) -> Vec<Tick> {
+        let (start, length) = (times.zoned(self.first), seconds(self.first, self.last));
+        if length == 0.0 {
+            return vec![Tick { at: self.at(self.first), label: times.at(self.first), below: String::new() }];
+        }
+        if length < 2.0 {
+            let tick = |(position, tick): (usize, Tick)| {
+                let below = if position == 0 { times.at(self.first) } else { String::new() };
+                Tick { label: format!("+{} s", tick.label), below, ..tick }
+            };
+            return self.seconds.numbers().into_iter().enumerate().map(tick).collect();
+        }
+        let mut steps =
+            STEPS.iter().flat_map(|(unit, size, counts)| counts.iter().map(move |n| (*unit, *n, n * size)));
+        let Some((unit, count, _)) = steps.find(|(.., step)| length <= (MAX_MOMENTS * step) as f64) else {
+            return Vec::new();
+        };
+        let mut before = String::new();
+        let tick = |moment: ZonedDateTime| {
+            let time = i64::try_from(moment.timestamp().as_nanosecond()).ok()?;
+            let time = Some(time).filter(|time| (self.first..=self.last).contains(time))?;
+            let written = |pattern: &str| moment.strftime(pattern).to_string();
+            let (label, larger) = match unit {
+                Unit::Second => (written("%H:%M:%S"), times::day(&moment)),
+                Unit::Minute | Unit::Hour => (written("%H:%M"), times::day(&moment)),
+                Unit::Day => (written("%-d %b"), written("%Y")),
+                Unit::Month => (written("%b"), written("%Y")),
+                _ => (written("%Y"), String::new()),
+            };
+            let is_new = std::mem::replace(&mut before, larger.clone()) != larger;
+            Some(Tick { at: self.at(time), label, below: if is_new { larger } else { String::new() } })
+        };
+        let clock = (0..=MAX_MOMENTS + 2)
+            .filter_map(|position| round_moment(start.datetime(), unit, count, position));
+        // An hour that the clocks skipped has no tick.
+        let moments = clock.filter_map(|shown| {
+            start.time_zone().to_zoned_datetime(shown).ok().filter(|one| one.datetime() == shown)
+        });
+        moments.filter_map(tick).collect()
+    }
+}
+
+/// The last multiple of `count` units at or before `start`, and `position` such steps later.
+fn round_moment(start: DateTime, unit: Unit, count: i64, position: i64) -> Option<DateTime> {
+    let midnight = start.date().to_datetime(Time::midnight());
+    let steps = |passed: i64| (passed / count + position) * count;
+    let seconds = start.duration_since(midnight).as_secs();
+    let (origin, span) = match unit {
+        Unit::Second => (midnight, Span::new().try_seconds(steps(seconds))),
+        Unit::Minute => (midnight, Span::new().try_minutes(steps(seconds / 60))),
+        Unit::Hour => (midnight, Span::new().try_hours(steps(seconds / 3600))),
+        Unit::Day => (midnight, Span::new().try_days(steps(0))),
+        Unit::Month => {
+            (midnight.first_of_year(), Span::new().try_months(steps(i64::from(start.month()) - 1)))
+        }
+        _ => (DateTime::ZERO, Span::new().try_years(steps(start.year().into()))),
+    };
+    origin.checked_add(span.ok()?).ok()
+}
+
+fn seconds(from: i64, to: i64) -> f64 {
+    (i128::from(to) - i128::from(from)) as f64 / 1e9
 }
 
 #[cfg(test)]
@@ -159,51 +185,48 @@ mod tests {
     use super::*;
 
     fn labels(ticks: Vec<Tick>) -> Vec<String> {
-        ticks.into_iter().map(|tick| tick.label).collect()
+        ticks.into_iter().map(|tick| format!("{} {}", tick.label, tick.below).trim_end().to_owned()).collect()
     }
 
     #[test]
-    fn numbers_are_round() {
-        let axis = Axis::new(2.03, 8.21, 0.0, 100.0).rounded();
-        assert_eq!(labels(axis.numbers()), ["2", "4", "6", "8", "10"]);
-        let axis = Axis::new(-0.1, 0.25, 0.0, 100.0);
-        assert_eq!(labels(axis.numbers()), ["-0.1", "0", "0.1", "0.2"]);
-        assert_eq!(labels(Axis::new(5.0, 5.0, 0.0, 1.0).numbers()), ["4.6", "4.8", "5", "5.2", "5.4"]);
+    fn numbers_are_round_and_keep_the_digits_in_which_they_differ() {
+        let of = |low, high| labels(Axis::new(low, high, 0.0, 100.0).numbers());
+        assert_eq!(of(1.3, 10.2), ["2", "4", "6", "8", "10"]);
+        assert_eq!(of(-0.1, 0.35), ["-0.1", "0", "0.1", "0.2", "0.3"]);
+        assert_eq!(of(5.0, 5.0), ["4.6", "4.8", "5", "5.2", "5.4"]);
+        assert_eq!(of(100.000_000_5, 100.000_006)[..2], ["100.000001", "100.000002"]);
     }
 
     #[test]
-    fn moments_are_round() {
-        let base = 1_767_225_600_000_000_000;
-        let of = |length: f64| labels(Axis::new(0.0, length, 0.0, 1.0).moments(base));
-        assert_eq!(of(3600.0 * 6.0)[..2], ["01-01 00:00", "01-01 01:00"]);
-        assert_eq!(of(20.0)[1], "00:00:05");
+    fn moments_are_round_on_the_local_clock() {
+        // 2026-01-01T00:00:00Z.
+        const START: i64 = 1_767_225_600_000_000_000;
+        let berlin = Times::of(&[], times::zone_named("Europe/Berlin"));
+        let of = |length: f64| {
+            labels(TimeAxis::new(START, START + (length * 1e9) as i64, 0.0, 1.0).ticks(&berlin))
+        };
+        assert_eq!(of(0.0), ["1 Jan 2026 01:00 CET"]);
         assert_eq!(of(0.02)[1], "+0.005 s");
-        assert_eq!(of(0.0), ["00:00:00"]);
-        assert_eq!(of(86_400.0 * 10.0)[..2], ["2026-01-01", "2026-01-03"]);
-        assert_eq!(of(86_400.0 * 4000.0)[..2], ["2027-07-01", "2030-03-27"]);
-        let later = Axis::new(0.0, 100.0, 0.0, 1.0).moments(base + 1_000_000_000);
-        assert_eq!(labels(later)[0], "00:00:15");
+        assert_eq!(of(20.0)[1], "01:00:02");
+        assert_eq!(of(86_400.0 * 2.0)[..4], ["06:00 1 Jan 2026", "12:00", "18:00", "00:00 2 Jan 2026"]);
+        assert_eq!(of(86_400.0 * 10.0)[..2], ["2 Jan 2026", "3 Jan"]);
+        assert_eq!(of(86_400.0 * 365.0)[..2], ["Feb 2026", "Mar"]);
+        assert_eq!(of(86_400.0 * 4000.0)[..2], ["2027", "2028"]);
     }
 
     proptest! {
         #[test]
         fn any_range_has_a_few_ticks_within(low in -1e100..1e100_f64, length in 0.0..1e100_f64) {
-            let axis = Axis::new(low, low + length, 0.0, 100.0);
-            for ticks in [axis.numbers(), axis.rounded().numbers()] {
-                prop_assert!(ticks.len() <= 20);
-                for tick in ticks {
-                    prop_assert!((-0.01..=100.01).contains(&tick.at), "{tick:?}");
-                }
-            }
+            let ticks = Axis::new(low, low + length, 0.0, 100.0).numbers();
+            prop_assert!(ticks.len() <= 20 && ticks.iter().all(|tick| (-0.01..=100.01).contains(&tick.at)), "{ticks:?}");
         }
 
         #[test]
-        fn any_record_has_a_few_moments_within(base: i64, length in 0.0..1e10_f64) {
-            let ticks = Axis::new(0.0, length, 0.0, 100.0).moments(base);
-            prop_assert!(ticks.len() <= 20);
-            for tick in ticks {
-                prop_assert!((-0.01..=100.01).contains(&tick.at), "{tick:?}");
-            }
+        fn any_record_has_a_few_moments_within(first: i64, length: u64, shift in 0..64_u32) {
+            let axis = TimeAxis::new(first, first.saturating_add_unsigned(length >> shift), 0.0, 100.0);
+            let ticks = axis.ticks(&Times::utc());
+            prop_assert!((1..=14).contains(&ticks.len()), "{ticks:?}");
+            prop_assert!(ticks.iter().all(|tick| (-0.01..=100.01).contains(&tick.at)), "{ticks:?}");
         }
     }
 }

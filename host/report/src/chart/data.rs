@@ -1,224 +1,232 @@
-//! The data of a chart: the points of each instrument in one unit.
+//! The data of a chart: the record of each instrument in one unit.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
+use std::ops::RangeInclusive;
 
-use inquisitor_findings::finding::{Decision, Estimate, Finding};
+use inquisitor_findings::answer::Scale;
+use inquisitor_findings::finding::{Decision, Estimate, Finding, RequirementFinding};
 use inquisitor_findings::numbers::{Number, Numbers};
 use inquisitor_findings::units::Converter;
 
-use super::{MAX_POINTS, MAX_SERIES, Options};
+use super::MAX_SERIES;
+use super::axis::range;
+use super::reduced::{Reading, Reduced};
+use crate::drawing::Ink;
+use crate::key_figures::has_times;
 
-/// A reading as drawn.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) struct Point {
-    /// Nanoseconds since the Unix epoch.
-    pub(super) time: i64,
-    pub(super) value: f64,
-}
-
-/// The points of one instrument.
-#[derive(Debug, Clone, PartialEq)]
-pub(super) struct Series {
-    pub(super) instrument: String,
-    /// Points by time, those that no axiom excluded.
-    pub(super) points: Vec<Point>,
-    /// Points that an axiom excluded.
-    pub(super) excluded: Vec<Point>,
-}
-
-/// A line is interrupted if two readings are more than this many usual intervals apart.
-const INTERVALS: u64 = 3;
-
-impl Series {
-    fn new(instrument: &str) -> Self {
-        Self { instrument: instrument.to_owned(), points: Vec::new(), excluded: Vec::new() }
-    }
-
-    /// Times of the points that are followed by a gap.
-    pub(super) fn ends(&self) -> Vec<i64> {
-        ends(self.points.iter().map(|point| point.time))
-    }
-}
-
-/// Those of the sorted `times` that are followed by a gap.
-pub(super) fn ends(times: impl Iterator<Item = i64> + Clone) -> Vec<i64> {
-    let pairs = times.clone().zip(times.skip(1));
-    let mut distances: Vec<u64> = pairs.clone().map(|(from, to)| from.abs_diff(to)).collect();
-    distances.retain(|distance| *distance > 0);
-    if distances.is_empty() {
-        return Vec::new();
-    }
-    let middle = distances.len() / 2;
-    let longest = distances.select_nth_unstable(middle).1.saturating_mul(INTERVALS);
-    pairs.filter(|(from, to)| from.abs_diff(*to) > longest).map(|(from, _)| from).collect()
-}
-
-/// The quantity that a chart shows.
+/// The readings that a chart is about.
 #[derive(Debug)]
-pub(super) struct Chosen<'a> {
+pub(super) struct Selection<'a, 'n> {
     pub(super) quantity: String,
+    /// That of the limits, or else of the estimate, or else of the first reading.
     pub(super) unit: String,
-    /// In the manifest's order, at most [`MAX_SERIES`].
-    pub(super) series: Vec<Series>,
+    pub(super) requirements: Vec<&'a RequirementFinding>,
+    pub(super) estimate: Option<&'a Estimate>,
+    /// `None` for all.
+    instruments: Option<Vec<&'a str>>,
+    period: RangeInclusive<i64>,
+    finding: &'a Finding,
+    numbers: &'a Numbers<'n>,
+}
+
+/// The record of one instrument.
+#[derive(Debug)]
+pub(super) struct Series<'a> {
+    pub(super) name: &'a str,
+    /// The readings that no axiom excluded.
+    pub(super) usable: Reduced,
+    pub(super) excluded: Reduced,
+    /// The worst answer to a requirement at this instrument.
+    pub(super) decision: Option<Decision>,
+    pub(super) ink: Ink,
+}
+
+/// The records of a selection.
+#[derive(Debug)]
+pub(super) struct Records<'a> {
+    /// At most [`MAX_SERIES`].
+    pub(super) series: Vec<Series<'a>>,
     /// Instruments that are not drawn because there are too many.
     pub(super) left_out: usize,
-    /// Number of readings that have no value in `unit`.
+    /// Readings that have no value in the chart's unit.
     pub(super) incomparable: usize,
-    pub(super) estimate: Option<&'a Estimate>,
-    pub(super) finding: &'a Finding,
 }
 
-/// The name and the unit to show: those of the estimate, or of the first reading.
-fn quantity_and_unit<'a>(
-    wanted: Option<&str>,
-    finding: &'a Finding,
-    numbers: &Numbers<'_>,
-) -> (String, String, Option<&'a Estimate>) {
-    let is_wanted = |name: &str| wanted.is_none_or(|wanted| wanted == name);
-    if let Some(estimate) = finding.estimates.iter().find(|estimate| is_wanted(&estimate.quantity)) {
-        return (estimate.quantity.clone(), estimate.unit.clone(), Some(estimate));
+impl<'a, 'n: 'a> Selection<'a, 'n> {
+    /// All readings of a quantity, or of the first one that has numbers.
+    pub(super) fn of_quantity(
+        wanted: Option<&str>,
+        instruments: Option<&'a [String]>,
+        finding: &'a Finding,
+        numbers: &'a Numbers<'n>,
+    ) -> Self {
+        let is_wanted = |name: &str| wanted.is_none_or(|wanted| wanted == name);
+        let estimate = finding.estimates.iter().find(|estimate| is_wanted(&estimate.quantity));
+        let (quantity, unit) = estimate
+            .map(|estimate| (estimate.quantity.as_str(), estimate.unit.as_str()))
+            .or_else(|| numbers.quantities().find(|(quantity, _)| is_wanted(quantity)))
+            .unwrap_or((wanted.unwrap_or("no quantity"), "1"));
+        let requirements: Vec<_> =
+            finding.requirements.iter().filter(|asked| asked.quantity == quantity).collect();
+        let seen = requirements.iter().find(|asked| asked.subjects.iter().any(|one| one.least.is_some()));
+        Self {
+            quantity: quantity.to_owned(),
+            unit: seen.map_or_else(|| unit.to_owned(), |asked| Scale::of(asked).unit().to_owned()),
+            estimate,
+            requirements,
+            instruments: instruments.map(|all| all.iter().map(String::as_str).collect()),
+            period: i64::MIN..=i64::MAX,
+            finding,
+            numbers,
+        }
     }
-    match numbers.quantities().find(|(quantity, _)| is_wanted(quantity)) {
-        Some((quantity, unit)) => (quantity.to_owned(), unit.to_owned(), None),
-        None => (wanted.unwrap_or("no quantity").to_owned(), "1".to_owned(), None),
-    }
-}
 
-impl<'a> Chosen<'a> {
-    /// Gathers what the options ask for.
-    pub(super) fn new(options: &Options, finding: &'a Finding, numbers: &Numbers<'_>) -> Self {
-        let (quantity, unit, estimate) = quantity_and_unit(options.quantity.as_deref(), finding, numbers);
-        let own = numbers.quantities().find(|(name, _)| *name == quantity).map_or(unit.as_str(), |one| one.1);
-        let converter = Converter::between(own, &unit).ok();
-        let mut incomparable = 0;
-        let mut series: Vec<Series> = Vec::new();
-        let mut positions: HashMap<&str, usize> = HashMap::new();
-        let is_wanted = |number: &Number<'_>| {
-            options.instruments.as_ref().is_none_or(|all| all.iter().any(|one| one == number.instrument))
+    /// The readings that a requirement judged, and those of its period that were excluded.
+    pub(super) fn of_requirement(
+        asked: &'a RequirementFinding,
+        finding: &'a Finding,
+        numbers: &'a Numbers<'n>,
+    ) -> Self {
+        let recorded = asked.records.iter().map(|record| record.instrument.as_str());
+        let is_all_timed = asked.records.iter().all(|record| record.max_gap.is_some());
+        Self {
+            quantity: asked.quantity.clone(),
+            unit: Scale::of(asked).unit().to_owned(),
+            requirements: vec![asked],
+            estimate: None,
+            instruments: Some(
+                recorded.chain(asked.subjects.iter().map(|one| one.subject.as_str())).collect(),
+            ),
+            period: if is_all_timed { asked.from..=asked.until } else { i64::MIN..=i64::MAX },
+            finding,
+            numbers,
+        }
+    }
+
+    /// Whether the readings have times. If not, they are drawn by their number.
+    pub(super) fn has_times(&self) -> bool {
+        self.requirements.iter().all(|asked| has_times(asked))
+    }
+
+    /// The estimate, unless each of several places is asked about. A common course then says nothing.
+    pub(super) fn common_estimate(&self) -> Option<&'a Estimate> {
+        self.estimate.filter(|_| self.requirements.iter().all(|asked| asked.subjects.len() <= 1))
+    }
+
+    /// Whether a subject of a requirement belongs in the chart. A consensus and a formula always do.
+    pub(super) fn shows(&self, subject: &str) -> bool {
+        let is_instrument = self.finding.instruments.iter().any(|one| one.instrument == subject);
+        !is_instrument || self.instruments.as_ref().is_none_or(|all| all.contains(&subject))
+    }
+
+    /// The time from which a running inquiry still has its readings, if it has dropped older ones.
+    pub(super) fn kept_since(&self) -> Option<i64> {
+        let own = self.finding.estimates.iter().find(|estimate| estimate.quantity == self.quantity);
+        // A derived quantity has no estimate.
+        own.map_or_else(
+            || self.finding.estimates.iter().filter_map(|estimate| estimate.since).max(),
+            |own| own.since,
+        )
+    }
+
+    /// Converts values from `unit` to the chart's unit. A value that cannot be converted becomes NaN.
+    pub(super) fn converter(&self, unit: &str) -> impl Fn(f64) -> f64 + use<> {
+        let converter = Converter::between(unit, &self.unit).ok();
+        move |value| converter.as_ref().map_or(f64::NAN, |converter| converter.value(value))
+    }
+
+    /// The readings, with their values in the chart's unit.
+    pub(super) fn readings(&self) -> impl Iterator<Item = Number<'n>> {
+        let own = self.numbers.quantities().find(|(name, _)| *name == self.quantity);
+        let convert = self.converter(own.map_or(&self.unit, |(_, unit)| unit));
+        // The readings of an instrument come together, so its name is looked up once.
+        let mut last = None;
+        let is_wanted = move |number: &Number<'n>| {
+            if last.is_none_or(|(name, _)| name != number.instrument) {
+                let is_listed = self.instruments.as_ref().is_none_or(|all| all.contains(&number.instrument));
+                last = Some((number.instrument, is_listed));
+            }
+            last.is_some_and(|(_, is_listed)| is_listed) && self.period.contains(&number.time)
         };
-        for number in numbers.of(&quantity).filter(is_wanted) {
-            let value = converter.as_ref().map(|converter| converter.value(number.value));
-            let Some(value) = value.filter(|value| value.is_finite()) else {
+        let selected = self.numbers.of(&self.quantity).filter(is_wanted);
+        selected.map(move |number| Number { value: convert(number.value), ..number })
+    }
+
+    /// Reads the records in one pass. A derived quantity has no readings, so its course comes from the finding.
+    pub(super) fn records(&self) -> Records<'a> {
+        let (mut series, mut incomparable) = (Vec::<Series<'a>>::new(), 0);
+        let (has_times, mut current) = (self.has_times(), 0);
+        let mut add = |name: &'a str, time: i64, value: f64, is_excluded: bool| {
+            if !value.is_finite() {
                 incomparable += 1;
-                continue;
-            };
-            let position = *positions.entry(number.instrument).or_insert_with(|| {
-                series.push(Series::new(number.instrument));
-                series.len() - 1
-            });
-            let one = &mut series[position];
-            let of = if number.is_excluded { &mut one.excluded } else { &mut one.points };
-            of.push(Point { time: number.time, value });
-        }
-        let manifest = |id: &str| finding.instruments.iter().position(|one| one.instrument == id);
-        series.sort_by_cached_key(|one| manifest(&one.instrument).unwrap_or(usize::MAX));
-        if series.len() > MAX_SERIES {
-            // Instruments that violate a requirement, or differ from the others, must be among those that are drawn.
-            let asked = finding.requirements.iter().filter(|asked| asked.quantity == quantity);
-            let decided: HashMap<&str, Decision> = asked
-                .flat_map(|asked| &asked.subjects)
-                .map(|subject| (subject.subject.as_str(), subject.decision))
-                .collect();
-            let compared = estimate.into_iter().flat_map(|estimate| &estimate.contributions);
-            let differs: HashSet<&str> =
-                compared.filter(|one| !one.agrees).map(|one| one.instrument.as_str()).collect();
-            series.sort_by_key(|one| {
-                let id = one.instrument.as_str();
-                Reverse((decided.get(id).copied(), differs.contains(id)))
-            });
-        }
-        let left_out = series.len().saturating_sub(MAX_SERIES);
-        series.truncate(MAX_SERIES);
-        for one in &mut series {
-            one.points.sort_by_key(|point| point.time);
-            one.excluded.sort_by_key(|point| point.time);
-        }
-        Self { quantity, unit, series, left_out, incomparable, estimate, finding }
-    }
-
-    /// All points, including the excluded ones.
-    pub(super) fn all_points(&self) -> impl Iterator<Item = Point> + Clone + '_ {
-        self.series.iter().flat_map(|series| series.points.iter().chain(&series.excluded)).copied()
-    }
-}
-
-/// One quantity against another.
-#[derive(Debug)]
-pub(super) struct Pairs {
-    pub(super) x: String,
-    pub(super) y: String,
-    pub(super) x_unit: String,
-    pub(super) y_unit: String,
-    /// For each instrument that read both: the pairs of the same moment.
-    pub(super) series: Vec<(String, Vec<(f64, f64)>)>,
-}
-
-impl Pairs {
-    pub(super) fn new(x: &str, y: &str, options: &Options, finding: &Finding, numbers: &Numbers<'_>) -> Self {
-        let of = |quantity: &str| {
-            let options = Options { quantity: Some(quantity.to_owned()), ..options.clone() };
-            Chosen::new(&options, finding, numbers)
+                return;
+            }
+            if series.get(current).is_none_or(|one| one.name != name) {
+                current = series.iter().position(|one| one.name == name).unwrap_or(series.len());
+            }
+            if current == series.len() {
+                let (usable, excluded) = Default::default();
+                series.push(Series { name, usable, excluded, decision: None, ink: Ink::Quiet });
+            }
+            let one = &mut series[current];
+            let time = if has_times { time } else { (one.usable.count + one.excluded.count + 1) as i64 };
+            (if is_excluded { &mut one.excluded } else { &mut one.usable }).push(Reading { time, value });
         };
-        let (of_x, of_y) = (of(x), of(y));
-        let mut series = Vec::new();
-        for one in &of_y.series {
-            let Some(other) = of_x.series.iter().find(|other| other.instrument == one.instrument) else {
-                continue;
-            };
-            let by_time: BTreeMap<i64, f64> =
-                other.points.iter().map(|point| (point.time, point.value)).collect();
-            let pairs: Vec<(f64, f64)> = one
-                .points
-                .iter()
-                .filter_map(|point| by_time.get(&point.time).map(|x| (*x, point.value)))
-                .collect();
-            if !pairs.is_empty() {
-                series.push((one.instrument.clone(), pairs));
+        self.readings().for_each(|one| add(one.instrument, one.time, one.value, one.is_excluded));
+        if let Some(asked) = self.requirements.first() {
+            let convert = self.converter(&asked.unit);
+            for subject in &asked.subjects {
+                subject
+                    .course
+                    .iter()
+                    .for_each(|spot| add(&subject.subject, spot.time, convert(spot.value), false));
             }
         }
-        Self { x: x.to_owned(), y: y.to_owned(), x_unit: of_x.unit, y_unit: of_y.unit, series }
-    }
-}
-
-/// At most [`MAX_POINTS`] points: the smallest and the largest of each of equal stretches, in their order, so that no
-/// excursion is lost.
-pub(super) fn thinned<T: Copy>(points: &[T], value: impl Fn(&T) -> f64) -> Vec<T> {
-    if points.len() <= MAX_POINTS {
-        return points.to_vec();
-    }
-    let stretch = points.len().div_ceil(MAX_POINTS / 2);
-    let mut kept = Vec::with_capacity(MAX_POINTS);
-    for part in points.chunks(stretch) {
-        let compare = |a: &usize, b: &usize| value(&part[*a]).total_cmp(&value(&part[*b]));
-        let least = (0..part.len()).min_by(compare).unwrap_or(0);
-        let most = (0..part.len()).max_by(compare).unwrap_or(0);
-        kept.push(part[least.min(most)]);
-        if least != most {
-            kept.push(part[least.max(most)]);
+        for one in &mut series {
+            one.usable.finish();
+            one.excluded.finish();
         }
+        self.order(&mut series);
+        let left_out = series.len().saturating_sub(MAX_SERIES);
+        series.truncate(MAX_SERIES);
+        Records { series, left_out, incomparable }
     }
-    kept
-}
 
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    proptest! {
-        #[test]
-        fn thinning_keeps_the_extremes_and_the_order(values in prop::collection::vec(-1e6..1e6_f64, 1..6000)) {
-            let points: Vec<(usize, f64)> = values.iter().copied().enumerate().collect();
-            let kept = thinned(&points, |point| point.1);
-            prop_assert!(kept.len() <= MAX_POINTS);
-            prop_assert!(kept.is_sorted_by(|a, b| a.0 < b.0));
-            let extremes = |points: &[(usize, f64)]| {
-                let values = points.iter().map(|point| point.1);
-                (values.clone().fold(f64::MAX, f64::min), values.fold(f64::MIN, f64::max))
+    /// Gives each record a colour, in the manifest's order. If there are too few colours, only the records that need attention
+    /// get one, and these come first: those with an extreme of all, those that do not conform, and those that differ.
+    fn order(&self, series: &mut [Series<'a>]) {
+        let mut decided: HashMap<&str, Decision> = HashMap::new();
+        for subject in self.requirements.iter().flat_map(|asked| &asked.subjects) {
+            let worst = decided.entry(&subject.subject).or_insert(subject.decision);
+            *worst = subject.decision.max(*worst);
+        }
+        series.iter_mut().for_each(|one| one.decision = decided.get(one.name).copied());
+        series.sort_by_cached_key(|one| {
+            self.finding.instruments.iter().position(|listed| listed.instrument == one.name)
+        });
+        let mut colored = series.len();
+        if colored > Ink::SERIES {
+            let extremes = |one: &Series<'_>| range(one.usable.kept.iter().map(|reading| reading.value));
+            let all = || series.iter().filter_map(|one| Some((one.name, extremes(one)?)));
+            let lowest = all().min_by(|a, b| a.1.0.total_cmp(&b.1.0)).map(|(name, _)| name);
+            let highest = all().max_by(|a, b| a.1.1.total_cmp(&b.1.1)).map(|(name, _)| name);
+            let compared = self.estimate.iter().flat_map(|estimate| &estimate.contributions);
+            let differing: HashSet<&str> =
+                compared.filter(|one| !one.agrees).map(|one| one.instrument.as_str()).collect();
+            let attention = |one: &Series<'_>| {
+                let open = one.decision.filter(|decision| *decision != Decision::Conforms);
+                ([lowest, highest].contains(&Some(one.name)), open, differing.contains(one.name))
             };
-            prop_assert_eq!(extremes(&kept), extremes(&points));
+            series.sort_by_key(|one| Reverse(attention(one)));
+            colored =
+                series.iter().filter(|one| attention(one) != (false, None, false)).count().min(Ink::SERIES);
+            series[..colored].sort_by_key(|one| Reverse(one.decision));
         }
+        series
+            .iter_mut()
+            .take(colored)
+            .enumerate()
+            .for_each(|(position, one)| one.ink = Ink::Series(position));
     }
 }

@@ -2,23 +2,24 @@
 //! above or below a line at zero, with the expanded uncertainty of the difference.
 
 use inquisitor_findings::answer::difference_unit;
+use inquisitor_findings::arbitration::EQUIVALENCE;
 use inquisitor_findings::finding::Contribution;
-use inquisitor_findings::format;
 
-use super::axis::{Axis, Tick};
-use super::data::Chosen;
-use super::draw::{BOTTOM, LEFT, RIGHT, TOP, color, cut, frame, nothing, range, with_unit};
-use super::svg::{Anchor, Svg};
+use super::axis::{padded, range};
+use super::data::Selection;
+use super::frame::{Frame, Key, LABEL, nothing, with_unit};
+use crate::drawing::{Anchor, Drawing, Ink, Pen};
 use crate::text;
 
 /// Instruments in one chart; the reports list them all.
 const MAX_INSTRUMENTS: usize = 40;
-/// Approximate width of a letter.
-const LETTER: f64 = 7.0;
+/// Width of a name that is written at a slant.
+const MAX_NAME: f64 = 70.0;
+const BAR: Pen = Pen::new(Ink::Text, 1.1);
 
-pub(super) fn draw(title: &str, chosen: &Chosen<'_>, wanted: Option<&[String]>) -> String {
-    let Some(estimate) = chosen.estimate else {
-        return nothing(title, &format!("there is no estimate of {} to compare with", chosen.quantity));
+pub(super) fn draw(title: &str, selection: &Selection<'_, '_>, wanted: Option<&[String]>) -> Drawing {
+    let Some(estimate) = selection.estimate else {
+        return nothing(title, &format!("there is no estimate of {} to compare with", selection.quantity));
     };
     let is_wanted = |one: &&Contribution| wanted.is_none_or(|wanted| wanted.contains(&one.instrument));
     let mut all: Vec<&Contribution> = estimate.contributions.iter().filter(is_wanted).collect();
@@ -27,55 +28,58 @@ pub(super) fn draw(title: &str, chosen: &Chosen<'_>, wanted: Option<&[String]>) 
         all.sort_by_key(|one| one.agrees);
     }
     let shown = &all[..all.len().min(MAX_INSTRUMENTS)];
-    let ends = shown.iter().flat_map(|one| {
-        let expanded = one.difference_uncertainty.unwrap_or(0.0);
-        [one.difference - expanded, one.difference + expanded]
-    });
-    let (true, Some((low, high))) = (all.len() > 1, range(ends.chain([0.0]))) else {
-        return nothing(title, &format!("fewer than two instruments measured {}", chosen.quantity));
+    let ends = |one: &Contribution| {
+        [-1.0, 1.0].map(|sign| one.difference + sign * one.difference_uncertainty.unwrap_or(0.0))
     };
-    let y = Axis::new(low, high, BOTTOM, TOP).rounded();
-    #[allow(clippy::cast_precision_loss)]
-    let slot = (RIGHT - LEFT) / shown.len() as f64;
-    #[allow(clippy::cast_precision_loss)]
-    let x = |position: usize| LEFT + slot * (position as f64 + 0.5);
-    let unit = difference_unit(&estimate.unit);
-
-    let mut svg = Svg::new();
-    let no_ticks: [Tick; 0] = [];
-    let y_name = with_unit("difference", unit);
-    frame(&mut svg, title, ("", &no_ticks), (&y_name, &y.numbers()));
-    svg.line((LEFT, y.at(0.0)), (RIGHT, y.at(0.0)), "zero");
+    let Some(values) = range(shown.iter().flat_map(|one| ends(one)).chain([0.0])).filter(|_| all.len() > 1)
+    else {
+        return nothing(title, &format!("fewer than two instruments measured {}", selection.quantity));
+    };
+    let y_name = with_unit("difference", difference_unit(&estimate.unit));
+    let mut frame = Frame::new(title, &y_name, padded(values), 0.0);
+    frame.x_axis(&[], "");
+    let Frame { left, right, bottom, y, .. } = frame;
+    let slot = (right - left) / shown.len() as f64;
+    let is_slanted = shown.iter().any(|one| LABEL.width(&one.instrument) > slot - 4.0);
+    let drawing = &mut frame.drawing;
+    drawing.height = bottom + if is_slanted { 76.0 } else { 30.0 };
+    drawing.line((left, y.at(0.0)), (right, y.at(0.0)), BAR);
     for (position, one) in shown.iter().enumerate() {
-        let (at, place) = (x(position), y.at(one.difference));
-        if let Some(expanded) = one.difference_uncertainty {
-            let (top, bottom) = (y.at(one.difference + expanded), y.at(one.difference - expanded));
-            svg.line((at, top), (at, bottom), "bar");
-            for end in [top, bottom] {
-                svg.line((at - 5.0, end), (at + 5.0, end), "bar");
-            }
+        let at = (left + slot * (position as f64 + 0.5), y.at(one.difference));
+        if one.difference_uncertainty.is_some() {
+            let [low, high] = ends(one).map(|end| y.at(end));
+            let cap = |end: f64| vec![(at.0 - 4.0, end), (at.0 + 4.0, end)];
+            drawing.lines(vec![vec![(at.0, low), (at.0, high)], cap(low), cap(high)], BAR);
         }
-        if one.agrees {
-            svg.circle((at, place), 5.0, color(0));
-        } else {
-            svg.diamond((at, place), color(1));
-            let score = one.score.map(|score| format!("{score:.1}")).unwrap_or_default();
-            svg.text((at + 10.0, place + 4.0), Anchor::Start, "small", &score);
+        drawing.dots([at], 8.0, if one.agrees { Ink::Series(0) } else { Ink::Bad });
+        if let Some(score) = one.score.filter(|_| !one.agrees) {
+            drawing.text(
+                (at.0 + 8.0, at.1 + 4.0),
+                Anchor::Start,
+                LABEL.with_ink(Ink::Bad),
+                &format!("{score:.1}"),
+            );
         }
-        svg.label((at, BOTTOM + 18.0), slot, LETTER, &cut(&one.instrument, 16));
+        match is_slanted {
+            true => drawing.turned_text(
+                (at.0 + 3.0, bottom + 10.0),
+                Anchor::End,
+                60.0,
+                LABEL,
+                &LABEL.fitted(&one.instrument, MAX_NAME),
+            ),
+            false => drawing.text((at.0, bottom + 17.0), Anchor::Middle, LABEL, &one.instrument),
+        }
     }
-    svg.legend("agrees with the consensus", |svg, at| svg.circle(at, 5.0, color(0)));
+    frame.explain(Key::Line(BAR), format!("consensus ({}): {}", estimate.method, text::estimated(estimate)));
+    frame.explain(Key::Dot(Ink::Series(0), 8.0), "agrees with the consensus");
     if shown.iter().any(|one| !one.agrees) {
-        let label = "differs from it by more than the uncertainty of the difference; the number is E_n";
-        svg.legend(label, |svg, at| svg.diamond(at, color(1)));
+        frame.explain(Key::Dot(Ink::Bad, 8.0), "differs from it by more than U(d); the number is E_n");
     }
-    let consensus = format::plus_minus(estimate.value, estimate.expanded_uncertainty, &estimate.unit);
-    let label =
-        format!("consensus ({}): {consensus}; bars are expanded uncertainties (95 %)", estimate.method);
-    svg.legend(&label, |svg, (x, y)| svg.line((x - 10.0, y), (x + 10.0, y), "zero"));
+    frame.explain(Key::None, format!("bars: {EQUIVALENCE}"));
     if all.len() > shown.len() {
-        let more = text::count(all.len() - shown.len(), "instrument", "instruments");
-        svg.legend(&format!("{more} more not drawn"), |_, _| {});
+        let more = text::count(all.len() - shown.len(), "more instrument", "more instruments");
+        frame.explain(Key::None, format!("{more} not drawn"));
     }
-    svg.finish(title)
+    frame.finish()
 }

@@ -1,69 +1,46 @@
-//! How often values occur.
+//! How often values occur, with the instruments stacked.
 
-use super::MAX_BINS;
-use super::axis::{Axis, Tick};
-use super::data::Chosen;
-use super::draw::{BOTTOM, LEFT, RIGHT, TOP, color, frame, legend, notes, nothing, range, with_unit};
-use super::svg::Svg;
+use super::axis::{Axis, range};
+use super::data::Selection;
+use super::frame::{Frame, Key, nothing, with_unit};
+use crate::drawing::{Drawing, rectangle};
 
-/// Most bars if `bins` is not given, however many readings there are.
-const MAX_DEFAULT_BINS: usize = 60;
-
-/// How often values occur.
-pub(super) fn draw(title: &str, chosen: &Chosen<'_>, bins: Option<usize>) -> String {
-    let kept = || chosen.series.iter().flat_map(|series| &series.points).map(|point| point.value);
-    let Some((low, high)) = range(kept()) else {
-        return nothing(title, &format!("there are no readings of {} that are numbers", chosen.quantity));
+pub(super) fn draw(title: &str, selection: &Selection<'_, '_>, bins: Option<usize>) -> Drawing {
+    let records = selection.records();
+    let usable = || records.series.iter().map(|series| &series.usable);
+    let Some((low, high)) = range(usable().flat_map(|usable| &usable.kept).map(|reading| reading.value))
+    else {
+        return nothing(title, &format!("there are no readings of {} to draw", selection.quantity));
     };
-    let bins = bins.unwrap_or_else(|| sturges(kept().count()));
-    let x = Axis::new(low, high, LEFT, RIGHT);
-    let width = (RIGHT - LEFT) / bins as f64;
-    #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-    let bin_of = |value: f64| (((x.at(value) - LEFT) / width) as usize).min(bins - 1);
-    let counts: Vec<Vec<u32>> = chosen
-        .series
-        .iter()
-        .map(|series| {
-            let mut counts = vec![0; bins];
-            series.points.iter().for_each(|point| counts[bin_of(point.value)] += 1);
-            counts
-        })
-        .collect();
-    let total = |bin: usize| counts.iter().map(|counts| f64::from(counts[bin])).sum::<f64>();
-    let highest = (0..bins).map(total).fold(1.0, f64::max);
-    let y = Axis::new(0.0, highest, BOTTOM, TOP).rounded();
-    let mut svg = Svg::new();
-    // The number of readings is whole, so other labels are left out.
-    let y_ticks: Vec<Tick> = y.numbers().into_iter().filter(|tick| !tick.label.contains('.')).collect();
-    frame(
-        &mut svg,
-        title,
-        (&with_unit(&chosen.quantity, &chosen.unit), &x.numbers()),
-        ("readings", &y_ticks),
-    );
-    let mut below = vec![0.0; bins];
-    for (position, (series, counts)) in chosen.series.iter().zip(&counts).enumerate() {
-        for (bin, count) in counts.iter().enumerate().filter(|(_, count)| **count > 0) {
-            let from = below[bin];
-            below[bin] += f64::from(*count);
-            let top = y.at(below[bin]);
-            svg.rectangle(
-                LEFT + bin as f64 * width + 0.5,
-                top,
-                (width - 1.0).max(0.5),
-                y.at(from) - top,
-                color(position),
-            );
+    let bins = bins.unwrap_or_else(|| sturges(usable().map(|usable| usable.count).sum()));
+    let position = Axis::new(low, high, 0.0, bins as f64);
+    let mut counts = vec![vec![0.0; bins]; records.series.len()];
+    for reading in selection.readings().filter(|one| !one.is_excluded && one.value.is_finite()) {
+        if let Some(series) = records.series.iter().position(|series| series.name == reading.instrument) {
+            counts[series][(position.at(reading.value) as usize).min(bins - 1)] += 1.0;
         }
-        let label = legend(&series.instrument, series.points.len(), series.points.len(), 0);
-        svg.legend(&label, |svg, at| svg.circle(at, 5.0, color(position)));
     }
-    notes(&mut svg, chosen);
-    svg.finish(title)
+    let highest = (0..bins).map(|bin| counts.iter().map(|counts| counts[bin]).sum()).fold(0.0, f64::max);
+    // Up to five, the axis would have fractions of a reading.
+    let mut frame = Frame::new(title, "readings", (0.0, 1.05 * highest.max(5.0)), 0.0);
+    let width = (frame.right - frame.left) / bins as f64;
+    let mut below = vec![0.0; bins];
+    for (series, counts) in records.series.iter().zip(&counts) {
+        let bar = |(bin, count): (usize, &f64)| {
+            let (left, bottom) = (frame.left + bin as f64 * width, frame.y.at(below[bin]));
+            below[bin] += count;
+            rectangle((left + 0.5, frame.y.at(below[bin])), (left + width - 0.5, bottom))
+        };
+        let bars = counts.iter().enumerate().filter(|(_, count)| **count > 0.0).map(bar).collect();
+        frame.drawing.areas(bars, series.ink, 1.0);
+    }
+    let ticks = Axis::new(low, high, frame.left, frame.right).numbers();
+    frame.x_axis(&ticks, &with_unit(&selection.quantity, &selection.unit));
+    frame.explain_records(&records, &selection.unit, |ink| Key::Area(ink, 1.0));
+    frame.finish()
 }
 
 /// Number of bars for this many readings (Sturges 1926).
 fn sturges(readings: usize) -> usize {
-    let bits = usize::BITS - readings.max(1).leading_zeros();
-    (bits as usize + 1).clamp(5, MAX_DEFAULT_BINS.min(MAX_BINS))
+    (readings.max(1).ilog2() as usize + 2).max(5)
 }

@@ -1,40 +1,36 @@
-//! Charts as SVG: readings of the instruments, what was excluded, and the estimate.
+//! Charts of the readings, for reports and as SVG files. `docs/reports.md` lists the kinds and their parameters.
 //!
-//! | chart | parameters | shows |
-//! |---|---|---|
-//! | `time_series` | `quantity`, `instruments`, `title` | values over time, a line for each instrument; the limits of requirements, time beyond them and time that was not seen; the estimate with its expanded uncertainty; excluded readings as crosses |
-//! | `scatter_plot` | the same, or `x` and `y` (quantities) | values over time as points, or one quantity against another, read by the same instrument at the same moment |
-//! | `histogram` | `quantity`, `instruments`, `bins`, `title` | how often values occur, the instruments stacked |
-//! | `equivalence` | `quantity`, `instruments`, `title` | how far each instrument is from the consensus, with the expanded uncertainty of that |
-//!
-//! Without `quantity`, the first one that has numbers is shown. Values are in the unit of the finding's estimate, or in
-//! that of the first reading. A series has at most [`MAX_POINTS`] points. If it has more, only the extremes of equal
-//! stretches are drawn, so that no excursion is lost; the legend says so.
+//! `data` selects the readings and `reduced` shortens long records. Each kind has a module that draws it into a `frame`.
 
 mod axis;
 mod data;
-mod draw;
 mod equivalence;
+mod frame;
 mod histogram;
+mod limits;
 mod over_time;
 mod pairs;
-mod svg;
+mod reduced;
 
-use inquisitor_findings::finding::Finding;
+use inquisitor_findings::finding::{Finding, RequirementFinding};
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{ChartKind, Visualization};
 
-use self::data::Chosen;
+use self::data::Selection;
+use self::over_time::Mark;
+use crate::drawing::Drawing;
 use crate::parameters::Reader;
-use crate::{ReportError, chart_file_name};
-use inquisitor_manifest::ParameterProblem;
+use crate::text::capitalized;
+use crate::times::Times;
+use crate::{ReportError, ReportInput, chart_file_name};
 
-/// Points of a series that are drawn.
-pub const MAX_POINTS: usize = 2000;
-/// Instruments with a series of their own; more cannot be told apart by their colours. The legend counts the rest.
-pub const MAX_SERIES: usize = 20;
+/// Points of a record that are drawn.
+const MAX_POINTS: usize = 2000;
+/// Instruments that are drawn. The legend counts the rest.
+const MAX_SERIES: usize = 24;
 /// Bars of a histogram.
-pub const MAX_BINS: usize = 200;
+const MAX_BINS: usize = 200;
 
 #[derive(Debug, Clone, PartialEq, Default)]
 struct Options {
@@ -96,33 +92,70 @@ pub struct Chart {
 /// When a parameter is wrong.
 pub fn chart(
     visualization: &Visualization,
-    finding: &Finding,
+    input: &ReportInput<'_>,
     numbers: &Numbers<'_>,
 ) -> Result<Chart, ReportError> {
-    let options = options(visualization).map_err(ReportError::Parameters)?;
-    let chosen = Chosen::new(&options, finding, numbers);
-    let title = heading(visualization.kind, &options, &chosen);
-    let svg = match visualization.kind {
-        ChartKind::TimeSeries => over_time::draw(&title, &chosen, true),
-        ChartKind::ScatterPlot => match &options.axes {
-            None => over_time::draw(&title, &chosen, false),
-            Some((x, y)) => pairs::draw(&title, &data::Pairs::new(x, y, &options, finding, numbers)),
-        },
-        ChartKind::Histogram => histogram::draw(&title, &chosen, options.bins),
-        ChartKind::Equivalence => equivalence::draw(&title, &chosen, options.instruments.as_deref()),
-    };
-    Ok(Chart { title, svg })
+    let (title, drawing) = draw(visualization, input.finding, numbers, &Times::of(input.steps, None))?;
+    Ok(Chart { svg: drawing.svg(&title), title })
 }
 
-fn heading(kind: ChartKind, options: &Options, chosen: &Chosen<'_>) -> String {
+/// A chart that the manifest asks for, and its title.
+pub(crate) fn draw(
+    visualization: &Visualization,
+    finding: &Finding,
+    numbers: &Numbers<'_>,
+    times: &Times,
+) -> Result<(String, Drawing), ReportError> {
+    let options = options(visualization).map_err(ReportError::Parameters)?;
+    let instruments = options.instruments.as_deref();
+    let select = |quantity: Option<&str>| Selection::of_quantity(quantity, instruments, finding, numbers);
+    let selection = select(options.quantity.as_deref());
+    let title = heading(visualization.kind, &options, &selection.quantity);
+    let y_name = frame::with_unit(&selection.quantity, &selection.unit);
+    let drawing = match (visualization.kind, &options.axes) {
+        (ChartKind::TimeSeries, _) => over_time::draw(&title, &y_name, &selection, Mark::Lines, times),
+        (ChartKind::ScatterPlot, None) => over_time::draw(&title, &y_name, &selection, Mark::Dots, times),
+        (ChartKind::ScatterPlot, Some((x, y))) => pairs::draw(&title, &select(Some(x)), &select(Some(y))),
+        (ChartKind::Histogram, _) => histogram::draw(&title, &selection, options.bins),
+        (ChartKind::Equivalence, _) => equivalence::draw(&title, &selection, instruments),
+    };
+    Ok((title, drawing))
+}
+
+/// The chart of a requirement's period, and its title.
+pub(crate) fn draw_requirement(
+    asked: &RequirementFinding,
+    finding: &Finding,
+    numbers: &Numbers<'_>,
+    times: &Times,
+) -> (String, Drawing) {
+    let selection = Selection::of_requirement(asked, finding, numbers);
+    let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
+    let drawing = over_time::draw(&title, "", &selection, Mark::Lines, times);
+    (title, drawing)
+}
+
+/// The file of the first time series that shows all instruments of a quantity, if the manifest asks for one.
+pub(crate) fn file_of(quantity: &str, visualizations: &[Visualization], finding: &Finding) -> Option<String> {
+    let first = finding.estimates.first().map(|estimate| estimate.quantity.as_str());
+    let is_whole = |options: Options| {
+        options.instruments.is_none() && options.quantity.as_deref().or(first) == Some(quantity)
+    };
+    let position = visualizations
+        .iter()
+        .position(|one| one.kind == ChartKind::TimeSeries && options(one).is_ok_and(is_whole))?;
+    Some(chart_file_names(visualizations).swap_remove(position))
+}
+
+fn heading(kind: ChartKind, options: &Options, quantity: &str) -> String {
     match (&options.title, kind, &options.axes) {
         (Some(title), _, _) => title.clone(),
         (None, _, Some((x, y))) => format!("{y} against {x}"),
         (None, ChartKind::TimeSeries | ChartKind::ScatterPlot, None) => {
-            format!("{} over time", chosen.quantity)
+            capitalized(&format!("{quantity} over time"))
         }
-        (None, ChartKind::Histogram, None) => format!("Distribution of {}", chosen.quantity),
-        (None, ChartKind::Equivalence, None) => format!("Degrees of equivalence of {}", chosen.quantity),
+        (None, ChartKind::Histogram, None) => format!("Distribution of {quantity}"),
+        (None, ChartKind::Equivalence, None) => format!("Degrees of equivalence of {quantity}"),
     }
 }
 

@@ -1,242 +1,206 @@
 //! Values over time, with what was required of them.
 
-use inquisitor_findings::answer;
+use std::collections::BTreeSet;
+
 use inquisitor_findings::coverage::factor;
-use inquisitor_findings::finding::{Estimate, Gap, RequirementFinding, SubjectFinding};
-use inquisitor_findings::format::significant;
-use inquisitor_findings::units::Converter;
+use inquisitor_findings::finding::{Estimate, Moment, RequirementFinding};
 
-use super::MAX_SERIES;
-use super::axis::Axis;
-use super::data::{self, Chosen, Point, thinned};
-use super::draw::{
-    BOTTOM, LEFT, RIGHT, TOP, color, cut, frame, legend, line, mark, notes, nothing, range, with_unit,
-};
-use super::svg::{Anchor, Svg};
-use crate::text;
+use super::axis::{Axis, TimeAxis, padded, range};
+use super::data::{Records, Selection, Series};
+use super::frame::{Frame, Key, LABEL, nothing};
+use super::limits::{Limits, draw_levels};
+use super::reduced::{Reading, Reduced};
+use crate::drawing::{Drawing, Ink, Pen, Point};
+use crate::text::count;
+use crate::times::Times;
 
-/// Values that are written beside crosses, for each instrument.
-const MAX_LABELS: usize = 2;
+/// Diameter of a reading that is drawn as a dot, and of an excluded one.
+const DOT: f64 = 4.5;
+const EXCLUDED_DOT: f64 = 3.0;
 
-/// The colour of the estimate: the one of its CSS class.
-const ESTIMATE: &str = "currentColor";
-
-struct Scale {
-    /// Nanoseconds since the Unix epoch at the left end.
-    first: i64,
-    /// At the right end.
-    last: i64,
-    x: Axis,
-    y: Axis,
+/// How the readings of an instrument are drawn.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mark {
+    Lines,
+    Dots,
 }
 
-impl Scale {
-    fn at(&self, time: i64, value: f64) -> (f64, f64) {
-        (self.x.at(seconds(self.first, time)), self.y.at(value))
-    }
-}
-
-fn seconds(from: i64, to: i64) -> f64 {
-    #[allow(clippy::cast_precision_loss)]
-    let nanoseconds = (i128::from(to) - i128::from(from)) as f64;
-    nanoseconds / 1e9
-}
-
-/// Draws lines and the estimate, or only points.
-pub(super) fn draw(title: &str, chosen: &Chosen<'_>, with_lines: bool) -> String {
-    // If each of several places is asked about, there is no common course to draw.
-    let estimate =
-        chosen.estimate.filter(|_| with_lines && !text::is_of_places(chosen.finding, &chosen.quantity));
-    let course = estimate.map(course).unwrap_or_default();
-    let limits = limits(chosen);
-    let times = chosen.all_points().map(|point| point.time).chain(course.iter().map(|one| one.0));
-    let (Some(first), Some(last)) = (times.clone().min(), times.max()) else {
-        return nothing(title, &format!("there are no readings of {} that are numbers", chosen.quantity));
+pub(super) fn draw(
+    title: &str,
+    y_name: &str,
+    selection: &Selection<'_, '_>,
+    mark: Mark,
+    times: &Times,
+) -> Drawing {
+    let (records, limits, has_times) = (selection.records(), Limits::all(selection), selection.has_times());
+    let mark = if has_times { mark } else { Mark::Dots };
+    let estimate = selection
+        .common_estimate()
+        .filter(|_| mark == Mark::Lines)
+        .map(|estimate| Course::of(estimate, selection));
+    let usable = || records.series.iter().flat_map(|series| &series.usable.kept);
+    let all = || usable().chain(records.series.iter().flat_map(|series| &series.excluded.kept));
+    let Some(recorded) = all().map(|one| one.time).min().zip(all().map(|one| one.time).max()) else {
+        return nothing(title, &format!("there are no readings of {} to draw", selection.quantity));
     };
-    let (first, last) = limits.iter().fold((first, last), |ends, (asked, _)| with_period(ends, asked));
+    let periods = limits.iter().filter(|_| has_times);
+    let (first, last) = periods.fold(recorded, |ends, one| with_period(ends, one.asked, selection));
+
     // Excluded readings do not set the scale: they may lie so far off that all others are one flat line.
-    let of_kept = chosen.series.iter().flat_map(|series| &series.points).map(|point| point.value);
-    let of_kept = of_kept.chain(course.iter().flat_map(|one| [one.1 - one.2, one.1 + one.2]));
-    let of_limits = || limits.iter().flat_map(|(_, limits)| limits.iter().copied());
-    // Some room, so that a limit does not look like the frame.
-    let room = range(of_kept.clone().chain(of_limits())).map_or(0.0, |(low, high)| 0.05 * (high - low));
-    let of_kept = of_kept.chain(of_limits().flat_map(|limit| [limit - room, limit + room]));
-    let (low, high) =
-        range(of_kept).or_else(|| range(chosen.all_points().map(|point| point.value))).unwrap_or((0.0, 1.0));
-    let scale = Scale {
-        first,
-        last,
-        x: Axis::new(0.0, seconds(first, last), LEFT, RIGHT),
-        y: Axis::new(low, high, BOTTOM, TOP).rounded(),
-    };
+    let levels: Vec<_> = limits.iter().flat_map(Limits::levels).collect();
+    let of_estimate = estimate.iter().flat_map(|course| course.upper.kept.iter().chain(&course.lower.kept));
+    let values =
+        usable().chain(of_estimate).map(|one| one.value).chain(levels.iter().map(|level| level.value));
+    let values = range(values).or_else(|| range(all().map(|one| one.value))).unwrap_or_default();
+    let margin = levels.iter().map(|level| LABEL.bold().width(&level.label) + 10.0).fold(0.0, f64::max);
+    let mut frame = Frame::new(title, y_name, padded(values), margin.min(200.0));
+    // Rows lie beside the frame, not on it.
+    let (first, last) = if has_times { (first, last) } else { (0, last + 1) };
+    let x = TimeAxis::new(first, last, frame.left, frame.right);
 
-    let mut svg = Svg::new();
-    let x_name = format!("time (UTC), from {}", inquisitor_findings::format::time(first));
-    let y_name = with_unit(&chosen.quantity, &chosen.unit);
-    frame(&mut svg, title, (&x_name, &scale.x.moments(first)), (&y_name, &scale.y.numbers()));
-    let subjects = subjects(chosen);
-    let gaps = subjects.iter().flat_map(|subject| &subject.gaps).map(|gap| (gap.from, gap.until));
-    stretches(&mut svg, &scale, gaps, "gap", "time that was not seen by all");
-    let excursions = subjects.iter().flat_map(|subject| &subject.excursions);
-    let excursions = excursions.map(|excursion| (excursion.from, excursion.until));
-    let all: usize = subjects.iter().map(|subject| subject.excursion_count).sum();
-    let listed = excursions.clone().count();
-    let label = match all > listed {
-        true => {
-            format!("time beyond the limits at one place or more: the worst {listed} of {all} excursions")
+    let key = |ink: Ink| if mark == Mark::Lines { Key::Line(Pen::new(ink, 2.0)) } else { Key::Dot(ink, 6.0) };
+    frame.explain_records(&records, &selection.unit, key);
+    let lines: Vec<_> =
+        records.series.iter().map(|one| lines_of(one, selection, mark, &x, &frame.y)).collect();
+    for one in &limits {
+        if has_times {
+            one.draw_stretches(&mut frame, &x);
         }
-        false => "time beyond the limits at one place or more".to_owned(),
-    };
-    stretches(&mut svg, &scale, excursions, "excursion", &label);
-    // Gaps of the consensus, and those of the instrument itself.
-    let gaps = |instrument: Option<&str>| -> Vec<&Gap> {
-        let is_of_all = |subject: &SubjectFinding| {
-            !chosen.finding.instruments.iter().any(|one| one.instrument == subject.subject)
+        one.draw_guard_bands(&mut frame);
+        if mark == Mark::Lines {
+            one.draw_excess(&mut frame, &records, &lines);
+        }
+    }
+    draw_excluded(&mut frame, &x, &records);
+    // The first record needs most attention, so it lies on top.
+    for (series, lines) in records.series.iter().zip(lines).rev() {
+        let (dots, lines): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| line.len() == 1);
+        let is_thin = series.ink == Ink::Quiet || series.usable.kept.len() > 1000;
+        frame.drawing.lines(lines, Pen::new(series.ink, if is_thin { 0.8 } else { 1.4 }));
+        frame.drawing.dots(dots.concat(), if is_thin { DOT / 2.0 } else { DOT }, series.ink);
+    }
+    estimate.iter().for_each(|course| course.draw(&mut frame, &x));
+    draw_levels(&mut frame, levels);
+    if has_times {
+        draw_period(&mut frame, &x, &limits);
+        limits.iter().take(1).for_each(|one| one.draw_extremes(&mut frame, &x));
+        frame.x_axis(&x.ticks(times), &times.name());
+    } else {
+        frame.x_axis(&Axis::new(0.0, last as f64, frame.left, frame.right).whole_numbers(), "reading");
+    }
+    if records.series.iter().any(|series| series.usable.is_reduced()) {
+        frame.explain(Key::None, "reduced to the least and greatest reading of each short stretch");
+    }
+    if let Some(since) = selection.kept_since() {
+        frame.explain(Key::None, format!("readings before {} are no longer kept", times.at(since)));
+    }
+    frame.finish()
+}
+
+/// Extends the chart to the period of a requirement, so that empty time before and after the readings is visible. A running
+/// inquiry keeps only its latest readings, and its chart begins with them.
+fn with_period(
+    (first, last): (i64, i64),
+    asked: &RequirementFinding,
+    selection: &Selection<'_, '_>,
+) -> (i64, i64) {
+    (if selection.kept_since().is_some() { first } else { first.min(asked.from) }, last.max(asked.until))
+}
+
+/// Fades the time that no requirement speaks of.
+fn draw_period(frame: &mut Frame, x: &TimeAxis, limits: &[Limits<'_>]) {
+    let periods = limits.iter().map(|one| (one.asked.from, one.asked.until));
+    let Some((from, until)) = periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))) else { return };
+    for (left, right) in [(x.first, from), (until, x.last)].into_iter().filter(|(left, right)| left < right) {
+        frame.drawing.area((x.at(left), frame.top), (x.at(right), frame.bottom), Ink::Paper, 0.7);
+        frame.explain(Key::None, "faded: outside the period");
+    }
+}
+
+/// The positions of a record's readings. A line ends at each gap.
+fn lines_of(
+    series: &Series<'_>,
+    selection: &Selection<'_, '_>,
+    mark: Mark,
+    x: &TimeAxis,
+    y: &Axis,
+) -> Vec<Vec<Point>> {
+    let at = |reading: &Reading| (x.at(reading.time), y.at(reading.value));
+    if mark == Mark::Dots {
+        return series.usable.kept.iter().map(|reading| vec![at(reading)]).collect();
+    }
+    let asked = selection.requirements.first();
+    let own = asked.and_then(|asked| asked.records.iter().find(|record| record.instrument == series.name));
+    let subject =
+        asked.and_then(|asked| asked.subjects.iter().find(|subject| subject.subject == series.name));
+    // The course of a derived quantity is reduced already, so only the finding knows its gaps.
+    let is_derived = subject.is_some_and(|subject| !subject.course.is_empty());
+    let max_gap = if is_derived { Some(u64::MAX) } else { own.and_then(|record| record.max_gap) };
+    let gaps = subject.map_or(&[][..], |subject| &subject.gaps);
+    let is_seen =
+        |a: &Reading, b: &Reading| !gaps.iter().any(|gap| a.time <= gap.from && gap.until <= b.time);
+    let parts = series.usable.parts(max_gap).flat_map(|part| part.chunk_by(is_seen));
+    parts.map(|part| part.iter().map(at).collect()).collect()
+}
+
+/// Small grey dots. Those beyond the scale lie on its edge.
+fn draw_excluded(frame: &mut Frame, x: &TimeAxis, records: &Records<'_>) {
+    let readings = || records.series.iter().flat_map(|series| &series.excluded.kept);
+    let mut cells = BTreeSet::new();
+    let points = readings().map(|one| (x.at(one.time), frame.y.at(one.value).clamp(frame.top, frame.bottom)));
+    let is_apart = |(x, y): &Point| cells.insert([x, y].map(|at| (at / (1.5 * EXCLUDED_DOT)) as i64));
+    let points: Vec<Point> = points.filter(is_apart).collect();
+    frame.drawing.dots(points, EXCLUDED_DOT, Ink::Quiet);
+    let excluded: usize = records.series.iter().map(|series| series.excluded.count).sum();
+    if excluded > 0 {
+        let is_cut = readings().any(|one| !(frame.top..=frame.bottom).contains(&frame.y.at(one.value)));
+        let edge = if is_cut { " (on the edge if beyond the scale)" } else { "" };
+        let label = count(excluded, "excluded reading", "excluded readings") + edge;
+        frame.explain(Key::Dot(Ink::Quiet, EXCLUDED_DOT + 1.0), label);
+    }
+}
+
+/// An estimate over time, with its expanded uncertainty.
+struct Course<'a> {
+    estimate: &'a Estimate,
+    middle: Reduced,
+    upper: Reduced,
+    lower: Reduced,
+}
+
+impl<'a> Course<'a> {
+    fn of(estimate: &'a Estimate, selection: &Selection<'_, '_>) -> Self {
+        let convert = selection.converter(&estimate.unit);
+        let shifted = |sign: f64| {
+            let reading = |moment: &Moment| {
+                let expanded =
+                    factor(moment.degrees_of_freedom.unwrap_or(f64::INFINITY)) * moment.standard_uncertainty;
+                Reading { time: moment.time, value: convert(moment.value + sign * expanded) }
+            };
+            estimate.course.iter().map(reading).filter(|reading| reading.value.is_finite()).collect()
         };
-        let of = subjects.iter().filter(|one| Some(one.subject.as_str()) == instrument || is_of_all(one));
-        of.flat_map(|subject| &subject.gaps).collect()
-    };
-    let gaps_of_all = gaps(None);
-    let ends = data::ends(course.iter().map(|moment| moment.0));
-    let stretches_seen = || {
-        course.chunk_by(|a, b| {
-            ends.binary_search(&a.0).is_err() && !gaps_of_all.iter().any(|gap| lies_between(gap, a.0, b.0))
-        })
-    };
-    for part in stretches_seen().filter(|part| part.len() > 1) {
-        let upper = part.iter().map(|(time, value, expanded)| scale.at(*time, value + expanded));
-        let lower = part.iter().rev().map(|(time, value, expanded)| scale.at(*time, value - expanded));
-        svg.polygon(&upper.chain(lower).collect::<Vec<_>>(), "band");
+        Self { estimate, middle: shifted(0.0), upper: shifted(1.0), lower: shifted(-1.0) }
     }
-    for (position, series) in chosen.series.iter().enumerate() {
-        let points = thinned(&series.points, |point| point.value);
-        let gaps = gaps(Some(&series.instrument));
-        let ends = series.ends();
-        let ends_before = |time: i64| ends.partition_point(|end| *end < time);
-        let is_seen = |a: &Point, b: &Point| {
-            ends_before(a.time) == ends_before(b.time)
-                && !gaps.iter().any(|gap| lies_between(gap, a.time, b.time))
+
+    fn draw(&self, frame: &mut Frame, x: &TimeAxis) {
+        const PEN: Pen = Pen::new(Ink::Text, 1.2);
+        let y = frame.y;
+        let at = |reading: &Reading| (x.at(reading.time), y.at(reading.value));
+        let band = |part: &[Reading]| {
+            let is_within = |one: &&Reading| (part[0].time..=part[part.len() - 1].time).contains(&one.time);
+            let edges = self.upper.kept.iter().chain(self.lower.kept.iter().rev());
+            edges.filter(is_within).map(at).collect()
         };
-        for part in points.chunk_by(|a, b| with_lines && is_seen(a, b)) {
-            let places: Vec<(f64, f64)> =
-                part.iter().map(|point| scale.at(point.time, point.value)).collect();
-            match places.as_slice() {
-                [at] => mark(&mut svg, *at, 2.5, position),
-                places => svg.polyline(places, line(position), color(position)),
-            }
+        let parts = || self.middle.parts(None).filter(|part| part.len() > 1);
+        if parts().next().is_none() {
+            return;
         }
-        // Excluded points outside of the chart are drawn at its edge. A few of them get their value as a label.
-        let mut beyond = 0;
-        for point in thinned(&series.excluded, |point| point.value) {
-            let (x, y) = scale.at(point.time, point.value);
-            let at = (x, y.clamp(TOP, BOTTOM));
-            svg.cross(at);
-            if at.1 != y && beyond < MAX_LABELS {
-                beyond += 1;
-                svg.text((x + 8.0, at.1 + 4.0), Anchor::Start, "small", &significant(point.value, 4));
-            }
+        frame.drawing.areas(parts().map(band).collect(), Ink::Text, 0.1);
+        // The estimate of a single instrument is its own line.
+        if self.estimate.contributions.len() > 1 {
+            frame.drawing.lines(parts().map(|part| part.iter().map(at).collect()).collect(), PEN);
+            frame.explain(Key::Line(PEN), format!("estimate ({})", self.estimate.method));
         }
-        let label = legend(&series.instrument, series.points.len(), points.len(), series.excluded.len());
-        svg.legend(&label, |svg, at| match with_lines {
-            true => {
-                svg.polyline(&[(at.0 - 10.0, at.1), (at.0 + 10.0, at.1)], line(position), color(position));
-            }
-            false => mark(svg, at, 5.0, position),
-        });
+        frame.explain(Key::Area(Ink::Text, 0.12), "expanded uncertainty (95 %)");
     }
-    for subject in limits.iter().flat_map(|(asked, _)| &asked.subjects).take(MAX_SERIES) {
-        if subject.least.is_none() && !subjects.iter().any(|drawn| drawn.subject == subject.subject) {
-            svg.legend(&format!("{}: nothing was seen", cut(&subject.subject, 60)), |_, _| {});
-        }
-    }
-    for (asked, values) in &limits {
-        for value in values {
-            let y = scale.y.at(*value);
-            svg.line((LEFT, y), (RIGHT, y), "limit");
-        }
-        let label = format!("requirement {}: {}", asked.id, answer::limits(asked));
-        svg.legend(&label, |svg, (x, y)| svg.line((x - 10.0, y), (x + 10.0, y), "limit"));
-    }
-    if let (Some(estimate), false) = (estimate, course.is_empty()) {
-        for part in stretches_seen() {
-            let places: Vec<(f64, f64)> =
-                part.iter().map(|(time, value, _)| scale.at(*time, *value)).collect();
-            svg.polyline(&places, "estimate", ESTIMATE);
-        }
-        let label = format!("estimate ({}) and its expanded uncertainty (95 %)", estimate.method);
-        svg.legend(&label, |svg, (x, y)| svg.polyline(&[(x - 10.0, y), (x + 10.0, y)], "estimate", ESTIMATE));
-    }
-    notes(&mut svg, chosen);
-    svg.finish(title)
-}
-
-/// The requirements of the quantity, if anything was seen for them, with their limits in the chart's unit.
-fn limits<'a>(chosen: &Chosen<'a>) -> Vec<(&'a RequirementFinding, Vec<f64>)> {
-    let asked = chosen.finding.requirements.iter().filter(|asked| asked.quantity == chosen.quantity);
-    let asked = asked.filter(|asked| asked.subjects.iter().any(|subject| subject.least.is_some()));
-    asked
-        .filter_map(|asked| {
-            let converter = Converter::between(&asked.unit, &chosen.unit).ok()?;
-            Some((
-                asked,
-                [asked.min, asked.max].into_iter().flatten().map(|one| converter.value(one)).collect(),
-            ))
-        })
-        .collect()
-}
-
-/// The subjects of the requirements, if they are drawn.
-fn subjects<'a>(chosen: &Chosen<'a>) -> Vec<&'a SubjectFinding> {
-    let asked = limits(chosen).into_iter();
-    let is_drawn = |subject: &&SubjectFinding| {
-        // The consensus is no instrument, and always counts as drawn.
-        !chosen.finding.instruments.iter().any(|one| one.instrument == subject.subject)
-            || chosen.series.iter().any(|series| series.instrument == subject.subject)
-    };
-    asked.flat_map(|(asked, _)| &asked.subjects).filter(is_drawn).collect()
-}
-
-/// Extends the chart to the period of a requirement, so that empty time before and after the readings is visible. Not
-/// if the readings would fill less than a quarter: of a running inquiry, only the latest are at hand.
-fn with_period((first, last): (i64, i64), asked: &RequirementFinding) -> (i64, i64) {
-    const LEAST_FILLED: u64 = 4;
-    let (from, until) = (first.min(asked.from), last.max(asked.until));
-    let is_filled = from.abs_diff(until) / LEAST_FILLED <= first.abs_diff(last);
-    if is_filled { (from, until) } else { (first, last) }
-}
-
-/// Marks stretches of time over the whole height of the chart. Stretches that overlap are joined.
-fn stretches(svg: &mut Svg, scale: &Scale, all: impl Iterator<Item = (i64, i64)>, class: &str, label: &str) {
-    let is_within = |(from, until): &(i64, i64)| *from <= scale.last && *until >= scale.first;
-    let clipped = |(from, until): (i64, i64)| (from.max(scale.first), until.min(scale.last));
-    let mut all: Vec<(i64, i64)> = all.filter(is_within).map(clipped).collect();
-    all.sort_unstable();
-    let mut merged: Vec<(i64, i64)> = Vec::new();
-    for (from, until) in all {
-        match merged.last_mut() {
-            Some(last) if from <= last.1 => last.1 = last.1.max(until),
-            _ => merged.push((from, until)),
-        }
-    }
-    for (from, until) in &merged {
-        let (left, right) = (scale.at(*from, 0.0).0, scale.at(*until, 0.0).0);
-        svg.area(left, TOP, right - left, BOTTOM - TOP, class);
-    }
-    if !merged.is_empty() {
-        svg.legend(label, |svg, (x, y)| svg.area(x - 8.0, y - 6.0, 16.0, 12.0, class));
-    }
-}
-
-/// Whether a line from one point to the next would cross this gap.
-fn lies_between(gap: &Gap, a: i64, b: i64) -> bool {
-    a <= gap.from && gap.until <= b
-}
-
-/// The course of an estimate: time, value, expanded uncertainty.
-fn course(estimate: &Estimate) -> Vec<(i64, f64, f64)> {
-    let moments = thinned(&estimate.course, |moment| moment.value);
-    let expanded = |moment: &inquisitor_findings::finding::Moment| {
-        factor(moment.degrees_of_freedom.unwrap_or(f64::INFINITY)) * moment.standard_uncertainty
-    };
-    moments.iter().map(|moment| (moment.time, moment.value, expanded(moment))).collect()
 }

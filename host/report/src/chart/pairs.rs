@@ -1,29 +1,50 @@
-//! One quantity against another.
+//! One quantity against another, read by the same instrument at the same moment.
 
-use super::axis::Axis;
-use super::data::{Pairs, thinned};
-use super::draw::{BOTTOM, LEFT, RIGHT, TOP, frame, legend, mark, nothing, range, with_unit};
-use super::svg::Svg;
+use std::collections::{BTreeSet, HashMap};
 
-/// One quantity against another.
-pub(super) fn draw(title: &str, pairs: &Pairs) -> String {
-    let all = || pairs.series.iter().flat_map(|(_, points)| points);
-    let ranges = (range(all().map(|point| point.0)), range(all().map(|point| point.1)));
-    let (Some((left, right)), Some((low, high))) = ranges else {
-        let why = format!("no instrument read {} and {} at the same moment", pairs.x, pairs.y);
-        return nothing(title, &why);
+use inquisitor_findings::numbers::Number;
+
+use super::axis::{Axis, padded, range};
+use super::data::Selection;
+use super::frame::{Frame, Key, nothing, with_unit};
+use crate::drawing::{Drawing, Point};
+
+/// Diameter of a dot.
+const DOT: f64 = 4.5;
+
+pub(super) fn draw(title: &str, of_x: &Selection<'_, '_>, of_y: &Selection<'_, '_>) -> Drawing {
+    let is_usable = |one: &Number<'_>| !one.is_excluded && one.value.is_finite();
+    let xs: HashMap<(&str, i64), f64> =
+        of_x.readings().filter(is_usable).map(|one| ((one.instrument, one.time), one.value)).collect();
+    let pairs = || {
+        of_y.readings()
+            .filter(is_usable)
+            .filter_map(|y| Some((y.instrument, *xs.get(&(y.instrument, y.time))?, y.value)))
     };
-    let x = Axis::new(left, right, LEFT, RIGHT).rounded();
-    let y = Axis::new(low, high, BOTTOM, TOP).rounded();
-    let mut svg = Svg::new();
-    let x_name = with_unit(&pairs.x, &pairs.x_unit);
-    let y_name = with_unit(&pairs.y, &pairs.y_unit);
-    frame(&mut svg, title, (&x_name, &x.numbers()), (&y_name, &y.numbers()));
-    for (position, (instrument, points)) in pairs.series.iter().enumerate() {
-        let drawn = thinned(points, |point| point.1);
-        drawn.iter().for_each(|point| mark(&mut svg, (x.at(point.0), y.at(point.1)), 2.5, position));
-        let label = legend(instrument, points.len(), drawn.len(), 0);
-        svg.legend(&label, |svg, at| mark(svg, at, 5.0, position));
+    let Some((x_range, y_range)) = range(pairs().map(|pair| pair.1)).zip(range(pairs().map(|pair| pair.2)))
+    else {
+        return nothing(
+            title,
+            &format!("no instrument read {} and {} at the same moment", of_x.quantity, of_y.quantity),
+        );
+    };
+    let mut frame = Frame::new(title, &with_unit(&of_y.quantity, &of_y.unit), padded(y_range), 0.0);
+    let (low, high) = padded(x_range);
+    let x = Axis::new(low, high, frame.left, frame.right);
+    // A dot that another one of its instrument would cover is left out.
+    let (mut cells, mut dots) = (BTreeSet::new(), HashMap::<&str, Vec<Point>>::new());
+    for (instrument, x_value, y_value) in pairs() {
+        let at = (x.at(x_value), frame.y.at(y_value));
+        if cells.insert((instrument, [at.0, at.1].map(|at| (2.0 * at / DOT) as i64))) {
+            dots.entry(instrument).or_default().push(at);
+        }
     }
-    svg.finish(title)
+    let mut records = of_y.records();
+    records.series.retain(|series| dots.contains_key(series.name));
+    for series in records.series.iter().rev() {
+        frame.drawing.dots(dots.remove(series.name).unwrap_or_default(), DOT, series.ink);
+    }
+    frame.x_axis(&x.numbers(), &with_unit(&of_x.quantity, &of_x.unit));
+    frame.explain_records(&records, &of_y.unit, |ink| Key::Dot(ink, 6.0));
+    frame.finish()
 }

@@ -6,36 +6,40 @@ use inquisitor_findings::format;
 
 use super::page::{BOLD, DIM, DOUBTFUL, INDENT, MAX_LINES, PLAIN, Page, Piece, name, plain};
 use crate::text::{self, count, printable};
+use crate::times::Times;
 
 /// Values of an observation that are shown; the reports have more.
 const MAX_VALUES: usize = 3;
 
-pub(super) fn estimates(page: &mut Page, finding: &Finding) {
-    // If a requirement asks for a quantity at several places, it already shows the values at each.
-    let shown = finding.estimates.iter().filter(|one| !text::is_of_places(finding, &one.quantity));
+pub(super) fn estimates(page: &mut Page, finding: &Finding, times: &Times) {
+    let shown = finding.estimates.iter().filter(|one| !text::is_required(finding, &one.quantity));
     let shown: Vec<&Estimate> = shown.collect();
-    if shown.is_empty() && finding.undetermined.is_empty() {
+    let undetermined = finding.undetermined.iter().filter(|one| !text::is_required(finding, &one.quantity));
+    if shown.is_empty() && undetermined.clone().next().is_none() {
         return;
     }
     page.section("Estimates", "mean ± expanded uncertainty (95 %)");
     let determined = shown.into_iter().map(|estimate| {
-        let value = format::plus_minus(estimate.value, estimate.expanded_uncertainty, &estimate.unit);
+        let value = text::estimated(estimate);
         vec![
             plain(name(&estimate.quantity)),
             (BOLD, printable(&value).into_owned()),
-            plain(printable(&remarks(estimate))),
+            plain(printable(&remarks(estimate, times))),
         ]
     });
-    let undetermined = finding.undetermined.iter().map(|one| {
+    let undetermined = undetermined.map(|one| {
         vec![plain(name(&one.quantity)), (DOUBTFUL, format!("not determined: {}", printable(&one.reason)))]
     });
     page.columns(&determined.chain(undetermined).collect::<Vec<_>>(), "quantity", "quantities");
 }
 
 /// Remarks that a reader of an estimate's figures must know.
-fn remarks(estimate: &Estimate) -> String {
+fn remarks(estimate: &Estimate, times: &Times) -> String {
     let instruments = count(estimate.contributions.len(), "instrument", "instruments");
     let mut remarks = vec![format!("{instruments}, {}", count(estimate.readings, "reading", "readings"))];
+    remarks.extend(
+        estimate.since.map(|since| format!("only the readings that are kept, since {}", times.at(since))),
+    );
     if let Some(why) = &estimate.no_interval {
         remarks.push(format!("no interval: {why}"));
     } else if !estimate.accuracy_is_known {
@@ -68,7 +72,7 @@ fn remarks(estimate: &Estimate) -> String {
     remarks.join("; ")
 }
 
-pub(super) fn derived(page: &mut Page, finding: &Finding) {
+pub(super) fn derived(page: &mut Page, finding: &Finding, times: &Times) {
     if finding.derived.is_empty() {
         return;
     }
@@ -79,7 +83,7 @@ pub(super) fn derived(page: &mut Page, finding: &Finding) {
             Some(result) => {
                 let value = format::plus_minus(result.value, Some(result.expanded_uncertainty), &one.unit);
                 let notes: String =
-                    result.notes.iter().map(|note| format!("; {}", printable(note))).collect();
+                    result.notes.iter().map(|note| format!("; {}", printable(&times.local(note)))).collect();
                 let formula = format!("= {}{notes}", printable(&one.expression));
                 vec![quantity, (BOLD, printable(&value).into_owned()), (DIM, formula)]
             }

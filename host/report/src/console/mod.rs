@@ -1,63 +1,68 @@
-//! The summary for a terminal: the answer first, then what it rests on, aligned and at most `width` columns wide.
+//! The summary for a terminal: the short verdict first, then what it rests on, aligned and at most `width` columns wide.
 
-mod answers;
+mod advice;
+mod belief;
 mod figures;
 mod page;
+mod requirements;
 mod troubles;
 
-use inquisitor_findings::answer;
 use inquisitor_findings::finding::Verdict;
-
-use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, Page, plain};
-use crate::Summary;
-use crate::files::{self, Account};
-use crate::text::{self, count, printable};
 use unicode_width::UnicodeWidthStr;
+
+use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, PLAIN, Page, plain};
+use crate::files::{self, Account};
+use crate::text::{self, printable};
+use crate::times::Times;
+use crate::{Summary, verdict};
 
 /// Narrower than this nothing can be aligned.
 const MIN_WIDTH: usize = 40;
 /// Wider than this no line is read at a glance.
 const MAX_WIDTH: usize = 120;
-/// Sentences under the verdict.
+/// Sentences of one kind under the verdict.
 const MAX_ANSWERS: usize = 3;
+
+/// How the reader of a summary asked the question.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Audience {
+    /// With a manifest. Advice is a line to add to it.
+    Manifest,
+    /// With the flags of `check`. Advice is a flag. The files come before the figures, because the reader has yet to see how
+    /// they were understood.
+    Flags,
+}
 
 /// The finding as a person reads it at a glance, in lines of at most `width` columns (40 to 120; a single word that is
 /// longer stays whole). Colours are ANSI sequences, and only used if `color` is set; nothing is said by colour alone.
 /// No text of a manifest or a plugin can bring in a control character.
-pub fn console_summary(input: &Summary<'_>, width: usize, color: bool) -> String {
-    console_summary_in(Order::VerdictFirst, input, width, color)
+pub fn console_summary(input: &Summary<'_>, audience: Audience, width: usize, color: bool) -> String {
+    write(input, audience, Page::new(width.clamp(MIN_WIDTH, MAX_WIDTH), color), &Times::of(input.steps, None))
 }
 
-/// Where a summary says how the files were read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Order {
-    /// After the figures. The user chose how to read the files, in a manifest.
-    VerdictFirst,
-    /// Before the verdict. The user has yet to see how the files were understood.
-    FilesFirst,
+/// The summary as part of a report.
+pub(crate) fn plain_summary(input: &Summary<'_>, width: usize, times: &Times) -> String {
+    write(input, Audience::Manifest, Page::new(width, false), times)
 }
 
-/// Like [`console_summary`], in the given order.
-pub fn console_summary_in(order: Order, input: &Summary<'_>, width: usize, color: bool) -> String {
-    let mut page = Page { text: String::new(), width: width.clamp(MIN_WIDTH, MAX_WIDTH), color };
+fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times) -> String {
     let finding = input.finding;
-    let accounts = files::accounts(input.steps);
-    if order == Order::FilesFirst && !accounts.is_empty() {
+    let accounts = files::accounts(input.steps, times);
+    head(&mut page, input, times);
+    advice::all(&mut page, finding, audience, times);
+    if audience == Audience::Flags {
         files_read(&mut page, &accounts);
-        page.text.push('\n');
     }
-    head(&mut page, input);
-    answers::requirements(&mut page, finding);
-    answers::belief(&mut page, input);
-    figures::estimates(&mut page, finding);
-    figures::derived(&mut page, finding);
+    requirements::all(&mut page, finding, times);
+    belief::belief(&mut page, input, times);
+    figures::estimates(&mut page, finding, times);
+    figures::derived(&mut page, finding, times);
     figures::tests(&mut page, finding);
     figures::observations(&mut page, finding);
     troubles::exclusions(&mut page, finding);
     troubles::failures(&mut page, input.steps);
     troubles::missing_rounds(&mut page, input.steps);
-    if order == Order::VerdictFirst && !accounts.is_empty() {
-        page.text.push('\n');
+    if audience == Audience::Manifest {
         files_read(&mut page, &accounts);
     }
     foot(&mut page, input);
@@ -65,6 +70,9 @@ pub fn console_summary_in(order: Order, input: &Summary<'_>, width: usize, color
 }
 
 fn files_read(page: &mut Page, accounts: &[Account<'_>]) {
+    if !accounts.is_empty() {
+        page.text.push('\n');
+    }
     for account in accounts {
         let path = (BOLD, format!("Read {}:", printable(account.path)));
         page.unbroken_line(&[path, plain(format!(" {}", printable(&account.summary)))]);
@@ -74,7 +82,7 @@ fn files_read(page: &mut Page, accounts: &[Account<'_>]) {
     }
 }
 
-fn head(page: &mut Page, input: &Summary<'_>) {
+fn head(page: &mut Page, input: &Summary<'_>, times: &Times) {
     let finding = input.finding;
     let (style, mark) = match finding.verdict {
         Verdict::Verified => (GOOD, "✓"),
@@ -86,20 +94,18 @@ fn head(page: &mut Page, input: &Summary<'_>) {
     let indent = verdict.width() + 2;
     let title = printable(input.name).into_owned();
     page.line(0, indent, &[(style.bold(), verdict), (BOLD, format!("  {title}"))]);
-    let answers = match answer::answers(finding) {
-        // If nothing was asked, the figures below are the answer. Without figures, the reasons are.
-        [] if finding.verdict != Verdict::Measured => &finding.reasons,
-        answers => answers,
-    };
-    for answer in answers.iter().take(MAX_ANSWERS) {
-        page.line(INDENT, INDENT, &[plain(printable(answer))]);
-    }
-    if answers.len() > MAX_ANSWERS {
-        let more = count(answers.len() - MAX_ANSWERS, "sentence", "sentences");
-        page.line(INDENT, INDENT, &[(DIM, format!("and {more} more, see below"))]);
-    }
-    for remark in finding.remarks.iter().take(MAX_ANSWERS) {
-        page.line(INDENT, 2 * INDENT, &[(DOUBTFUL, format!("! {}", printable(remark)))]);
+    let headlines = verdict::headlines(finding).into_iter().map(|(_, headline)| headline).collect();
+    let answers = verdict::other_answers(finding).into_iter().cloned().collect();
+    let remarks = finding.remarks.iter().map(|remark| format!("! {remark}")).collect();
+    let kinds: [(_, _, Vec<String>); 3] =
+        [(BOLD, MAX_LINES, headlines), (PLAIN, MAX_ANSWERS, answers), (DOUBTFUL, MAX_ANSWERS, remarks)];
+    for (style, most, sentences) in kinds {
+        for sentence in sentences.iter().take(most) {
+            page.line(INDENT, 2 * INDENT, &[(style, printable(&times.local(sentence)).into_owned())]);
+        }
+        if sentences.len() > most {
+            page.line(INDENT, INDENT, &[(DIM, format!("and {} more", sentences.len() - most))]);
+        }
     }
 }
 

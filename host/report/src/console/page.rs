@@ -36,6 +36,10 @@ pub(super) fn plain(text: impl Into<String>) -> Piece {
 }
 
 impl Page {
+    pub(super) fn new(width: usize, color: bool) -> Self {
+        Self { text: String::new(), width, color }
+    }
+
     /// A line of pieces after an indent; what does not fit goes on, indented by `hang`.
     pub(super) fn line(&mut self, indent: usize, hang: usize, pieces: &[Piece]) {
         self.text.push_str(&" ".repeat(indent));
@@ -107,14 +111,21 @@ impl Page {
         for row in shown {
             let last = row.len().saturating_sub(1);
             let before: usize = widths[..last].iter().map(|width| width + 2).sum();
-            // A column at the far right is too narrow to go on beneath it.
+            // A column at the far right is too narrow to go on beneath it, so a long cell gets a line of its own.
             let hang = INDENT + if before > self.width / 2 { INDENT } else { before };
             let padded = row.iter().enumerate().map(|(column, (style, text))| {
                 let blanks =
                     if column < last { widths[column] + 2 - text.width().min(widths[column]) } else { 0 };
                 (*style, format!("{text}{}", " ".repeat(blanks)))
             });
-            self.line(INDENT, hang, &padded.collect::<Vec<_>>());
+            let padded: Vec<Piece> = padded.collect();
+            let is_cut = row.last().is_some_and(|(_, text)| INDENT + before + text.width() > self.width);
+            if is_cut && before > self.width / 2 {
+                self.line(INDENT, hang, &padded[..last]);
+                self.line(hang, hang, &padded[last..]);
+            } else {
+                self.line(INDENT, hang, &padded);
+            }
         }
         self.rest(rows.len(), one, many);
     }

@@ -16,7 +16,7 @@ pub(super) fn exclusions(page: &mut Page, finding: &Finding) {
     let rows = finding.exclusion_counts.iter().map(|one| {
         vec![
             plain(name(&one.instrument)),
-            (BAD, one.readings.to_string()),
+            plain(one.readings.to_string()),
             plain(format!("violates: {}", printable(&one.rule))),
         ]
     });

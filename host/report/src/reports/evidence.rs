@@ -1,130 +1,18 @@
-//! The evidence for the answer: rules and the readings that they excluded, steps, the data source, and how to check it
-//! all.
+//! Where the answer comes from: the steps, the input, the software, and how to check it all.
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::answer::difference_unit;
-use inquisitor_findings::finding::Exclusion;
-use inquisitor_findings::{axioms, format};
-use inquisitor_manifest::spec::{Axiom, NamedFile, Substrate};
+use inquisitor_manifest::spec::{NamedFile, Substrate};
 
-use super::{heading, section, table};
-use crate::ReportInput;
+use super::{Report, fact};
 use crate::document::Block;
-use crate::files;
-use crate::text::count;
+use crate::files::{self, Account};
+use crate::times::Times;
+use crate::{SOFTWARE, StepOutcome, text};
 
-/// How many readings were excluded, by which rule, and whether they speak against the answer.
-pub(super) fn excluded(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
-    let finding = input.finding;
-    let excluded: usize = finding.exclusion_counts.iter().map(|one| one.readings).sum();
-    let given: usize = finding.instruments.iter().map(|one| one.readings).sum();
-    if excluded == 0 && input.plan.falsification.axioms.is_empty() {
-        return;
-    }
-    blocks.push(heading("Excluded readings"));
-    let of = count(given, "reading", "readings");
-    blocks.push(Block::Paragraph(match excluded {
-        0 => format!("None of {of} violates a rule."),
-        1 => format!("1 of {of} violates a rule. It counts neither for nor against the answer."),
-        n => format!("{n} of {of} violate a rule. They count neither for nor against the answer."),
-    }));
-    let subjects = || finding.requirements.iter().flat_map(|asked| &asked.subjects);
-    if subjects().any(|subject| subject.contradicting > 0) {
-        blocks.push(Block::Paragraph(
-            "There are excluded readings beyond the limits of a requirement. If they were true, they would speak against it. \
-             Someone should find out why they are wrong."
-                .to_owned(),
-        ));
-    } else if excluded > 0 && subjects().next().is_some() {
-        blocks.push(Block::Paragraph("None of them lies beyond the limits of a requirement.".to_owned()));
-    }
-    let rules = input.plan.falsification.axioms.iter().enumerate().map(|(position, axiom)| {
-        let counts = finding.exclusion_counts.iter().filter(|one| one.axiom == Some(position));
-        let readings: usize = counts.map(|one| one.readings).sum();
-        vec![(position + 1).to_string(), axioms::in_words(axiom), readings.to_string()]
-    });
-    table(
-        blocks,
-        &[("Axiom", true), ("What must hold", false), ("Readings excluded", true)],
-        rules.collect(),
-    );
-    let by_instrument = finding.exclusion_counts.iter().map(|one| {
-        let of_rule = finding.exclusions.iter().filter(|exclusion| {
-            exclusion.instrument == one.instrument
-                && exclusion.axiom == one.axiom
-                && exclusion.rule == one.rule
-        });
-        let farthest = of_rule.max_by(|a, b| a.margin.unwrap_or(0.0).total_cmp(&b.margin.unwrap_or(0.0)));
-        vec![
-            one.instrument.clone(),
-            one.rule.clone(),
-            one.readings.to_string(),
-            farthest.map(|exclusion| margin(input, exclusion)).unwrap_or_default(),
-        ]
-    });
-    let header =
-        [("Instrument", false), ("Rule violated", false), ("Readings excluded", true), ("By up to", true)];
-    table(blocks, &header, by_instrument.collect());
-}
-
-/// How far beyond its rule a reading lies, in the rule's unit.
-fn margin(input: &ReportInput<'_>, exclusion: &Exclusion) -> String {
-    let Some(margin) = exclusion.margin else { return String::new() };
-    let axiom = exclusion.axiom.and_then(|position| input.plan.falsification.axioms.get(position));
-    let unit = match axiom {
-        Some(Axiom::Bounds { unit, .. } | Axiom::Rate { unit, .. } | Axiom::Agreement { unit, .. }) => {
-            unit.as_deref()
-        }
-        _ => None,
-    };
-    format::with_unit(&format::significant(margin, 3), difference_unit(unit.unwrap_or(&exclusion.unit)))
-}
-
-pub(super) fn one_by_one(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
-    let finding = input.finding;
-    let rows: Vec<Vec<String>> = finding
-        .exclusions
-        .iter()
-        .map(|one| {
-            vec![
-                one.instrument.clone(),
-                one.step.clone(),
-                one.index.to_string(),
-                one.quantity.clone(),
-                one.value
-                    .map(|value| format::with_unit(&format::plain(value), &one.unit))
-                    .unwrap_or_default(),
-                format::time(one.time),
-                one.rule.clone(),
-                margin(input, one),
-            ]
-        })
-        .collect();
-    let listed = rows.len();
-    let header = [
-        ("Instrument", false),
-        ("Step", false),
-        ("Position", true),
-        ("Quantity", false),
-        ("Value", true),
-        ("Time", false),
-        ("Rule violated", false),
-        ("Margin", true),
-    ];
-    section(blocks, "Excluded readings one by one", &header, rows);
-    let total: usize = finding.exclusion_counts.iter().map(|one| one.readings).sum();
-    if total > listed {
-        let more = format!("{} more are counted above and not listed.", total - listed);
-        blocks.push(Block::Paragraph(more));
-    }
-}
-
-pub(super) fn steps(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
-    let rows = input
-        .steps
-        .iter()
-        .map(|step| {
+impl Report<'_, '_> {
+    pub(super) fn steps(&mut self, title: &str, is_listed: impl Fn(&StepOutcome) -> bool) {
+        let row = |step: &StepOutcome| {
             vec![
                 step.step.clone(),
                 step.phase.clone(),
@@ -134,76 +22,103 @@ pub(super) fn steps(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
                 step.readings.to_string(),
                 step.message.clone().unwrap_or_default(),
             ]
-        })
-        .collect();
-    let header = [
-        ("Step", false),
-        ("Phase", false),
-        ("Instrument", false),
-        ("Outcome", false),
-        ("Attempts", true),
-        ("Readings", true),
-        ("Message", false),
-    ];
-    section(blocks, "Steps", &header, rows);
+        };
+        let header = [
+            ("Step", false),
+            ("Phase", false),
+            ("Instrument", false),
+            ("Outcome", false),
+            ("Attempts", true),
+            ("Readings", true),
+            ("Message", false),
+        ];
+        self.section(
+            title,
+            &header,
+            self.input.steps.iter().filter(|step| is_listed(step)).map(row).collect(),
+        );
+    }
+
+    /// Where the data came from, and how each file was read.
+    pub(super) fn sources(&mut self) {
+        let accounts = files::accounts(self.input.steps, self.times);
+        let (mut seen, mut blocks) = (BTreeSet::new(), Vec::new());
+        for source in self.input.plan.sources() {
+            let sentence = match source {
+                Substrate::Synthetic { generator, .. } => format!("Rows of the generator {generator}."),
+                Substrate::Api { url, .. } => format!("Rows that {url} answered."),
+                Substrate::Database { url, .. } => format!("Rows of a query that {url} answered."),
+                Substrate::Stream { url, .. } => format!("Messages that {url} passed on."),
+                Substrate::Push { .. } => "Rows that were pushed while the inquiry ran.".to_owned(),
+                Substrate::File { .. } | Substrate::Brought { .. } | Substrate::Files { .. } => {
+                    let new = source.files().into_iter().filter(|file| seen.insert(file.path.clone()));
+                    blocks.extend(new.map(|file| file_facts(&file, &accounts)));
+                    continue;
+                }
+            };
+            blocks.extend(seen.insert(sentence.clone()).then_some(Block::Paragraph(sentence)));
+        }
+        if !blocks.is_empty() {
+            self.heading("Input");
+            self.blocks.extend(blocks);
+        }
+    }
+
+    pub(super) fn provenance(&mut self) {
+        let plan = self.input.plan;
+        let submitted = self.input.submitted - self.input.submitted.rem_euclid(1_000_000_000);
+        // This time is the host's, so it has a zone even if the files have none.
+        let submitted =
+            if self.times.is_as_written() { Times::utc().at(submitted) } else { self.times.at(submitted) };
+        let mut facts = vec![
+            fact("Author", plan.author.as_deref().unwrap_or("not stated")),
+            fact("Submitted", submitted),
+            fact("Times", self.times.in_words()),
+            fact("Software", SOFTWARE),
+        ];
+        let plugins: BTreeSet<_> =
+            plan.instruments.values().map(|one| (&one.plugin, &one.version, &one.digest)).collect();
+        facts.extend(
+            plugins
+                .iter()
+                .map(|(name, version, digest)| fact("Plugin", format!("{name} {version}, SHA-256 {digest}"))),
+        );
+        facts.push(fact("Manifest", format!("{}, SHA-256 {}", plan.manifest_id, plan.manifest_digest)));
+        facts.push(fact("Inquiry", self.input.inquiry));
+        facts.extend(plan.tenant.iter().map(|tenant| fact("Tenant", tenant)));
+        facts.extend(plan.kind.iter().map(|kind| fact("Kind", kind)));
+        let ledger = |(size, root): (u64, &str)| {
+            format!("{}, root {root}", text::count(size as usize, "entry", "entries"))
+        };
+        facts.extend(self.input.checkpoint.map(|checkpoint| fact("Ledger", ledger(checkpoint))));
+        self.heading("Provenance");
+        self.blocks.push(Block::Facts(facts));
+        let check = "The command \"inquisitor ledger verify\" gives the root of the ledger. With as many entries as above, it must be this root";
+        self.note(self.input.checkpoint.map(|_| check.to_owned()));
+        self.attachments();
+    }
+
+    pub(super) fn attachments(&mut self) {
+        if !self.attachments.is_empty() {
+            self.blocks.push(Block::Heading(3, "Attachments".to_owned()));
+            self.blocks.push(Block::Facts(self.attachments.to_vec()));
+        }
+    }
 }
 
-/// Where the data came from, and how each file was read.
-pub(super) fn sources(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
-    let accounts = files::accounts(input.steps);
-    let file = |file: &NamedFile| {
-        let mut sentence = format!("The file {}", file.path);
-        if let Some(sent) = &file.sent {
-            sentence += &format!(", which came with the submission (SHA-256 {})", sent.sha256);
-        }
-        if let Some(account) = accounts.iter().find(|account| account.path == file.path) {
-            sentence += &format!(": {}", account.summary);
-            account.notes.iter().for_each(|note| sentence += &format!("; {}", note.trim_end_matches('.')));
-        }
-        sentence + "."
+fn file_facts(file: &NamedFile, accounts: &[Account<'_>]) -> Block {
+    let account = accounts.iter().find(|account| account.path == file.path);
+    let sha256 = match (&file.sent, account.map_or(&[][..], |account| &account.digests)) {
+        (Some(sent), _) => sent.sha256.clone(),
+        (None, []) => "not recorded".to_owned(),
+        (None, [only]) => (*only).to_owned(),
+        (None, several) => format!("{} (the file changed between steps)", several.join(" and ")),
     };
-    let sentences = input.plan.sources().flat_map(|source| match source {
-        Substrate::Synthetic { generator, .. } => vec![format!("Rows of the generator {generator}.")],
-        Substrate::Api { url, .. } => vec![format!("Rows that {url} answered.")],
-        Substrate::Database { url, .. } => vec![format!("Rows of a query that {url} answered.")],
-        Substrate::Stream { url, .. } => vec![format!("Messages that {url} passed on.")],
-        Substrate::Push { .. } => vec!["Rows that were pushed while it ran.".to_owned()],
-        Substrate::File { .. } | Substrate::Brought { .. } | Substrate::Files { .. } => {
-            source.files().iter().map(file).collect()
-        }
-    });
-    let mut seen = BTreeSet::new();
-    let sentences: Vec<String> = sentences.filter(|sentence| seen.insert(sentence.clone())).collect();
-    if !sentences.is_empty() {
-        blocks.push(heading(if sentences.len() == 1 { "Data source" } else { "Data sources" }));
-        blocks.extend(sentences.into_iter().map(Block::Paragraph));
+    let sent = if file.sent.is_some() { " (came with the submission)" } else { "" };
+    let mut facts = vec![fact("File", format!("{}{sent}", file.path)), fact("SHA-256", sha256)];
+    if let Some(account) = account {
+        facts.push(fact("Read as", &account.summary));
+        facts.extend(account.notes.iter().map(|note| fact("Note", note)));
     }
-}
-
-pub(super) fn provenance(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
-    let plan = input.plan;
-    let mut rows = vec![
-        vec!["Inquiry".to_owned(), input.inquiry.to_owned()],
-        vec!["Submitted".to_owned(), format::time(input.submitted)],
-        vec!["Manifest".to_owned(), plan.manifest_id.clone()],
-        vec!["SHA-256 of the manifest".to_owned(), plan.manifest_digest.clone()],
-    ];
-    if let Some(tenant) = &plan.tenant {
-        rows.push(vec!["Tenant".to_owned(), tenant.clone()]);
-    }
-    if let Some(kind) = &plan.kind {
-        rows.push(vec!["Kind".to_owned(), kind.clone()]);
-    }
-    if let Some((size, root)) = input.checkpoint {
-        rows.push(vec!["Entries of the ledger".to_owned(), size.to_string()]);
-        rows.push(vec!["Root of the ledger".to_owned(), root.to_owned()]);
-    }
-    section(blocks, "Provenance", &[("", false), ("", false)], rows);
-    if input.checkpoint.is_some() {
-        blocks.push(Block::Paragraph(
-            "To check it: inquisitor ledger verify reads the ledger and gives its root. With as many entries as above, \
-             the root must be the one above."
-                .to_owned(),
-        ));
-    }
+    Block::Facts(facts)
 }

@@ -1,51 +1,78 @@
-//! The instruments: their calibrations and plugins.
+//! The instruments, their readings and their calibrations.
 
 use std::collections::BTreeMap;
 
 use inquisitor_findings::answer::difference_unit;
+use inquisitor_findings::finding::Decision;
 use inquisitor_findings::format;
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::spec::Calibration;
 
-use super::section;
-use crate::ReportInput;
-use crate::document::Block;
+use super::Report;
+use crate::document::{Block, Cell};
+use crate::times::{self, Times};
 
-/// For each instrument its identity, its calibration, and whether this was still valid at the last reading.
-pub(super) fn calibrations(blocks: &mut Vec<Block>, input: &ReportInput<'_>, observed: &[Observed]) {
-    if input.plan.instruments.values().all(|planned| planned.calibrations.is_empty()) {
-        return;
-    }
-    let last = last_readings(observed);
-    let mut rows = Vec::new();
-    for (id, planned) in &input.plan.instruments {
-        let last = last.get(id.as_str()).copied();
-        rows.extend(
-            planned
-                .calibrations
-                .iter()
-                .map(|calibration| row(id, calibration, unit(observed, id, calibration), last)),
-        );
-        if planned.calibrations.is_empty() {
-            rows.push(row(id, &Calibration::default(), "1", None));
+impl Report<'_, '_> {
+    pub(super) fn instruments(&mut self) {
+        let (finding, observed) = (self.finding, self.numbers.observed());
+        let spans = spans(observed);
+        let (mut rows, mut details) = (Vec::new(), Vec::new());
+        for (id, planned) in &self.input.plan.instruments {
+            let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
+            let records = finding.requirements.iter().flat_map(|asked| &asked.records);
+            let alone =
+                records.filter(|record| record.instrument == *id).filter_map(|record| record.alone).max();
+            let statuses =
+                planned.calibrations.iter().filter_map(|one| status(one, spans.get(id.as_str()).copied()));
+            rows.push(vec![
+                id.clone().into(),
+                statuses.max_by_key(|status| status.tone).unwrap_or_else(|| "none stated".to_owned().into()),
+                alone.map_or_else(|| String::new().into(), Cell::from),
+                summary.map_or(0, |summary| summary.readings).to_string().into(),
+                summary.map_or(0, |summary| summary.excluded).to_string().into(),
+            ]);
+            details.extend(planned.calibrations.iter().map(|one| detail(id, one, unit(observed, id, one))));
         }
+        let header = [
+            ("Instrument", false),
+            ("Calibration", false),
+            ("Judged alone", false),
+            ("Readings", true),
+            ("Excluded", true),
+        ];
+        self.section::<Cell>("Instruments", &header, rows);
+        if !details.is_empty() {
+            self.blocks.push(Block::Heading(3, "What is stated about them".to_owned()));
+        }
+        let header = [
+            ("Instrument", false),
+            ("Quantity", false),
+            ("Serial number", false),
+            ("Certificate", false),
+            ("Calibrated", false),
+            ("Due", false),
+            ("Uncertainty", false),
+        ];
+        self.table(&header, details);
     }
-    let header = [
-        ("Instrument", false),
-        ("Quantity", false),
-        ("Serial number", false),
-        ("Certificate", false),
-        ("Calibrated", false),
-        ("Due", false),
-        ("Uncertainty of the correction", false),
-        ("At the last reading", false),
-    ];
-    section(blocks, "Calibration", &header, rows);
 }
 
-/// Whether the next calibration was due before the last reading; `None` if one of the two is unknown.
-fn is_overdue(calibration: &Calibration, last: Option<i64>) -> Option<bool> {
-    Some(calibration.due? < last?)
+/// Whether a calibration was valid from the first reading to the last. `None` if it states only such things as a resolution.
+fn status(calibration: &Calibration, span: Option<(i64, i64)>) -> Option<Cell> {
+    let Calibration { certificate, date, due, points, .. } = calibration;
+    if certificate.is_none() && date.or(*due).is_none() && points.is_empty() {
+        return None;
+    }
+    let (text, tone) = match (span, due) {
+        (Some((_, last)), Some(due)) if *due < last => ("OVERDUE", Some(Decision::DoesNotConform)),
+        (Some((first, _)), _) if date.is_some_and(|date| first < date) => {
+            ("dated after the first reading", Some(Decision::Undecided))
+        }
+        (Some(_), Some(_)) => ("valid", Some(Decision::Conforms)),
+        (None, Some(_)) => ("stated", None),
+        (_, None) => ("stated, without a due date", None),
+    };
+    Some(Cell { text: text.to_owned(), tone })
 }
 
 /// The unit of a calibration's figures: its own, or that of the instrument's readings.
@@ -62,78 +89,42 @@ fn unit<'a>(observed: &'a [Observed], id: &str, calibration: &'a Calibration) ->
     calibration.unit.as_deref().or_else(shown).unwrap_or("1")
 }
 
-fn row(id: &str, calibration: &Calibration, unit: &str, last: Option<i64>) -> Vec<String> {
-    let or_unknown = |text: &Option<String>| text.clone().unwrap_or_else(|| "not stated".to_owned());
-    let date = |date: Option<i64>| date.map_or_else(|| "not stated".to_owned(), format::date);
-    vec![
-        id.to_owned(),
-        calibration.quantity.clone().unwrap_or_else(|| "all".to_owned()),
-        or_unknown(&calibration.serial),
-        or_unknown(&calibration.certificate),
-        date(calibration.date),
-        date(calibration.due),
-        accuracy(calibration, difference_unit(unit)),
-        match is_overdue(calibration, last) {
-            Some(true) => "OVERDUE".to_owned(),
-            Some(false) => "valid".to_owned(),
-            None => "unknown".to_owned(),
-        },
-    ]
-}
-
-/// The certificate's uncertainty at its worst point, and the drift that is added with time.
-fn accuracy(calibration: &Calibration, unit: &str) -> String {
-    let figure = |value: f64| format::with_unit(&format::significant(value, 3), unit);
+fn detail(id: &str, calibration: &Calibration, unit: &str) -> Vec<String> {
+    // A date of a certificate has no zone.
+    let day = |date: Option<i64>| date.map(|date| times::day(&Times::utc().zoned(date)));
+    let figure = |value: f64| format::with_unit(&format::significant(value, 3), difference_unit(unit));
     let worst =
         calibration.points.iter().max_by(|a, b| a.expanded_uncertainty.total_cmp(&b.expanded_uncertainty));
-    let worst = worst.map(|point| {
-        format!("{} (k = {})", figure(point.expanded_uncertainty), format::plain(point.coverage_factor))
-    });
-    let drift = calibration.drift_per_year.map(|drift| format!("drift of {} in a year", figure(drift)));
-    let known: Vec<String> = worst.into_iter().chain(drift).collect();
-    if known.is_empty() { "not stated".to_owned() } else { known.join(", ") }
+    let parts = [
+        worst.map(|one| {
+            format!("{} (k = {})", figure(one.expanded_uncertainty), format::plain(one.coverage_factor))
+        }),
+        calibration.drift_per_year.map(|drift| format!("drift {} a year", figure(drift))),
+        calibration.resolution.map(|resolution| format!("resolution {}", figure(resolution))),
+    ];
+    let cells = [
+        Some(id.to_owned()),
+        calibration.quantity.clone(),
+        calibration.serial.clone(),
+        calibration.certificate.clone(),
+        day(calibration.date),
+        day(calibration.due),
+        parts.into_iter().flatten().reduce(|a, b| format!("{a}, {b}")),
+    ];
+    cells.map(Option::unwrap_or_default).to_vec()
 }
 
-/// When each instrument gave its last reading.
-fn last_readings(observed: &[Observed]) -> BTreeMap<&str, i64> {
-    let mut last = BTreeMap::new();
+/// When each instrument gave its first and its last reading.
+fn spans(observed: &[Observed]) -> BTreeMap<&str, (i64, i64)> {
+    let mut spans = BTreeMap::new();
     for one in observed.iter().filter(|one| !one.observation.is_empty()) {
         let readings = one.observation.readings.iter().map(|reading| reading.time.unwrap_or(one.time));
         let series = one.observation.series.iter();
-        let series = series.map(|series| series.times.iter().copied().max().unwrap_or(one.time));
-        if let Some(time) = readings.chain(series).max() {
-            last.entry(one.instrument.as_str())
-                .and_modify(|last: &mut i64| *last = time.max(*last))
-                .or_insert(time);
-        }
+        let series = series.flat_map(|series| {
+            series.times.iter().copied().chain(series.times.is_empty().then_some(one.time))
+        });
+        let span = spans.entry(one.instrument.as_str()).or_insert((i64::MAX, i64::MIN));
+        *span = readings.chain(series).fold(*span, |(first, last), time| (first.min(time), last.max(time)));
     }
-    last
-}
-
-pub(super) fn plugins(blocks: &mut Vec<Block>, input: &ReportInput<'_>) {
-    let rows = input
-        .plan
-        .instruments
-        .iter()
-        .map(|(id, planned)| {
-            let summary = input.finding.instruments.iter().find(|summary| summary.instrument == *id);
-            let number =
-                |count: Option<usize>| count.map_or_else(|| "0".to_owned(), |count| count.to_string());
-            vec![
-                id.clone(),
-                format!("{} {}", planned.plugin, planned.version),
-                planned.digest.clone(),
-                number(summary.map(|summary| summary.readings)),
-                number(summary.map(|summary| summary.excluded)),
-            ]
-        })
-        .collect();
-    let header = [
-        ("Instrument", false),
-        ("Plugin", false),
-        ("SHA-256", false),
-        ("Readings", true),
-        ("Excluded", true),
-    ];
-    section(blocks, "Instruments", &header, rows);
+    spans
 }

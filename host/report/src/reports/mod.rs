@@ -1,152 +1,173 @@
 //! What each report contains.
 
-mod answers;
+mod belief;
+mod budget;
 mod evidence;
+mod excluded;
 mod figures;
+mod head;
 mod instruments;
+mod requirement;
+mod stretches;
 
-use inquisitor_findings::answer;
-use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_findings::format;
+use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_manifest::spec::ArtifactKind;
 
-use crate::document::{Block, Document, Table};
-use crate::text;
-use crate::{ReportError, ReportInput, console_summary};
+use crate::document::{Block, Cell, Document, Table};
+use crate::times::Times;
+use crate::{ReportError, ReportInput, console};
 
 /// Columns of the summary if it is part of a report.
 const CONSOLE_WIDTH: usize = 100;
 
-/// One page for people who decide: the answer, the figures, and how to check it.
-pub(crate) fn executive_summary(title: &str, input: &ReportInput<'_>) -> Document {
-    let mut blocks = head(title, input.finding);
-    answers::overview(&mut blocks, input.finding);
-    answers::belief(&mut blocks, input);
-    figures::estimates(&mut blocks, input.finding);
-    figures::derived(&mut blocks, input.finding);
-    figures::observations(&mut blocks, input.finding);
-    remarks(&mut blocks, input.finding);
-    evidence::provenance(&mut blocks, input);
-    Document { title: title.to_owned(), blocks }
-}
-
-/// Everything that the finding holds.
-pub(crate) fn detailed_report(
-    title: &str,
-    input: &ReportInput<'_>,
-    numbers: &Numbers<'_>,
-) -> Result<Document, ReportError> {
-    let finding = input.finding;
-    let mut blocks = head(title, finding);
-    answers::requirements(&mut blocks, input);
-    answers::belief(&mut blocks, input);
-    figures::estimates(&mut blocks, finding);
-    figures::derived(&mut blocks, finding);
-    figures::charts(&mut blocks, input, numbers)?;
-    remarks(&mut blocks, finding);
-    figures::contributions(&mut blocks, finding);
-    figures::agreement(&mut blocks, finding);
-    figures::budget(&mut blocks, finding);
-    figures::tests(&mut blocks, finding);
-    figures::observations(&mut blocks, finding);
-    evidence::excluded(&mut blocks, input);
-    evidence::one_by_one(&mut blocks, input);
-    instruments::calibrations(&mut blocks, input, numbers.observed());
-    instruments::plugins(&mut blocks, input);
-    evidence::steps(&mut blocks, input);
-    evidence::sources(&mut blocks, input);
-    evidence::provenance(&mut blocks, input);
-    Ok(Document { title: title.to_owned(), blocks })
-}
-
-/// For an auditor: the answer as it can be quoted, and the evidence in the order in which it is asked for.
-pub(crate) fn compliance_report(
-    title: &str,
-    input: &ReportInput<'_>,
-    numbers: &Numbers<'_>,
-) -> Result<Document, ReportError> {
-    let finding = input.finding;
-    let mut blocks = head(title, finding);
-    // A remark may devalue the answer, so it stands beside it.
-    blocks.extend(finding.remarks.iter().map(|remark| Block::Paragraph(text::sentence(remark))));
-    answers::requirements(&mut blocks, input);
-    figures::courses(&mut blocks, finding, numbers)?;
-    answers::belief(&mut blocks, input);
-    evidence::excluded(&mut blocks, input);
-    evidence::sources(&mut blocks, input);
-    instruments::calibrations(&mut blocks, input, numbers.observed());
-    figures::estimates(&mut blocks, finding);
-    figures::derived(&mut blocks, finding);
-    figures::observations(&mut blocks, finding);
-    figures::budget(&mut blocks, finding);
-    remarks(&mut blocks, finding);
-    instruments::plugins(&mut blocks, input);
-    evidence::steps(&mut blocks, input);
-    evidence::provenance(&mut blocks, input);
-    Ok(Document { title: title.to_owned(), blocks })
-}
-
-/// What `inquisitor run` prints, as a document.
-pub(crate) fn console(title: &str, input: &ReportInput<'_>) -> Document {
-    let blocks = vec![
-        Block::Heading(1, title.to_owned()),
-        Block::Code(console_summary(&input.summary(), CONSOLE_WIDTH, false)),
-    ];
-    Document { title: title.to_owned(), blocks }
-}
-
-fn heading(text: &str) -> Block {
-    Block::Heading(2, text.to_owned())
-}
-
-/// Results that the answer names if nothing was asked.
-const MAX_RESULTS: usize = 5;
-
-fn head(title: &str, finding: &Finding) -> Vec<Block> {
-    let mut sentences: Vec<String> =
-        answer::answers(finding).iter().map(|answer| text::sentence(answer)).collect();
-    if finding.verdict == Verdict::Measured {
-        let derived = finding.derived.iter().filter_map(|one| {
-            let result = one.result.as_ref()?;
-            Some((&one.quantity, result.value, Some(result.expanded_uncertainty), &one.unit))
-        });
-        let estimates = finding.estimates.iter();
-        let estimates = estimates.map(|one| (&one.quantity, one.value, one.expanded_uncertainty, &one.unit));
-        let results = derived.chain(estimates).take(MAX_RESULTS);
-        sentences.extend(results.map(|(quantity, value, expanded, unit)| {
-            text::sentence(&format!("{quantity} is {}", format::plus_minus(value, expanded, unit)))
-        }));
-        sentences.push("Nothing was required of the results. They are what was measured.".to_owned());
-    }
-    if sentences.is_empty() {
-        sentences.extend(finding.reasons.first().map(|reason| text::sentence(reason)));
-    }
-    vec![Block::Heading(1, title.to_owned()), Block::Answer(text::verdict(finding.verdict), sentences)]
-}
-
-/// The reasons of the finding that are not part of the answer.
-fn remarks(blocks: &mut Vec<Block>, finding: &Finding) {
-    let remarks = &finding.reasons[answer::answers(finding).len()..];
-    if !remarks.is_empty() {
-        blocks.push(heading("What the answer rests on"));
-        blocks.push(Block::List(remarks.to_vec()));
-    }
+/// A report that is being written. Each module adds sections to it.
+pub(crate) struct Report<'a, 'n> {
+    input: &'a ReportInput<'a>,
+    finding: &'a Finding,
+    numbers: &'a Numbers<'n>,
+    times: &'a Times,
+    /// Names and descriptions of the files that the report carries.
+    attachments: &'a [(String, String)],
+    blocks: Vec<Block>,
 }
 
 /// Names of the columns, and whether each is aligned to the right.
-type Header = [(&'static str, bool)];
+type Header<'h> = [(&'h str, bool)];
 
-/// Adds a table, unless it is empty.
-fn table(blocks: &mut Vec<Block>, header: &Header, rows: Vec<Vec<String>>) {
-    if !rows.is_empty() {
-        blocks.push(Block::Table(Table { header: header.to_vec(), rows }));
+impl<'a, 'n> Report<'a, 'n> {
+    pub(crate) fn new(
+        input: &'a ReportInput<'a>,
+        numbers: &'a Numbers<'n>,
+        times: &'a Times,
+        attachments: &'a [(String, String)],
+    ) -> Self {
+        Self { input, finding: input.finding, numbers, times, attachments, blocks: Vec::new() }
+    }
+
+    pub(crate) fn write(mut self, kind: ArtifactKind, title: &str) -> Result<Document, ReportError> {
+        let kind = match kind {
+            ArtifactKind::ExecutiveSummary => {
+                self.executive_summary();
+                "Executive summary"
+            }
+            ArtifactKind::DetailedReport => {
+                self.detailed_report()?;
+                "Detailed report"
+            }
+            ArtifactKind::ComplianceReport => {
+                self.compliance_report();
+                "Compliance report"
+            }
+            ArtifactKind::ConsoleSummary => {
+                self.blocks.push(Block::Code(console::plain_summary(
+                    &self.input.summary(),
+                    CONSOLE_WIDTH,
+                    self.times,
+                )));
+                self.attachments();
+                "Summary"
+            }
+        };
+        let reference = format!("Inquiry {}", self.input.inquiry);
+        Ok(Document { kind, title: title.to_owned(), reference, blocks: self.blocks })
+    }
+
+    /// For people who decide: the answer, the figures, and how to check them.
+    fn executive_summary(&mut self) {
+        self.head();
+        self.requirements(false);
+        self.belief();
+        self.estimates();
+        self.derived();
+        self.observations();
+        self.other_reasons(false);
+        self.provenance();
+    }
+
+    /// Everything that the finding holds.
+    fn detailed_report(&mut self) -> Result<(), ReportError> {
+        self.head();
+        self.requirements(false);
+        self.belief();
+        self.estimates();
+        self.derived();
+        self.charts()?;
+        self.explanations();
+        self.rules();
+        self.other_reasons(true);
+        self.contributions();
+        self.agreement();
+        self.budget();
+        self.tests();
+        self.observations();
+        self.excluded();
+        self.all_exclusions();
+        self.instruments();
+        self.steps("Steps", |_| true);
+        self.sources();
+        self.provenance();
+        Ok(())
+    }
+
+    /// For an auditor: the verdict, the chart and the key figures, then the evidence, then lines to sign on.
+    fn compliance_report(&mut self) {
+        self.head();
+        self.requirements(true);
+        self.belief();
+        self.estimates();
+        self.derived();
+        self.observations();
+        self.explanations();
+        self.excluded();
+        self.exclusions_beyond_limits();
+        self.steps("Steps with problems", |step| !step.is_completed() || step.message.is_some());
+        self.instruments();
+        self.budget();
+        self.rules();
+        self.other_reasons(true);
+        self.sources();
+        self.provenance();
+        self.statement();
+    }
+
+    fn heading(&mut self, text: &str) {
+        self.blocks.push(Block::Heading(2, text.to_owned()));
+    }
+
+    /// Adds a table, unless it is empty. A column without any text is left out.
+    fn table<C: Into<Cell>>(&mut self, header: &Header<'_>, rows: Vec<Vec<C>>) {
+        let rows: Vec<Vec<Cell>> =
+            rows.into_iter().map(|row| row.into_iter().map(Into::into).collect()).collect();
+        let is_used = |column: &usize| rows.iter().any(|row| !row[*column].text.is_empty());
+        let used: Vec<usize> = (0..header.len()).filter(is_used).collect();
+        if !used.is_empty() {
+            self.blocks.push(Block::Table(Table {
+                header: used.iter().map(|column| (header[*column].0.to_owned(), header[*column].1)).collect(),
+                rows: rows
+                    .iter()
+                    .map(|row| used.iter().map(|column| row[*column].clone()).collect())
+                    .collect(),
+            }));
+        }
+    }
+
+    /// Adds a table under a heading, unless it is empty.
+    fn section<C: Into<Cell>>(&mut self, title: &str, header: &Header<'_>, rows: Vec<Vec<C>>) {
+        if !rows.is_empty() {
+            self.heading(title);
+            self.table(header, rows);
+        }
+    }
+
+    /// Adds sentences in small print, if there are any.
+    fn note(&mut self, sentences: impl IntoIterator<Item = String>) {
+        let note =
+            sentences.into_iter().map(|one| crate::text::sentence(&one)).reduce(|a, b| format!("{a} {b}"));
+        self.blocks.extend(note.map(Block::Note));
     }
 }
 
-/// Adds a table under a heading, unless it is empty.
-fn section(blocks: &mut Vec<Block>, title: &str, header: &Header, rows: Vec<Vec<String>>) {
-    if !rows.is_empty() {
-        blocks.push(heading(title));
-        table(blocks, header, rows);
-    }
+fn fact(name: &str, value: impl Into<String>) -> (String, String) {
+    (name.to_owned(), value.into())
 }

@@ -1,13 +1,14 @@
 //! What a person sees after `inquisitor run`.
 
 use crate::common::{
-    Case, HOSTILE, believed, good, hello_world, hostile, measured, silent, undecided, violated,
+    Case, HOSTILE, believed, fridge, good, hello_world, hostile, interrupted, measured, silent, undecided,
+    violated,
 };
-use inquisitor_report::console_summary;
+use inquisitor_report::{Audience, console_summary};
 use unicode_width::UnicodeWidthStr;
 
 fn summary(case: &Case, width: usize) -> String {
-    console_summary(&case.input().summary(), width, false)
+    console_summary(&case.input().summary(), Audience::Manifest, width, false)
 }
 
 #[test]
@@ -22,6 +23,42 @@ fn each_verdict_has_its_summary() {
 }
 
 #[test]
+fn the_short_verdict_comes_first_and_times_are_local() {
+    let summary = summary(&fridge(), 100);
+    assert_eq!(summary.lines().nth(1), Some("  Does not conform: 30 min above 8 °C, peak 13 °C"));
+    assert!(summary.contains("peak 13 °C at 1 Jan 2026 01:40 CET"), "{summary}");
+}
+
+#[test]
+fn advice_is_a_line_of_the_manifest_or_a_flag() {
+    let case = interrupted();
+    let lines = summary(&case, 100);
+    assert!(
+        lines.contains("\n  from: 2026-01-01T00:00:00Z\n") && lines.contains("\n  max_gap: 1h\n"),
+        "{lines}"
+    );
+    insta::assert_snapshot!("flags", console_summary(&case.input().summary(), Audience::Flags, 100, false));
+}
+
+#[test]
+fn a_finding_of_an_older_version_is_shown() {
+    let mut case = violated();
+    let mut stored = serde_json::to_value(&case.finding).unwrap();
+    let asked = stored["requirements"][0].as_object_mut().unwrap();
+    asked.retain(|field, _| !["records", "allowances", "advice"].contains(&field.as_str()));
+    for subject in asked["subjects"].as_array_mut().unwrap() {
+        let is_new = |field: &str| {
+            ["summary", "readings", "readings_out_of_range", "time_above", "mean", "allowances"]
+                .contains(&field)
+        };
+        subject.as_object_mut().unwrap().retain(|field, _| !is_new(field));
+    }
+    stored["reasons"][0] = "the answer in an older wording".into();
+    case.finding = serde_json::from_value(stored).unwrap();
+    insta::assert_snapshot!("older", summary(&case, 100));
+}
+
+#[test]
 fn a_narrow_terminal_wraps() {
     insta::assert_snapshot!(summary(&violated(), 50));
 }
@@ -29,7 +66,7 @@ fn a_narrow_terminal_wraps() {
 #[test]
 fn colors_only_add_sequences() {
     let case = violated();
-    let colored = console_summary(&case.input().summary(), 100, true);
+    let colored = console_summary(&case.input().summary(), Audience::Manifest, 100, true);
     insta::assert_snapshot!(colored.replace('\u{1b}', "␛"));
     let mut bare = String::new();
     for (position, part) in colored.split('\u{1b}').enumerate() {

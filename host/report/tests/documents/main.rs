@@ -7,6 +7,8 @@
     reason = "a panic is how a test fails"
 )]
 
+mod charts;
 mod common;
 mod console;
+mod pdf;
 mod reports;

@@ -1,13 +1,14 @@
-//! Whole reports and charts.
+//! Whole reports.
+
+use inquisitor_findings::files::Zone;
+use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Calibration};
+use inquisitor_report::{ReportError, check_artifact, render};
+use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use crate::common::{
-    Case, HOSTILE, MINUTE, START, believed, good, hello_world, hostile, measured, reading, undecided,
-    violated, visualization,
+    Case, HOSTILE, believed, fridge, good, hello_world, hostile, interrupted, logger, measured, undecided,
+    violated,
 };
-use inquisitor_findings::reading::{Observation, Value};
-use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Axiom, ChartKind, Parameters};
-use inquisitor_report::{ReportError, chart, check_artifact, check_chart, render};
-use pulldown_cmark::{Event, Options, Parser, Tag};
 
 const KINDS: [ArtifactKind; 4] = [
     ArtifactKind::ExecutiveSummary,
@@ -16,14 +17,14 @@ const KINDS: [ArtifactKind; 4] = [
     ArtifactKind::ComplianceReport,
 ];
 
-fn rendered(case: &Case, kind: ArtifactKind, format: ArtifactFormat) -> String {
-    let artifact = Artifact { kind, format, parameters: Parameters::new() };
-    String::from_utf8(render(&artifact, &case.input(), &case.numbers()).unwrap()).unwrap()
+fn compliance(case: &Case) -> String {
+    case.text(ArtifactKind::ComplianceReport, ArtifactFormat::Markdown)
 }
 
 #[test]
 fn a_compliance_report_for_each_answer() {
-    let report = |case: Case| rendered(&case, ArtifactKind::ComplianceReport, ArtifactFormat::Markdown);
+    let report = |case: Case| compliance(&case);
+    insta::assert_snapshot!("compliance_fridge", report(fridge()));
     insta::assert_snapshot!("compliance_good", report(good()));
     insta::assert_snapshot!("compliance_violated", report(violated()));
     insta::assert_snapshot!("compliance_undecided", report(undecided()));
@@ -33,7 +34,7 @@ fn a_compliance_report_for_each_answer() {
 
 #[test]
 fn other_reports() {
-    let markdown = |case: &Case, kind| rendered(case, kind, ArtifactFormat::Markdown);
+    let markdown = |case: &Case, kind| case.text(kind, ArtifactFormat::Markdown);
     insta::assert_snapshot!("executive_good", markdown(&good(), ArtifactKind::ExecutiveSummary));
     insta::assert_snapshot!(
         "executive_hello_world",
@@ -42,31 +43,78 @@ fn other_reports() {
     insta::assert_snapshot!("detailed_good", markdown(&good(), ArtifactKind::DetailedReport));
     insta::assert_snapshot!("detailed_measured", markdown(&measured(), ArtifactKind::DetailedReport));
     insta::assert_snapshot!("console_good", markdown(&good(), ArtifactKind::ConsoleSummary));
-    let page = rendered(&measured(), ArtifactKind::DetailedReport, ArtifactFormat::Html);
+    let page = measured().text(ArtifactKind::DetailedReport, ArtifactFormat::Html);
     insta::assert_snapshot!("detailed_measured_html", page);
 }
 
-/// What an auditor asks first must stand first.
 #[test]
-fn a_compliance_report_begins_with_the_answer_its_rule_and_its_risk() {
-    let report = rendered(&good(), ArtifactKind::ComplianceReport, ArtifactFormat::Markdown);
-    let beginning: Vec<&str> = report.lines().filter(|line| !line.is_empty()).take(4).collect();
-    assert_eq!(beginning[1], "**VERIFIED**");
+fn every_report_has_the_same_verdict_and_figures() {
+    let case = fridge();
+    for kind in KINDS {
+        let report = case.text(kind, ArtifactFormat::Markdown);
+        // The mean is (4 + 4.5 + 6 + 10 + 13 + 10 + 6 + 5) / 8.
+        for figure in ["Does not conform: 30 min above 8 °C, peak 13 °C", "7.31 ± 0.20 °C", "83.144 kJ/mol"]
+        {
+            assert!(report.contains(figure), "{figure} is not in {report}");
+        }
+        let json: serde_json::Value = serde_json::from_str(&case.text(kind, ArtifactFormat::Json)).unwrap();
+        assert_eq!(json["answers"][0]["short"], "Does not conform: 30 min above 8 °C, peak 13 °C");
+    }
+}
+
+#[test]
+fn figures_are_in_the_unit_of_the_limits_and_of_the_period() {
+    let case = logger(&[30.0, 5.0, 5.0, 10.0, 5.0], Zone::OwnOffset, |plan| {
+        let asked = &mut plan.requirements[0];
+        (asked.unit, asked.min, asked.max) = (Some("[degF]".into()), Some(36.0), Some(46.0));
+        asked.from = Some(crate::common::START + 1);
+    });
+    let report = compliance(&case);
+    assert!(report.contains("- Least: 41 °F") && report.contains("- Greatest: 50 °F"), "{report}");
+    assert!(!report.contains("°C") && !report.contains("86 °F"), "{report}");
+}
+
+#[test]
+fn a_reading_without_duration_is_counted() {
+    let report = compliance(&logger(&[9.0], Zone::OwnOffset, |_| {}));
+    assert!(report.contains("- Out of range: 1 reading") && !report.contains(" 0 s"), "{report}");
+}
+
+#[test]
+fn advice_and_remarks_are_printed_once() {
+    assert_eq!(compliance(&interrupted()).matches("from: 2026-01-01T00:00:00Z").count(), 1);
+    assert_eq!(compliance(&good()).matches("calibration of logger-d was overdue").count(), 1);
+}
+
+#[test]
+fn a_resolution_is_no_calibration() {
+    let case = logger(&[4.0, 5.0], Zone::OwnOffset, |plan| {
+        let resolution = Calibration { resolution: Some(0.5), ..Calibration::default() };
+        plan.instruments.get_mut("fridge").unwrap().calibrations = vec![resolution];
+    });
+    let report = compliance(&case);
+    assert!(report.contains("| fridge | none stated |") && report.contains("resolution 0.5 K"), "{report}");
+}
+
+#[test]
+fn a_parameter_chooses_the_zone_unless_the_files_have_none() {
+    let in_tokyo = |case: Case| {
+        let parameters = r#"{"time_zone": "Asia/Tokyo"}"#;
+        String::from_utf8(case.bytes(ArtifactKind::ComplianceReport, ArtifactFormat::Markdown, parameters))
+            .unwrap()
+    };
+    assert!(in_tokyo(fridge()).contains("1 Jan 2026 09:00 to 10:10 JST"));
+    let as_written = in_tokyo(interrupted());
     assert!(
-        beginning[2]
-            .contains("conforms to 2 to 8 °C at logger-a, logger-b, logger-c, logger-d from 2026-01-01T")
+        as_written.contains("to 1 Jan 2026 01:40 (25 h 40 min), times as written")
+            && !as_written.contains("JST")
     );
-    assert!(
-        beginning[2].contains("guard band") && beginning[2].contains("risk of a false statement at most 5 %")
-    );
-    assert_eq!(beginning[3], "The calibration of logger-d was overdue: it was due on 2025-12-12.");
-    assert!(report.contains("OVERDUE") && report.contains("TL40311") && report.contains("K-2025-118"));
 }
 
 #[test]
 fn json_reports() {
     for kind in KINDS {
-        let json = rendered(&good(), kind, ArtifactFormat::Json);
+        let json = good().text(kind, ArtifactFormat::Json);
         let value: serde_json::Value = serde_json::from_str(&json).unwrap();
         assert_eq!(value["verdict"], "VERIFIED");
         assert_eq!(value["provenance"]["ledger"]["size"], 14);
@@ -81,8 +129,9 @@ fn json_reports() {
 
 #[test]
 fn the_same_input_gives_the_same_bytes() {
-    for format in [ArtifactFormat::Markdown, ArtifactFormat::Html, ArtifactFormat::Json] {
-        let write = || rendered(&violated(), ArtifactKind::DetailedReport, format);
+    for format in [ArtifactFormat::Markdown, ArtifactFormat::Html, ArtifactFormat::Json, ArtifactFormat::Pdf]
+    {
+        let write = || violated().bytes(ArtifactKind::DetailedReport, format, "{}");
         assert_eq!(write(), write());
     }
 }
@@ -97,10 +146,10 @@ fn a_title_replaces_the_name_and_other_parameters_are_refused() {
     let case = good();
     let titled = render(&artifact(r#"{"title": "Lot 7"}"#), &case.input(), &case.numbers()).unwrap();
     assert!(titled.starts_with(b"# Lot 7\n"));
-    let wrong = artifact(r#"{"titel": "Lot 7", "title": 7}"#);
-    assert_eq!(check_artifact(&wrong).len(), 2);
+    let wrong = artifact(r#"{"titel": "Lot 7", "title": 7, "time_zone": "Mars"}"#);
+    assert_eq!(check_artifact(&wrong).len(), 3);
     assert!(
-        matches!(render(&wrong, &case.input(), &case.numbers()), Err(ReportError::Parameters(problems)) if problems.len() == 2)
+        matches!(render(&wrong, &case.input(), &case.numbers()), Err(ReportError::Parameters(problems)) if problems.len() == 3)
     );
 }
 
@@ -108,7 +157,7 @@ fn a_title_replaces_the_name_and_other_parameters_are_refused() {
 fn hostile_texts_stay_texts() {
     let cases = [good(), violated(), measured(), believed()].map(|case| hostile(&case));
     for (case, kind) in cases.iter().flat_map(|case| KINDS.map(|kind| (case, kind))) {
-        let markdown = rendered(case, kind, ArtifactFormat::Markdown);
+        let markdown = case.text(kind, ArtifactFormat::Markdown);
         for event in Parser::new_ext(&markdown, Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH) {
             let is_markup = matches!(
                 event,
@@ -119,130 +168,15 @@ fn hostile_texts_stay_texts() {
             );
             assert!(!is_markup, "{event:?}");
         }
-        let html = rendered(case, kind, ArtifactFormat::Html);
+        let html = case.text(kind, ArtifactFormat::Html);
         assert!(
             !html.contains("<script") && !html.contains('\u{1b}') && !html.contains('\u{202e}'),
             "{html}"
         );
         assert_eq!(html.matches("</title>").count(), html.matches("<title>").count());
-        let json = rendered(case, kind, ArtifactFormat::Json);
+        assert!(case.bytes(kind, ArtifactFormat::Pdf, "{}").ends_with(b"%%EOF"));
+        let json = case.text(kind, ArtifactFormat::Json);
         let value: serde_json::Value = serde_json::from_str(&json).unwrap();
         assert_eq!(value["title"], HOSTILE, "JSON holds texts as they are");
     }
-}
-
-#[test]
-fn charts() {
-    let draw = |case: &Case, kind, parameters: &str| {
-        chart(&visualization(kind, parameters), &case.finding, &case.numbers()).unwrap().svg
-    };
-    insta::assert_snapshot!("time_series_violated", draw(&violated(), ChartKind::TimeSeries, "{}"));
-    insta::assert_snapshot!("time_series_undecided", draw(&undecided(), ChartKind::TimeSeries, "{}"));
-    let case = good();
-    insta::assert_snapshot!(
-        "scatter_plot",
-        draw(&case, ChartKind::ScatterPlot, r#"{"instruments": ["logger-b"], "title": "Second"}"#)
-    );
-    insta::assert_snapshot!("histogram", draw(&case, ChartKind::Histogram, r#"{"bins": 8}"#));
-    let nothing = draw(&case, ChartKind::TimeSeries, r#"{"quantity": "pressure"}"#);
-    insta::assert_snapshot!("nothing_to_draw", nothing);
-}
-
-#[test]
-fn a_chart_shows_the_period_that_was_asked_for_unless_it_would_hide_the_readings() {
-    let from = |hours: i64| {
-        let mut case = good();
-        case.finding.requirements[0].from = START - hours * 60 * MINUTE;
-        chart(&visualization(ChartKind::TimeSeries, "{}"), &case.finding, &case.numbers()).unwrap().svg
-    };
-    assert!(from(24).contains("from 2025-12-31T00:00:00Z"));
-    assert!(from(24 * 365).contains("from 2026-01-01T00:00:00Z"));
-}
-
-#[test]
-fn one_quantity_against_another() {
-    let mut case = good();
-    for one in &mut case.observed[..2] {
-        let humidity = reading("humidity", Value::Number(45.0), "%", None);
-        one.observation.readings.push(humidity);
-    }
-    let pairs = visualization(ChartKind::ScatterPlot, r#"{"x": "humidity", "y": "temperature"}"#);
-    let pairs = chart(&pairs, &case.finding, &case.numbers()).unwrap().svg;
-    // Humidity was read once by each, at the moment of the first temperature.
-    assert!(pairs.contains("logger-a: 1 reading<") && pairs.contains("logger-b: 1 reading<"), "{pairs}");
-}
-
-#[test]
-fn degrees_of_equivalence() {
-    let case = measured();
-    let draw = |parameters: &str| {
-        let wanted = visualization(ChartKind::Equivalence, parameters);
-        chart(&wanted, &case.finding, &case.numbers()).unwrap().svg
-    };
-    let all = draw("{}");
-    insta::assert_snapshot!("equivalence", all);
-    assert!(all.contains("differs from it by more"), "what stands apart is said, not only coloured");
-    assert!(draw(r#"{"quantity": "resistance"}"#).contains("fewer than two instruments"));
-    assert!(draw(r#"{"quantity": "mass"}"#).contains("there is no estimate of mass"));
-}
-
-#[test]
-fn wrong_parameters_of_charts_are_named() {
-    let problems = |kind, parameters: &str| check_chart(&visualization(kind, parameters)).len();
-    assert_eq!(
-        problems(ChartKind::TimeSeries, r#"{"quantity": "x", "instruments": ["a"], "title": "t"}"#),
-        0
-    );
-    assert_eq!(problems(ChartKind::TimeSeries, r#"{"bins": 3}"#), 1);
-    assert_eq!(problems(ChartKind::Histogram, r#"{"bins": 0, "quantity": 3, "instruments": "a"}"#), 3);
-    assert_eq!(problems(ChartKind::ScatterPlot, r#"{"x": "a"}"#), 1);
-    assert_eq!(problems(ChartKind::ScatterPlot, r#"{"x": "a", "y": "b", "quantity": "c"}"#), 1);
-    let wrong = visualization(ChartKind::Histogram, r#"{"bins": 1000}"#);
-    assert!(matches!(chart(&wrong, &good().finding, &good().numbers()), Err(ReportError::Parameters(_))));
-}
-
-#[test]
-fn units_of_a_chart_are_those_of_the_estimate() {
-    let draw = |value: f64, unit: &str| {
-        let mut case = good();
-        case.plan.requirements.clear();
-        case.observed.truncate(1);
-        case.observed[0].observation = Observation {
-            readings: vec![reading("temperature", Value::Number(value), unit, None)],
-            series: Vec::new(),
-        };
-        chart(&visualization(ChartKind::ScatterPlot, "{}"), &case.finding, &case.numbers()).unwrap().svg
-    };
-    assert_eq!(draw(278.15, "K"), draw(5.0, "Cel"));
-    assert!(draw(5.0, "m").contains("there are no readings of temperature"));
-}
-
-#[test]
-fn a_chart_shows_what_the_finding_rests_on() {
-    let mut case = good();
-    let series = &mut case.observed[0].observation.series[0];
-    // More than a finding lists.
-    series.values = vec![5.0; 2000];
-    series.values[100..1900].fill(500.0);
-    series.times = (0..2000).map(|row| START + row * MINUTE).collect();
-    case.plan.falsification.axioms.push(Axiom::Bounds {
-        quantity: "temperature".into(),
-        unit: Some("Cel".into()),
-        min: None,
-        max: Some(100.0),
-    });
-    let svg = chart(&visualization(ChartKind::TimeSeries, "{}"), &case.finding, &case.numbers()).unwrap().svg;
-    assert!(svg.contains("logger-a: 200 readings, 1800 excluded"), "{svg}");
-}
-
-#[test]
-fn a_chart_of_many_readings_stays_small() {
-    let mut case = good();
-    case.plan.falsification.axioms.clear();
-    let series = &mut case.observed[0].observation.series[0];
-    series.values = (0..100_000).map(|row| 4.0 + f64::from(row % 977) / 1000.0).collect();
-    series.times = (0..100_000).map(|row| START + row).collect();
-    let svg = chart(&visualization(ChartKind::TimeSeries, "{}"), &case.finding, &case.numbers()).unwrap().svg;
-    assert!(svg.len() < 200_000, "{}", svg.len());
-    assert!(svg.contains("100000 readings, drawn by the extremes"));
 }

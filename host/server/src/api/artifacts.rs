@@ -85,7 +85,7 @@ async fn of(app: &App, principal: &Principal, id: &str) -> Result<Vec<(String, S
     ),
     responses(
         (status = 200, description = "The report.", content(
-            (String = "text/markdown"), (String = "text/html"), (Object = "application/json"), (String = "image/svg+xml"), (inline(Binary) = "application/octet-stream"),
+            (String = "text/markdown"), (String = "text/html"), (Object = "application/json"), (String = "image/svg+xml"), (inline(Binary) = "application/pdf"), (inline(Binary) = "application/octet-stream"),
         ), headers(("ETag" = String, description = "Its digest."))),
         (status = 304, description = "The client has it."),
         OfSomething,
@@ -124,6 +124,7 @@ fn media_type(name: &str) -> &'static str {
         Some("md") => "text/markdown; charset=utf-8",
         Some("html") => "text/html; charset=utf-8",
         Some("json") => "application/json",
+        Some("pdf") => "application/pdf",
         Some("svg") => "image/svg+xml",
         _ => "application/octet-stream",
     }

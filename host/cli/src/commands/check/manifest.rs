@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::bail;
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::{MAX_INSTRUMENTS, pattern, show_duration};
+use inquisitor_substrate::description::Zone;
+use jiff::fmt::temporal::DateTimeParser;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -13,6 +15,7 @@ use super::export::{Export, Record};
 use super::outputs::Outputs;
 use super::period::moment;
 use crate::args::check::Check;
+use crate::quantity::Period;
 
 /// Characters of an id that is made from the names of a file, a column and a sensor.
 const MAX_ID: usize = 120;
@@ -24,6 +27,8 @@ const ACCURACY_DIGITS: u8 = 12;
 #[derive(Serialize)]
 struct Manifest<'a> {
     name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    metadata: Option<Value>,
     instruments: Vec<Instrument<'a>>,
     requirements: [Requirement<'a>; 1],
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -79,7 +84,21 @@ struct Requirement<'a> {
     until: Option<jiff::Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
     max_gap: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    allow: Option<[Allowance; 1]>,
     decision: Value,
+}
+
+#[derive(Serialize, Default, PartialEq)]
+struct Allowance {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    up_to: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    down_to: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    per_excursion: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    in_total: Option<String>,
 }
 
 /// The manifest as YAML.
@@ -141,18 +160,57 @@ pub(super) fn write(args: &Check, outputs: &Outputs, exports: &[Export]) -> anyh
         period: (from.is_none() || until.is_none()).then_some("recorded"),
         from,
         until,
-        max_gap: args.max_gap.map(|gap| show_duration(u64::try_from(gap.0.as_nanos()).unwrap_or(u64::MAX))),
+        max_gap: args.max_gap.map(duration),
+        allow: allowance(args)?.map(|allowance| [allowance]),
         decision: serde_json::json!({ "rule": rule }),
     };
-    let report =
-        |(_, format)| serde_json::json!({ "artifacts": [{ "type": "compliance_report", "format": format }] });
+    let report = |(_, format)| serde_json::json!({ "artifacts": [artifact(format, args, exports)] });
     let manifest = Manifest {
         name: name(exports),
+        metadata: args.author.as_ref().map(|author| serde_json::json!({ "author": author })),
         instruments,
         requirements: [requirement],
         reporting: outputs.report.clone().map(report),
     };
     Ok(serde_saphyr::to_string(&manifest)?)
+}
+
+/// The report. Times with their own offsets would be shown in UTC, so `--time-zone` chooses their zone.
+fn artifact(format: &str, args: &Check, exports: &[Export]) -> Value {
+    let mut artifact = serde_json::json!({ "type": "compliance_report", "format": format });
+    let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
+    let is_zone = |name: &&String| DateTimeParser::new().parse_time_zone(name).is_ok();
+    if let Some(zone) = args.time_zone.as_ref().filter(|_| has_offsets).filter(is_zone) {
+        artifact["parameters"] = serde_json::json!({ "time_zone": zone });
+    }
+    artifact
+}
+
+/// The allowance that the `--allow-…` flags describe together.
+fn allowance(args: &Check) -> anyhow::Result<Option<Allowance>> {
+    if let Some((up_to, max)) = args.allow_up_to.zip(args.max).filter(|(up_to, max)| up_to <= max) {
+        bail!("--allow-up-to {up_to} permits nothing; it must be above --max {max}");
+    }
+    if let Some((down_to, min)) = args.allow_down_to.zip(args.min).filter(|(down_to, min)| down_to >= min) {
+        bail!("--allow-down-to {down_to} permits nothing; it must be below --min {min}");
+    }
+    let length = |option: &str, period: Option<Period>| match period {
+        Some(period) if period.0.is_zero() => {
+            bail!("{option} 0s permits nothing; leave it out, or write a time such as 30min")
+        }
+        period => Ok(period.map(duration)),
+    };
+    let allowance = Allowance {
+        up_to: args.allow_up_to,
+        down_to: args.allow_down_to,
+        per_excursion: length("--allow-per-excursion", args.allow_per_excursion)?,
+        in_total: length("--allow-in-total", args.allow_in_total)?,
+    };
+    Ok((allowance != Allowance::default()).then_some(allowance))
+}
+
+fn duration(period: Period) -> String {
+    show_duration(u64::try_from(period.0.as_nanos()).unwrap_or(u64::MAX))
 }
 
 /// The unit of the limits: that of `--unit`, or else the one that all files state.

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use inquisitor_report::{Order, printable};
+use inquisitor_report::{Audience, printable};
 
 use self::export::Export;
 use self::outputs::Outputs;
@@ -67,7 +67,7 @@ pub(crate) async fn run(
             settings,
             &local,
             manifest,
-            Delivery { order: Order::FilesFirst, report },
+            Delivery { audience: Audience::Flags, report },
         )
         .await;
     }
@@ -82,7 +82,7 @@ pub(crate) async fn run(
         Ok(sent) => sent.id,
         Err(refused) => return Ok(refused),
     };
-    let ended = watch::to_its_end(global, &client, &id, args.quiet, Order::FilesFirst).await?;
+    let ended = watch::to_its_end(global, &client, &id, args.quiet, Audience::Flags).await?;
     if let Some(((path, _), name)) = outputs.report.as_ref().zip(ended.artifacts.first()) {
         inquiry::download(&client, &id, name, path).await?;
     }

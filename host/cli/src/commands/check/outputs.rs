@@ -56,6 +56,7 @@ fn format_of(report: &Path) -> anyhow::Result<&'static str> {
         "html" | "htm" => "html",
         "md" | "markdown" => "markdown",
         "json" => "json",
-        _ => bail!("--report {}: the name must end in .html, .md or .json", report.display()),
+        "pdf" => "pdf",
+        _ => bail!("--report {}: the name must end in .pdf, .html, .md or .json", report.display()),
     })
 }

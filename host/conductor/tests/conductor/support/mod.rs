@@ -37,6 +37,7 @@ pub fn plan(name: &str, steps: usize) -> Plan {
         name: name.into(),
         manifest_digest: "ab".repeat(32),
         tenant: Some("pharma".into()),
+        author: None,
         kind: None,
         tags: Vec::new(),
         instruments: BTreeMap::new(),

@@ -36,6 +36,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         name: "Test".to_owned(),
         manifest_digest: "0".repeat(64),
         tenant: None,
+        author: None,
         kind: None,
         tags: Vec::new(),
         instruments: instruments.iter().map(|id| ((*id).to_owned(), planned.clone())).collect(),

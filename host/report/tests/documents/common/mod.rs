@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_findings::files::{FileRead, Zone};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
@@ -12,10 +13,11 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
     Allowance, Analysis, Arbitration, Axiom, Belief, Calibration, CalibrationPoint, Capabilities, ChartKind,
     DEFAULT_RISK, DEFAULT_TRANSITION_TIME, DecisionRule, Derived, Execution, Falsification, KineticBound,
-    Limits, Method, Parameters, Reporting, Requirement, StateRange, StatisticalTest, Subject, TestKind,
-    Visualization,
+    Limits, Method, Parameters, Reporting, Requirement, StateRange, StatisticalTest, Subject, Substrate,
+    TestKind, Visualization,
 };
-use inquisitor_report::{ReportInput, StepOutcome};
+use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
+use inquisitor_report::{ReportInput, SOFTWARE, StepOutcome, render};
 
 pub(crate) const MINUTE: i64 = 60_000_000_000;
 pub(crate) const DAY: i64 = 24 * 60 * MINUTE;
@@ -69,6 +71,16 @@ impl Case {
         Numbers::new(&self.plan, &self.observed, &NEVER)
     }
 
+    pub(crate) fn bytes(&self, kind: ArtifactKind, format: ArtifactFormat, parameters: &str) -> Vec<u8> {
+        let artifact = Artifact { kind, format, parameters: serde_json::from_str(parameters).unwrap() };
+        render(&artifact, &self.input(), &self.numbers()).unwrap()
+    }
+
+    /// A report without the version, which would change every snapshot at a release.
+    pub(crate) fn text(&self, kind: ArtifactKind, format: ArtifactFormat) -> String {
+        String::from_utf8(self.bytes(kind, format, "{}")).unwrap().replace(SOFTWARE, "Inquisitor VERSION")
+    }
+
     pub(crate) fn input(&self) -> ReportInput<'_> {
         ReportInput {
             inquiry: INQUIRY,
@@ -108,6 +120,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         name: name.into(),
         manifest_digest: "cd".repeat(32),
         tenant: None,
+        author: None,
         kind: None,
         tags: Vec::new(),
         instruments: instruments.iter().map(|id| ((*id).to_owned(), planned.clone())).collect(),
@@ -181,6 +194,7 @@ fn shipment_plan() -> Plan {
     let mut plan = plan("Vaccine shipment 7", &LOGGERS);
     plan.tenant = Some("pharma-eu".into());
     plan.kind = Some("COMPLIANCE".into());
+    plan.author = Some("Ada Okafor".into());
     plan.falsification.axioms = vec![
         Axiom::Bounds {
             quantity: "temperature".into(),
@@ -229,6 +243,7 @@ fn shipment_plan() -> Plan {
                 })
                 .to_vec(),
             drift_per_year: Some(0.1),
+            resolution: None,
             shared: None,
         }];
     }
@@ -276,9 +291,9 @@ pub(crate) fn violated() -> Case {
     plan.requirements[0].allow = vec![Allowance {
         up_to: Some(15.0),
         down_to: None,
-        per_excursion: None,
+        per_excursion: Some(4 * 60 * MINUTE.unsigned_abs()),
         in_total: None,
-        longest: Some(4 * 60 * MINUTE.unsigned_abs()),
+        longest: None,
         kinetic: Some(KineticBound { max: 8.0, window: DAY.unsigned_abs() }),
     }];
     shipment_with(
@@ -307,6 +322,53 @@ pub(crate) fn undecided() -> Case {
     );
     case.observed.pop();
     Case::new(case.plan, case.observed)
+}
+
+/// One logger's file in this zone, with a reading every ten minutes and limits of 2 to 8 °C. `change` edits the plan.
+pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> Case {
+    let mut plan = plan("Fridge", &["fridge"]);
+    plan.requirements = shipment_plan().requirements;
+    plan.requirements[0].max_gap = None;
+    let path = "fridge.csv".to_owned();
+    plan.substrate = Some(Substrate::File { path: path.clone(), parameters: Parameters::new() });
+    change(&mut plan);
+    let rows = (0..).zip(values).filter(|(_, value)| !value.is_nan());
+    let (times, values): (Vec<i64>, Vec<f64>) =
+        rows.map(|(row, value)| (START + row * 10 * MINUTE, *value)).unzip();
+    let file = FileRead {
+        path,
+        sha256: Some("ef".repeat(32)),
+        columns: Vec::new(),
+        rows: values.len() as u64,
+        period: times.first().copied().zip(times.last().copied()),
+        zone,
+        skipped_lines: 0,
+        assumptions: Vec::new(),
+        labels: Vec::new(),
+    };
+    let series = Series {
+        quantity: "temperature".into(),
+        unit: "Cel".into(),
+        times,
+        values,
+        uncertainties: vec![0.1],
+        confidence: 1.0,
+        attributes: BTreeMap::new(),
+    };
+    let mut case = Case::new(plan, vec![observed("fridge", Vec::new(), vec![series])]);
+    case.steps[0].files = vec![file];
+    case
+}
+
+/// A fridge in Berlin that was too warm for 30 minutes.
+pub(crate) fn fridge() -> Case {
+    logger(&[4.0, 4.5, 6.0, 10.0, 13.0, 10.0, 6.0, 5.0], Zone::Given("Europe/Berlin".into()), |_| {})
+}
+
+/// A fridge whose logger missed an hour. Its file has no zone.
+pub(crate) fn interrupted() -> Case {
+    let values = [&[4.0, 4.5, 5.0][..], &[f64::NAN; 5], &[5.5, 5.0, 4.5]].concat();
+    logger(&values, Zone::AsWritten, |plan| plan.requirements[0].from = Some(START - DAY))
 }
 
 /// The state was asked for, and no requirement made.
@@ -395,6 +457,7 @@ pub(crate) fn hostile(case: &Case) -> Case {
     let mut plan = case.plan.clone();
     plan.name = HOSTILE.into();
     plan.tenant = Some(HOSTILE.into());
+    plan.author = Some(HOSTILE.into());
     plan.falsification.axioms.push(Axiom::Expression { expression: HOSTILE.into() });
     let mut planned = plan.instruments.values().next().unwrap().clone();
     planned.plugin = HOSTILE.into();

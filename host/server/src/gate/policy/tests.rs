@@ -36,6 +36,7 @@ fn plan() -> Plan {
         name: "Cold chain".into(),
         manifest_digest: "cd".repeat(32),
         tenant: None,
+        author: None,
         kind: Some("measurement".into()),
         tags: Vec::new(),
         instruments: BTreeMap::from([("probe".into(), instrument)]),

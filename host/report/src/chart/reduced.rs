@@ -1,0 +1,112 @@
+//! Reduces a record of any length to what a chart can show, in one pass and without losing an extreme.
+
+use super::MAX_POINTS;
+
+/// A value at a time, in nanoseconds since the Unix epoch. For rows without times, `time` is the number of the row.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Reading {
+    pub(super) time: i64,
+    pub(super) value: f64,
+}
+
+/// At most [`MAX_POINTS`] readings. Of a longer record, these are the least and the greatest of equal stretches of time.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Reduced {
+    /// In time order after [`Self::finish`].
+    pub(super) kept: Vec<Reading>,
+    /// Number of all readings.
+    pub(super) count: usize,
+    /// A stretch lasts 2 to the power of this. It only grows, so that each stretch consists of earlier ones.
+    shift: u32,
+}
+
+impl Reduced {
+    /// Readings may come in any order.
+    pub(super) fn push(&mut self, reading: Reading) {
+        self.count += 1;
+        self.kept.push(reading);
+        if self.kept.len() >= 4 * MAX_POINTS {
+            self.finish();
+        }
+    }
+
+    pub(super) fn finish(&mut self) {
+        self.kept.sort_by_key(|reading| reading.time);
+        if !self.is_reduced() {
+            return;
+        }
+        let stretches = |shift: u32| self.kept.chunk_by(move |a, b| a.time >> shift == b.time >> shift);
+        let is_enough = |shift: &u32| stretches(*shift).count() <= MAX_POINTS / 2;
+        let shift = (self.shift..i64::BITS).find(is_enough).unwrap_or(i64::BITS - 1);
+        let mut kept = Vec::with_capacity(MAX_POINTS);
+        for stretch in stretches(shift) {
+            let by_value = |a: &usize, b: &usize| stretch[*a].value.total_cmp(&stretch[*b].value);
+            let least = (0..stretch.len()).min_by(by_value).unwrap_or(0);
+            let greatest = (0..stretch.len()).max_by(by_value).unwrap_or(0);
+            kept.push(stretch[least.min(greatest)]);
+            kept.extend((least != greatest).then(|| stretch[least.max(greatest)]));
+        }
+        (self.kept, self.shift) = (kept, shift);
+    }
+
+    pub(super) fn is_reduced(&self) -> bool {
+        self.count > MAX_POINTS
+    }
+
+    /// The parts of the record between its gaps. Without `max_gap`, a gap is longer than three usual intervals.
+    pub(super) fn parts(&self, max_gap: Option<u64>) -> impl Iterator<Item = &[Reading]> {
+        let usual = || {
+            let distances = self.kept.windows(2).map(|pair| pair[0].time.abs_diff(pair[1].time));
+            let mut distances: Vec<u64> = distances.filter(|distance| *distance > 0).collect();
+            distances.sort_unstable();
+            distances.get(distances.len() / 2).map_or(0, |median| median.saturating_mul(3))
+        };
+        // The extremes of two neighbouring stretches may be two stretches apart.
+        let reach = if self.is_reduced() { (1_u64 << self.shift).saturating_mul(2) } else { 0 };
+        let longest = max_gap.unwrap_or_else(usual).saturating_add(reach);
+        self.kept.chunk_by(move |a, b| a.time.abs_diff(b.time) <= longest)
+    }
+}
+
+impl FromIterator<Reading> for Reduced {
+    fn from_iter<I: IntoIterator<Item = Reading>>(readings: I) -> Self {
+        let mut reduced = Self::default();
+        readings.into_iter().for_each(|reading| reduced.push(reading));
+        reduced.finish();
+        reduced
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_spike_and_every_long_gap_survives_in_any_order() {
+        let value = |row: i64| match row % 1009 {
+            7 => 100.0 + row as f64,
+            500 => -100.0 - row as f64,
+            rest => rest as f64 / 1009.0,
+        };
+        let rows = (-20_000..30_000).filter(|row| !(5000..6000).contains(row));
+        let all: Vec<Reading> =
+            rows.map(|row| Reading { time: 60 * row, value: value(row + 20_000) }).collect();
+        let forwards: Reduced = all.iter().copied().collect();
+        let backwards: Reduced = all.iter().rev().copied().collect();
+        for reduced in [forwards, backwards] {
+            assert!(
+                reduced.kept.len() <= MAX_POINTS && reduced.kept.is_sorted_by_key(|reading| reading.time)
+            );
+            assert!(all.iter().filter(|one| one.value.abs() > 1.0).all(|spike| reduced.kept.contains(spike)));
+            assert_eq!((reduced.count, reduced.parts(Some(180)).count()), (all.len(), 2));
+        }
+    }
+
+    #[test]
+    fn a_short_record_stays_whole() {
+        let all = [(1, 5.0), (1, 6.0), (1, 7.0), (2, 5.0), (3, 5.0), (9, 5.0)]
+            .map(|(time, value)| Reading { time, value });
+        let reduced: Reduced = all.into_iter().collect();
+        assert_eq!(reduced.parts(None).collect::<Vec<_>>(), [&all[..5], &all[5..]]);
+    }
+}

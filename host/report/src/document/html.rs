@@ -1,0 +1,123 @@
+//! Writes a document as a page that loads no other files.
+
+use std::fmt::{self, Write as _};
+
+use inquisitor_findings::finding::Decision;
+
+use super::{Block, Document, SIGNED, Table, tone};
+use crate::text::{self, escape_html};
+
+/// Readable on paper, in a browser's dark mode, and on a telephone.
+const STYLE: &str = include_str!("style.css");
+
+impl Document {
+    pub(crate) fn html(&self) -> String {
+        let mut page = String::new();
+        // Writing to a string cannot fail.
+        let _ = self.write_html(&mut page);
+        page
+    }
+
+    fn write_html(&self, page: &mut String) -> fmt::Result {
+        page.push_str("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n");
+        page.push_str("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
+        // Even if a text ever got through as markup, the browser would run and load nothing.
+        page.push_str("<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n");
+        let title = escape_html(&self.title);
+        writeln!(page, "<title>{title}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>")?;
+        writeln!(page, "<header><p>{}</p><h1>{title}</h1></header>", self.kind)?;
+        self.blocks.iter().try_for_each(|block| write(block, page))?;
+        writeln!(page, "<footer>{}</footer>\n</body>\n</html>", escape_html(&self.reference))
+    }
+}
+
+fn write(block: &Block, page: &mut String) -> fmt::Result {
+    match block {
+        Block::Heading(level, heading) => writeln!(page, "<h{level}>{}</h{level}>", inline(heading)),
+        Block::Paragraph(paragraph) => writeln!(page, "<p>{}</p>", inline(paragraph)),
+        Block::Note(note) => writeln!(page, "<p class=\"note\">{}</p>", inline(note)),
+        Block::Answer { verdict, headlines, sentences } => {
+            let word = text::verdict(*verdict);
+            writeln!(page, "<div{}>\n<strong>{word}</strong>", class("answer", tone(*verdict)))?;
+            for one in headlines {
+                writeln!(page, "<p><b{}>{}</b></p>", class("", one.tone), inline(&one.text))?;
+            }
+            sentences.iter().try_for_each(|one| writeln!(page, "<p>{}</p>", inline(one)))?;
+            writeln!(page, "</div>")
+        }
+        Block::Advice(lines) => list(page, "dl", "advice", lines, |(line, condition)| {
+            format!("<dt><code>{}</code></dt><dd>{}</dd>", escape_html(line), inline(condition))
+        }),
+        Block::Facts(facts) => list(page, "dl", "facts", facts, |(name, value)| {
+            format!("<dt>{}</dt><dd>{}</dd>", inline(name), inline(value))
+        }),
+        Block::Figures(figures) => list(page, "dl", "figures", figures, |one| {
+            let (name, value, note) = (inline(&one.name), inline(&one.value.text), inline(&one.note));
+            format!("<div><dt>{name}</dt><dd{}>{value}</dd><dd>{note}</dd></div>", class("", one.value.tone))
+        }),
+        Block::List(items) => list(page, "ul", "", items, |item| format!("<li>{}</li>", inline(item))),
+        Block::Steps(steps) => list(page, "ol", "", steps, |step| format!("<li>{}</li>", inline(step))),
+        Block::Table(one) => table(one, page),
+        Block::Code(code) => {
+            let lines: Vec<String> = code.lines().map(escape_html).collect();
+            writeln!(page, "<pre>{}</pre>", lines.join("\n"))
+        }
+        Block::Chart { title, drawing, .. } => writeln!(page, "<figure>\n{}</figure>", drawing.svg(title)),
+        Block::Signatures(roles) => list(page, "div", "signatures", roles, |role| {
+            format!("<div class=\"signature\"><b>{role}</b><div>{}</div></div>", SIGNED.join("</div><div>"))
+        }),
+    }
+}
+
+fn list<T>(
+    page: &mut String,
+    tag: &str,
+    name: &str,
+    items: &[T],
+    item: impl Fn(&T) -> String,
+) -> fmt::Result {
+    writeln!(page, "<{tag}{}>", class(name, None))?;
+    items.iter().try_for_each(|one| writeln!(page, "{}", item(one)))?;
+    writeln!(page, "</{tag}>")
+}
+
+fn table(table: &Table, page: &mut String) -> fmt::Result {
+    let aligned = |right: bool| if right { "r" } else { "" };
+    page.push_str("<div class=\"wide\"><table>\n<thead><tr>");
+    for (name, right) in &table.header {
+        write!(page, "<th{}>{}</th>", class(aligned(*right), None), escape_html(name))?;
+    }
+    page.push_str("</tr></thead>\n<tbody>\n");
+    for row in &table.rows {
+        page.push_str("<tr>");
+        for (cell, (_, right)) in row.iter().zip(&table.header) {
+            write!(page, "<td{}>{}</td>", class(aligned(*right), cell.tone), inline(&cell.text))?;
+        }
+        page.push_str("</tr>\n");
+    }
+    writeln!(page, "</tbody></table></div>")
+}
+
+/// The attribute `class`, if there is any.
+fn class(name: &str, tone: Option<Decision>) -> String {
+    let tone = match tone {
+        None => "",
+        Some(Decision::Conforms) => "good",
+        Some(Decision::Undecided) => "open",
+        Some(Decision::DoesNotConform) => "bad",
+    };
+    match format!("{name} {tone}").trim() {
+        "" => String::new(),
+        names => format!(" class=\"{names}\""),
+    }
+}
+
+/// Escaped text in which short names do not break at their hyphens.
+fn inline(text: &str) -> String {
+    const LONG: usize = 24;
+    let word = |word: &str| match word.contains('-') && word.len() <= LONG {
+        true => format!("<span>{}</span>", escape_html(word)),
+        false => escape_html(word),
+    };
+    text.split(' ').map(word).collect::<Vec<_>>().join(" ")
+}

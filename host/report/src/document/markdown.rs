@@ -1,0 +1,110 @@
+//! Writes a document as CommonMark with tables.
+
+use std::fmt::{self, Write as _};
+
+use super::{Block, Document, Table};
+use crate::text::{self, printable};
+
+impl Document {
+    pub(crate) fn markdown(&self) -> String {
+        let mut text = format!("# {}\n", escape(&self.title));
+        let is_drawn_only = |block: &&Block| matches!(block, Block::Chart { file: None, .. });
+        for block in self.blocks.iter().filter(|block| !is_drawn_only(block)) {
+            text.push('\n');
+            // Writing to a string cannot fail.
+            let _ = write(block, &mut text);
+        }
+        text
+    }
+}
+
+fn write(block: &Block, text: &mut String) -> fmt::Result {
+    match block {
+        Block::Heading(level, heading) => {
+            writeln!(text, "{} {}", "#".repeat(usize::from(*level)), escape(heading))
+        }
+        Block::Paragraph(paragraph) | Block::Note(paragraph) => writeln!(text, "{}", escape(paragraph)),
+        Block::Answer { verdict, headlines, sentences } => {
+            writeln!(text, "**{}**", text::verdict(*verdict))?;
+            headlines.iter().try_for_each(|one| writeln!(text, "\n**{}**", escape(&one.text)))?;
+            sentences.iter().try_for_each(|one| writeln!(text, "\n{}", escape(one)))
+        }
+        Block::Advice(lines) => lines.iter().enumerate().try_for_each(|(position, (line, condition))| {
+            let space = if position == 0 { "" } else { "\n" };
+            writeln!(text, "{space}{}:\n\n    {}", escape(condition), printable(line))
+        }),
+        Block::Facts(facts) => {
+            facts.iter().try_for_each(|(name, value)| writeln!(text, "- {}: {}", escape(name), escape(value)))
+        }
+        Block::Figures(figures) => figures.iter().try_for_each(|figure| {
+            let note = if figure.note.is_empty() { String::new() } else { format!(" ({})", figure.note) };
+            writeln!(text, "- {}", escape(&format!("{}: {}{note}", figure.name, figure.value.text)))
+        }),
+        Block::List(items) => items.iter().try_for_each(|item| writeln!(text, "- {}", escape(item))),
+        Block::Steps(steps) => (1..)
+            .zip(steps)
+            .try_for_each(|(number, step): (u32, _)| writeln!(text, "{number}. {}", escape(step))),
+        Block::Table(one) => table(one, text),
+        // Indented, because the text could close a fence.
+        Block::Code(code) => code.lines().try_for_each(|line| {
+            let line = printable(line);
+            if line.is_empty() { writeln!(text) } else { writeln!(text, "    {line}") }
+        }),
+        Block::Chart { title, file, .. } => {
+            file.iter().try_for_each(|file| writeln!(text, "![{}]({file})", escape(title)))
+        }
+        Block::Signatures(roles) => {
+            writeln!(text, "| | {} |\n|---|---|---|---|", super::SIGNED.join(" | "))?;
+            roles.iter().try_for_each(|role| writeln!(text, "| {role} | | | |"))
+        }
+    }
+}
+
+fn table(table: &Table, text: &mut String) -> fmt::Result {
+    let names: Vec<String> = table.header.iter().map(|(name, _)| escape(name)).collect();
+    let rules: Vec<&str> =
+        table.header.iter().map(|(_, right)| if *right { "---:" } else { "---" }).collect();
+    writeln!(text, "| {} |\n|{}|", names.join(" | "), rules.join("|"))?;
+    table.rows.iter().try_for_each(|row| {
+        let cells: Vec<String> = row.iter().map(|cell| escape(&cell.text)).collect();
+        writeln!(text, "| {} |", cells.join(" | "))
+    })
+}
+
+/// Escapes a text so that CommonMark shows it unchanged in a paragraph, a list item, a heading or a cell.
+fn escape(text: &str) -> String {
+    let text = printable(text);
+    let text = text.trim();
+    let mut escaped = String::with_capacity(text.len() + 8);
+    let mut before = ' ';
+    for (position, c) in text.char_indices() {
+        let rest = &text[position + c.len_utf8()..];
+        let is_inner = |c: char| c.is_alphanumeric();
+        let is_special = match c {
+            '\\' | '`' | '*' | '[' | ']' | '<' | '>' | '|' | '&' | '~' | '$' | '^' | '{' | '}' => true,
+            // Within a word an underscore means nothing special; escaping it would only make the text hard to read.
+            '_' => !(is_inner(before) && rest.starts_with(is_inner)),
+            // The start of a heading, and its end.
+            '#' => before == ' ',
+            // The start of a list, a rule, or of an underline of the line before.
+            '+' | '-' | '=' => escaped.is_empty(),
+            '!' => rest.starts_with('['),
+            // A numbered list: digits alone before it, and a blank after it.
+            '.' | ')' => {
+                (rest.is_empty() || rest.starts_with(' '))
+                    && (1..10).contains(&escaped.len())
+                    && escaped.bytes().all(|byte| byte.is_ascii_digit())
+            }
+            // Some programs make links of addresses and mail.
+            ':' => rest.starts_with("//"),
+            '@' => true,
+            _ => false,
+        };
+        if is_special {
+            escaped.push('\\');
+        }
+        escaped.push(c);
+        before = c;
+    }
+    escaped
+}

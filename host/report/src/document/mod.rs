@@ -1,0 +1,107 @@
+//! A report as blocks of plain text, and its writers. The writers escape all text, so that none of it can become markup.
+
+mod html;
+mod markdown;
+mod pdf;
+#[cfg(test)]
+mod tests;
+
+use inquisitor_findings::finding::{Decision, Verdict};
+
+pub(crate) use self::pdf::{Attachment, Properties};
+use crate::drawing::Drawing;
+
+/// What a person who signs fills in.
+const SIGNED: [&str; 3] = ["Name", "Date", "Signature"];
+
+/// A report.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Document {
+    /// Such as `Compliance report`.
+    pub(crate) kind: &'static str,
+    pub(crate) title: String,
+    /// Stands on every printed page, so that a loose page can be traced.
+    pub(crate) reference: String,
+    pub(crate) blocks: Vec<Block>,
+}
+
+/// A piece of a report. Every text is plain: what looks like markup in it is shown as it stands.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Block {
+    /// A heading of level 2 or 3.
+    Heading(u8, String),
+    Paragraph(String),
+    /// Small print that explains the block before it.
+    Note(String),
+    /// The highlighted answer: short verdicts in large letters, and sentences below them.
+    Answer {
+        verdict: Verdict,
+        headlines: Vec<Cell>,
+        sentences: Vec<String>,
+    },
+    /// Lines to copy into a manifest, each with the condition under which it is right.
+    Advice(Vec<(String, String)>),
+    /// Names with their values.
+    Facts(Vec<(String, String)>),
+    /// Key figures in large letters.
+    Figures(Vec<Figure>),
+    List(Vec<String>),
+    /// A numbered list.
+    Steps(Vec<String>),
+    Table(Table),
+    /// Text whose columns are aligned with spaces.
+    Code(String),
+    Chart {
+        title: String,
+        /// The file beside the report that Markdown refers to. Without one, Markdown has no chart.
+        file: Option<String>,
+        drawing: Drawing,
+    },
+    /// Lines to sign on, for each of these roles.
+    Signatures(&'static [&'static str]),
+}
+
+/// A text that may be coloured like a decision. Nothing is said by colour alone.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Cell {
+    pub(crate) text: String,
+    pub(crate) tone: Option<Decision>,
+}
+
+impl From<String> for Cell {
+    fn from(text: String) -> Self {
+        Self { text, tone: None }
+    }
+}
+
+impl From<Decision> for Cell {
+    fn from(decision: Decision) -> Self {
+        Self { text: decision.name().to_owned(), tone: Some(decision) }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Figure {
+    pub(crate) name: String,
+    pub(crate) value: Cell,
+    /// May be empty.
+    pub(crate) note: String,
+}
+
+/// Rows under a header; every row has as many cells.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Table {
+    /// Names of the columns, and whether each is aligned to the right.
+    pub(crate) header: Vec<(String, bool)>,
+    pub(crate) rows: Vec<Vec<Cell>>,
+}
+
+/// The decision whose colour a verdict has.
+fn tone(verdict: Verdict) -> Option<Decision> {
+    match verdict {
+        Verdict::Verified => Some(Decision::Conforms),
+        Verdict::Inconclusive => Some(Decision::Undecided),
+        Verdict::Falsified => Some(Decision::DoesNotConform),
+        Verdict::Measured => None,
+    }
+}

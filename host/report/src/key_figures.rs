@@ -1,0 +1,96 @@
+//! The figures of a requirement in words. The terminal and all reports take them from here, so that they show the same.
+//!
+//! A finding of an older version lacks some fields. Its figures are then `None`.
+
+use std::cmp::Reverse;
+
+use inquisitor_findings::answer::Scale;
+use inquisitor_findings::finding::{ACTIVATION_ENERGY, RequirementFinding, SubjectFinding};
+use inquisitor_findings::format;
+
+use crate::times::Times;
+
+/// Whether the readings have times. If not, there are no dates and no durations to show.
+pub(crate) fn has_times(asked: &RequirementFinding) -> bool {
+    asked.records.is_empty() || asked.records.iter().any(|record| record.max_gap.is_some())
+}
+
+/// The period of a requirement; `None` if it has none.
+pub(crate) fn period(asked: &RequirementFinding, times: &Times) -> Option<String> {
+    (asked.until != 0 && has_times(asked)).then(|| times.span(asked.from, asked.until))
+}
+
+/// What is to be said about the means of these subjects: their method, and the time that they cover.
+pub(crate) fn about_means(asked: &RequirementFinding, times: &Times) -> Vec<String> {
+    let means = || asked.subjects.iter().filter_map(|subject| subject.mean);
+    let kinetic = means().any(|mean| mean.kinetic_temperature.is_some());
+    let kinetic = kinetic.then(|| format!("MKT is the mean kinetic temperature for {}", activation_energy()));
+    let since = means().filter_map(|mean| mean.since).max();
+    kinetic
+        .into_iter()
+        .chain(since.map(|since| format!("means cover only the time since {}", times.at(since))))
+        .collect()
+}
+
+pub(crate) fn activation_energy() -> String {
+    format!("an activation energy of {} kJ/mol", format::plain(ACTIVATION_ENERGY))
+}
+
+/// The figures of one subject. Numbers without a unit are in [`Scale::unit`].
+pub(crate) struct KeyFigures<'a> {
+    pub(crate) subject: &'a SubjectFinding,
+    scale: &'a Scale,
+}
+
+impl<'a> KeyFigures<'a> {
+    /// The figures of all subjects, the worst answers first.
+    pub(crate) fn of(asked: &'a RequirementFinding, scale: &'a Scale) -> Vec<Self> {
+        let mut all: Vec<Self> = asked.subjects.iter().map(|subject| Self { subject, scale }).collect();
+        all.sort_by_key(|one| Reverse(one.subject.decision));
+        all
+    }
+
+    /// `2.9 to 6.0 °C`.
+    pub(crate) fn range(&self) -> Option<String> {
+        Some(self.scale.range(self.subject.least?.value, self.subject.greatest?.value))
+    }
+
+    /// The mean with the instrument's expanded uncertainty, such as `4.51 ± 0.57`.
+    pub(crate) fn mean(&self) -> Option<String> {
+        let (value, uncertainty) = self.like_mean(self.subject.mean?.value)?;
+        Some(uncertainty.map_or_else(|| value.clone(), |uncertainty| format!("{value} ± {uncertainty}")))
+    }
+
+    /// The mean kinetic temperature of the whole period.
+    pub(crate) fn kinetic_temperature(&self) -> Option<String> {
+        Some(self.like_mean(self.subject.mean?.kinetic_temperature?)?.0)
+    }
+
+    /// A value with the digits that the uncertainty of the mean allows, and this uncertainty.
+    fn like_mean(&self, value: f64) -> Option<(String, Option<String>)> {
+        let Some(expanded) = self.subject.mean?.expanded_uncertainty.filter(|expanded| *expanded > 0.0)
+        else {
+            return Some((self.scale.mean(value), None));
+        };
+        let (value, expanded) = format::with_uncertainty(
+            self.scale.convert(value),
+            self.scale.convert_difference(value, expanded),
+        );
+        Some((value, Some(expanded)))
+    }
+
+    /// The time beyond the limits, or the readings there if they have no duration. `None` if there are none.
+    pub(crate) fn out_of_range(&self) -> Option<String> {
+        let SubjectFinding { out_of_range, readings_out_of_range, excursion_count, .. } = *self.subject;
+        match (out_of_range, readings_out_of_range.unwrap_or(0).max(excursion_count as u64)) {
+            (0, 0) => None,
+            (0, readings) => Some(format::counted(readings, "reading")),
+            (time, _) => Some(format::elapsed(time)),
+        }
+    }
+
+    /// The time without usable readings; `None` if there is none.
+    pub(crate) fn unseen(&self) -> Option<String> {
+        Some(self.subject.unassessed).filter(|unseen| *unseen > 0).map(format::elapsed)
+    }
+}

@@ -1,0 +1,94 @@
+//! The beginning and the end of a report: the verdict, what would settle it, and the statement that people sign.
+
+use inquisitor_findings::finding::Verdict;
+use inquisitor_findings::{answer, format};
+
+use super::Report;
+use crate::document::{Block, Cell};
+use crate::{text, verdict};
+
+/// Short verdicts, results or other sentences in the answer. The sections below it have the rest.
+const MAX_ANSWERS: usize = 5;
+
+impl Report<'_, '_> {
+    pub(super) fn head(&mut self) {
+        let finding = self.finding;
+        let headlines = verdict::headlines(finding);
+        let more = headlines.len().saturating_sub(MAX_ANSWERS);
+        let headline =
+            |(decision, text): (_, String)| Cell { text: self.times.local(&text), tone: Some(decision) };
+        let mut headlines: Vec<Cell> = headlines.into_iter().take(MAX_ANSWERS).map(headline).collect();
+        let mut sentences: Vec<String> = verdict::other_answers(finding)
+            .into_iter()
+            .take(MAX_ANSWERS)
+            .map(|one| self.sentence(one))
+            .collect();
+        if more > 0 {
+            sentences.push(format!(
+                "{} below.",
+                text::count(more, "more requirement follows", "more requirements follow")
+            ));
+        }
+        if finding.verdict == Verdict::Measured {
+            headlines.extend(self.results().take(MAX_ANSWERS).map(Cell::from));
+            sentences.push("Nothing was required of the results. They are what was measured.".to_owned());
+        }
+        self.blocks.push(Block::Answer { verdict: finding.verdict, headlines, sentences });
+        // A remark may devalue the answer, so it stands beside it.
+        let remarks: Vec<String> =
+            finding.remarks.iter().take(MAX_ANSWERS).map(|one| self.sentence(one)).collect();
+        if !remarks.is_empty() {
+            self.blocks.push(Block::List(remarks));
+        }
+        for asked in finding.requirements.iter().filter(|asked| !asked.advice.is_empty()) {
+            let it = if finding.requirements.len() > 1 { asked.id.as_str() } else { "it" };
+            self.blocks.push(Block::Heading(3, format!("What would settle {it}")));
+            let lines = asked.advice.iter().map(|one| (one.line(), self.times.local(&one.condition)));
+            self.blocks.push(Block::Advice(lines.collect()));
+        }
+    }
+
+    /// What was measured, the derived quantities first.
+    fn results(&self) -> impl Iterator<Item = String> {
+        let derived = self.finding.derived.iter().filter_map(|one| {
+            let result = one.result.as_ref()?;
+            Some((
+                &one.quantity,
+                format::plus_minus(result.value, Some(result.expanded_uncertainty), &one.unit),
+            ))
+        });
+        let estimates = self.finding.estimates.iter().map(|one| (&one.quantity, text::estimated(one)));
+        derived.chain(estimates).map(|(quantity, value)| text::capitalized(&format!("{quantity} is {value}")))
+    }
+
+    /// A sentence of the finding as a report prints it.
+    pub(super) fn sentence(&self, sentence: &str) -> String {
+        text::sentence(&self.times.local(sentence))
+    }
+
+    /// The sentences of the finding that no other section shows. `has_exclusions` says that the report has a table of
+    /// the excluded readings.
+    pub(super) fn other_reasons(&mut self, has_exclusions: bool) {
+        let finding = self.finding;
+        let answers = verdict::other_answers(finding);
+        let reasons = verdict::other_reasons(finding).into_iter().filter(|reason| !answers.contains(reason));
+        let is_count =
+            |reason: &str| reason.contains(" excluded by: ") && !reason.contains("could not be evaluated");
+        let reasons = reasons.filter(|reason| !(has_exclusions && is_count(reason)));
+        let rest = answers.iter().copied().skip(MAX_ANSWERS).chain(finding.remarks.iter().skip(MAX_ANSWERS));
+        let reasons: Vec<String> = rest.chain(reasons).map(|reason| self.sentence(reason)).collect();
+        if !reasons.is_empty() {
+            self.heading("What the answer rests on");
+            self.blocks.push(Block::List(reasons));
+        }
+    }
+
+    /// The answers in full, as they can be quoted, and the lines to sign on.
+    pub(super) fn statement(&mut self) {
+        self.heading("Statement and signatures");
+        for answer in answer::answers(self.finding) {
+            self.blocks.push(Block::Paragraph(self.sentence(answer)));
+        }
+        self.blocks.push(Block::Signatures(&["Prepared by", "Approved by"]));
+    }
+}

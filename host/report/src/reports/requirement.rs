@@ -1,0 +1,200 @@
+//! A requirement: what it asks, its chart, its key figures, and its rule.
+
+use inquisitor_findings::answer::{self, Scale};
+use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding};
+use inquisitor_findings::format;
+
+use super::{Report, fact};
+use crate::chart;
+use crate::document::{Block, Cell, Figure};
+use crate::key_figures::{self, KeyFigures, has_times};
+use crate::verdict::worst_first;
+
+/// Requirements that get a chart. Those with the worst answers come first.
+const MAX_CHARTS: usize = 10;
+
+impl Report<'_, '_> {
+    pub(super) fn requirements(&mut self, with_charts: bool) {
+        let finding = self.finding;
+        for (position, asked) in worst_first(finding).into_iter().enumerate() {
+            if finding.requirements.len() > 1 {
+                self.heading(&format!("Requirement {}: {}", asked.id, asked.decision.name()));
+            }
+            self.terms(asked);
+            if with_charts && position < MAX_CHARTS {
+                let (title, drawing) = chart::draw_requirement(asked, finding, self.numbers, self.times);
+                let file = chart::file_of(&asked.quantity, &self.input.plan.analysis.visualizations, finding);
+                self.blocks.push(Block::Chart { title, file, drawing });
+            }
+            let scale = Scale::of(asked);
+            match KeyFigures::of(asked, &scale).as_slice() {
+                [only] => self.figures_of_one(asked, &scale, only),
+                several => self.figures_of_several(asked, &scale, several),
+            }
+        }
+    }
+
+    fn terms(&mut self, asked: &RequirementFinding) {
+        let formula = asked.expression.as_ref().map(|formula| format!(" ({formula})")).unwrap_or_default();
+        let place = match asked.subjects.as_slice() {
+            [] => String::new(),
+            [only] if only.subject == "consensus" => ", by consensus of the instruments".to_owned(),
+            [only] if only.subject == asked.quantity && asked.expression.is_some() => String::new(),
+            [only] => format!(" at {}", only.subject),
+            several => format!(" at each of {} instruments", several.len()),
+        };
+        let allowances = match asked.allowances.len() {
+            0 => String::new(),
+            count => format!(", with {}", format::counted(count as u64, "allowance")),
+        };
+        let required = format!("{}{formula} {}{place}{allowances}", asked.quantity, answer::limits(asked));
+        let mut facts = vec![fact("Required", required)];
+        facts.extend(key_figures::period(asked, self.times).map(|period| {
+            let zone = if self.times.is_as_written() { ", times as written" } else { "" };
+            let length = Some(asked.from.abs_diff(asked.until)).filter(|length| *length > 0);
+            let length = length.map(|length| format!(" ({})", format::elapsed(length))).unwrap_or_default();
+            fact("Period", format!("{period}{length}{zone}"))
+        }));
+        facts.push(fact("Rule", answer::rule_in_words(asked)));
+        self.blocks.push(Block::Facts(facts));
+    }
+
+    fn figures_of_one(&mut self, asked: &RequirementFinding, scale: &Scale, one: &KeyFigures<'_>) {
+        let subject = one.subject;
+        let Some((least, greatest)) = subject.least.zip(subject.greatest) else { return };
+        let figure = |name: &str, value: String, note: String| Figure {
+            name: name.to_owned(),
+            value: value.into(),
+            note,
+        };
+        let with_unit = |number: String| format::with_unit(&number, scale.unit());
+        let extreme = |name: &str, extreme: Extreme| {
+            let time = if has_times(asked) { self.times.at(extreme.time) } else { String::new() };
+            figure(name, scale.value(extreme.value), time)
+        };
+        let mut figures = vec![extreme("Least", least), extreme("Greatest", greatest)];
+        let since = subject
+            .mean
+            .and_then(|mean| mean.since)
+            .map(|since| format!("only since {}", self.times.at(since)));
+        let of_mean = [
+            has_times(asked).then(|| "time-weighted".to_owned()),
+            one.mean().filter(|mean| mean.contains('±')).map(|_| "95 % interval".to_owned()),
+            since.clone(),
+        ];
+        figures.extend(one.mean().map(|mean| figure("Mean", with_unit(mean), joined(of_mean))));
+        let of_kinetic = joined([Some(format!("for {}", key_figures::activation_energy())), since]);
+        figures.extend(
+            one.kinetic_temperature()
+                .map(|one| figure("Mean kinetic temperature", with_unit(one), of_kinetic)),
+        );
+
+        let sides =
+            subject.time_above.filter(|above| (1..subject.out_of_range).contains(above)).map(|above| {
+                format!(
+                    "{} above, {} below",
+                    format::elapsed(above),
+                    format::elapsed(subject.out_of_range - above)
+                )
+            });
+        let counted = |count: usize, noun: &str| {
+            (count > 0 && has_times(asked)).then(|| format::counted(count as u64, noun))
+        };
+        let out_of_range = one.out_of_range();
+        let tone = out_of_range
+            .as_ref()
+            .and(Some(subject.decision))
+            .filter(|decision| *decision != Decision::Conforms);
+        figures.push(Figure {
+            name: "Out of range".to_owned(),
+            value: Cell { text: or_none(out_of_range), tone },
+            note: joined([counted(subject.excursion_count, "excursion"), sides]),
+        });
+        if has_times(asked) {
+            let value = Cell { tone: one.unseen().map(|_| Decision::Undecided), text: or_none(one.unseen()) };
+            figures.push(Figure {
+                name: "Not seen".to_owned(),
+                value,
+                note: joined([counted(subject.gap_count, "gap")]),
+            });
+        }
+        let is_one_record = asked.combination.is_none() && asked.expression.is_none();
+        let name = if is_one_record { "Readings judged" } else { "Moments judged" };
+        figures.extend(subject.readings.map(|readings| figure(name, readings.to_string(), String::new())));
+        figures.push(match uncertainty(scale, one) {
+            Some(expanded) => figure("Uncertainty", expanded, "95 %, at the extremes".to_owned()),
+            None => figure("Uncertainty", "not stated".to_owned(), String::new()),
+        });
+        self.blocks.push(Block::Figures(figures));
+    }
+
+    fn figures_of_several(&mut self, asked: &RequirementFinding, scale: &Scale, all: &[KeyFigures<'_>]) {
+        let row = |one: &KeyFigures<'_>| -> Vec<Cell> {
+            let subject = one.subject;
+            let number = |extreme: Option<Extreme>| extreme.map(|extreme| scale.number(extreme.value));
+            let figures = [
+                number(subject.least),
+                number(subject.greatest),
+                one.mean(),
+                one.kinetic_temperature(),
+                subject.least.map(|_| or_none(one.out_of_range())),
+                has_times(asked).then(|| or_none(one.unseen())),
+                subject.readings.map(|readings| readings.to_string()),
+            ];
+            let figures = figures.into_iter().map(|figure| figure.unwrap_or_default().into());
+            [subject.subject.clone().into(), subject.decision.into()].into_iter().chain(figures).collect()
+        };
+        let unit = Some(format::unit(scale.unit())).filter(|unit| !unit.is_empty());
+        let unit = unit.map(|unit| format!(" ({unit})")).unwrap_or_default();
+        let [least, greatest, mean, kinetic] =
+            ["Least", "Greatest", "Mean", "MKT"].map(|name| format!("{name}{unit}"));
+        let header = [
+            ("Instrument", false),
+            ("Result", false),
+            (least.as_str(), true),
+            (greatest.as_str(), true),
+            (mean.as_str(), true),
+            (kinetic.as_str(), true),
+            ("Out of range", true),
+            ("Not seen", true),
+            ("Readings", true),
+        ];
+        self.table(&header, all.iter().map(row).collect());
+        let means = || all.iter().filter_map(KeyFigures::mean);
+        let weighted = (has_times(asked) && means().next().is_some()).then_some("means are time-weighted");
+        let interval = means()
+            .any(|mean| mean.contains('±'))
+            .then_some("± is the instrument's expanded uncertainty (95 %)");
+        let method = weighted.into_iter().chain(interval).map(str::to_owned);
+        self.note(method.chain(key_figures::about_means(asked, self.times)));
+    }
+
+    /// The rule of each requirement with its numbers.
+    pub(super) fn rules(&mut self) {
+        for asked in worst_first(self.finding) {
+            self.heading(&self.titled("Decision rule", asked));
+            self.blocks.push(Block::Steps(answer::rule(asked)));
+        }
+    }
+
+    /// The heading of a section that each requirement has.
+    pub(super) fn titled(&self, title: &str, asked: &RequirementFinding) -> String {
+        if self.finding.requirements.len() > 1 { format!("{title}: {}", asked.id) } else { title.to_owned() }
+    }
+}
+
+/// The larger expanded uncertainty of the two extremes, such as `± 0.57 K`.
+fn uncertainty(scale: &Scale, one: &KeyFigures<'_>) -> Option<String> {
+    let extremes = [one.subject.least?, one.subject.greatest?].into_iter();
+    let known = extremes.filter_map(|extreme| Some((extreme.value, extreme.expanded_uncertainty?)));
+    let (value, expanded) = known.max_by(|a, b| a.1.total_cmp(&b.1))?;
+    Some(format!("± {}", scale.difference(value, expanded)))
+}
+
+fn or_none(amount: Option<String>) -> String {
+    amount.unwrap_or_else(|| "none".to_owned())
+}
+
+fn joined(parts: impl IntoIterator<Item = Option<String>>) -> String {
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}

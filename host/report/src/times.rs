@@ -1,0 +1,226 @@
+//! Times as people read them: on the clock of the input files, with the name of the zone.
+
+use std::collections::BTreeSet;
+
+use inquisitor_findings::files::Zone;
+use jiff::fmt::temporal::DateTimeParser;
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ZonedDateTime};
+
+use crate::StepOutcome;
+
+const MILLISECOND: i64 = 1_000_000;
+const SECOND: i64 = 1000 * MILLISECOND;
+const MINUTE: i64 = 60 * SECOND;
+
+/// Writes times, which are given in nanoseconds since the Unix epoch.
+#[derive(Debug, Clone)]
+pub(crate) struct Times {
+    zone: TimeZone,
+    written: Written,
+}
+
+/// Which files have times without a zone. The host takes such times as UTC.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Written {
+    None,
+    Some,
+    All,
+}
+
+/// A name of the IANA database, or an offset such as `+02:00`.
+pub(crate) fn zone_named(name: &str) -> Option<TimeZone> {
+    DateTimeParser::new().parse_time_zone(name).ok()
+}
+
+impl Times {
+    pub(crate) fn utc() -> Self {
+        Self { zone: TimeZone::UTC, written: Written::None }
+    }
+
+    /// The zone is `wanted`, or else the only one that the files have, or else UTC. If no file has a zone, the times stay as
+    /// written: nobody knows by how much to move them.
+    pub(crate) fn of(steps: &[StepOutcome], wanted: Option<TimeZone>) -> Self {
+        let zones = || steps.iter().flat_map(|step| &step.files).map(|file| &file.zone);
+        let has_other = zones().any(|zone| !matches!(zone, Zone::AsWritten | Zone::NoTimes))
+            || steps.iter().any(|step| step.readings > 0 && step.files.is_empty());
+        let written = match (zones().any(|zone| *zone == Zone::AsWritten), has_other) {
+            (false, _) => Written::None,
+            (true, true) => Written::Some,
+            (true, false) => return Self { written: Written::All, ..Self::utc() },
+        };
+        let name = |zone: &'_ Zone| match zone {
+            Zone::Stated(name) | Zone::Given(name) => Some(name.clone()),
+            Zone::AsWritten => Some("UTC".to_owned()),
+            Zone::NoTimes | Zone::OwnOffset => None,
+        };
+        let names: BTreeSet<String> = zones().filter_map(name).collect();
+        let only = names.first().filter(|_| names.len() == 1).and_then(|name| zone_named(name));
+        Self { zone: wanted.or(only).unwrap_or(TimeZone::UTC), written }
+    }
+
+    /// Whether the files have no zone, so that times are shown as they were written.
+    pub(crate) fn is_as_written(&self) -> bool {
+        self.written == Written::All
+    }
+
+    /// Whether the clock shows something else than UTC.
+    pub(crate) fn is_local(&self) -> bool {
+        self.name() != "UTC" && !self.is_as_written()
+    }
+
+    /// `Europe/Berlin`, `UTC+02:00`, `UTC` or `as written`.
+    pub(crate) fn name(&self) -> String {
+        match self.zone.iana_name() {
+            _ if self.is_as_written() => "as written".to_owned(),
+            Some(name) => name.to_owned(),
+            None => abbreviation(&self.zoned(0)),
+        }
+    }
+
+    /// The zone, and what was assumed about it.
+    pub(crate) fn in_words(&self) -> String {
+        match self.written {
+            Written::None => self.name(),
+            Written::Some => format!("{}; times in files without a zone are taken as UTC", self.name()),
+            Written::All => "as written in the files, which name no time zone".to_owned(),
+        }
+    }
+
+    pub(crate) fn zoned(&self, time: i64) -> ZonedDateTime {
+        // Every i64 is within the range of a timestamp.
+        Timestamp::from_nanosecond(time.into()).unwrap_or_default().to_zoned_datetime(self.zone.clone())
+    }
+
+    /// `2 Mar 2026 14:05 CET`. Seconds and milliseconds are shown unless they are zero.
+    pub(crate) fn at(&self, time: i64) -> String {
+        self.to_step(time, step_of(time))
+    }
+
+    /// The beginning and the end of each stretch, all with the same precision. The moment at which a line between two
+    /// readings crosses a limit has meaningless digits, so the precision is a tenth of the shortest stretch or better.
+    pub(crate) fn ends(&self, stretches: &[(i64, i64)]) -> Vec<(String, String)> {
+        let step = stretches.iter().map(|(from, until)| step_between(*from, *until)).min().unwrap_or(MINUTE);
+        stretches
+            .iter()
+            .map(|(from, until)| (self.to_step(*from, step), self.to_step(*until, step)))
+            .collect()
+    }
+
+    /// `2 Mar 2026 08:00 to 5 Mar 2026 08:00 CET`. The day and the zone are not repeated.
+    pub(crate) fn span(&self, from: i64, until: i64) -> String {
+        if from == until {
+            return self.at(from);
+        }
+        let step = step_between(from, until);
+        let (begin, end) = (self.zoned(from), self.zoned(until));
+        let own_zone = if begin.offset() == end.offset() { String::new() } else { self.suffix(&begin) };
+        let own_day = if begin.date() == end.date() { String::new() } else { format!("{} ", day(&end)) };
+        let (first, last) = (clock(&begin, step), clock(&end, step));
+        format!("{} {first}{own_zone} to {own_day}{last}{}", day(&begin), self.suffix(&end))
+    }
+
+    /// A sentence of a finding with its RFC 3339 times made readable. Lines to copy, which stand in backticks, stay as they are.
+    pub(crate) fn local(&self, sentence: &str) -> String {
+        let mut is_quoted = false;
+        let word = |word: &str| {
+            let is_line = is_quoted || word.contains('`');
+            is_quoted ^= word.matches('`').count() % 2 == 1;
+            let (time, rest) = word.split_at(word.trim_end_matches([',', ';', ':', '.', ')']).len());
+            let time = (!is_line && time.ends_with('Z')).then(|| time.parse::<Timestamp>().ok()).flatten();
+            match time.and_then(|time| i64::try_from(time.as_nanosecond()).ok()) {
+                Some(time) => self.at(time) + rest,
+                None => word.to_owned(),
+            }
+        };
+        sentence.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    }
+
+    fn to_step(&self, time: i64, step: i64) -> String {
+        let zoned = self.zoned(time);
+        format!("{} {}{}", day(&zoned), clock(&zoned, step), self.suffix(&zoned))
+    }
+
+    fn suffix(&self, zoned: &ZonedDateTime) -> String {
+        if self.is_as_written() { String::new() } else { format!(" {}", abbreviation(zoned)) }
+    }
+}
+
+/// `2 Mar 2026`.
+pub(crate) fn day(zoned: &ZonedDateTime) -> String {
+    zoned.strftime("%-d %b %Y").to_string()
+}
+
+fn clock(zoned: &ZonedDateTime, step: i64) -> String {
+    let pattern = match step {
+        MINUTE => "%H:%M",
+        SECOND => "%H:%M:%S",
+        _ => "%H:%M:%S%.3f",
+    };
+    zoned.strftime(pattern).to_string()
+}
+
+/// `CET`, or `UTC+04:00` for a zone without letters.
+fn abbreviation(zoned: &ZonedDateTime) -> String {
+    let info = zoned.time_zone().to_offset_info(zoned.timestamp());
+    match info.abbreviation() {
+        letters if letters.starts_with(char::is_alphabetic) => letters.to_owned(),
+        _ if zoned.offset().is_zero() => "UTC".to_owned(),
+        _ => zoned.strftime("UTC%:z").to_string(),
+    }
+}
+
+/// The largest unit that shows a time to the millisecond.
+fn step_of(time: i64) -> i64 {
+    [MINUTE, SECOND].into_iter().find(|step| time.rem_euclid(*step) < MILLISECOND).unwrap_or(MILLISECOND)
+}
+
+fn step_between(from: i64, until: i64) -> i64 {
+    let is_fine = |step: &i64| from.abs_diff(until) >= 10 * step.unsigned_abs();
+    let needed = [MINUTE, SECOND].into_iter().find(is_fine).unwrap_or(MILLISECOND);
+    needed.max(step_of(from).min(step_of(until)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// 2026-03-29T00:00:00Z, an hour before the clocks of Berlin go forward.
+    const START: i64 = 1_774_742_400 * SECOND;
+
+    fn in_zone(name: &str) -> Times {
+        Times::of(&[], zone_named(name))
+    }
+
+    #[test]
+    fn a_time_names_its_zone() {
+        assert_eq!(Times::utc().at(START), "29 Mar 2026 00:00 UTC");
+        assert_eq!(in_zone("Europe/Berlin").at(START + 5 * SECOND), "29 Mar 2026 01:00:05 CET");
+        assert_eq!(in_zone("-04:00").at(START + SECOND / 4), "28 Mar 2026 20:00:00.250 UTC-04:00");
+        assert_eq!(in_zone("Asia/Dubai").at(START), "29 Mar 2026 04:00 UTC+04:00");
+        assert_eq!(in_zone("+05:30").name(), "UTC+05:30");
+    }
+
+    #[test]
+    fn a_stretch_has_the_digits_that_its_length_needs() {
+        let berlin = in_zone("Europe/Berlin");
+        assert_eq!(berlin.span(START + 1_714_285_714, START + 30 * MINUTE), "29 Mar 2026 01:00 to 01:30 CET");
+        assert_eq!(
+            berlin.span(START + 1_714_285_714, START + MINUTE),
+            "29 Mar 2026 01:00:01 to 01:01:00 CET"
+        );
+        assert_eq!(
+            berlin.span(START, START + 1440 * MINUTE),
+            "29 Mar 2026 01:00 CET to 30 Mar 2026 02:00 CEST"
+        );
+    }
+
+    #[test]
+    fn times_in_sentences_become_local_and_lines_to_copy_stay() {
+        assert_eq!(
+            in_zone("Europe/Berlin")
+                .local("at 2026-03-29T01:00:00Z; write `from: 2026-03-29T01:00:00Z` in XYZ"),
+            "at 29 Mar 2026 03:00 CEST; write `from: 2026-03-29T01:00:00Z` in XYZ"
+        );
+    }
+}
