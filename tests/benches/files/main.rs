@@ -103,7 +103,7 @@ fn compare(file: &Path, rows: usize, rounds: usize) {
         );
         for finding in ours.iter().map(|one| &one.output["finding"]) {
             assert_eq!(finding["instruments"][0]["readings"], rows, "{}", finding["reasons"]);
-            assert_eq!(finding["requirements"][0]["decision"], "does_not_conform", "{}", finding["reasons"]);
+            assert_eq!(finding["requirements"][0]["decision"], "does not conform", "{}", finding["reasons"]);
         }
     }
     for (at, (name, _)) in jobs.iter().enumerate() {
