@@ -122,6 +122,7 @@ impl Engine {
         loop {
             attempts += 1;
             let request = Request::put(signed(Method::Put, place.clone(), &keys).as_str())
+                .header(http::header::CONTENT_TYPE, inquisitor_report::media_type(name))
                 .body(report.clone())
                 .map_err(|error| error.to_string())?;
             let why = match self.send(grants.clone(), request, PATIENCE).await {

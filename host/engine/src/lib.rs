@@ -79,6 +79,7 @@ pub use crate::drive::Drive;
 pub use crate::error::EngineError;
 pub use crate::step::next_attempt;
 pub use crate::submit::{Submission, Submitted};
+pub use inquisitor_report::media_type;
 
 /// What the engine is made of, given once at start.
 pub struct EngineConfig {

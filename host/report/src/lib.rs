@@ -205,3 +205,15 @@ pub fn chart_file_name(kind: ChartKind) -> String {
     };
     format!("{name}.svg")
 }
+
+/// The media type of a report or a chart, by the name of its file.
+pub fn media_type(name: &str) -> &'static str {
+    match name.rsplit_once('.').map(|(_, ending)| ending) {
+        Some("md") => "text/markdown; charset=utf-8",
+        Some("html") => "text/html; charset=utf-8",
+        Some("json") => "application/json",
+        Some("pdf") => "application/pdf",
+        Some("svg") => "image/svg+xml",
+        _ => "application/octet-stream",
+    }
+}
