@@ -6,7 +6,7 @@
 #![deny(missing_docs, unsafe_code)]
 
 use inquisitor_probe::{Kind, Parameters, Probe};
-use inquisitor_sdk::{About, Calibration, Context, Error, Instrument, NoParameters, Observation};
+use inquisitor_sdk::{About, Accuracy, Calibration, Context, Error, Instrument, NoParameters, Observation};
 
 /// Simulates a room. The range is that of a common silicon sensor.
 const KIND: Kind =
@@ -15,7 +15,7 @@ const KIND: Kind =
 struct ThermalProbe(Probe);
 
 impl Instrument for ThermalProbe {
-    type Parameters = Parameters;
+    type Parameters = Parameters<Accuracy>;
     type Step = NoParameters;
 
     fn about() -> About {
@@ -25,8 +25,8 @@ impl Instrument for ThermalProbe {
             .calibrates()
     }
 
-    fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
-        Probe::open(KIND, parameters).map(Self)
+    fn open(parameters: Parameters<Accuracy>, _context: &Context) -> Result<Self, Error> {
+        Probe::open_with_accuracy(KIND, parameters).map(Self)
     }
 
     fn calibrate(&mut self, context: &Context) -> Result<Calibration, Error> {

@@ -29,7 +29,7 @@ mod response;
 
 use inquisitor_columns::substrate::{measuring, named, unit_or};
 use inquisitor_sdk::{
-    Calibration, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection, Series,
+    Accuracy, Calibration, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection, Series,
     SeriesBuilder, Value, log,
 };
 
@@ -60,7 +60,7 @@ pub struct Kind {
 #[derive(Debug)]
 pub struct Probe {
     kind: Kind,
-    parameters: Parameters,
+    parameters: Parameters<Accuracy>,
     response: Response,
 }
 
@@ -78,6 +78,14 @@ impl Probe {
     /// # Errors
     /// Points to the parameter whose value is out of range.
     pub fn open(kind: Kind, parameters: Parameters) -> Result<Self, Error> {
+        Self::open_with_accuracy(kind, parameters.into())
+    }
+
+    /// As [`Self::open`], for an accuracy that may be a percentage.
+    ///
+    /// # Errors
+    /// Points to the parameter whose value is out of range.
+    pub fn open_with_accuracy(kind: Kind, parameters: Parameters<Accuracy>) -> Result<Self, Error> {
         parameters.check()?;
         let response = Response::new(&parameters);
         Ok(Self { kind, parameters, response })

@@ -15,9 +15,10 @@ pub enum Source {
 }
 
 /// Parameters of a probe.
+// `A` is the type of the accuracy: a plain number, or any [`Accuracy`].
 #[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct Parameters {
+#[serde(deny_unknown_fields, default = "Parameters::<A>::unset")]
+pub struct Parameters<A = f64> {
     /// `substrate` or `simulated`. By default the substrate where the inquiry has one, else a simulation.
     pub source: Option<Source>,
     /// The substrate's column to read. By default the one whose name or unit says that it holds the quantity.
@@ -44,7 +45,7 @@ pub struct Parameters {
     pub precision: Option<f64>,
     /// The true value lies within ± this of the reading; it contributes accuracy/√3 to the uncertainty. Write `0.3`, or
     /// `{ percent_of_reading: 0.5, percent_of_range: 0.1, range: 100, absolute: 0.2 }`.
-    pub accuracy: Option<Accuracy>,
+    pub accuracy: Option<A>,
     /// How far to trust the readings, 0 to 1. Simulated ones get at most 0.5.
     #[schemars(range(min = 0.0, max = 1.0))]
     pub confidence: f64,
@@ -57,6 +58,33 @@ pub struct Parameters {
 
 impl Default for Parameters {
     fn default() -> Self {
+        Self::unset()
+    }
+}
+
+impl From<Parameters> for Parameters<Accuracy> {
+    fn from(plain: Parameters) -> Self {
+        Self {
+            source: plain.source,
+            column: plain.column,
+            time: plain.time,
+            sensor: plain.sensor,
+            sensor_column: plain.sensor_column,
+            unit: plain.unit,
+            offset: plain.offset,
+            gain: plain.gain,
+            noise: plain.noise,
+            precision: plain.precision,
+            accuracy: plain.accuracy.map(Accuracy::Absolute),
+            confidence: plain.confidence,
+            baseline: plain.baseline,
+            deviation: plain.deviation,
+        }
+    }
+}
+
+impl<A> Parameters<A> {
+    pub(crate) fn unset() -> Self {
         Self {
             source: None,
             column: None,
@@ -76,7 +104,7 @@ impl Default for Parameters {
     }
 }
 
-impl Parameters {
+impl Parameters<Accuracy> {
     pub(crate) fn sensor_column(&self) -> &str {
         self.sensor_column.as_deref().unwrap_or("sensor")
     }

@@ -17,7 +17,7 @@ pub(crate) struct Response {
 }
 
 impl Response {
-    pub(crate) fn new(parameters: &Parameters) -> Self {
+    pub(crate) fn new(parameters: &Parameters<Accuracy>) -> Self {
         let noise = Some(parameters.noise).filter(|noise| *noise > 0.0);
         let accuracy = parameters.accuracy.and_then(|accuracy| accuracy.constant());
         let precision = parameters.precision.map(|step| step / 12.0_f64.sqrt());
@@ -86,7 +86,7 @@ mod tests {
     #[test]
     fn contributions_add_in_squares() {
         let parameters =
-            |noise, accuracy, precision| Parameters { noise, accuracy, precision, ..Parameters::default() };
+            |noise, accuracy, precision| Parameters { noise, accuracy, precision, ..Parameters::unset() };
         let uncertainty = |parameters| Response::new(&parameters).uncertainty();
         assert_eq!(uncertainty(parameters(0.0, None, None)), None);
         assert_eq!(uncertainty(parameters(0.3, None, None)), Some(0.3));

@@ -9,15 +9,15 @@ const KIND: Kind =
 struct Thermometer(Probe);
 
 impl Instrument for Thermometer {
-    type Parameters = Parameters;
+    type Parameters = Parameters<Accuracy>;
     type Step = NoParameters;
 
     fn about() -> About {
         About::new("thermometer").quantity("temperature", "Cel", "").calibrates()
     }
 
-    fn open(parameters: Parameters, _: &Context) -> Result<Self, Error> {
-        Probe::open(KIND, parameters).map(Self)
+    fn open(parameters: Parameters<Accuracy>, _: &Context) -> Result<Self, Error> {
+        Probe::open_with_accuracy(KIND, parameters).map(Self)
     }
 
     fn calibrate(&mut self, context: &Context) -> Result<Calibration, Error> {
@@ -141,4 +141,11 @@ fn a_reading_beyond_the_specified_range_has_no_uncertainty() {
     let found: Vec<_> =
         observation.series().iter().map(|one| (one.values.clone(), one.uncertainties.len())).collect();
     assert_eq!(found, [(vec![4.26, 4.51], 2), (vec![5.0], 0)]);
+}
+
+#[test]
+fn a_plain_accuracy_is_an_absolute_one() {
+    let plain = Parameters { accuracy: Some(0.5), gain: 2.0, ..Parameters::default() };
+    let specified = Parameters { accuracy: Some(Accuracy::Absolute(0.5)), gain: 2.0, ..Parameters::unset() };
+    assert_eq!(Parameters::<Accuracy>::from(plain), specified);
 }
