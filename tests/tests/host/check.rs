@@ -75,6 +75,15 @@ fn three_exports_and_their_limits_give_a_verdict_and_a_report() {
 }
 
 #[test]
+fn limits_without_a_unit_do_not_pass_over_a_column_without_one() {
+    let desk = Desk::new()
+        .file("a.csv", "Time,pH,Temp (°C)\n2026-03-02 08:00,7.1,22.0\n2026-03-02 08:05,7.2,22.1\n");
+    let ended = desk.run("check a.csv --min 6.5 --max 7.5");
+    assert_eq!(ended.code, 2, "{}", ended.stdout);
+    assert!(ended.stderr.contains("--column pH"), "{}", ended.stderr);
+}
+
+#[test]
 fn each_logger_is_judged_over_its_own_record_unless_a_period_is_given() {
     let (desk, both) = (shipment(), format!("check logger-a.csv logger-c.csv {FRIDGE}"));
     let own = desk.requirement(&both);

@@ -11,6 +11,8 @@ use super::subject::Judged;
 use crate::finding::{Advice, Decision};
 use crate::format::{elapsed, significant, time};
 
+const HOUR: u64 = 3_600_000_000_000;
+
 /// The lines for all undecided subjects together. Of several values for one field, the one that serves all is given.
 pub(super) fn of(
     evidence: &Evidence<'_, '_>,
@@ -72,12 +74,7 @@ impl Lines<'_, '_, '_> {
                 self.max_faulty(judged);
             }
             Cause::Ambiguous(_) => {
-                self.add(
-                    "time_zone",
-                    "AREA/CITY",
-                    "if the logger's clock follows summer time, in the source's parameters",
-                    0.0,
-                );
+                self.time_zone();
                 self.add(
                     "time",
                     "false",
@@ -93,6 +90,16 @@ impl Lines<'_, '_, '_> {
             }
             _ => {}
         }
+    }
+
+    /// A clock that follows summer time skips an hour in spring, and repeats one in autumn.
+    fn time_zone(&mut self) {
+        self.add(
+            "time_zone",
+            "AREA/CITY",
+            "if the logger's clock follows summer time, in the source's parameters",
+            0.0,
+        );
     }
 
     fn simple_acceptance(&mut self) {
@@ -164,6 +171,13 @@ impl Lines<'_, '_, '_> {
                     0 | 1 => own,
                     _ => around.map(|pair| pair[0].time.abs_diff(pair[1].time)).fold(own, u64::max),
                 };
+                if has_ended
+                    && records
+                        .iter()
+                        .any(|record| record.interval.is_some_and(|usual| usual.saturating_add(HOUR) == own))
+                {
+                    self.time_zone();
+                }
                 let condition = format!("if your procedure accepts {} without a reading", elapsed(longest));
                 self.add("max_gap", show_duration(rounded_up(longest)), condition, longest as f64);
             }

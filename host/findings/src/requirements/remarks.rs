@@ -21,7 +21,25 @@ pub(super) fn of(
 ) -> Vec<String> {
     let unchanged = records.iter().filter_map(|record| unchanged(record, period));
     let of_records = unchanged.chain(copies(records)).chain(missed(records, period)).take(MAX_LISTED);
-    differences(asked, finding).into_iter().chain(short_records(finding)).chain(of_records).collect()
+    differences(asked, finding)
+        .into_iter()
+        .chain(error_code(finding))
+        .chain(short_records(finding))
+        .chain(of_records)
+        .collect()
+}
+
+/// A sentence about a least reading that is a common code for a broken or missing probe.
+fn error_code(finding: &RequirementFinding) -> Option<String> {
+    const CODES: [f64; 5] = [-99.9, -127.0, -999.0, -999.9, -9999.0];
+    finding.subjects.iter().find_map(|subject| {
+        let code = subject.least.map(|least| least.value).filter(|least| CODES.contains(least))?;
+        Some(format!(
+            "{} read {code}, which many loggers write for a missing probe; if this one does, add it to the source's `null_values` \
+             (for `check`: `--null-value={code}`)",
+            subject.subject
+        ))
+    })
 }
 
 /// A sentence about a value that does not change for a tenth of the record or longer.

@@ -28,6 +28,12 @@ fn a_gap_asks_for_max_gap_and_a_late_start_for_from() {
 }
 
 #[test]
+fn a_skipped_hour_asks_for_the_time_zone() {
+    let spring = [logger("a", 10, &record(50, &[(20, 6, f64::NAN)]))];
+    assert_eq!(lines(&spring, |_| ()), ["time_zone: AREA/CITY", "max_gap: 70min"]);
+}
+
+#[test]
 fn the_widest_accuracy_that_decides_is_named() {
     let observed = [logger("a", 10, &record(50, &[(20, 1, 7.7)]))];
     assert_eq!(lines(&observed, |_| ()), ["accuracy: 0.31", "decision: { rule: simple_acceptance }"]);
@@ -71,8 +77,8 @@ proptest! {
                     "until" => asked.until = time(),
                     "decision" => asked.decision = DecisionRule::SimpleAcceptance,
                     "of" => asked.of = Some(Subject::EachInstrument),
-                    // The alternative to `decision`.
-                    other => assert_eq!(other, "accuracy"),
+                    // Alternatives to `decision` and `max_gap`.
+                    other => assert!(["accuracy", "time_zone"].contains(&other), "{other}"),
                 }
             }
         });

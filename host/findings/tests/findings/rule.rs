@@ -273,6 +273,10 @@ fn suspicions_are_remarks_and_change_no_verdict() {
     assert_verdict(&finding, Verified);
     assert!(finding.remarks[0].starts_with("a has no reading for 2 h"), "{:?}", finding.remarks);
 
+    let finding = checked(&[logger("a", 5, &record(12, &[(5, 1, -127.0)]))], |_| ());
+    assert_verdict(&finding, Falsified);
+    assert!(finding.remarks[0].contains("--null-value=-127"), "{:?}", finding.remarks);
+
     let mut difference = logger("a", 5, &[30.0; 10]);
     "K".clone_into(&mut difference.observation.series[0].unit);
     let finding = checked(&[difference], |_| ());

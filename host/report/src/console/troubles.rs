@@ -45,8 +45,9 @@ pub(super) fn failures(page: &mut Page, steps: &[StepOutcome]) {
             0 => String::new(),
             attempts => format!(" after {}", count(attempts as usize, "attempt", "attempts")),
         };
-        let message =
-            step.message.as_deref().map(|message| format!(": {}", printable(message))).unwrap_or_default();
+        // The line names the outcome already.
+        let message = step.message.as_deref().map(|text| text.strip_prefix("failed: ").unwrap_or(text));
+        let message = message.map(|message| format!(": {}", printable(message))).unwrap_or_default();
         page.line(
             INDENT,
             2 * INDENT,

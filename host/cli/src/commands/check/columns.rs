@@ -98,11 +98,11 @@ pub(super) fn choose<'c>(
     let fit_of = |column: &&ColumnInfo| fit(&column.name, wanted.compare(unit_of(column)), wanted.quantity);
     let fits: Vec<Fit> = numeric.iter().map(fit_of).collect();
     let option = |column: &&ColumnInfo| format!("--column {}", shell_word(&column.name));
-    // A second probe often has neither a unit nor the quantity in its name.
+    // A second probe often has neither a unit nor the quantity in its name. Without `--unit`, the limits may be for any quantity.
     let is_probe = |at: &usize| {
         fits[*at] == Fit::Possible
             && numeric[*at].kind == ColumnType::Number
-            && names_sensors(&numeric[*at].name)
+            && (wanted.unit.is_none() || names_sensors(&numeric[*at].name))
     };
     let best = best(&fits);
     let best = (0..fits.len()).filter(|at| best.contains(at) || is_probe(at));
