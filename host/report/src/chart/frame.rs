@@ -48,12 +48,12 @@ impl Frame {
         let y = Axis::new(low, high, bottom, top);
         let ticks = y.numbers();
         let left = 10.0 + ticks.iter().map(|tick| LABEL.width(&tick.label)).fold(14.0, f64::max);
-        let right = WIDTH - margin.max(24.0);
+        let right = WIDTH - (1.1 * margin).max(24.0);
         let mut drawing = Drawing::new(WIDTH, bottom + 42.0);
-        let title = TITLE.fitted(title, 0.65 * WIDTH);
+        let title = TITLE.fitted(title, 0.55 * WIDTH);
         drawing.text((2.0, 14.0), Anchor::Start, TITLE, &title);
         drawing.text(
-            (TITLE.width(&title) + 18.0, 14.0),
+            (1.15 * TITLE.width(&title) + 18.0, 14.0),
             Anchor::Start,
             LABEL,
             &LABEL.fitted(y_name, 0.3 * WIDTH),

@@ -64,7 +64,10 @@ fn write(block: &Block, page: &mut String) -> fmt::Result {
         }
         Block::Chart { title, drawing, .. } => writeln!(page, "<figure>\n{}</figure>", drawing.svg(title)),
         Block::Signatures(roles) => list(page, "div", "signatures", roles, |role| {
-            format!("<div class=\"signature\"><b>{role}</b><div>{}</div></div>", SIGNED.join("</div><div>"))
+            format!(
+                "<div class=\"signature\"><strong>{role}</strong><div>{}</div></div>",
+                SIGNED.join("</div><div>")
+            )
         }),
     }
 }
