@@ -121,8 +121,12 @@ impl Page {
             let padded: Vec<Piece> = padded.collect();
             let is_cut = row.last().is_some_and(|(_, text)| INDENT + before + text.width() > self.width);
             if is_cut && before > self.width / 2 {
-                self.line(INDENT, hang, &padded[..last]);
-                self.line(hang, hang, &padded[last..]);
+                let ends = |column: usize| {
+                    INDENT + widths[..=column].iter().map(|width| width + 2).sum::<usize>() - 2
+                };
+                let rest = (1..last).find(|column| ends(*column) > self.width).unwrap_or(last);
+                self.line(INDENT, hang, &padded[..rest]);
+                self.line(hang, hang, &padded[rest..]);
             } else {
                 self.line(INDENT, hang, &padded);
             }
