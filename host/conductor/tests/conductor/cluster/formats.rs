@@ -92,7 +92,10 @@ async fn a_member_that_was_rolled_back_or_does_not_answer_holds_the_switch_up_an
         }
     }
     let formats: Vec<_> = cluster.member("a").members().iter().map(|member| member.newest_format).collect();
-    assert_eq!(formats, [Some(3), Some(3), Some(2)]);
+    assert_eq!(
+        formats,
+        [DataFormat::NEWEST, DataFormat::NEWEST, DataFormat::V2].map(|format| Some(format.0))
+    );
     cluster.submit("b", "before").await;
 
     cluster.replace("c", DataFormat::V3).await;
