@@ -106,7 +106,8 @@ fn draw(
     let whole = whole.as_deref().unwrap_or(&estimated);
     let tests = analysis::run_all(plan, &table, &units, &groups, whole);
     let derived = derived::calculate(plan, &table, &groups, whole, stop);
-    let formulas = derived::required(plan, &typical_values(&table, &units, memory));
+    let measured = if plan.derived.is_empty() { Vec::new() } else { typical_values(&table, &units, memory) };
+    let formulas = derived::required(plan, &measured);
     let evidence = Evidence {
         plan,
         table: &table,
@@ -196,10 +197,8 @@ fn typical_values<'a>(
     memory: &'a Memory,
 ) -> Vec<(&'a str, &'a str, f64)> {
     let typical = |(number, (name, unit)): (u32, (&&'a str, &Option<&'a str>))| {
-        let mut values = table
-            .rows()
-            .filter(|row| table.quantity[*row as usize] == number)
-            .map(|row| table.value[row as usize]);
+        let runs = table.runs().filter(|run| table.quantity[run.start as usize] == number);
+        let mut values = runs.flatten().map(|row| table.value[row as usize]);
         Some((*name, (*unit)?, values.find(|value| value.abs() < 1e30).unwrap_or(1.0)))
     };
     let measured = (0..).zip(table.quantities.iter().zip(units)).filter_map(typical);

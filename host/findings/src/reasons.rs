@@ -121,7 +121,7 @@ fn belief(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
     let quantity = &belief.quantity;
     let held = format::probability_in_words(finding.held_throughout);
     let decide_at = format::plain(belief.decide_at);
-    let moments = plural(finding.moments, "moment", "moments");
+    let moments = format::counted(finding.moments as u64, "moment");
     let estimate = told.estimated.iter().map(|one| &one.estimate).find(|one| one.quantity == *quantity);
     match &finding.decision {
         Some(state) if *state == finding.asserted => reasons.push(format!(
@@ -194,9 +194,9 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
     let Estimate { quantity, unit, value, .. } = &one.estimate;
     let instruments = one.estimate.contributions.len();
     let by = if instruments == of {
-        plural(instruments, "instrument", "instruments")
+        format::counted(instruments as u64, "instrument")
     } else {
-        format!("{instruments} of {}", plural(of, "instrument", "instruments"))
+        format!("{instruments} of {}", format::counted(of as u64, "instrument"))
     };
     let shown = |value: f64| format::between(value, one.estimate.least.value, one.estimate.greatest.value);
     let covered = match one.estimate.since {
@@ -274,7 +274,7 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
     if one.moments_without > 0 {
         reasons.push(format!(
             "{} of {quantity} had too few instruments or no uncertainty, and have no place in its course",
-            plural(one.moments_without, "moment", "moments")
+            format::counted(one.moments_without as u64, "moment")
         ));
     }
 }
@@ -298,7 +298,7 @@ fn exclusions(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
         let error = error.map_or(String::new(), |why| format!("; it could not be evaluated: {why}"));
         reasons.push(format!(
             "{} of {total} excluded by: {}{axiom}{error}",
-            plural(*readings, "reading", "readings"),
+            format::counted(*readings as u64, "reading"),
             rule.words
         ));
     }
@@ -329,8 +329,4 @@ fn more(total: usize, what: &str, reasons: &mut Vec<String>) {
     if total > MAX_LISTED {
         reasons.push(format!("{} more {what}", total - MAX_LISTED));
     }
-}
-
-fn plural(n: usize, one: &str, many: &str) -> String {
-    if n == 1 { format!("1 {one}") } else { format!("{n} {many}") }
 }

@@ -259,15 +259,7 @@ fn shipment_with(change: impl Fn(usize, &mut Vec<i64>, &mut Vec<f64>), plan: Pla
         let mut values = temperatures(logger);
         let mut times = (0..).take(values.len()).map(|row| START + row * 30 * MINUTE).collect();
         change(logger, &mut times, &mut values);
-        let series = Series {
-            quantity: "temperature".into(),
-            unit: "Cel".into(),
-            times,
-            values,
-            uncertainties: vec![0.1],
-            confidence: 1.0,
-            attributes: BTreeMap::new(),
-        };
+        let series = in_celsius(times, values);
         observed(id, Vec::new(), vec![series])
     });
     Case::new(plan, observed.collect())
@@ -346,15 +338,7 @@ pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> 
         assumptions: Vec::new(),
         labels: Vec::new(),
     };
-    let series = Series {
-        quantity: "temperature".into(),
-        unit: "Cel".into(),
-        times,
-        values,
-        uncertainties: vec![0.1],
-        confidence: 1.0,
-        attributes: BTreeMap::new(),
-    };
+    let series = in_celsius(times, values);
     let mut case = Case::new(plan, vec![observed("fridge", Vec::new(), vec![series])]);
     case.steps[0].files = vec![file];
     case
@@ -511,5 +495,18 @@ fn poisoned(value: serde_json::Value) -> serde_json::Value {
             Json::Object(object.into_iter().map(|(name, value)| (name, poisoned(value))).collect())
         }
         other => other,
+    }
+}
+
+/// Temperatures with a standard uncertainty of 0.1 K.
+fn in_celsius(times: Vec<i64>, values: Vec<f64>) -> Series {
+    Series {
+        quantity: "temperature".into(),
+        unit: "Cel".into(),
+        times,
+        values,
+        uncertainties: vec![0.1],
+        confidence: 1.0,
+        attributes: BTreeMap::new(),
     }
 }
