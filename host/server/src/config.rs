@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use inquisitor_engine::gating::Retention;
 
-use crate::listen::Origin;
+use crate::cors::Origin;
 
 /// Settings of a host. The command line reads each from a flag of `inquisitor serve`, an environment variable or the
 /// configuration file.

@@ -3,6 +3,8 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use inquisitor_engine::journal::JournalError;
+
 /// Why a host does not start or had to stop.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
@@ -32,12 +34,12 @@ pub enum ServerError {
         message: String,
     },
     /// A folder cannot be used.
-    #[error("{}: {message}", path.display())]
+    #[error("{}: {error}", path.display())]
     Folder {
         /// The folder.
         path: PathBuf,
         /// What is wrong.
-        message: String,
+        error: std::io::Error,
     },
     /// A plugin that was named cannot be used.
     #[error("cannot use {} for plugins: {message}", path.display())]
@@ -55,10 +57,10 @@ pub enum ServerError {
     Threads(#[source] std::io::Error),
     /// A metric is declared wrongly: a defect.
     #[error("the metrics cannot be made: {0}")]
-    Metrics(String),
+    Metrics(prometheus::Error),
     /// The state could not be read.
     #[error(transparent)]
-    Journal(#[from] inquisitor_engine::journal::JournalError),
+    Journal(#[from] JournalError),
     /// The data directory could not be read.
     #[error(transparent)]
     Conductor(#[from] inquisitor_conductor::ConductorError),

@@ -9,11 +9,10 @@ use inquisitor_conductor::{Conductor, Usage, Volume};
 use inquisitor_engine::Storage;
 use inquisitor_engine::confine::AllowedBy;
 use inquisitor_engine::gating::Tenant;
+use inquisitor_manifest::show_size as size;
 use tokio::sync::Mutex;
 
-use crate::app::App;
 use crate::violation::Obstacle;
-use inquisitor_manifest::show_size as size;
 
 /// How often the storage of tenants is measured.
 pub(crate) const EVERY: Duration = Duration::from_secs(60);
@@ -24,13 +23,18 @@ const FRESH: Duration = Duration::from_secs(5);
 const MIB: u64 = 1 << 20;
 
 /// What each tenant had stored when it was measured last, and what this host took in since.
-#[derive(Default)]
-pub(crate) struct Stored {
+pub(crate) struct Quotas {
+    conductor: Arc<Conductor>,
+    data_dir: PathBuf,
     usage: RwLock<BTreeMap<String, Usage>>,
     measured: Mutex<Option<Instant>>,
 }
 
-impl Stored {
+impl Quotas {
+    pub(crate) fn new(conductor: Arc<Conductor>, data_dir: PathBuf) -> Self {
+        Self { conductor, data_dir, usage: RwLock::default(), measured: Mutex::default() }
+    }
+
     pub(crate) fn of(&self, tenant: &str) -> Usage {
         self.usage.read().unwrap_or_else(PoisonError::into_inner).get(tenant).copied().unwrap_or_default()
     }
@@ -49,23 +53,50 @@ impl Stored {
             stored.inquiries = stored.inquiries.saturating_sub(1);
         }
     }
-}
 
-/// Room for what instruments bring: within the tenant's quota, and on the disk.
-pub(crate) struct TenantStorage {
-    pub(crate) stored: Arc<Stored>,
-    pub(crate) conductor: Arc<Conductor>,
-    pub(crate) data_dir: PathBuf,
-}
+    pub(crate) async fn measure(&self) {
+        let mut measured = self.measured.lock().await;
+        self.measure_now(&mut measured).await;
+    }
 
-impl TenantStorage {
+    async fn measure_now(&self, measured: &mut Option<Instant>) {
+        let before = self.usage.read().unwrap_or_else(PoisonError::into_inner).clone();
+        match self.conductor.usage().await {
+            Ok(mut measured) => {
+                let mut usage = self.usage.write().unwrap_or_else(PoisonError::into_inner);
+                // Add what came in during the measurement. Some of it may be counted twice until the next one.
+                for (tenant, now) in usage.iter() {
+                    let then = before.get(tenant).copied().unwrap_or_default();
+                    let stored = measured.entry(tenant.clone()).or_default();
+                    stored.inquiries += now.inquiries.saturating_sub(then.inquiries);
+                    stored.bytes += now.bytes.saturating_sub(then.bytes);
+                }
+                *usage = measured;
+            }
+            Err(error) => tracing::warn!(%error, "what tenants have stored could not be measured"),
+        }
+        *measured = Some(Instant::now());
+    }
+
+    /// Measure again if the tenant seems to have no room.
+    pub(crate) async fn measure_if_full(&self, tenant: &Tenant) {
+        if obstacles(self.of(&tenant.name), tenant).is_empty() {
+            return;
+        }
+        let mut measured = self.measured.lock().await;
+        if measured.is_none_or(|at| at.elapsed() >= FRESH) {
+            self.measure_now(&mut measured).await;
+        }
+    }
+
     /// Whether the disk has room for `bytes` more. If the system does not tell, it has.
     fn is_on_disk(&self, bytes: u64) -> bool {
         Volume::of(&self.data_dir).map_or(true, |volume| volume.has_room_for_accepted(bytes))
     }
 }
 
-impl Storage for TenantStorage {
+/// Room for what instruments bring: within the tenant's quota, and on the disk.
+impl Storage for Quotas {
     fn is_full(&self) -> bool {
         !self.is_on_disk(0)
     }
@@ -76,48 +107,13 @@ impl Storage for TenantStorage {
         }
         let registry = self.conductor.registry();
         // The inquiry itself is stored already, so only bytes count.
-        let stored = Usage { inquiries: 0, ..self.stored.of(tenant) };
+        let stored = Usage { inquiries: 0, ..self.of(tenant) };
         let full = registry.tenant(tenant).map(|known| obstacles(stored, known));
         if let Some(first) = full.unwrap_or_default().into_iter().next() {
             return Err(first.message);
         }
-        self.stored.add(tenant, 0, bytes);
+        self.add(tenant, 0, bytes);
         Ok(())
-    }
-}
-
-pub(crate) async fn measure(app: &App) {
-    let mut measured = app.stored.measured.lock().await;
-    measure_now(app, &mut measured).await;
-}
-
-async fn measure_now(app: &App, measured: &mut Option<Instant>) {
-    let before = app.stored.usage.read().unwrap_or_else(PoisonError::into_inner).clone();
-    match app.conductor.usage().await {
-        Ok(mut measured) => {
-            let mut usage = app.stored.usage.write().unwrap_or_else(PoisonError::into_inner);
-            // Add what came in during the measurement. Some of it may be counted twice until the next one.
-            for (tenant, now) in usage.iter() {
-                let then = before.get(tenant).copied().unwrap_or_default();
-                let stored = measured.entry(tenant.clone()).or_default();
-                stored.inquiries += now.inquiries.saturating_sub(then.inquiries);
-                stored.bytes += now.bytes.saturating_sub(then.bytes);
-            }
-            *usage = measured;
-        }
-        Err(error) => tracing::warn!(%error, "what tenants have stored could not be measured"),
-    }
-    *measured = Some(Instant::now());
-}
-
-/// Measure again if the tenant seems to have no room.
-pub(crate) async fn measure_if_full(app: &App, tenant: &Tenant) {
-    if obstacles(app.stored.of(&tenant.name), tenant).is_empty() {
-        return;
-    }
-    let mut measured = app.stored.measured.lock().await;
-    if measured.is_none_or(|at| at.elapsed() >= FRESH) {
-        measure_now(app, &mut measured).await;
     }
 }
 

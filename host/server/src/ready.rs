@@ -24,6 +24,7 @@ enum HostState {
 
 /// How far the host is, and when the cluster last answered.
 pub(crate) struct Readiness {
+    pub(crate) started: Instant,
     stage: Mutex<HostState>,
     /// Plugins that ship with the host and that it could not load, though they may be good.
     lacks: Mutex<Vec<String>>,
@@ -34,6 +35,7 @@ pub(crate) struct Readiness {
 impl Default for Readiness {
     fn default() -> Self {
         Self {
+            started: Instant::now(),
             stage: Mutex::new(HostState::Loading { loaded: 0, of: 0 }),
             lacks: Mutex::default(),
             answered: tokio::sync::Mutex::default(),

@@ -23,26 +23,28 @@ use inquisitor_engine::events::{Event, Observer};
 use inquisitor_engine::gating::PluginRecord;
 use inquisitor_engine::placement::Worker;
 use inquisitor_engine::{Engine, EngineConfig};
-use inquisitor_runtime::Runtime;
-use inquisitor_runtime::shares::Shares;
+use inquisitor_runtime::{Runtime, open_files};
 use sd_notify::NotifyState;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::app::App;
+use crate::app::caches::Caches;
+use crate::app::declared::Declared;
+use crate::app::{App, Backups, Budgets, Execution};
 use crate::config::ServerConfig;
+use crate::duties::{declared, leadership, retention};
 use crate::error::ServerError;
-use crate::gate::{self, Gate};
+use crate::gate::Gate;
 use crate::hub::Hub;
-use crate::listen::{self, Tls};
+use crate::listen::Tls;
 use crate::metrics::Metrics;
-use crate::quota::{self, Stored};
+use crate::plugins::{Plugins, Uploads};
+use crate::quota::Quotas;
 use crate::ready::Readiness;
-use crate::retention;
 use crate::worker::Leased;
 use crate::yielding::Yielding;
-use crate::{api, declared, leadership};
+use crate::{api, gate, listen, quota};
 
 type Result<T, E = ServerError> = std::result::Result<T, E>;
 
@@ -54,10 +56,6 @@ const MEMBERS_EVERY: Duration = Duration::from_secs(10);
 const RETRY_PLUGINS: Duration = Duration::from_secs(1);
 /// The longest of these pauses.
 const MAX_PLUGIN_RETRY_PAUSE: Duration = Duration::from_secs(300);
-/// Bodies of requests have an eighth as much memory as instruments, in addition to theirs. Answers have as much again.
-const REQUESTS: usize = 8;
-/// Large records that are being read have a fourth as much, also in addition.
-const READING: usize = 4;
 /// The part of the time to stop that is kept for closing the ledger and the stores.
 const CLOSING: Duration = Duration::from_secs(2);
 
@@ -101,7 +99,7 @@ async fn run(mut config: ServerConfig, mut parts: Parts, shutdown: impl Future<O
         Some(files) => Some(Arc::new(Tls::load(files.clone()).await?)),
         None => None,
     };
-    let files = inquisitor_runtime::open_files();
+    let files = open_files();
     if config.max_connections > files / 4 {
         config.max_connections = files / 4;
         let connections = config.max_connections;
@@ -149,72 +147,47 @@ fn build(config: ServerConfig, parts: Parts) -> Result<Arc<App>> {
     let Parts { conductor, runtime, plugins: _, mut engine, data_dir, on_listening: _ } = parts;
     let catalogue = Arc::new(Catalogue::default());
     let incoming = data_dir.join(INCOMING);
-    api::install::prepare(&incoming).map_err(|error| folder(&incoming, &error))?;
+    let uploads =
+        Uploads::new(incoming.clone()).map_err(|error| ServerError::Folder { path: incoming, error })?;
     // Without this root, manifests could write wherever this process may.
     let artifacts = config.artifact_dir.clone().unwrap_or_else(|| data_dir.join("artifacts"));
-    std::fs::create_dir_all(&artifacts).map_err(|error| folder(&artifacts, &error))?;
+    std::fs::create_dir_all(&artifacts)
+        .map_err(|error| ServerError::Folder { path: artifacts.clone(), error })?;
     engine.artifact_root = Some(artifacts);
     engine.running_dir = Some(data_dir.join("running"));
     engine.substrate_root = config.base_dir().map(Path::to_owned);
-    let stored = Arc::<Stored>::default();
-    engine.storage = Some(Arc::new(quota::TenantStorage {
-        stored: stored.clone(),
-        conductor: conductor.clone(),
-        data_dir: data_dir.clone(),
-    }));
+    let quotas = Arc::new(Quotas::new(conductor.clone(), data_dir.clone()));
+    engine.storage = Some(quotas.clone());
 
-    let metrics = Metrics::new().map_err(|error| ServerError::Metrics(error.to_string()))?;
-    // In addition to the memory for instruments, so that requests are answered even if that is full. It comes from what the
-    // host keeps for itself.
-    let for_requests = (runtime.memory().whole() << 10) / REQUESTS;
-    let reading = Shares::new((runtime.memory().whole() / READING).max(1));
-    let answers = listen::Answers::new(for_requests);
-    let hub = Hub::new(config.max_event_streams, answers.to_tenants.clone());
+    let metrics = Metrics::new().map_err(ServerError::Metrics)?;
+    let budgets = Budgets::new(config.max_requests, runtime.memory().whole());
+    let hub = Hub::new(config.max_event_streams, budgets.responses.clone());
     let networks = engine.networks.clone();
     let engine = Arc::new(Engine::new(conductor.clone(), runtime.clone(), catalogue.clone(), engine));
     let observer = Arc::new(Observers { metrics: metrics.clone(), hub: hub.clone() });
     let leased = Leased::new(engine.clone(), metrics.clone());
     let worker: Arc<dyn Worker> = leased.clone();
     conductor.run_steps_with(&worker);
-    let bodies = Shares::new(for_requests);
-    let max_body_bytes = config.max_body_bytes.min(listen::largest_body(&bodies));
+    let max_body_bytes = config.max_body_bytes.min(listen::largest_body(&budgets.bodies));
     let config = ServerConfig { max_body_bytes, ..config };
     let dispatch = DispatchConfig { max_running: config.max_running, ..DispatchConfig::default() };
+    let dispatcher = Dispatcher::new(engine.clone(), observer, dispatch);
+    let readiness = Arc::<Readiness>::default();
     Ok(Arc::new(App {
-        dispatcher: Dispatcher::new(engine.clone(), observer, dispatch),
-        leased,
-        gate: Gate::new(config.api_key.as_deref()),
-        requests: Shares::new(config.max_requests),
-        // One tenant can take three of the four places, and each can always have one.
-        compiling: Shares::with_least(4, 1),
-        stored,
-        bodies,
-        answers,
-        readiness: Readiness::default(),
-        started: Instant::now(),
-        declared: Arc::default(),
-        uploads: api::uploads::Uploads::default(),
-        ended: api::inquiries::EndedAnswers::default(),
-        measurements: api::measurements::Measurements::default(),
-        large: api::large::LargeAnswers::default(),
-        reading,
-        step_names: api::events::StepNames::default(),
-        backups: Arc::new(Semaphore::new(1)),
+        gate: Gate::new(config.api_key.as_deref(), conductor.clone(), metrics.clone()),
+        plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
+        execution: Execution { engine, dispatcher, leased, networks },
+        caches: Caches::default(),
+        declared: Declared::default(),
+        backups: Backups::new(&data_dir),
         config,
         conductor,
-        runtime,
-        catalogue,
-        engine,
+        quotas,
         hub,
         metrics,
-        last_backup: data_dir.join("last-backup"),
-        incoming,
-        networks,
+        readiness,
+        budgets,
     }))
-}
-
-fn folder(path: &Path, error: &std::io::Error) -> ServerError {
-    ServerError::Folder { path: path.to_owned(), message: error.to_string() }
 }
 
 struct Observers {
@@ -244,11 +217,11 @@ impl Host {
     fn follow(&self, tls: Option<Arc<Tls>>) {
         let app = &self.app;
         self.spawn(app.hub.clone().follow(app.conductor.clone()));
-        self.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush(app).await));
-        self.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys(app).await));
+        self.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush().await));
+        self.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys().await));
         self.spawn(follow_members(app.clone()));
         self.spawn(retention::follow(app.clone()));
-        self.spawn(every(quota::EVERY, app.clone(), async |app| quota::measure(app).await));
+        self.spawn(every(quota::EVERY, app.clone(), async |app| app.quotas.measure().await));
         self.spawn(every(SWEEP_EVERY, app.clone(), async |app| sweep(&app.conductor).await));
         if let Some(tls) = tls {
             let metrics = app.metrics.clone();
@@ -295,15 +268,14 @@ impl Host {
             }
         });
         // Created keys are not accepted before.
-        app.gate.learn_keys(app).await;
+        app.gate.learn_keys().await;
         // Measure before instruments bring more: a tenant may have no room.
-        quota::measure(app).await;
-        app.leased.open();
+        app.quotas.measure().await;
+        app.execution.leased.open();
         self.spawn(leadership::follow(app.clone()));
-        if let Some(task) = declared::start(app, self.ended.clone()) {
-            self.tasks.spawn(task);
-        }
         app.readiness.serving();
+        // No manifest is validated before the host serves.
+        self.spawn(declared::follow(app.clone()));
         notify(&[NotifyState::Ready]);
         tracing::info!("ready");
         Ok(())
@@ -324,8 +296,8 @@ impl Host {
         let abort = server.abort_handle();
         let (served, (), ()) = tokio::join!(
             tokio::time::timeout(patience, server),
-            app.dispatcher.stop(patience),
-            app.leased.stop(patience)
+            app.execution.dispatcher.stop(patience),
+            app.execution.leased.stop(patience)
         );
         if served.is_err() {
             // Aborting the accept loop ends its connections.
@@ -337,7 +309,7 @@ impl Host {
         if tokio::time::timeout(CLOSING, tasks.wait()).await.is_err() {
             tracing::warn!("something that runs beside the server did not end in time");
         }
-        if tokio::time::timeout(CLOSING, app.gate.flush(&app)).await.is_err() {
+        if tokio::time::timeout(CLOSING, app.gate.flush()).await.is_err() {
             tracing::warn!("the last refusals could not be recorded");
         }
     }
@@ -373,8 +345,8 @@ async fn load_plugins(app: &App, plugins: &PluginFiles) -> Result<()> {
             tracing::info!(loaded, of, "compiling plugins, which is done once");
         }
     };
-    app.catalogue.load_files(&app.runtime, plugins, tell).await;
-    for broken in app.catalogue.broken() {
+    app.plugins.catalogue.load_files(&app.plugins.runtime, plugins, tell).await;
+    for broken in app.plugins.catalogue.broken() {
         // A plugin that was named must not be replaced by another without notice.
         if let Some(path) = plugins.files.iter().find(|path| broken.source.path() == Some(path.as_path())) {
             return Err(ServerError::Plugin { path: path.clone(), message: broken.message });
@@ -386,7 +358,7 @@ async fn load_plugins(app: &App, plugins: &PluginFiles) -> Result<()> {
 
 /// Whether plugins that ship with the host could not be loaded. The host is not ready then.
 fn lacks_plugins(app: &App) -> bool {
-    let missing = app.catalogue.broken().into_iter().filter(|broken| broken.of_host);
+    let missing = app.plugins.catalogue.broken().into_iter().filter(|broken| broken.of_host);
     let missing: Vec<String> = missing.map(|broken| broken.name).collect();
     let lacks = !missing.is_empty();
     app.readiness.lacks(missing);
@@ -398,7 +370,7 @@ async fn load_missing(app: Arc<App>, plugins: PluginFiles) {
     let mut pause = RETRY_PLUGINS;
     loop {
         tokio::time::sleep(pause).await;
-        app.catalogue.load_files(&app.runtime, &plugins, |_, _| {}).await;
+        app.plugins.catalogue.load_files(&app.plugins.runtime, &plugins, |_, _| {}).await;
         if !lacks_plugins(&app) {
             return;
         }
@@ -411,7 +383,7 @@ async fn load_missing(app: Arc<App>, plugins: PluginFiles) {
 async fn sync_plugins(app: &App, known: &[String]) -> Vec<String> {
     let records: Vec<PluginRecord> = app.conductor.registry().plugins().cloned().collect();
     let mut problems = Vec::new();
-    for broken in app.catalogue.sync(&app.runtime, &*app.conductor, &records).await {
+    for broken in app.plugins.catalogue.sync(&app.plugins.runtime, &*app.conductor, &records).await {
         let problem = format!("{}: {}", broken.name, broken.message);
         if !known.contains(&problem) {
             tracing::error!(
@@ -422,7 +394,7 @@ async fn sync_plugins(app: &App, known: &[String]) -> Vec<String> {
         }
         problems.push(problem);
     }
-    app.metrics.plugins(&app.catalogue.installed());
+    app.metrics.plugins(&app.plugins.catalogue.installed());
     problems
 }
 
@@ -442,7 +414,7 @@ async fn follow_members(app: Arc<App>) {
                 known.insert(name, found);
             }
         }
-        app.networks.set_members(known.values().flatten().copied().collect());
+        app.execution.networks.set_members(known.values().flatten().copied().collect());
         tokio::time::sleep(MEMBERS_EVERY).await;
     }
 }

@@ -9,19 +9,19 @@ use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use inquisitor_engine::media_type;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::auth::Caller;
+use super::binary::Binary;
 use super::extract::{NoQuery, Path, has_already};
-use super::inquiries;
 use super::large;
 use super::problems::OfSomething;
-use super::shared::{Binary, shortened};
 use crate::app::App;
-use crate::gate::{Caller, Principal};
-use crate::problem::{Problem, Result};
+use crate::problem::{Problem, Result, shortened};
+use crate::queries::inquiries;
+
+pub use crate::queries::inquiries::{Artifact, Artifacts};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(artifact))
@@ -30,26 +30,6 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 /// Browsers may only show an artifact, with its inline styles and `data:` images.
 const POLICY: &str =
     "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
-
-/// The reports of an inquiry.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Artifacts {
-    /// All of them, in the manifest's order.
-    pub items: Vec<Artifact>,
-}
-
-/// A report.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Artifact {
-    /// Name of the file.
-    #[schema(example = "detailed_report.html")]
-    pub name: String,
-    /// SHA-256 of its bytes, lower-case hex, as in the ledger.
-    pub digest: String,
-    /// Media type.
-    #[schema(example = "text/html; charset=utf-8")]
-    pub media_type: String,
-}
 
 /// List the reports of an inquiry. There are none before it is concluded.
 #[utoipa::path(
@@ -60,18 +40,7 @@ pub struct Artifact {
     responses((status = 200, description = "The reports.", body = Artifacts), OfSomething)
 )]
 async fn list(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Json<Artifacts>> {
-    let artifacts = of(&app, &principal, &id).await?;
-    let items = artifacts
-        .into_iter()
-        .map(|(name, digest)| Artifact { media_type: media_type(&name).to_owned(), name, digest })
-        .collect();
-    Ok(Json(Artifacts { items }))
-}
-
-/// Names and digests.
-async fn of(app: &App, principal: &Principal, id: &str) -> Result<Vec<(String, String)>> {
-    inquiries::check_readable(app, principal, id).await?;
-    Ok(app.conductor.artifacts(id).await?)
+    inquiries::artifacts(&app, &principal, &id).await.map(Json)
 }
 
 /// A report of an inquiry.
@@ -98,17 +67,17 @@ async fn artifact(
     _: NoQuery,
     headers: HeaderMap,
 ) -> Result<Response> {
-    let artifacts = of(&app, &principal, &id).await?;
+    let artifacts = inquiries::artifacts(&app, &principal, &id).await?;
     // The name is only compared with those of the inquiry. It never becomes a path.
-    let found = artifacts.into_iter().find(|(known, _)| *known == name);
-    let (name, digest) = found.ok_or_else(|| {
+    let found = artifacts.items.into_iter().find(|known| known.name == name);
+    let Artifact { name, digest, .. } = found.ok_or_else(|| {
         Problem::not_found(format!("the inquiry {id} has no report `{}`", shortened(&name)))
     })?;
     let tag = [(header::ETAG, format!("\"{digest}\""))];
     if has_already(&headers, &digest) {
         return Ok((StatusCode::NOT_MODIFIED, tag).into_response());
     }
-    let turn = app.large.turn(principal.sees()).await?;
+    let turn = app.budgets.large_response(principal.sees()).await?;
     let bytes = app.conductor.artifact(&id, &digest).await?;
     let headers = [
         (header::CONTENT_TYPE, HeaderValue::from_static(media_type(&name))),

@@ -6,18 +6,18 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use futures::stream;
 use http::{HeaderValue, header};
-use inquisitor_conductor::Backup;
-use inquisitor_conductor::Volume;
+use inquisitor_conductor::{Backup, Volume};
 use tokio::sync::OwnedSemaphorePermit;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::auth::Caller;
+use super::binary::Binary;
 use super::extract::NoQuery;
 use super::problems::Usual;
-use super::raft;
-use crate::api::shared::Binary;
-use crate::app::{App, now};
-use crate::gate::{Action, Caller, Principal};
+use crate::app::App;
+use crate::clock::now;
+use crate::gate::{Action, Principal};
 use crate::problem::{BodyProblem, Kind, Problem, Result};
 
 /// Seconds after which a client may ask again if another backup is being made.
@@ -45,16 +45,16 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     )
 )]
 async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> {
-    let permit = principal.permit(&app, Action::HostBackup, "", None).await?;
-    let turn = app.backups.clone().try_acquire_owned().map_err(|_| {
+    let permit = app.gate.permit(&principal, Action::HostBackup, "", None).await?;
+    let turn = app.backups.begin().ok_or_else(|| {
         let detail = "this member is making a backup already; ask again later, or another member";
         Problem::new(Kind::TooManyRequests, detail).retry_after(RETRY_SECONDS)
     })?;
-    if Volume::of(&app.incoming)?.free < MIN_FREE_BYTES {
+    if Volume::of(&app.plugins.uploads.incoming)?.free < MIN_FREE_BYTES {
         let detail = "the disk of this member is full; enlarge it, or ask another member for the backup";
         return Err(Problem::new(Kind::Unavailable, detail).retry_after(RETRY_SECONDS));
     }
-    raft::record(&app, permit).await?;
+    app.gate.record(permit).await?;
     let backup = app.conductor.backup(now()).await?;
     let manifest = backup.manifest();
     tracing::info!(
@@ -95,7 +95,7 @@ struct Sending {
 
 impl Sending {
     async fn piece(&mut self) -> Result<Option<bytes::Bytes>> {
-        if !self.principal.still_holds(&self.app) {
+        if !self.app.gate.still_holds(&self.principal) {
             return Err(Problem::new(Kind::Unauthorized, "the key was revoked or has expired"));
         }
         let piece = self.backup.next().await.map_err(|error| Problem::internal(&error))?;
@@ -104,7 +104,7 @@ impl Sending {
         // Nobody asks for another piece after the last byte.
         if sent > 0
             && self.left == 0
-            && let Err(error) = std::fs::write(&self.app.last_backup, "")
+            && let Err(error) = self.app.backups.finish()
         {
             tracing::warn!(%error, "the time of this backup cannot be noted for the metrics");
         }

@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use axum::extract::{MatchedPath, Request, State};
 use axum::middleware::Next;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use http::uri::PathAndQuery;
 use http::{HeaderName, HeaderValue, Uri};
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
 use utoipa::openapi::{ObjectBuilder, Required, Type};
 
 use crate::app::App;
-use crate::gate::{NO_GOOD_KEY, Principal};
-use crate::problem::{Kind, Problem, Result};
+use crate::gate::Principal;
+use crate::problem::{Problem, Result};
 
 const PARAMETER: &str = "consistency";
 /// Header of local reads: index of the last log entry that this member has applied.
@@ -23,25 +23,25 @@ static AGE: HeaderName = HeaderName::from_static("inquisitor-state-age-ms");
 
 /// Before a handler runs, wait until this member is up to date, unless the client asked for a local read. The parameter is
 /// removed from the query, so handlers need not know it.
-pub(super) async fn enforce(State(app): State<Arc<App>>, mut request: Request, next: Next) -> Response {
+pub(super) async fn enforce(
+    State(app): State<Arc<App>>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response> {
     if !request.method().is_safe() {
         // A change to an existing thing must find it, even if another member has just created it. Creating a thing needs no
         // such wait.
         let names_a_thing =
             request.extensions().get::<MatchedPath>().is_some_and(|route| route.as_str().contains('{'));
-        if names_a_thing && let Err(problem) = catch_up(&app).await {
-            return problem.into_response();
+        if names_a_thing {
+            catch_up(&app).await?;
         }
-        return next.run(request).await;
+        return Ok(next.run(request).await);
     }
-    let local = match take(request.uri()) {
-        Ok(None) => false,
-        Ok(Some((local, rest))) => {
-            *request.uri_mut() = rest;
-            local
-        }
-        Err(problem) => return problem.into_response(),
-    };
+    let mut local = false;
+    if let Some((asked, rest)) = take(request.uri())? {
+        (local, *request.uri_mut()) = (asked, rest);
+    }
     if local {
         let staleness = app.conductor.staleness();
         let mut response = next.run(request).await;
@@ -51,16 +51,14 @@ pub(super) async fn enforce(State(app): State<Arc<App>>, mut request: Request, n
                 headers.insert(name, HeaderValue::from(value));
             }
         }
-        return response;
+        return Ok(response);
     }
-    if let Err(problem) = catch_up(&app).await {
-        return problem.into_response();
-    }
+    catch_up(&app).await?;
     // While it waited, this member may have learned that the key was revoked.
-    if request.extensions().get::<Principal>().is_some_and(|principal| !principal.still_holds(&app)) {
-        return Problem::new(Kind::Unauthorized, NO_GOOD_KEY).into_response();
+    if let Some(principal) = request.extensions().get::<Principal>() {
+        app.gate.check_holds(principal)?;
     }
-    next.run(request).await
+    Ok(next.run(request).await)
 }
 
 /// Wait until this member has applied everything that any member acknowledged before this call.

@@ -1,99 +1,30 @@
 //! How an uploaded component is installed: written to a file and hashed, checked and compiled, stored as a blob, then
 //! installed.
 //!
-//! Limits: uploads at once ([`MAX_AT_ONCE`]; more get 429 before their body is read), compilations at once
-//! ([`MAX_COMPILING`], since each holds a component in memory), and the size of a component. If the same bytes are uploaded
-//! twice at once, they are compiled once. As soon as a component has arrived completely, it is installed even if the client
-//! disconnects.
+//! If the same bytes are uploaded twice at once, they are compiled once. As soon as a component has arrived completely, it is
+//! installed even if the client disconnects.
 
-use std::collections::HashMap;
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::Arc;
 
 use axum::body::Body;
 use futures::StreamExt as _;
 use http::{HeaderMap, header};
 use inquisitor_engine::catalogue::{Installed, Source};
 use inquisitor_engine::gating::PluginRecord;
-use inquisitor_engine::journal::{Command, Journal as _};
-use inquisitor_runtime::shares::{Share, Shares};
+use inquisitor_engine::journal::{Applied, Command, Journal as _};
+use inquisitor_runtime::shares::Share;
 use inquisitor_runtime::{CheckReport, Severity};
 use sha2::{Digest as _, Sha256};
 use tempfile::NamedTempFile;
 use tokio::io::AsyncWriteExt as _;
-use tokio::sync::OwnedMutexGuard;
 
 use super::extract::{too_large, unread};
 use crate::app::App;
+use crate::clock::now;
 use crate::gate::Permit;
 use crate::problem::{Kind, Problem, Result};
-
-/// Uploads at once, from the first byte to the end of their installation.
-const MAX_AT_ONCE: usize = 32;
-/// Uploads that are compiled at once.
-const MAX_COMPILING: usize = 2;
-/// Seconds after which it makes sense to try again: about as long as a compilation takes.
-const RETRY_AFTER: u64 = 5;
-
-pub(crate) struct Installer {
-    slots: Shares,
-    /// Tenants take turns.
-    compiling: Shares,
-    /// A lock for each digest that is being installed.
-    digests: Mutex<HashMap<String, Weak<tokio::sync::Mutex<()>>>>,
-}
-
-impl Default for Installer {
-    fn default() -> Self {
-        Self {
-            slots: Shares::new(MAX_AT_ONCE),
-            compiling: Shares::new(MAX_COMPILING),
-            digests: Mutex::default(),
-        }
-    }
-}
-
-impl Installer {
-    /// Begin an upload. `tenant` is that of the key, `None` for a key above tenants.
-    ///
-    /// # Errors
-    /// 429 if too many uploads are under way.
-    pub(super) fn slot(&self, tenant: Option<&str>) -> Result<Share> {
-        let slot = self.slots.take(tenant, 1, "uploads under way");
-        slot.map_err(|detail| Problem::new(Kind::TooManyRequests, detail).retry_after(RETRY_AFTER))
-    }
-
-    /// Wait until no other upload installs these bytes.
-    async fn alone(&self, digest: &str) -> OwnedMutexGuard<()> {
-        let lock = {
-            let mut digests = self.digests.lock().unwrap_or_else(PoisonError::into_inner);
-            // There are never more live locks than slots, so the map stays small.
-            digests.retain(|_, lock| lock.strong_count() > 0);
-            match digests.get(digest).and_then(Weak::upgrade) {
-                Some(lock) => lock,
-                None => {
-                    let lock = Arc::default();
-                    digests.insert(digest.to_owned(), Arc::downgrade(&lock));
-                    lock
-                }
-            }
-        };
-        lock.lock_owned().await
-    }
-}
-
-/// Make an empty folder for incoming components. Files that a killed host left there are deleted.
-///
-/// # Errors
-/// If it cannot be made or emptied.
-pub(crate) fn prepare(incoming: &Path) -> io::Result<()> {
-    match std::fs::remove_dir_all(incoming) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    std::fs::create_dir_all(incoming)
-}
 
 /// A component that has arrived completely. Dropping this deletes its file.
 pub(super) struct Received {
@@ -175,11 +106,11 @@ impl Installation {
     async fn install(self) -> Result<Outcome> {
         let Self { app, received, tenant, by, permit, replace, slot } = self;
         let digest = &received.digest;
-        let _alone = app.uploads.installer.alone(digest).await;
+        let _alone = app.plugins.uploads.alone(digest).await;
         if let Some(plugin) = there(&app, digest, tenant.as_deref()) {
             return Ok(Outcome { plugin, is_new: false });
         }
-        let _turn = app.uploads.installer.compiling.wait(tenant.as_deref(), 1).await;
+        let _turn = app.plugins.uploads.compiling.wait(tenant.as_deref(), 1).await;
         let file = received.file;
         // The file is deleted as soon as it is read.
         let bytes = tokio::task::spawn_blocking(move || std::fs::read(file.path())).await;
@@ -188,16 +119,16 @@ impl Installation {
         // How long the check takes must not tell a tenant whether others have this component. Keys above tenants see
         // everything anyway.
         let report = match &tenant {
-            None => app.runtime.check(&bytes).await,
-            Some(tenant) => app.runtime.check_anew(tenant, &bytes).await,
+            None => app.plugins.runtime.check(&bytes).await,
+            Some(tenant) => app.plugins.runtime.check_anew(tenant, &bytes).await,
         };
         if !report.is_ok() {
             return Err(refused(&report));
         }
         // The check has compiled it, so this load comes from memory.
-        let plugin = app.runtime.load(&bytes).await.map_err(|error| Problem::internal(&error))?;
+        let plugin = app.plugins.runtime.load(&bytes).await.map_err(|error| Problem::internal(&error))?;
         let description = plugin.description();
-        let taken = app.plugins()?.installed().into_iter().find(|one| {
+        let taken = app.plugins.loaded()?.installed().into_iter().find(|one| {
             let other = one.plugin.description();
             one.source.is_shipped() && other.name == description.name && other.version == description.version
         });
@@ -209,7 +140,7 @@ impl Installation {
                 taken.plugin.digest()
             )));
         }
-        let now = crate::app::now();
+        let now = now();
         let record = PluginRecord {
             digest: digest.clone(),
             name: description.name.clone(),
@@ -225,7 +156,7 @@ impl Installation {
             None => None,
         };
         let command = Command::InstallPlugin { plugin: Box::new(record.clone()), at: now };
-        let applied = match (app.change(permit, command).await, replaced) {
+        let applied = match (app.gate.commit(permit, command).await, replaced) {
             (Err(problem), Some(old)) => {
                 // Put the old one back: it is better than none.
                 let again = Command::InstallPlugin { plugin: Box::new(old), at: now };
@@ -236,7 +167,7 @@ impl Installation {
             }
             (applied, _) => applied?,
         };
-        app.catalogue.add_uploaded(plugin, &record);
+        app.plugins.catalogue.add_uploaded(plugin, &record);
         drop(slot);
         let plugin = there(&app, digest, tenant.as_deref()).ok_or_else(|| {
             // Another request removed it at this moment.
@@ -246,7 +177,7 @@ impl Installation {
             ))
         })?;
         tracing::info!(plugin = record.name, version = record.version, digest, tenant, "plugin installed");
-        Ok(Outcome { plugin, is_new: applied == inquisitor_engine::journal::Applied::Done })
+        Ok(Outcome { plugin, is_new: applied == Applied::Done })
     }
 }
 
@@ -271,14 +202,14 @@ async fn remove_namesake(app: &App, permit: Permit, new: &PluginRecord) -> Resul
 /// If an unfinished inquiry uses it.
 pub(super) async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
     let (digest, tenant) = (plugin.digest.clone(), plugin.tenant.clone());
-    app.change(permit, Command::RemovePlugin { digest, tenant, at: crate::app::now() }).await?;
-    app.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_deref());
+    app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: now() }).await?;
+    app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_deref());
     Ok(())
 }
 
 /// The plugin of this digest, if it belongs to the tenant or ships with the host.
 fn there(app: &App, digest: &str, tenant: Option<&str>) -> Option<Installed> {
-    app.catalogue.installed().into_iter().find(|one| {
+    app.plugins.catalogue.installed().into_iter().find(|one| {
         one.plugin.digest() == digest
             && match &one.source {
                 Source::BuiltIn(_) | Source::File(_) => true,
@@ -333,39 +264,5 @@ mod tests {
         let empty = receive(folder.path(), 3, &HeaderMap::new(), Body::empty()).await.err().unwrap();
         assert!(empty.detail.contains("empty"), "{empty:?}");
         assert_eq!(files(folder.path()), 0);
-    }
-
-    #[test]
-    fn what_a_killed_host_left_is_removed() {
-        let folder = tempfile::tempdir().unwrap();
-        let incoming = folder.path().join("incoming");
-        prepare(&incoming).unwrap();
-        std::fs::write(incoming.join("upload-x.wasm"), "half").unwrap();
-        prepare(&incoming).unwrap();
-        assert_eq!(files(&incoming), 0);
-    }
-
-    #[tokio::test]
-    async fn the_same_bytes_are_installed_by_one_at_a_time() {
-        let installer = Installer::default();
-        let first = installer.alone("a").await;
-        let _other = installer.alone("b").await;
-        let second = installer.alone("a");
-        tokio::pin!(second);
-        assert!(futures::poll!(&mut second).is_pending());
-        drop(first);
-        drop(second.await);
-        drop(installer.alone("c").await);
-        assert!(installer.digests.lock().unwrap().len() <= 2);
-    }
-
-    #[test]
-    fn more_than_may_are_told_to_come_again() {
-        let installer = Installer::default();
-        let slots: Vec<_> = (0..MAX_AT_ONCE).map(|_| installer.slot(None).unwrap()).collect();
-        let problem = installer.slot(None).err().unwrap();
-        assert_eq!((problem.status, problem.retry_after.map(u64::from)), (429, Some(RETRY_AFTER)));
-        drop(slots);
-        assert!(installer.slot(None).is_ok());
     }
 }

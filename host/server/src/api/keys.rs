@@ -4,50 +4,32 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
-use inquisitor_conductor::Registry;
 use inquisitor_engine::gating::{KeyRecord, Role};
 use inquisitor_engine::journal::Command;
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::auth::Caller;
 use super::extract::{NoQuery, Path, Query};
 use super::json::Json;
-use super::page::{self, Page};
 use super::problems::OfSomething;
-use crate::app::{App, now};
-use crate::gate::{Action, Caller, Principal, draw_secret, hash_secret, still_good};
+use crate::app::App;
+use crate::clock::now;
+use crate::gate::{Action, draw_secret, hash_secret};
 use crate::problem::{Kind, Problem, Result};
+use crate::queries::keys::{self, ListQuery, MAX_NAME};
+use crate::queries::page::Page;
+
+pub use crate::queries::keys::Key;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(show, revoke))
 }
 
-const MAX_NAME: usize = 100;
 /// A tenant has at most this many keys, so that some are left for others.
 const MAX_OF_TENANT: usize = 25_000;
-
-/// A key, without its secret.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Key {
-    /// Identifier. The ledger names the key by it.
-    pub id: String,
-    /// What it is for.
-    pub name: String,
-    /// What it may do.
-    pub role: Role,
-    /// Its tenant; null for a key above tenants.
-    pub tenant: Option<String>,
-    /// When it was created (RFC 3339).
-    pub created: String,
-    /// When it expires (RFC 3339); null: never.
-    pub expires: Option<String>,
-    /// When it was revoked (RFC 3339).
-    pub revoked: Option<String>,
-    /// Whether it works now.
-    pub works: bool,
-}
 
 /// A key that was just created.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -79,35 +61,6 @@ pub struct NewKey {
     pub expires: Option<String>,
 }
 
-impl Key {
-    fn of(record: &KeyRecord, now: i64) -> Self {
-        Self {
-            id: record.id.clone(),
-            name: record.name.clone(),
-            role: record.role,
-            tenant: record.tenant.clone(),
-            created: inquisitor_ledger::rfc3339(record.created),
-            expires: record.expires.map(inquisitor_ledger::rfc3339),
-            revoked: record.revoked.map(inquisitor_ledger::rfc3339),
-            works: still_good(record, now),
-        }
-    }
-}
-
-#[derive(Debug, Deserialize, IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListQuery {
-    /// Only keys of this tenant.
-    #[param(max_length = 63)]
-    tenant: Option<String>,
-    /// Keys on a page.
-    #[param(minimum = 1, maximum = 500, default = 50)]
-    limit: Option<usize>,
-    /// Where to go on: `next` of the page before.
-    cursor: Option<String>,
-}
-
 /// List keys.
 ///
 /// Oldest first, with revoked and expired ones. A key with a tenant sees only keys of its tenant.
@@ -119,18 +72,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Key>>> {
-    let registry = app.conductor.registry();
-    let wanted = query.tenant.as_deref().or(principal.sees());
-    if let Some(tenant) = wanted {
-        principal.tenant(&registry, tenant)?;
-    }
-    let _permit = principal.permit(&app, Action::KeyRead, "", wanted).await?;
-    let limit = page::limit(query.limit)?;
-    let after = query.cursor.unwrap_or_default();
-    let of_wanted = |key: &&KeyRecord| wanted.is_none() || key.tenant.as_deref() == wanted;
-    let found: Vec<&KeyRecord> = registry.keys().filter(|key| key.id > after).filter(of_wanted).collect();
-    let now = now();
-    Ok(axum::Json(page::of(&found, limit, |key| Key::of(key, now), |key| key.id.clone())))
+    keys::list(&app, &principal, query).await.map(axum::Json)
 }
 
 /// Create a key.
@@ -151,7 +93,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewK
         principal.tenant(&app.conductor.registry(), tenant)?;
     }
     let id = uuid::Uuid::now_v7().to_string();
-    let permit = principal.permit(&app, Action::KeyManage, &id, tenant.as_deref()).await?;
+    let permit = app.gate.permit(&principal, Action::KeyManage, &id, tenant.as_deref()).await?;
     if tenant.is_some()
         && app.conductor.registry().keys().filter(|key| key.tenant == tenant).count() >= MAX_OF_TENANT
     {
@@ -165,7 +107,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewK
     let secret_hash = hash_secret(&secret);
     let record = KeyRecord { id, name, secret_hash, role: new.role, tenant, created, expires, revoked: None };
     let key = Key::of(&record, created);
-    app.change(permit, Command::CreateKey { key: Box::new(record), at: created }).await?;
+    app.gate.commit(permit, Command::CreateKey { key: Box::new(record), at: created }).await?;
     let headers =
         [(header::LOCATION, format!("/v1/keys/{}", key.id)), (header::CACHE_CONTROL, "no-store".to_owned())];
     Ok((StatusCode::CREATED, headers, axum::Json(CreatedKey { secret, key })).into_response())
@@ -178,9 +120,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewK
     responses((status = 200, description = "The key, without its secret.", body = Key), OfSomething)
 )]
 async fn show(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<axum::Json<Key>> {
-    let key = find(&app.conductor.registry(), &principal, &id)?;
-    let _permit = principal.permit(&app, Action::KeyRead, &id, key.tenant.as_deref()).await?;
-    Ok(axum::Json(Key::of(&key, now())))
+    keys::show(&app, &principal, &id).await.map(axum::Json)
 }
 
 /// Revoke a key.
@@ -195,19 +135,10 @@ async fn show(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery
     )
 )]
 async fn revoke(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    let key = find(&app.conductor.registry(), &principal, &id)?;
-    let permit = principal.permit(&app, Action::KeyManage, &id, key.tenant.as_deref()).await?;
-    app.change(permit, Command::RevokeKey { id, at: now() }).await?;
+    let key = keys::find(&app.conductor.registry(), &principal, &id)?;
+    let permit = app.gate.permit(&principal, Action::KeyManage, &id, key.tenant.as_deref()).await?;
+    app.gate.commit(permit, Command::RevokeKey { id, at: now() }).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// The key, if the principal sees it. A principal with a tenant sees only keys of its tenant.
-fn find(registry: &Registry, principal: &Principal, id: &str) -> Result<KeyRecord> {
-    let visible = |key: &&KeyRecord| principal.sees_of(key.tenant.as_deref());
-    let key = registry.key(id).filter(visible).cloned();
-    key.ok_or_else(|| {
-        Problem::not_found(format!("there is no key {}", id.chars().take(MAX_NAME).collect::<String>()))
-    })
 }
 
 fn checked_name(name: &str) -> Result<String> {

@@ -1,31 +1,31 @@
-//! The API: one file for each resource, with its types, its handlers and their description.
+//! The API: one file for each resource, with its handlers and their description.
 //!
+//! A handler reads the request, calls `queries` or `admission` or commits a change through the gate, and writes the response.
 //! Each file has a function `routes`, and `guarded` merges them. `openapi.json` is made from the same declarations, so every
-//! route is described. Handlers share `extract`, `json`, `page` and `shared`.
+//! route is described.
 
 pub mod artifacts;
+mod auth;
 mod backup;
+mod binary;
 mod consistency;
 pub mod events;
-pub(crate) mod extract;
+mod extract;
 pub mod inquiries;
-pub(crate) mod install;
+mod install;
 mod json;
 pub mod keys;
-pub(crate) mod large;
+mod large;
 pub mod ledger;
 pub mod manifests;
-pub(crate) mod measurements;
+mod measurements;
 pub mod ops;
-pub mod page;
 pub mod plugins;
-pub mod policy;
 mod problems;
 pub mod raft;
 pub mod readings;
 pub mod roles;
 pub mod rows;
-mod shared;
 pub mod tenants;
 #[cfg(test)]
 mod tests;
@@ -36,8 +36,10 @@ use std::sync::{Arc, LazyLock};
 
 use axum::Router;
 use axum::middleware::{from_fn, from_fn_with_state};
+use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use flate2::write::GzEncoder;
+use http::{HeaderMap, StatusCode, header};
 use sha2::{Digest as _, Sha256};
 use tower::ServiceBuilder;
 use tower_http::CompressionLevel;
@@ -47,9 +49,15 @@ use utoipa::openapi::security::{ApiKey, ApiKeyValue, HttpAuthScheme, HttpBuilder
 use utoipa::openapi::{OpenApi, RefOr, Schema};
 use utoipa::{Modify, OpenApi as _};
 use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::{gate, listen, metrics, problem};
+use crate::listen::accepts_gzip;
+use crate::{cors, listen, metrics, problem};
+use extract::has_already;
+
+pub use crate::queries::page;
+pub use crate::queries::tenants::policy;
 
 /// Routes that take a key: all under `/v1` except `openapi.json`, and the one for clients of InfluxDB.
 fn guarded() -> OpenApiRouter<Arc<App>> {
@@ -74,7 +82,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
 
 /// Routes that take no key.
 fn open() -> OpenApiRouter<Arc<App>> {
-    ops::open_routes().merge(raft::open_routes()).merge(metrics::scrape::routes())
+    ops::open_routes().merge(raft::open_routes()).routes(routes!(openapi)).routes(routes!(openapi_v1))
 }
 
 /// All routes with the middleware around them.
@@ -83,7 +91,7 @@ pub(crate) fn service(app: Arc<App>) -> Router {
     // Separate layers would each copy everything inside them for every request.
     let guards = ServiceBuilder::new()
         .layer(from_fn(rows::influx_errors))
-        .layer(from_fn_with_state(app.clone(), gate::enter))
+        .layer(from_fn_with_state(app.clone(), auth::enter))
         .layer(from_fn_with_state(app.clone(), listen::bounded))
         .layer(from_fn_with_state(app.clone(), consistency::enforce));
     let (router, _) = guarded().route_layer(guards).merge(open()).split_for_parts();
@@ -93,12 +101,12 @@ pub(crate) fn service(app: Arc<App>) -> Router {
         .and(NotForContentType::const_new("application/wasm"))
         .and(NotForContentType::const_new("application/x-tar"));
     let around_all = ServiceBuilder::new()
-        .option_layer(listen::cross_origin(&app.config.origins))
+        .option_layer(cors::cross_origin(&app.config.origins))
         .map_request(listen::gzip_or_plain)
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest).compress_when(is_text))
         .layer(from_fn(listen::outermost))
         .layer(from_fn(listen::linger))
-        .layer(from_fn_with_state(app.metrics.clone(), metrics::http))
+        .layer(from_fn_with_state(app.metrics.http.clone(), metrics::http))
         .layer(from_fn_with_state(app.metrics.clone(), listen::panics))
         .layer(from_fn_with_state(app.clone(), listen::weighed));
     router.layer(around_all).with_state(app)
@@ -123,6 +131,44 @@ pub(crate) fn document() -> &'static Document {
         Document { gzip, tag: hex::encode(Sha256::digest(&text)), bytes: Bytes::from(text) }
     });
     &DOCUMENT
+}
+
+/// Describe the API.
+///
+/// This document, in OpenAPI 3.1.
+#[utoipa::path(
+    get, path = "/openapi.json", tag = "host", security(()),
+    responses(
+        (status = 200, description = "The description.", body = Object, headers(("ETag" = String, description = "Tag of this version."))),
+        (status = 304, description = "It is the one of `If-None-Match`."),
+    )
+)]
+async fn openapi(headers: HeaderMap) -> Response {
+    let document = document();
+    let tag = format!("\"{}\"", document.tag);
+    if has_already(&headers, &document.tag) {
+        return (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response();
+    }
+    let about = [(header::CONTENT_TYPE, "application/json".to_owned()), (header::ETAG, tag)];
+    match document.gzip.clone().filter(|_| accepts_gzip(&headers)) {
+        Some(gzip) => (about, [(header::CONTENT_ENCODING, "gzip"), (header::VARY, "accept-encoding")], gzip)
+            .into_response(),
+        None => (about, document.bytes.clone()).into_response(),
+    }
+}
+
+/// Describe the API.
+///
+/// The same document as `/openapi.json`.
+#[utoipa::path(
+    get, path = "/v1/openapi.json", tag = "host", security(()),
+    responses(
+        (status = 200, description = "The description.", body = Object, headers(("ETag" = String, description = "Tag of this version."))),
+        (status = 304, description = "It is the one of `If-None-Match`."),
+    )
+)]
+async fn openapi_v1(headers: HeaderMap) -> Response {
+    openapi(headers).await
 }
 
 fn describe() -> OpenApi {

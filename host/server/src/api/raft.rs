@@ -4,18 +4,21 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use http::StatusCode;
-pub use inquisitor_conductor::{MemberStatus as Member, RaftStatus as Raft};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::auth::Caller;
 use super::extract::{NoQuery, Path};
 use super::json::Json;
 use super::problems::{OfSomething, Usual};
 use crate::app::App;
-use crate::gate::{Action, Caller, Permit};
+use crate::gate::Action;
 use crate::problem::{Problem, Result};
+use crate::queries::status;
+
+pub use inquisitor_conductor::{MemberStatus as Member, RaftStatus as Raft};
 
 /// Routes that take no key.
 pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
@@ -35,12 +38,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     )
 )]
 async fn raft_status(State(app): State<Arc<App>>) -> Result<axum::Json<Raft>> {
-    of(&app).await.map(axum::Json)
-}
-
-/// How the cluster stands, as this member sees it.
-pub(super) async fn of(app: &App) -> Result<Raft> {
-    app.conductor.status().await.map_err(|error| Problem::internal(&error))
+    status::raft(&app).await.map(axum::Json)
 }
 
 /// Who is to lead.
@@ -73,15 +71,15 @@ async fn transfer(
     Json(transfer): Json<Transfer>,
 ) -> Result<axum::Json<Raft>> {
     let resource = transfer.to.as_deref().unwrap_or_default();
-    let permit = principal.permit(&app, Action::HostManage, resource, None).await?;
+    let permit = app.gate.permit(&principal, Action::HostManage, resource, None).await?;
     let leads = *app.conductor.leads().borrow();
     let has_others = app.conductor.members().iter().filter(|member| member.voter).count() > 1;
     if transfer.to.is_some() || (leads && has_others) {
-        record(&app, permit).await?;
+        app.gate.record(permit).await?;
         let handed = app.conductor.transfer_leader(transfer.to.as_deref()).await;
         handed.map_err(|error| Problem::conflict(error.to_string()))?;
     }
-    of(&app).await.map(axum::Json)
+    status::raft(&app).await.map(axum::Json)
 }
 
 /// Make a snapshot.
@@ -93,8 +91,8 @@ async fn transfer(
     responses((status = 202, description = "It is being made."), Usual)
 )]
 async fn snapshot(Caller(app, principal): Caller, _: NoQuery) -> Result<StatusCode> {
-    let permit = principal.permit(&app, Action::HostManage, "snapshot", None).await?;
-    record(&app, permit).await?;
+    let permit = app.gate.permit(&principal, Action::HostManage, "snapshot", None).await?;
+    app.gate.record(permit).await?;
     app.conductor.snapshot().await?;
     Ok(StatusCode::ACCEPTED)
 }
@@ -113,23 +111,12 @@ async fn snapshot(Caller(app, principal): Caller, _: NoQuery) -> Result<StatusCo
     )
 )]
 async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    let permit = principal.permit(&app, Action::HostManage, &name, None).await?;
+    let permit = app.gate.permit(&principal, Action::HostManage, &name, None).await?;
     if !app.conductor.members().iter().any(|member| member.name == name) {
         let name: String = name.chars().take(64).collect();
         return Err(Problem::not_found(format!("there is no member `{name}`")));
     }
-    record(&app, permit).await?;
+    app.gate.record(permit).await?;
     app.conductor.remove_member(&name).await.map_err(|error| Problem::conflict(error.to_string()))?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Record a decision before the cluster is changed. Such a change is no command for the state, so the two cannot be one
-/// entry.
-pub(super) async fn record(app: &App, permit: Permit) -> Result<()> {
-    use inquisitor_engine::journal::{Applied, Command, Journal as _};
-    let command = Command::Decide { access: Box::new(permit.into_access()) };
-    match app.conductor.propose(command).await? {
-        Applied::Refused(refusal) => Err(refusal.into()),
-        _ => Ok(()),
-    }
 }

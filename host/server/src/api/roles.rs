@@ -8,12 +8,13 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::auth::Caller;
 use super::extract::NoQuery;
-use super::policy::Policy;
 use super::problems::Usual;
 use crate::app::App;
-use crate::gate::{Action, Caller, Principal};
+use crate::gate::{Action, Principal};
 use crate::problem::Result;
+use crate::queries::tenants::policy::Policy;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(roles)).routes(routes!(me))

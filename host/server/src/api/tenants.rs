@@ -4,22 +4,27 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
-pub use inquisitor_conductor::Usage as Stored;
-use inquisitor_engine::gating::{self, MAX_RECORD_BYTES};
+use inquisitor_engine::gating;
+use inquisitor_engine::gating::MAX_RECORD_BYTES;
 use inquisitor_engine::journal::{Applied, Command};
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
+use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::auth::Caller;
 use super::extract::{NoQuery, Path, Query};
 use super::json::Json;
-use super::page::{self, Page};
-use super::policy::Policy;
 use super::problems::{OfSomething, Usual};
-use crate::app::{App, now};
-use crate::gate::{Action, Caller, no_tenant};
+use crate::app::App;
+use crate::clock::now;
+use crate::gate::{Action, no_tenant};
 use crate::problem::{Problem, Result};
+use crate::queries::page::Page;
+use crate::queries::tenants::policy::Policy;
+use crate::queries::tenants::{self, ListQuery};
+
+pub use crate::queries::tenants::{Stored, Tenant};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(show, replace, remove))
@@ -27,23 +32,6 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 const MAX_NAME: usize = 63;
 const MAX_DESCRIPTION: usize = 1000;
-
-/// Somebody who shares the host with others and sees nothing of them.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct Tenant {
-    /// Name.
-    #[schema(example = "acme")]
-    pub name: String,
-    /// What it is for.
-    pub description: String,
-    /// What it may do.
-    pub policy: Policy,
-    /// When it was created (RFC 3339).
-    pub created: String,
-    /// What it has stored; measured each minute.
-    #[serde(default)]
-    pub stored: Stored,
-}
 
 /// A tenant to be created.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -74,29 +62,6 @@ pub struct TenantChange {
     pub policy: Policy,
 }
 
-impl Tenant {
-    fn new(tenant: &gating::Tenant, app: &App) -> Self {
-        Self {
-            name: tenant.name.clone(),
-            description: tenant.description.clone(),
-            policy: Policy::from(&tenant.policy),
-            created: inquisitor_ledger::rfc3339(tenant.created),
-            stored: app.stored.of(&tenant.name),
-        }
-    }
-}
-
-#[derive(Debug, Deserialize, IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListQuery {
-    /// Tenants on a page.
-    #[param(minimum = 1, maximum = 500, default = 50)]
-    limit: Option<usize>,
-    /// Where to go on: `next` of the page before.
-    cursor: Option<String>,
-}
-
 /// List tenants.
 ///
 /// Sorted by name. A key with a tenant sees only its own.
@@ -108,15 +73,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Tenant>>> {
-    let _permit = principal.permit(&app, Action::TenantRead, "", principal.sees()).await?;
-    let limit = page::limit(query.limit)?;
-    let registry = app.conductor.registry();
-    let after = query.cursor.unwrap_or_default();
-    let found: Vec<&gating::Tenant> = registry
-        .tenants()
-        .filter(|tenant| tenant.name > after && principal.sees_tenant(&tenant.name))
-        .collect();
-    Ok(axum::Json(page::of(&found, limit, |tenant| Tenant::new(tenant, &app), |tenant| tenant.name.clone())))
+    tenants::list(&app, &principal, query).await.map(axum::Json)
 }
 
 /// Create a tenant.
@@ -131,7 +88,7 @@ async fn list(
     )
 )]
 async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewTenant>) -> Result<Response> {
-    let permit = principal.permit(&app, Action::TenantManage, &new.name, None).await?;
+    let permit = app.gate.permit(&principal, Action::TenantManage, &new.name, None).await?;
     if !is_name(&new.name) {
         return Err(Problem::bad_request(format!(
             "`name` is not a tenant's name: at most {MAX_NAME} lower-case letters, digits and hyphens, with a letter or digit \
@@ -141,7 +98,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewT
     let tenant = checked(new.name, new.description, &new.policy, now())?;
     let answer = Tenant::new(&tenant, &app);
     let at = tenant.created;
-    app.change(permit, Command::CreateTenant { tenant: Box::new(tenant), at }).await?;
+    app.gate.commit(permit, Command::CreateTenant { tenant: Box::new(tenant), at }).await?;
     let location = [(header::LOCATION, format!("/v1/tenants/{}", answer.name))];
     Ok((StatusCode::CREATED, location, axum::Json(answer)).into_response())
 }
@@ -157,10 +114,7 @@ async fn show(
     Path(name): Path<String>,
     _: NoQuery,
 ) -> Result<axum::Json<Tenant>> {
-    let registry = app.conductor.registry();
-    let tenant = principal.tenant(&registry, &name)?;
-    let _permit = principal.permit(&app, Action::TenantRead, &name, Some(&name)).await?;
-    Ok(axum::Json(Tenant::new(tenant, &app)))
+    tenants::show(&app, &principal, &name).await.map(axum::Json)
 }
 
 /// Replace a tenant's description and policy.
@@ -183,10 +137,10 @@ async fn replace(
     Json(change): Json<TenantChange>,
 ) -> Result<axum::Json<Tenant>> {
     let created = principal.tenant(&app.conductor.registry(), &name)?.created;
-    let permit = principal.permit(&app, Action::TenantManage, &name, Some(&name)).await?;
+    let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     let tenant = checked(name, change.description, &change.policy, created)?;
     let answer = Tenant::new(&tenant, &app);
-    app.change(permit, Command::UpdateTenant { tenant: Box::new(tenant), at: now() }).await?;
+    app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(tenant), at: now() }).await?;
     Ok(axum::Json(answer))
 }
 
@@ -204,8 +158,8 @@ async fn replace(
 )]
 async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQuery) -> Result<StatusCode> {
     principal.tenant(&app.conductor.registry(), &name)?;
-    let permit = principal.permit(&app, Action::TenantManage, &name, Some(&name)).await?;
-    match app.change(permit, Command::RemoveTenant { tenant: name.clone(), at: now() }).await? {
+    let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
+    match app.gate.commit(permit, Command::RemoveTenant { tenant: name.clone(), at: now() }).await? {
         Applied::AlreadyDone => Err(no_tenant(&name)),
         _ => Ok(StatusCode::NO_CONTENT),
     }

@@ -8,7 +8,7 @@ use rand::Rng as _;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq as _;
 
-use super::Principal;
+use super::principal::Principal;
 use crate::problem::{Kind, Problem};
 use crate::violation::Obstacles;
 

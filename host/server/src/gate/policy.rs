@@ -6,16 +6,15 @@ use std::path::{Component, Path};
 use inquisitor_engine::confine::AllowedBy;
 use inquisitor_engine::gating::{Bounds, Policy};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
-use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Substrate};
+use inquisitor_manifest::{secret, show_duration as duration, show_size as size};
 use inquisitor_runtime::network::{is_reserved, named};
 use serde_json::Value;
 
 use crate::violation::Obstacle;
-use inquisitor_manifest::{show_duration as duration, show_size as size};
 
 /// The bounds that are stored with an inquiry that was allowed.
-pub(super) fn bounds(tenant: &str, policy: &Policy) -> Bounds {
+pub(crate) fn bounds(tenant: &str, policy: &Policy) -> Bounds {
     Bounds {
         tenant: tenant.to_owned(),
         secrets: Some(
@@ -34,7 +33,7 @@ pub(super) fn bounds(tenant: &str, policy: &Policy) -> Bounds {
 
 /// All that the policy does not allow, except for the files of substrates and destinations. The engine checks those, because
 /// that takes a look into the file system.
-pub(super) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
+pub(crate) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
     let mut found = Found::default();
     kind(plan, policy, &mut found);
     for instrument in plan.instruments.values() {
@@ -81,7 +80,7 @@ pub(super) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
 
 /// What the operator of this host allows to no tenant, except for files. `allows_secret` and `allows_host` know the host's
 /// configuration.
-pub(super) fn beyond_the_host(
+pub(crate) fn beyond_the_host(
     plan: &Plan,
     allows_secret: impl Fn(&str) -> bool,
     allows_host: impl Fn(&str) -> bool,
@@ -195,7 +194,7 @@ fn names_of(instrument: &PlannedInstrument) -> [String; 3] {
 /// Finds plugins that the tenant uploaded under the name of one that all tenants have. A name in the policy means the one
 /// that all have, so the tenant's own must be allowed by its digest. `is_borrowed` tells which instruments use such a
 /// plugin.
-pub(super) fn borrowed_names(
+pub(crate) fn borrowed_names(
     plan: &Plan,
     policy: &Policy,
     is_borrowed: impl Fn(&PlannedInstrument) -> bool,

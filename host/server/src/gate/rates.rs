@@ -29,7 +29,7 @@ struct Limiters {
 
 /// A request that is being answered; counts until it is dropped.
 #[derive(Default)]
-pub(super) struct Slot {
+pub(crate) struct Slot {
     under_way: Option<Arc<AtomicU32>>,
 }
 

@@ -5,10 +5,9 @@ use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use inquisitor_conductor::Conductor;
 use inquisitor_engine::gating::Access;
 use inquisitor_engine::journal::{Command, Journal as _};
-
-use crate::app::App;
 
 /// How long refusals are counted together.
 pub(crate) const WINDOW: Duration = Duration::from_secs(60);
@@ -82,9 +81,9 @@ fn anonymous(count: u32, at: i64) -> Access {
 }
 
 /// Record a refusal in the ledger. If that fails, it is logged, and the request stays refused.
-pub(super) async fn record(app: &App, access: Access) {
+pub(super) async fn record(conductor: &Conductor, access: Access) {
     let (key, action, count) = (access.key.clone(), access.action.clone(), access.count);
-    let proposed = app.conductor.propose(Command::Decide { access: Box::new(access) });
+    let proposed = conductor.propose(Command::Decide { access: Box::new(access) });
     let failed = match tokio::time::timeout(RECORD_TIMEOUT, proposed).await {
         Ok(Ok(_)) => return,
         Ok(Err(error)) => error.to_string(),

@@ -7,7 +7,6 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, Version, header};
 use hyper::body::Body as _;
-use inquisitor_runtime::shares::Shares;
 
 use super::slots::OpenConnection;
 use crate::app::App;
@@ -19,26 +18,10 @@ const EACH: usize = 16;
 const COMPRESSING: usize = 256;
 /// Bytes from which an answer is compressed.
 pub(crate) const COMPRESSED_FROM: u64 = 4096;
-/// Answers to strangers have memory of their own, a fourth as much, so that they take nothing from clients with a key.
-const OF_STRANGERS: usize = 4;
 /// What is shared, for messages.
 const WHAT: &str = "KiB of answers that were not taken yet";
 /// Paths for monitoring. The status alone is a useful answer.
 const PROBES: [&str; 2] = ["/health", "/ready"];
-
-/// Memory for answers, in KiB.
-pub(crate) struct Answers {
-    /// Shared by tenants.
-    pub(crate) to_tenants: Shares,
-    /// Shared by the addresses and networks that strangers come from.
-    to_strangers: Shares,
-}
-
-impl Answers {
-    pub(crate) fn new(kibibytes: usize) -> Self {
-        Self { to_tenants: Shares::new(kibibytes), to_strangers: Shares::new(kibibytes / OF_STRANGERS) }
-    }
-}
 
 /// Whether the client takes an answer as gzip (RFC 9110, section 12.5.3).
 pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
@@ -68,10 +51,11 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
     // A request without a key is handled only if there is room for its answer. Probes are always answered.
     let is_strange = !is_probe && !has_key(request.headers());
     let stranger = holder.clone().filter(|_| is_strange && request.version() == Version::HTTP_2);
-    let _place = match is_strange.then(|| app.answers.to_strangers.take(source, EACH, WHAT)).transpose() {
-        Ok(place) => place,
-        Err(why) => return thrown_away(source, &why, stranger.as_deref()),
-    };
+    let _place =
+        match is_strange.then(|| app.budgets.anonymous_responses.take(source, EACH, WHAT)).transpose() {
+            Ok(place) => place,
+            Err(why) => return thrown_away(source, &why, stranger.as_deref()),
+        };
     let mut response = next.run(request).await;
     let size = response.body().size_hint();
     let mut kibibytes = EACH + usize::try_from(size.lower() / 1024).unwrap_or(usize::MAX - EACH);
@@ -79,8 +63,8 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
         kibibytes = kibibytes.saturating_add(COMPRESSING);
     }
     let (shares, whose) = match response.extensions().get::<Principal>() {
-        Some(principal) => (&app.answers.to_tenants, principal.tenant.as_deref()),
-        None => (&app.answers.to_strangers, source),
+        Some(principal) => (&app.budgets.responses, principal.tenant.as_deref()),
+        None => (&app.budgets.anonymous_responses, source),
     };
     match shares.take(whose, kibibytes, WHAT) {
         Ok(share) => {

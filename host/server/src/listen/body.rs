@@ -140,6 +140,8 @@ impl HttpBody for TimedBody {
 
 #[cfg(test)]
 mod tests {
+    use std::error::Error;
+
     use super::*;
     use futures::{StreamExt as _, stream};
 
@@ -153,7 +155,10 @@ mod tests {
     }
 
     async fn read(body: Body) -> Result<Bytes> {
-        crate::api::extract::body(body, 1 << 20).await
+        axum::body::to_bytes(body, 1 << 20).await.map_err(|error| {
+            let mut causes = std::iter::successors(Some(&error as &dyn Error), |&error| error.source());
+            causes.find_map(|cause| cause.downcast_ref::<BodyProblem>()).unwrap().0.clone()
+        })
     }
 
     #[tokio::test(start_paused = true)]

@@ -126,7 +126,7 @@ pub(crate) async fn panics(State(metrics): State<Arc<Metrics>>, request: Request
 /// answered above all when the host is busy.
 pub(crate) async fn bounded(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let tenant = request.extensions().get::<Principal>().and_then(|principal| principal.tenant.as_deref());
-    let _place = match app.requests.take(tenant, 1, "requests under way") {
+    let _place = match app.budgets.requests.take(tenant, 1, "requests under way") {
         Ok(place) => place,
         Err(detail) => {
             return Problem::new(Kind::TooManyRequests, detail).retry_after(1).into_response();
@@ -137,7 +137,7 @@ pub(crate) async fn bounded(State(app): State<Arc<App>>, request: Request, next:
     let whole = (!is_upload).then_some(app.config.body_timeout);
     let taken = Arc::default();
     let weighed = (!is_upload).then(|| BodyMemory {
-        memory: app.bodies.clone(),
+        memory: app.budgets.bodies.clone(),
         tenant: tenant.map(str::to_owned),
         taken: Arc::clone(&taken),
     });

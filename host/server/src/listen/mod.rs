@@ -5,7 +5,6 @@
 //! - `turns`: which connection is served next.
 //! - `linger`: reading on after a refusal.
 //! - `tls`: certificates, and reloading them.
-//! - `origin`: pages of other hosts that may call this one.
 //! - `layers`: middleware around every request: its id, the access log, panics; `body`: time and memory for bodies of
 //!   requests; `answers`: memory for answers that clients have not read yet.
 
@@ -16,17 +15,14 @@ mod body;
 mod connection;
 mod layers;
 mod linger;
-mod origin;
 mod slots;
 mod tls;
 mod turns;
 
 pub(crate) use accept::{bind, run};
-pub(crate) use answers::{Answers, COMPRESSED_FROM, accepts_gzip, gzip_or_plain, weighed};
+pub(crate) use answers::{COMPRESSED_FROM, accepts_gzip, gzip_or_plain, weighed};
 pub(crate) use body::{largest_body, reserve};
 pub(crate) use layers::{RequestId, bounded, outermost, panics};
 pub(crate) use linger::linger;
-pub use origin::Origin;
-pub(crate) use origin::cross_origin;
 pub(crate) use slots::OpenConnection;
 pub(crate) use tls::Tls;

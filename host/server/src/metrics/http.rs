@@ -9,7 +9,7 @@ use axum::response::Response;
 use http::{Method, StatusCode};
 use prometheus::{HistogramVec, IntCounterVec, IntGauge};
 
-use super::{Families, Metrics};
+use super::families::Families;
 
 /// The label of requests whose path has no route.
 const NO_ROUTE: &str = "none";
@@ -19,7 +19,7 @@ const CLIENT_GONE: &str = "499";
 /// Seconds of a request: from a read to a submission that waits for the disk of a majority.
 const BUCKETS: [f64; 13] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0, 30.0];
 
-pub(super) struct Http {
+pub(crate) struct Http {
     requests: IntCounterVec,
     durations: HistogramVec,
     in_flight: IntGauge,
@@ -48,7 +48,7 @@ impl Http {
 }
 
 /// Counts a request. This must be a layer of the router and not around it, or the route is unknown.
-pub(crate) async fn http(State(metrics): State<Arc<Metrics>>, request: Request, next: Next) -> Response {
+pub(crate) async fn http(State(metrics): State<Arc<Http>>, request: Request, next: Next) -> Response {
     let route = request
         .extensions()
         .get::<MatchedPath>()
@@ -61,7 +61,7 @@ pub(crate) async fn http(State(metrics): State<Arc<Metrics>>, request: Request, 
 
 /// A request under way; counted when it is dropped, so that one whose client goes away is counted too.
 struct Pending {
-    metrics: Arc<Metrics>,
+    metrics: Arc<Http>,
     route: String,
     method: &'static str,
     began: Instant,
@@ -69,15 +69,15 @@ struct Pending {
 }
 
 impl Pending {
-    fn begin(metrics: Arc<Metrics>, route: String, method: &'static str) -> Self {
-        metrics.http.in_flight.inc();
+    fn begin(metrics: Arc<Http>, route: String, method: &'static str) -> Self {
+        metrics.in_flight.inc();
         Self { metrics, route, method, began: Instant::now(), status: None }
     }
 }
 
 impl Drop for Pending {
     fn drop(&mut self) {
-        let http = &self.metrics.http;
+        let http = &self.metrics;
         http.in_flight.dec();
         let status = self.status.as_ref().map_or(CLIENT_GONE, StatusCode::as_str);
         http.requests.with_label_values(&[self.route.as_str(), self.method, status]).inc();

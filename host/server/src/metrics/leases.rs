@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use prometheus::IntCounterVec;
 
-use super::Families;
+use super::families::Families;
 use super::labels::OTHER;
 
 /// Members that have series of their own; the rest are counted together. As many as a list of members may name.

@@ -1,39 +1,44 @@
 //! What Prometheus reads of a host, under `/metrics`.
 //!
 //! Events are counted when they happen. Values that can be read at any time (consensus, stores, queue, memory) are read when
-//! Prometheus scrapes ([`scrape`]).
+//! Prometheus scrapes (`duties::metrics`).
 //!
 //! Every label has few values: routes and not paths, at most [`labels::MAX_PLUGINS`] plugins, outcomes of a fixed list.
 //! Tenants are no label: ten thousand of them would multiply the series of every family, and whoever reads metrics need not
 //! know them. Usage by tenant is in the ledger and in the list of inquiries.
 
+mod families;
+mod gauges;
 mod http;
 mod labels;
 mod leases;
-mod observer;
-pub(crate) mod scrape;
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_engine::catalogue::{Installed, Source};
+use inquisitor_engine::events::{Event, Observer};
 use inquisitor_runtime::request::Usage;
-use prometheus::core::Collector;
 use prometheus::{
-    Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
+    Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry, TextEncoder,
 };
-
 use strum::VariantArray as _;
 
-pub(crate) use http::http;
-
+use families::Families;
+use gauges::Gauges;
 use http::Http;
-use inquisitor_engine::catalogue::{Installed, Source};
 use labels::PluginLabels;
 use leases::Leases;
+
+pub(crate) use families::gauge;
+pub(crate) use http::http;
 
 /// How an inquiry may end: verdicts, then reasons without a finding.
 const ENDS: [&str; 8] =
     ["verified", "measured", "falsified", "inconclusive", "cancelled", "timed-out", "preflight", "broken"];
+
+/// The states of a declared manifest.
+const DECLARED_STATES: [&str; 4] = ["running", "ended", "pending", "broken"];
 
 /// Why access is denied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
@@ -66,13 +71,13 @@ pub(crate) struct Metrics {
     missed: IntCounter,
     instruments: Instruments,
     leases: Leases,
-    http: Http,
+    pub(crate) http: Arc<Http>,
     denied: IntCounterVec,
     panics: IntCounter,
     tls_reload_failures: IntCounter,
     declared: IntGaugeVec,
     drift: IntGauge,
-    gauges: scrape::Gauges,
+    pub(crate) gauges: Gauges,
 }
 
 /// What is counted of calls to instruments.
@@ -127,7 +132,7 @@ impl Metrics {
             )?,
             instruments: Instruments::new(&add)?,
             leases: Leases::new(&add)?,
-            http: Http::new(&add)?,
+            http: Arc::new(Http::new(&add)?),
             denied: add.counters(
                 "inquisitor_access_denied_total",
                 "Requests that were denied, by reason: unauthenticated, role, policy or rate.",
@@ -150,7 +155,7 @@ impl Metrics {
                 "inquisitor_declared_drift",
                 "Differences between the declared manifests and what runs, at the last look of the leader; 0 on other members.",
             )?,
-            gauges: scrape::Gauges::new(&add)?,
+            gauges: Gauges::new(&add)?,
             registry: registry.clone(),
         };
         // Create these series at 0, so that the first event is an increase and not a new series.
@@ -160,9 +165,7 @@ impl Metrics {
         for &reason in Denied::VARIANTS {
             metrics.denied.with_label_values(&[<&str>::from(reason)]);
         }
-        for state in crate::declared::State::ALL {
-            metrics.declared.with_label_values(&[state.name()]);
-        }
+        metrics.declared(|_| 0, 0);
         #[cfg(target_os = "linux")]
         registry.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
         Ok(Arc::new(metrics))
@@ -187,10 +190,20 @@ impl Metrics {
         self.tls_reload_failures.inc();
     }
 
-    /// How the declared manifests stand, and in how many places they and what runs differ.
-    pub(crate) fn declared(&self, states: &[(crate::declared::State, usize)], drift: usize) {
-        for (state, count) in states {
-            self.declared.with_label_values(&[state.name()]).set(gauge(*count as u64));
+    /// Create the series of a member of the cluster, at 0.
+    pub(crate) fn member(&self, name: &str) {
+        self.leases.appear(name);
+    }
+
+    /// All metrics in the text format of Prometheus.
+    pub(crate) fn text(&self) -> Result<String, prometheus::Error> {
+        TextEncoder::new().encode_to_string(&self.registry.gather())
+    }
+
+    /// Set the number of declared manifests in each state, and the number of differences between them and what runs.
+    pub(crate) fn declared(&self, count: impl Fn(&str) -> usize, drift: usize) {
+        for state in DECLARED_STATES {
+            self.declared.with_label_values(&[state]).set(gauge(count(state) as u64));
         }
         self.drift.set(gauge(drift as u64));
     }
@@ -201,15 +214,35 @@ impl Metrics {
         self.executions.with_label_values(&[outcome]).inc();
         self.durations.observe(took.as_secs_f64());
     }
-}
 
-impl Metrics {
     /// Give installed plugins series of their own, except those that one tenant alone has.
     pub(crate) fn plugins(&self, installed: &[Installed]) {
         for plugin in installed {
             if !matches!(plugin.source, Source::Uploaded { tenant: Some(_), .. }) {
                 self.instruments.know(&plugin.info.name, &plugin.info.version);
             }
+        }
+    }
+}
+
+/// Counts the events of inquiries that run here.
+impl Observer for Metrics {
+    fn event(&self, _: &str, event: Event) {
+        match event {
+            Event::Called { plugin, version, outcome, took_ns, usage, .. } => {
+                let took = Duration::from_nanos(took_ns);
+                self.instruments.called(&Call { plugin: &plugin, version: &version, outcome, usage, took });
+            }
+            Event::StepStarted { executor, .. } => self.leases.given(&executor),
+            Event::StepLost { executor, .. } => self.leases.lost(&executor),
+            Event::Missed { rounds, .. } => self.missed.inc_by(rounds),
+            Event::Ended { ending, took_ms } => self.ended(ending.name(), Duration::from_millis(took_ms)),
+            Event::Started { .. }
+            | Event::StepProgress { .. }
+            | Event::StepLog { .. }
+            | Event::StepRetried { .. }
+            | Event::StepRecorded { .. }
+            | Event::Updated { .. } => {}
         }
     }
 }
@@ -267,52 +300,6 @@ impl Instruments {
         if let Some(plugin) = self.labels.add(name, version) {
             self.appear(&plugin);
         }
-    }
-}
-
-/// A gauge's value, at most [`i64::MAX`].
-fn gauge(value: u64) -> i64 {
-    i64::try_from(value).unwrap_or(i64::MAX)
-}
-
-struct Families<'a> {
-    registry: &'a Registry,
-}
-
-impl Families<'_> {
-    fn add<C: Collector + Clone + 'static>(&self, family: C) -> Result<C, prometheus::Error> {
-        self.registry.register(Box::new(family.clone()))?;
-        Ok(family)
-    }
-
-    fn counter(&self, name: &str, help: &str) -> Result<IntCounter, prometheus::Error> {
-        self.add(IntCounter::new(name, help)?)
-    }
-
-    fn counters(&self, name: &str, help: &str, labels: &[&str]) -> Result<IntCounterVec, prometheus::Error> {
-        self.add(IntCounterVec::new(Opts::new(name, help), labels)?)
-    }
-
-    fn gauge(&self, name: &str, help: &str) -> Result<IntGauge, prometheus::Error> {
-        self.add(IntGauge::new(name, help)?)
-    }
-
-    fn gauges(&self, name: &str, help: &str, labels: &[&str]) -> Result<IntGaugeVec, prometheus::Error> {
-        self.add(IntGaugeVec::new(Opts::new(name, help), labels)?)
-    }
-
-    fn histogram(&self, name: &str, help: &str, buckets: &[f64]) -> Result<Histogram, prometheus::Error> {
-        self.add(Histogram::with_opts(HistogramOpts::new(name, help).buckets(buckets.to_vec()))?)
-    }
-
-    fn histograms(
-        &self,
-        name: &str,
-        help: &str,
-        labels: &[&str],
-        buckets: &[f64],
-    ) -> Result<HistogramVec, prometheus::Error> {
-        self.add(HistogramVec::new(HistogramOpts::new(name, help).buckets(buckets.to_vec()), labels)?)
     }
 }
 

@@ -5,7 +5,7 @@ use axum::body::Body;
 use axum::http::Request;
 use axum::middleware::from_fn_with_state;
 use axum::routing::get;
-use inquisitor_engine::events::{Ending, Event, Observer as _};
+use inquisitor_engine::events::Ending;
 use inquisitor_engine::journal::Abort;
 use inquisitor_findings::finding::Verdict;
 use tower::ServiceExt as _;
@@ -105,7 +105,7 @@ async fn requests_are_counted_by_route_and_not_by_path() {
     let router = Router::new()
         .route("/v1/things/{id}", get(|| async { "here" }))
         .fallback(|| async { axum::http::StatusCode::NOT_FOUND })
-        .layer(from_fn_with_state(metrics.clone(), http));
+        .layer(from_fn_with_state(metrics.http.clone(), http));
     for (method, path) in
         [("GET", "/v1/things/1"), ("GET", "/v1/things/2"), ("GET", "/else"), ("BREW", "/v1/things/3")]
     {
@@ -129,7 +129,7 @@ async fn a_request_whose_client_goes_away_is_counted() {
     let metrics = Metrics::new().unwrap();
     let router = Router::new()
         .route("/slow", get(|| async { std::future::pending::<()>().await }))
-        .layer(from_fn_with_state(metrics.clone(), http));
+        .layer(from_fn_with_state(metrics.http.clone(), http));
     let request = Request::builder().uri("/slow").body(Body::empty()).unwrap();
     let answer = router.oneshot(request);
     assert!(futures::FutureExt::now_or_never(answer).is_none());

@@ -9,15 +9,14 @@
 
 mod types;
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::convert::Infallible;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::response::sse::{Event as SseEvent, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
-use futures::Stream;
-use futures::stream;
+use futures::{Stream, stream};
 use http::{HeaderMap, HeaderValue, header};
 use inquisitor_engine::events::Event;
 use inquisitor_engine::journal::{StepRecord, StepResult};
@@ -25,33 +24,28 @@ use inquisitor_findings::reading::Observation;
 use inquisitor_manifest::plan::Plan;
 use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::watch;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::auth::Caller;
 use super::extract::{Path, Query};
-use super::inquiries::{self, InquiryStatus, InquirySummary, summary_view};
 use super::problems::OfSomething;
-use super::readings::json;
-use super::shared::from_plan;
 use crate::app::App;
-use crate::gate::{Action, Caller, Principal};
+use crate::app::caches::Names;
+use crate::gate::{Action, Principal};
 use crate::hub::{LiveEvent, Watcher};
 use crate::problem::{Kind, Problem, Result};
+use crate::queries::entry::{Body, Entry, RECORDED, ROUNDS};
+use crate::queries::inquiries::{InquiryStatus, InquirySummary};
+use crate::queries::plan::from_plan;
+use crate::queries::{inquiries, readings};
 
 pub use types::{DurableEvent, EndEvent, EventValue, LogEvent, ProgressEvent};
 
 /// Ledger entries of an inquiry that are read at once.
-pub(super) const SLICE: usize = 200;
-pub(super) const CONCLUDED: &str = "inquiry-concluded";
-const ABORTED: &str = "inquiry-aborted";
-/// Kind of the entry for the result of one attempt at a step.
-const RECORDED: &str = "step-recorded";
-/// Kind of the entry that stands for the results of many rounds.
-pub(super) const ROUNDS: &str = "rounds-recorded";
-/// Kind of the entry that keeps an interim finding.
-pub(super) const UPDATED: &str = "finding-updated";
+const SLICE: usize = 200;
 /// An event has at most this many values.
 const MAX_VALUES: usize = 20;
 /// Time between comments that keep the connection alive.
@@ -61,40 +55,6 @@ const RECONNECT: Duration = Duration::from_secs(2);
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(events))
-}
-
-/// The fields of a ledger entry that are read here.
-#[derive(Debug, Deserialize)]
-pub(super) struct Outline {
-    pub(super) index: u64,
-    pub(super) kind: String,
-    pub(super) time: String,
-    pub(super) body: Body,
-}
-
-impl Outline {
-    /// Whether this entry ends the inquiry.
-    fn is_end(&self) -> bool {
-        self.kind == CONCLUDED || self.kind == ABORTED
-    }
-}
-
-#[derive(Debug, Deserialize)]
-pub(super) struct Body {
-    step: Option<usize>,
-    attempt: Option<u32>,
-    round: Option<u32>,
-    outcome: Option<String>,
-    #[serde(rename = "final")]
-    is_final: Option<bool>,
-    /// Depends on the kind: readings, entries of many rounds, or decisions.
-    count: Option<u64>,
-    executor: Option<String>,
-    verdict: Option<String>,
-    pub(super) finding: Option<String>,
-    reason: Option<String>,
-    action: Option<String>,
-    allowed: Option<bool>,
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -143,7 +103,7 @@ async fn events(
     let registry = app.hub.registry_changes();
     let watcher = app.hub.watch(&id, principal.sees());
     let watcher = watcher.map_err(|detail| Problem::new(Kind::TooManyRequests, detail).retry_after(5))?;
-    let names = app.step_names.of(&app, &id).await?;
+    let names = app.caches.step_names.get_or_read(&id, from_plan(&app, &id, |plan| names(&plan))).await?;
     let next = after.map_or(0, |index| index.saturating_add(1));
     let follow = query.follow.unwrap_or(true);
     let pending = VecDeque::new();
@@ -181,30 +141,8 @@ fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>> {
     }
 }
 
-/// Names of steps with their instruments, by position.
-type Names = [(String, Option<String>)];
-
-fn names(plan: &Plan) -> Vec<(String, Option<String>)> {
+fn names(plan: &Plan) -> Arc<Names> {
     plan.steps.iter().map(|step| (step.name.clone(), step.action.instrument().map(str::to_owned))).collect()
-}
-
-/// Step names of the inquiries that are followed, shared by all their followers.
-#[derive(Default)]
-pub(crate) struct StepNames(Mutex<HashMap<String, Weak<Names>>>);
-
-impl StepNames {
-    async fn of(&self, app: &App, id: &str) -> Result<Arc<Names>> {
-        if let Some(names) = self.0.lock().await.get(id).and_then(Weak::upgrade) {
-            return Ok(names);
-        }
-        let read = from_plan(app, id, |plan| names(&plan)).await?.unwrap_or_default();
-        let mut known = self.0.lock().await;
-        known.retain(|_, names| names.strong_count() > 0);
-        // Another follower may have read them meanwhile.
-        let names: Arc<Names> = known.get(id).and_then(Weak::upgrade).unwrap_or_else(|| read.into());
-        known.insert(id.to_owned(), Arc::downgrade(&names));
-        Ok(names)
-    }
 }
 
 struct Follower {
@@ -258,14 +196,14 @@ impl Follower {
 
     /// Read the next slice of entries from the ledger.
     async fn read(&mut self) {
-        if !self.principal.still_holds(&self.app) {
+        if !self.app.gate.still_holds(&self.principal) {
             return self.lose_key();
         }
         // Read the summary before the entries. If it says that the inquiry has ended, they include the last one.
         let summary = self.app.conductor.summary(&self.id).await;
         let entries = self.app.conductor.inquiry_entries(&self.id, self.next, SLICE).await;
         let (summary, entries) = match (summary, entries) {
-            (Ok(Some(summary)), Ok(entries)) => (summary_view(summary), entries),
+            (Ok(Some(summary)), Ok(entries)) => (inquiries::summary(summary), entries),
             (Ok(None), _) => return self.state = FollowerState::Ending,
             (Err(error), _) | (_, Err(error)) => {
                 tracing::error!(
@@ -294,7 +232,7 @@ impl Follower {
     /// Wait for the next event.
     async fn follow(&mut self) {
         let closed = self.app.hub.closed();
-        let expires = self.principal.expires_in(&self.app);
+        let expires = self.app.gate.expires_in(&self.principal);
         tokio::select! {
             biased;
             () = closed.cancelled() => {
@@ -302,7 +240,7 @@ impl Follower {
                 self.state = FollowerState::Ending;
             }
             // An error means that the host is stopping. `closed` handles that.
-            _ = self.registry.changed() => if !self.principal.still_holds(&self.app) {
+            _ = self.registry.changed() => if !self.app.gate.still_holds(&self.principal) {
                 self.lose_key();
             },
             () = lapse(expires) => self.lose_key(),
@@ -310,7 +248,7 @@ impl Follower {
                 // The client has this entry, or claims to. Even after a `Last-Event-ID` beyond the ledger it must see the
                 // end.
                 Ok(entry) if entry.index < self.next => {
-                    if outline(entry.index, &entry.bytes).is_some_and(|outline| outline.is_end()) {
+                    if parse(entry.index, &entry.bytes).is_some_and(|parsed| parsed.is_end()) {
                         self.state = FollowerState::Reading;
                     }
                 }
@@ -326,7 +264,7 @@ impl Follower {
             live = self.watcher.live.recv() => {
                 let event = match live.map(|live| live.what) {
                     Ok(LiveEvent::Said(event)) => live_event(&event),
-                    Ok(LiveEvent::Round(bytes)) => outline(0, &bytes).and_then(|outline| self.event(outline, None)),
+                    Ok(LiveEvent::Round(bytes)) => parse(0, &bytes).and_then(|parsed| self.event(parsed, None)),
                     // Some live events are lost. The next one will come.
                     Err(_) => None,
                 };
@@ -338,26 +276,26 @@ impl Follower {
     /// Queue an entry for the client. Returns whether it ends the inquiry.
     fn push_entry(&mut self, index: u64, bytes: &[u8]) -> bool {
         self.next = index + 1;
-        let Some(outline) = outline(index, bytes) else { return false };
-        let is_end = outline.is_end();
-        let event = self.event(outline, Some(index));
+        let Some(parsed) = parse(index, bytes) else { return false };
+        let is_end = parsed.is_end();
+        let event = self.event(parsed, Some(index));
         self.pending.extend(event);
         is_end
     }
 
     /// The event for an entry. `index` is `None` for a live one, which has no position in the ledger.
-    fn event(&self, outline: Outline, index: Option<u64>) -> Option<SseEvent> {
+    fn event(&self, parsed: Entry, index: Option<u64>) -> Option<SseEvent> {
         let event = match index {
             Some(index) => SseEvent::default().id(index.to_string()),
             None => SseEvent::default(),
         };
-        let (event, values) = (event.event(&outline.kind), self.values(&outline));
-        event.json_data(DurableEvent { index, values, ..durable(outline, &self.names) }).ok()
+        let (event, values) = (event.event(&parsed.kind), self.values(&parsed));
+        event.json_data(DurableEvent { index, values, ..durable(parsed, &self.names) }).ok()
     }
 
     /// The last values of the attempt that an entry is about.
-    fn values(&self, outline: &Outline) -> Vec<EventValue> {
-        let Body { step, round, attempt, count: Some(1..), .. } = outline.body else { return Vec::new() };
+    fn values(&self, parsed: &Entry) -> Vec<EventValue> {
+        let Body { step, round, attempt, count: Some(1..), .. } = parsed.body else { return Vec::new() };
         let (Some(step), Some(round), Some(attempt)) = (step, round, attempt) else { return Vec::new() };
         let Ok(step) = u32::try_from(step) else { return Vec::new() };
         match self.app.conductor.record(&self.id, (step, round, attempt)) {
@@ -397,9 +335,8 @@ async fn lapse(after: Option<Duration>) {
 }
 
 /// Parse an entry. If that fails, log it and return `None`.
-fn outline(index: u64, bytes: &[u8]) -> Option<Outline> {
-    let outline = serde_json::from_slice(bytes);
-    outline
+fn parse(index: u64, bytes: &[u8]) -> Option<Entry> {
+    serde_json::from_slice(bytes)
         .inspect_err(|error| {
             let error = error as &dyn std::error::Error;
             tracing::error!(error, index, "a ledger entry cannot be read");
@@ -408,8 +345,8 @@ fn outline(index: u64, bytes: &[u8]) -> Option<Outline> {
 }
 
 /// The data of an event, with step names from the plan.
-fn durable(outline: Outline, names: &Names) -> DurableEvent {
-    let Outline { kind, time, body, .. } = outline;
+fn durable(parsed: Entry, names: &Names) -> DurableEvent {
+    let Entry { kind, time, body, .. } = parsed;
     let (step, instrument) = match body.step.and_then(|position| names.get(position)) {
         Some((step, instrument)) => (Some(step.clone()), instrument.clone()),
         None => (None, None),
@@ -440,7 +377,7 @@ fn durable(outline: Outline, names: &Names) -> DurableEvent {
 fn last_values(observation: &Observation) -> Vec<EventValue> {
     let single = observation.readings.iter().map(|reading| EventValue {
         quantity: reading.quantity.clone(),
-        value: json(&reading.value).0,
+        value: readings::json(&reading.value).0,
         unit: reading.unit.clone(),
         uncertainty: reading.uncertainty,
     });

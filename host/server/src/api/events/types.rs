@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::api::inquiries::{InquirySummary, LogItem};
+use crate::queries::inquiries::{InquirySummary, LogItem};
 
 /// Data of a durable event: the fields of its ledger entry, with the names of step and instrument. Fields that this kind of
 /// entry lacks are left out. The whole entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.

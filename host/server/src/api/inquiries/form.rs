@@ -1,22 +1,17 @@
 //! A submission as a form (RFC 7578): the manifest, and the files that it names.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 
 use bytes::Bytes;
 use futures::stream;
 use http::{HeaderMap, header};
-use inquisitor_engine::data;
-use inquisitor_manifest::pattern::{folder_of, name_of};
-use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{MAX_FILES, SentContent, Substrate};
+use inquisitor_manifest::spec::MAX_FILES;
 use multer::Multipart;
-use sha2::{Digest as _, Sha256};
 use utoipa::ToSchema;
 
-use super::types::BroughtFile;
-use crate::api::shared::shortened;
-use crate::problem::{Problem, Result};
+use crate::admission::{Draft, SentFiles};
+use crate::problem::{Problem, Result, shortened};
 
 pub(super) const FORM: &str = "multipart/form-data";
 
@@ -32,113 +27,57 @@ pub(super) struct SubmissionForm {
     file: Option<Vec<u8>>,
 }
 
-pub(super) struct Sent {
-    pub(super) manifest: Bytes,
-    pub(super) files: SentFiles,
-}
-
-/// The content of each file, by its path.
-#[derive(Clone, Default)]
-pub(super) struct SentFiles(BTreeMap<String, Bytes>);
-
-impl Sent {
-    /// Split a form into its parts. A body that is no form is the manifest itself.
-    pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Self> {
-        let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        let Some(content_type) = content_type.filter(|given| given.to_ascii_lowercase().starts_with(FORM))
-        else {
-            return Ok(Self { manifest: body, files: SentFiles::default() });
-        };
-        let wrong = |error: multer::Error| Problem::bad_request(format!("the form cannot be read: {error}"));
-        let boundary = multer::parse_boundary(content_type).map_err(wrong)?;
-        let mut form = Multipart::new(stream::iter([Ok::<_, Infallible>(body)]), boundary);
-        let (mut manifest, mut files) = (None, BTreeMap::new());
-        while let Some(part) = form.next_field().await.map_err(wrong)? {
-            let name = part.name().unwrap_or_default().to_owned();
-            let path = part.file_name().map(str::to_owned);
-            let content = part.bytes().await.map_err(wrong)?;
-            match (name.as_str(), path) {
-                ("manifest", _) if manifest.is_none() => manifest = Some(content),
-                ("file", Some(_)) if files.len() == MAX_FILES => {
-                    return Err(Problem::bad_request(format!("the form has more than {MAX_FILES} files")));
-                }
-                ("file", Some(path)) if files.contains_key(&path) => {
-                    return Err(Problem::bad_request(format!(
-                        "the form has the file `{}` twice",
-                        shortened(&path)
-                    )));
-                }
-                ("file", Some(path)) => drop(files.insert(path, content)),
-                ("file", None) => {
-                    return Err(Problem::bad_request(
-                        "the part `file` has no `filename`: write the path there as the manifest has it",
-                    ));
-                }
-                _ => {
-                    return Err(Problem::bad_request(format!(
-                        "the form has one part `manifest` and a part `file` for each file, and not another `{}`",
-                        shortened(&name)
-                    )));
-                }
+/// Split a form into its parts. A body that is no form is the manifest itself.
+pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
+    let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    let Some(content_type) = content_type.filter(|given| given.to_ascii_lowercase().starts_with(FORM)) else {
+        return Ok(Draft { declared: None, text: body, files: SentFiles::default() });
+    };
+    let wrong = |error: multer::Error| Problem::bad_request(format!("the form cannot be read: {error}"));
+    let boundary = multer::parse_boundary(content_type).map_err(wrong)?;
+    let mut form = Multipart::new(stream::iter([Ok::<_, Infallible>(body)]), boundary);
+    let (mut manifest, mut files) = (None, BTreeMap::new());
+    while let Some(part) = form.next_field().await.map_err(wrong)? {
+        let name = part.name().unwrap_or_default().to_owned();
+        let path = part.file_name().map(str::to_owned);
+        let content = part.bytes().await.map_err(wrong)?;
+        match (name.as_str(), path) {
+            ("manifest", _) if manifest.is_none() => manifest = Some(content),
+            ("file", Some(_)) if files.len() == MAX_FILES => {
+                return Err(Problem::bad_request(format!("the form has more than {MAX_FILES} files")));
+            }
+            ("file", Some(path)) if files.contains_key(&path) => {
+                return Err(Problem::bad_request(format!(
+                    "the form has the file `{}` twice",
+                    shortened(&path)
+                )));
+            }
+            ("file", Some(path)) => drop(files.insert(path, content)),
+            ("file", None) => {
+                return Err(Problem::bad_request(
+                    "the part `file` has no `filename`: write the path there as the manifest has it",
+                ));
+            }
+            _ => {
+                return Err(Problem::bad_request(format!(
+                    "the form has one part `manifest` and a part `file` for each file, and not another `{}`",
+                    shortened(&name)
+                )));
             }
         }
-        let manifest = manifest.ok_or_else(|| Problem::bad_request("the form has no part `manifest`"))?;
-        Ok(Self { manifest, files: SentFiles(files) })
     }
-}
-
-impl SentFiles {
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// The names of those that lie in a folder of the manifest.
-    pub(super) fn names_in(&self, folder: &str) -> Vec<String> {
-        self.0.keys().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
-    }
-
-    /// Make the plan read these files instead of those on the host. Returns, for each file, the bytes to store before the
-    /// plan is submitted, and what to tell the client.
-    pub(super) fn bring(self, plan: &mut Plan, tenant: &str) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
-        let named: BTreeSet<String> =
-            plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
-        if let Some(other) = self.0.keys().find(|path| !named.contains(*path)) {
-            let other = shortened(other);
-            return Err(Problem::bad_request(match named.first() {
-                None => format!("`{other}` came with a manifest whose substrate is no file"),
-                Some(path) => format!(
-                    "the manifest names the file `{}`, and `{other}` came with it; `filename` is the path as written there",
-                    shortened(path)
-                ),
-            }));
-        }
-        let (mut sent, mut brought) = (BTreeMap::new(), Vec::new());
-        for (path, content) in self.0 {
-            let kept = data::of_tenant(tenant, &content);
-            let sha256 = hex::encode(Sha256::digest(&content));
-            let blob = inquisitor_manifest::digest(&kept);
-            sent.insert(path.clone(), SentContent { sha256: sha256.clone(), blob });
-            brought.push((kept, BroughtFile { path, sha256, size: content.len() }));
-        }
-        for source in plan.sources_mut() {
-            let mut files = source.files();
-            if !files.is_empty() {
-                files.iter_mut().for_each(|file| file.sent = sent.get(&file.path).cloned());
-                *source = Substrate::of_files(files, source.parameters().clone());
-            }
-        }
-        Ok(brought)
-    }
+    let manifest = manifest.ok_or_else(|| Problem::bad_request("the form has no part `manifest`"))?;
+    Ok(Draft { declared: None, text: manifest, files: SentFiles(files) })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    async fn read(parts: &str) -> Result<Sent> {
+    async fn read(parts: &str) -> Result<Draft> {
         let content_type = "Multipart/Form-Data; boundary=b".parse().unwrap();
         let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, content_type)]);
-        Sent::read(&headers, Bytes::from(parts.replace('\n', "\r\n"))).await
+        super::read(&headers, Bytes::from(parts.replace('\n', "\r\n"))).await
     }
 
     fn part(disposition: &str, content: &str) -> String {
@@ -151,7 +90,7 @@ mod tests {
         let file = part("name=\"file\"; filename=\"data/a.csv\"", "x,y");
         let other = part("name=\"file\"; filename=\"b.csv\"", "z");
         let sent = read(&format!("{file}{manifest}{other}--b--\n")).await.unwrap();
-        assert_eq!((&sent.manifest[..], &sent.files.0["data/a.csv"][..]), (&b"id: a"[..], &b"x,y"[..]));
+        assert_eq!((&sent.text[..], &sent.files.0["data/a.csv"][..]), (&b"id: a"[..], &b"x,y"[..]));
         assert_eq!([sent.files.names_in("data/"), sent.files.names_in("")], [["a.csv"], ["b.csv"]]);
         for wrong in [
             String::new(),
@@ -170,7 +109,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_body_that_is_no_form_is_the_manifest() {
-        let sent = Sent::read(&HeaderMap::new(), Bytes::from_static(b"id: a")).await.unwrap();
-        assert!(sent.manifest == "id: a" && sent.files.is_empty());
+        let sent = super::read(&HeaderMap::new(), Bytes::from_static(b"id: a")).await.unwrap();
+        assert!(sent.text == "id: a" && sent.files.is_empty());
     }
 }

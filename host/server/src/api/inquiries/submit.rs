@@ -1,33 +1,27 @@
 //! Submitting and validating manifests.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use http::{HeaderMap, HeaderName, StatusCode, header};
-use inquisitor_engine::Submission;
+use http::{HeaderMap, StatusCode, header};
 use inquisitor_engine::gating::Origin;
-use inquisitor_engine::journal::Journal as _;
-use inquisitor_ledger::rfc3339;
-use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::{Code, Diagnostic, Diagnostics, Severity, Validated, parse_bytes, validate_parsed};
+use inquisitor_manifest::Severity;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::form::{FORM, Sent, SentFiles, SubmissionForm};
-use super::types::{BroughtFile, SubmittedInquiry, ValidationReport};
-use super::view;
+use super::form::{self, FORM, SubmissionForm};
+use crate::admission::{self, Submitted, Validation};
+use crate::api::auth::Caller;
 use crate::api::extract::{self, NoQuery, Query, expect_type};
 use crate::api::problems::Usual;
-use crate::api::shared::{from_plan, in_turn, off_thread, tenant_of};
 use crate::app::App;
-use crate::gate::{Action, Caller, Principal, admit, review};
-use crate::problem::{Kind, Problem, Result};
-use crate::violation::Obstacles;
+use crate::gate::{Action, Principal};
+use crate::problem::{Problem, Result};
+use crate::queries::inquiries::{self, SubmittedInquiry, ValidationReport};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(validate))
@@ -36,13 +30,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 const MANIFEST_TYPES: [&str; 5] =
     ["application/yaml", "application/x-yaml", "text/yaml", "application/json", FORM];
 
-/// Larger manifests, in bytes, are compiled on a thread that may block. This size takes about a millisecond.
-const LARGE_MANIFEST: usize = 16 << 10;
-
 const MAX_IDEMPOTENCY_KEY: usize = 255;
-
-/// What diagnostics call the manifest.
-const FILE: &str = "manifest";
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -96,78 +84,28 @@ pub(super) async fn submit(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response> {
-    let is_dry = query.dry_run.unwrap_or(false);
     // Check before the body is read: most refusals do not depend on what is sent.
-    principal.permit(&app, Action::InquirySubmit, "", principal.sees()).await.map(drop)?;
+    app.gate.require(&principal, Action::InquirySubmit).await?;
     let idempotency_key = idempotency_key(&headers)?;
-    let checked = check(&app, &principal, &headers, body).await?;
-    if is_dry && checked.plan.is_some() {
-        return Ok(Json(report(&app, checked).await?).into_response());
+    let validation = receive(&app, &principal, &headers, body).await?;
+    if query.dry_run == Some(true) && validation.validated.plan.is_some() {
+        return Ok(Json(admission::report(&app, validation).await?).into_response());
     }
-    let (base_dir, bytes) = (app.config.base_dir(), checked.bytes());
-    let Some(plan) = checked.plan else { return Err(invalid(&checked.diagnostics)) };
-    let (kept, files): (Vec<_>, Vec<_>) = checked.brought.into_iter().unzip();
-    let warnings =
-        checked.diagnostics.iter().filter(|one| one.severity == Severity::Warning).cloned().collect();
-    // Before the quota is asked: the first request may have used it up.
-    if let Some(key) = &idempotency_key
-        && let Some(earlier) = app.conductor.made_by(&checked.tenant, key, &plan.manifest_digest)?
-    {
-        principal
-            .permit(&app, Action::InquirySubmit, &plan.manifest_id, Some(&checked.tenant))
-            .await
-            .map(drop)?;
-        return replay(&app, &earlier, warnings, files).await;
-    }
-    let (permit, bounds) = admit(&app, &principal, &checked.tenant, &plan, base_dir, bytes).await?;
-    let mut inquiry = view::new_inquiry(&plan, &checked.tenant, &principal.key);
-    for kept in kept {
-        app.conductor.put_blob(kept).await?;
-    }
-    let submission = Submission {
-        plan,
-        manifest: checked.text,
-        base_dir: base_dir.map(Path::to_owned),
-        bounds,
-        origin: Origin::Key { key: principal.key },
-        idempotency_key,
-        access: Some(permit.into_access()),
-    };
-    let submitted = app.engine.submit(submission).await?;
-    if submitted.earlier {
-        return replay(&app, &submitted.inquiry, warnings, files).await;
-    }
-    app.dispatcher.wake(&submitted.inquiry);
-    let location = [(header::LOCATION, format!("/v1/inquiries/{}", submitted.inquiry))];
-    (inquiry.id, inquiry.submitted) = (submitted.inquiry, rfc3339(submitted.at));
-    Ok((
-        StatusCode::CREATED,
-        location,
-        Json(SubmittedInquiry { inquiry, warnings, file: files.first().cloned(), files }),
-    )
-        .into_response())
-}
-
-/// The answer to a submission that has made the inquiry `id` before.
-async fn replay(app: &App, id: &str, warnings: Vec<Diagnostic>, files: Vec<BroughtFile>) -> Result<Response> {
-    app.dispatcher.wake(id);
-    // Another member may know more about the earlier inquiry, so catch up first.
-    app.conductor.linearize().await?;
-    let earlier = from_plan(app, id, |plan| plan.sent_files()).await?.unwrap_or_default();
-    if !earlier.values().map(|sent| &sent.sha256).eq(files.iter().map(|file| &file.sha256)) {
-        let detail = format!("the idempotency key made inquiry {id} of other data");
-        return Err(Problem::new(Kind::IdempotencyKeyReused, detail));
-    }
-    let missing = || Problem::not_found(format!("there is no inquiry {id}"));
-    let inquiry = view::summary(app.conductor.summary(id).await?.ok_or_else(missing)?);
-    let location = [(header::LOCATION, format!("/v1/inquiries/{id}"))];
-    let replayed = [(HeaderName::from_static("idempotent-replayed"), "true")];
-    Ok((
-        location,
-        replayed,
-        Json(SubmittedInquiry { inquiry, warnings, file: files.first().cloned(), files }),
-    )
-        .into_response())
+    let diagnostics = validation.validated.diagnostics.iter();
+    let warnings = diagnostics.filter(|one| one.severity == Severity::Warning).cloned().collect();
+    let files: Vec<_> = validation.files.iter().map(|(_, file)| file.clone()).collect();
+    let origin = Origin::Key { key: principal.key.clone() };
+    let (status, replayed, inquiry) =
+        match admission::submit(&app, &principal, validation, origin, idempotency_key).await? {
+            Submitted::Created(inquiry) => (StatusCode::CREATED, None, *inquiry),
+            Submitted::Earlier(id) => {
+                let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
+                (StatusCode::OK, Some([("idempotent-replayed", "true")]), inquiries::summary(summary))
+            }
+        };
+    let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];
+    let submitted = SubmittedInquiry { inquiry, warnings, file: files.first().cloned(), files };
+    Ok((status, location, replayed, Json(submitted)).into_response())
 }
 
 /// Validate a manifest.
@@ -201,30 +139,18 @@ async fn validate(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<ValidationReport>> {
-    principal.permit(&app, Action::InquiryValidate, "", principal.sees()).await.map(drop)?;
-    let checked = check(&app, &principal, &headers, body).await?;
-    Ok(Json(report(&app, checked).await?))
+    app.gate.require(&principal, Action::InquiryValidate).await?;
+    let validation = receive(&app, &principal, &headers, body).await?;
+    admission::report(&app, validation).await.map(Json)
 }
 
-/// A manifest that was read and compiled.
-struct Checked {
-    tenant: String,
-    text: String,
-    plan: Option<Plan>,
-    diagnostics: Diagnostics,
-    /// For each file that came with the manifest: the bytes to store, and what to tell the client.
-    brought: Vec<(Vec<u8>, BroughtFile)>,
-}
-
-impl Checked {
-    /// Bytes that count against the tenant's quota at once.
-    fn bytes(&self) -> usize {
-        self.text.len() + self.brought.iter().map(|(kept, _)| kept.len()).sum::<usize>()
-    }
-}
-
-/// Read the manifest and compile it with the plugins that its tenant sees.
-async fn check(app: &Arc<App>, principal: &Principal, headers: &HeaderMap, body: Body) -> Result<Checked> {
+/// Read the manifest and its files from a request, and validate them.
+async fn receive(
+    app: &Arc<App>,
+    principal: &Principal,
+    headers: &HeaderMap,
+    body: Body,
+) -> Result<Validation> {
     expect_type(headers, &MANIFEST_TYPES)?;
     let bytes = extract::body(body, app.config.max_body_bytes).await.map_err(|mut problem| {
         if problem.status == 413 {
@@ -234,132 +160,9 @@ async fn check(app: &Arc<App>, principal: &Principal, headers: &HeaderMap, body:
         }
         problem
     })?;
-    // Regular expressions may take long to compile, also those in the schemas of uploaded plugins.
-    let registry = app.conductor.registry();
-    let sees_uploads = registry
-        .plugins()
-        .any(|plugin| plugin.tenant.as_deref().is_none_or(|owner| principal.sees_tenant(owner)));
-    let takes_long =
-        bytes.len() > LARGE_MANIFEST || bytes.windows(7).any(|word| word == b"matches") || sees_uploads;
-    let Sent { manifest, files } = Sent::read(headers, bytes).await?;
-    // A pattern may have to be looked up on the disk.
-    let takes_long = takes_long || manifest.iter().any(|byte| b"*?".contains(byte));
-    let (shared, own, sent) = (app.clone(), principal.clone(), files.clone());
-    let compile = move || compile_for(&shared, &own, &manifest, &sent);
-    let again = compile.clone();
-    let (mut tenant, mut validated) =
-        if takes_long { in_turn(app, principal, compile).await? } else { compile() }?;
-    let catalogue = app.plugins()?;
-    if validated.diagnostics.has(Code::PluginNotLoaded) {
-        app.load_large_plugins().await?;
-        (tenant, validated) = in_turn(app, principal, again).await??;
-    }
-    if let Some(name) = not_loaded_yet(app, &tenant, &validated) {
-        let detail = format!("the plugin `{name}` was uploaded, and this member still loads it");
-        return Err(Problem::new(Kind::Loading, detail).retry_after(1));
-    }
-    if let Some(detail) = failed_to_load(app, &validated) {
-        return Err(Problem::new(Kind::Unavailable, detail));
-    }
-    let Validated { parsed, plan, diagnostics } =
-        catalogue.check_scripts(&app.runtime, &tenant, validated).await;
-    let text = parsed.text().to_owned();
-    let checked = match plan {
-        Some(mut plan) if !files.is_empty() => {
-            let bring = move || {
-                let brought = files.bring(&mut plan, &tenant)?;
-                Ok::<_, Problem>((tenant, plan, brought))
-            };
-            let (tenant, plan, brought) = off_thread(bring).await??;
-            Checked { tenant, text, plan: Some(plan), diagnostics, brought }
-        }
-        plan => Checked { tenant, text, plan, diagnostics, brought: Vec::new() },
-    };
-    app.metrics.validation(checked.plan.is_some());
-    Ok(checked)
-}
-
-/// The plugin that a manifest lacks because this member has not loaded it yet: another member took it in.
-fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<String> {
-    let lacks = [Code::PluginNotInstalled, Code::PluginVersionNotInstalled];
-    if !lacks.into_iter().any(|code| validated.diagnostics.has(code)) {
-        return None;
-    }
-    let instruments = &validated.parsed.manifest.as_ref()?.instruments;
-    let (registry, installed) = (app.conductor.registry(), app.catalogue.installed());
-    let mut lacking = registry.plugins().filter(|record| {
-        record.tenant.as_deref().is_none_or(|owner| owner == tenant)
-            && instruments.iter().any(|one| one.kind.split('@').next() == Some(record.name.as_str()))
-            && !installed.iter().any(|one| one.plugin.digest() == record.digest)
-    });
-    lacking.next().map(|record| record.name.clone())
-}
-
-/// Why a manifest lacks a plugin that ships with the host, if this member could not load it.
-fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
-    let manifest =
-        validated.parsed.manifest.as_ref().filter(|_| validated.diagnostics.has(Code::PluginNotInstalled))?;
-    app.catalogue.broken().iter().filter(|broken| broken.of_host).find_map(|broken| {
-        let name = broken.source.path().map_or(Some(broken.name.as_str()), |path| path.file_stem()?.to_str())?;
-        manifest.instruments.iter().any(|one| one.kind.split('@').next() == Some(name)).then(|| {
-            format!(
-                "this host could not load its plugin `{name}`: {}. Its operator can compile it ahead, as `inquisitor plugin compile \
-                 --help` shows, and start the host again",
-                broken.message
-            )
-        })
-    })
-}
-
-/// The manifest's tenant, and the manifest compiled with the plugins that this tenant sees. A pattern matches the files
-/// that were sent from its folder. If none were, it matches the files of the host that the tenant may read.
-fn compile_for(
-    app: &App,
-    principal: &Principal,
-    bytes: &[u8],
-    sent: &SentFiles,
-) -> Result<(String, Validated)> {
-    let parsed = parse_bytes(FILE, bytes);
-    let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
-    let tenant = tenant_of(app, principal, named)?;
-    let parsed = parsed.with_files(|folder| match sent.names_in(folder) {
-        none if none.is_empty() => app.readable_files(&tenant, folder),
-        names => names,
-    });
-    let validated = validate_parsed(parsed, &app.plugins()?.visible_to(&tenant));
-    Ok((tenant, validated))
-}
-
-async fn report(app: &App, checked: Checked) -> Result<ValidationReport> {
-    let bytes = checked.bytes();
-    let Checked { tenant, plan, diagnostics, .. } = checked;
-    let Obstacles { violations, remedies } = match &plan {
-        Some(plan) => review(app, &tenant, plan, app.config.base_dir(), bytes).await?,
-        None => Obstacles::default(),
-    };
-    Ok(ValidationReport {
-        valid: plan.is_some() && violations.is_empty(),
-        errors: diagnostics.errors(),
-        warnings: diagnostics.warnings(),
-        omitted: diagnostics.omitted(),
-        diagnostics: diagnostics.as_slice().to_vec(),
-        violations,
-        remedies,
-        plan: plan.map(|plan| view::plan_summary(&plan, tenant)),
-    })
-}
-
-/// The problem of a manifest with mistakes.
-fn invalid(diagnostics: &Diagnostics) -> Problem {
-    let first = diagnostics.iter().find(|one| one.severity == Severity::Error);
-    let place = |one: &Diagnostic| format!("line {}: {}", one.line, one.message);
-    let detail = match (diagnostics.errors(), first) {
-        (1, Some(one)) => place(one),
-        (errors, Some(one)) => format!("{errors} errors; the first is in {}", place(one)),
-        (_, None) => "the manifest comes to no plan".to_owned(),
-    };
-    let errors = diagnostics.iter().filter_map(|one| serde_json::to_value(one).ok()).collect();
-    Problem::new(Kind::InvalidManifest, detail).errors(errors)
+    let validation = admission::validate(app, principal, form::read(headers, bytes).await?).await?;
+    app.metrics.validation(validation.validated.plan.is_some());
+    Ok(validation)
 }
 
 fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>> {
@@ -383,7 +186,7 @@ mod tests {
     #[test]
     fn an_idempotency_key_is_visible_and_bounded_and_there_once() {
         let of = |values: &[&str]| {
-            let name = HeaderName::from_static("idempotency-key");
+            let name = http::HeaderName::from_static("idempotency-key");
             let mut headers = HeaderMap::new();
             for value in values {
                 headers.append(name.clone(), value.parse().unwrap());
@@ -397,16 +200,5 @@ mod tests {
             assert_eq!(of(&wrong).unwrap_err().status, 400, "{wrong:?}");
         }
         assert!(of(&[&"x".repeat(256)]).is_err());
-    }
-
-    #[test]
-    fn the_first_mistake_is_told_and_all_are_listed() {
-        let parsed = parse_bytes(FILE, b"manifest:\n  nmae: x\n  id: 3\n");
-        let problem = invalid(&parsed.diagnostics);
-        assert_eq!(problem.status, 422);
-        assert_eq!(problem.errors.len(), parsed.diagnostics.as_slice().len());
-        assert!(problem.detail.contains("errors; the first is in line"), "{}", problem.detail);
-        let not_text = invalid(&parse_bytes(FILE, b"\xff").diagnostics);
-        assert!(not_text.detail.contains("not UTF-8"), "{}", not_text.detail);
     }
 }

@@ -3,13 +3,13 @@
 use http::StatusCode;
 use inquisitor_engine::gating::PluginRecord;
 
-use super::{OneQuery, digest_of, find, scope};
+use crate::api::auth::Caller;
 use crate::api::extract::{Path, Query};
 use crate::api::install::uninstall;
 use crate::api::problems::OfSomething;
-use crate::api::shared::shortened;
-use crate::gate::{Action, Caller};
-use crate::problem::{Problem, Result};
+use crate::gate::Action;
+use crate::problem::{Problem, Result, shortened};
+use crate::queries::plugins::{OneQuery, digest_of, find, scope};
 
 /// Remove an uploaded plugin.
 ///
@@ -32,7 +32,7 @@ pub(super) async fn remove(
     Query(query): Query<OneQuery>,
 ) -> Result<StatusCode> {
     let narrowed = query.tenant.is_some();
-    let sees = scope(&app, &principal, query.tenant)?;
+    let sees = scope(&app, &principal, query.tenant.as_deref())?;
     // Search the records and not the loaded plugins, so that one that cannot be loaded can be removed too.
     let records: Vec<PluginRecord> = app
         .conductor
@@ -46,7 +46,7 @@ pub(super) async fn remove(
     let record = match records.as_slice() {
         [] => {
             let shown = shortened(&reference);
-            principal.permit(&app, Action::PluginRemove, &shown, principal.sees()).await.map(drop)?;
+            app.gate.permit(&principal, Action::PluginRemove, &shown, principal.sees()).await.map(drop)?;
             // It is no upload. If it ships with the host, say so instead of 404.
             let shipped = find(&app, &reference, sees.as_deref())?;
             return Err(Problem::conflict(format!(
@@ -69,7 +69,7 @@ pub(super) async fn remove(
     };
     // Removing a plugin that all tenants have takes a key above tenants.
     let permit =
-        principal.permit(&app, Action::PluginRemove, &record.digest, record.tenant.as_deref()).await?;
+        app.gate.permit(&principal, Action::PluginRemove, &record.digest, record.tenant.as_deref()).await?;
     uninstall(&app, permit, record).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -7,15 +7,17 @@ use http::{HeaderMap, HeaderName, StatusCode, header};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::types::Plugin;
+use crate::admission::admit_bytes;
+use crate::api::auth::Caller;
+use crate::api::binary::Binary;
 use crate::api::extract::{Query, expect_type};
 use crate::api::install::{self, Installation};
 use crate::api::problems::Usual;
-use crate::api::shared::{Binary, off_thread, tenant_of};
-use crate::api::uploads::Upload;
-use crate::app::App;
-use crate::gate::{self, Action, Caller, Principal};
+use crate::app::off_thread;
+use crate::gate::Action;
+use crate::plugins::{Plugin, Upload};
 use crate::problem::{Problem, Result};
+use crate::queries::plugins::scope;
 
 const COMPONENT_TYPES: [&str; 2] = ["application/wasm", "application/octet-stream"];
 
@@ -75,22 +77,23 @@ pub(super) async fn upload(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response> {
-    let tenant = owner(&app, &principal, query.tenant)?;
-    let permit = principal.permit(&app, Action::PluginUpload, "", tenant.as_deref()).await?;
+    let tenant = scope(&app, &principal, query.tenant.as_deref())?;
+    let permit = app.gate.permit(&principal, Action::PluginUpload, "", tenant.as_deref()).await?;
     let replace = match query.replace {
-        true => Some(principal.permit(&app, Action::PluginRemove, "", tenant.as_deref()).await?),
+        true => Some(app.gate.permit(&principal, Action::PluginRemove, "", tenant.as_deref()).await?),
         false => None,
     };
     if let Some(tenant) = &tenant {
         // The size is not known yet. This only refuses a tenant that has reached its quota.
-        gate::admit_bytes(&app, &principal, Action::PluginUpload, tenant, 0).await?;
+        admit_bytes(&app, &principal, Action::PluginUpload, tenant, 0).await?;
     }
     expect_type(&headers, &COMPONENT_TYPES)?;
-    let slot = app.uploads.installer.slot(principal.sees())?;
-    let received = install::receive(&app.incoming, app.config.max_plugin_bytes, &headers, body).await?;
+    let slot = app.plugins.uploads.slot(principal.sees())?;
+    let received =
+        install::receive(&app.plugins.uploads.incoming, app.config.max_plugin_bytes, &headers, body).await?;
     let (digest, size) = (received.digest.clone(), received.size);
     if let Some(tenant) = &tenant {
-        app.stored.add(tenant, 0, size);
+        app.quotas.add(tenant, 0, size);
     }
     let by = principal.key;
     let installation =
@@ -101,29 +104,21 @@ pub(super) async fn upload(
         let status = if outcome.is_new { StatusCode::CREATED } else { StatusCode::OK };
         return Ok((status, [(header::LOCATION, plugin.location())], Json(plugin)).into_response());
     }
-    let id = app.uploads.begin(tenant, digest, size);
+    let id = app.plugins.uploads.begin(tenant, digest, size);
     let location = format!("/v1/uploads/{id}");
-    let upload = app.uploads.get(&id).map(|(_, upload)| upload);
+    let upload = app.plugins.uploads.get(&id).map(|(_, upload)| upload);
     tokio::spawn(async move {
         let result = match installation.run().await {
             Ok(outcome) => off_thread(move || Plugin::of(&outcome.plugin)).await,
             Err(problem) => Err(problem),
         };
-        app.uploads.finish(&id, result);
+        app.plugins.uploads.finish(&id, result);
     });
     let headers = [
         (header::LOCATION, location),
         (HeaderName::from_static("preference-applied"), "respond-async".to_owned()),
     ];
     Ok((StatusCode::ACCEPTED, headers, Json(upload)).into_response())
-}
-
-/// The tenant that an upload is for; `None`: all tenants.
-pub(super) fn owner(app: &App, principal: &Principal, asked: Option<String>) -> Result<Option<String>> {
-    match (principal.sees(), asked) {
-        (None, None) => Ok(None),
-        (_, asked) => tenant_of(app, principal, asked.as_deref()).map(Some),
-    }
 }
 
 /// Whether the client asks not to wait (RFC 7240).

@@ -19,14 +19,15 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::lines::Form;
-use super::{Precision, keep};
+use super::commit::keep;
+use super::lines::{Form, Precision};
+use crate::admission::admit_bytes;
+use crate::api::auth::Caller;
 use crate::api::extract::{Query, body, too_large};
-use crate::api::shared::{in_turn, shortened, tenant_of};
 use crate::app::App;
-use crate::gate::{Action, Caller, admit_bytes};
+use crate::gate::Action;
 use crate::listen::reserve;
-use crate::problem::{Kind, Problem, Result};
+use crate::problem::{Kind, Problem, Result, shortened};
 
 pub(crate) const PATH: &str = "/api/v2/write";
 
@@ -89,8 +90,8 @@ async fn write(
     headers: HeaderMap,
     sent: Body,
 ) -> Result<StatusCode> {
-    let tenant = tenant_of(&app, &principal, query.org.as_deref())?;
-    let permit = principal.permit(&app, Action::InquiryPush, &query.bucket, Some(&tenant)).await?;
+    let tenant = app.gate.tenant_of(&principal, query.org.as_deref())?;
+    let permit = app.gate.permit(&principal, Action::InquiryPush, &query.bucket, Some(&tenant)).await?;
     let Some(inquiry) = app.conductor.running_of(&tenant, &query.bucket)? else {
         return Err(not_running(&app, &tenant, &query.bucket).await?);
     };
@@ -98,8 +99,8 @@ async fn write(
     let is_packed = headers.get(header::CONTENT_ENCODING).is_some_and(|coding| coding == "gzip");
     // Held until the rows are committed.
     let _memory =
-        is_packed.then(|| reserve(&app.bodies, Some(&tenant), unpacked_size(&bytes))).transpose()?;
-    let bytes = if is_packed { in_turn(&app, &principal, move || unpacked(&bytes)).await?? } else { bytes };
+        is_packed.then(|| reserve(&app.budgets.bodies, Some(&tenant), unpacked_size(&bytes))).transpose()?;
+    let bytes = if is_packed { app.in_turn(&principal, move || unpacked(&bytes)).await?? } else { bytes };
     admit_bytes(&app, &principal, Action::InquiryPush, &tenant, bytes.len()).await?;
     let precision = query.precision.unwrap_or_default();
     let kept = keep(&app, &principal, permit, inquiry.clone(), Form::LineProtocol, precision, bytes).await;

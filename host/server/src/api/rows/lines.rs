@@ -5,10 +5,26 @@ use std::collections::HashSet;
 use influxdb_line_protocol::{FieldValue, ParsedLine, parse_lines};
 use inquisitor_conductor::MAX_PUSH_BYTES;
 use inquisitor_ledger::rfc3339;
+use serde::Deserialize;
 use serde_json::{Map, Value};
+use utoipa::ToSchema;
 
-use super::Precision;
 use crate::problem::{Kind, Problem, Result};
+
+/// The unit of times in the line protocol.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Precision {
+    /// Nanoseconds.
+    #[default]
+    Ns,
+    /// Microseconds.
+    Us,
+    /// Milliseconds.
+    Ms,
+    /// Seconds.
+    S,
+}
 
 /// The formats of rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,0 +1,15 @@
+//! The one path by which a manifest becomes an inquiry, whether a client sends it or a file declares it.
+//!
+//! 1. [`validate`](fn@validate) parses and compiles a [`Draft`], and has plugins check its scripts.
+//! 2. [`submit`](fn@submit) checks the role, the tenant's policy, its quota and its rate, and then commits the inquiry.
+//!    [`report`] lists what it would refuse, and stores nothing.
+
+mod authorize;
+mod files;
+mod submit;
+mod validate;
+
+pub(crate) use authorize::admit_bytes;
+pub(crate) use files::SentFiles;
+pub(crate) use submit::{Submitted, cancel, report, submit};
+pub(crate) use validate::{Draft, Validation, validate};

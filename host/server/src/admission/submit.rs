@@ -1,0 +1,136 @@
+//! Submits a validated manifest, or reports what would happen to it. Also cancels inquiries.
+
+use std::path::Path;
+
+use inquisitor_engine::Submission;
+use inquisitor_engine::gating::Origin;
+use inquisitor_engine::journal::{Command, InquiryId, Journal as _};
+use inquisitor_ledger::rfc3339;
+use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
+
+use super::authorize::{admit, review};
+use super::validate::Validation;
+use crate::app::App;
+use crate::clock::now;
+use crate::gate::{Action, Permit, Principal};
+use crate::problem::{Kind, Problem, Result};
+use crate::queries::inquiries::{self, BroughtFile, InquirySummary, ValidationReport};
+use crate::queries::plan::from_plan;
+use crate::violation::Obstacles;
+
+pub(crate) enum Submitted {
+    Created(Box<InquirySummary>),
+    /// The idempotency key has created this inquiry before.
+    Earlier(InquiryId),
+}
+
+/// Commit the inquiry and have it run. If the idempotency key was used for the same manifest and files, nothing is created.
+pub(crate) async fn submit(
+    app: &App,
+    principal: &Principal,
+    validation: Validation,
+    origin: Origin,
+    idempotency_key: Option<String>,
+) -> Result<Submitted> {
+    let bytes = validation.bytes();
+    let Validation { tenant, validated: Validated { parsed, plan, diagnostics }, files } = validation;
+    let Some(plan) = plan else { return Err(invalid(&diagnostics)) };
+    let manifest = parsed.text().to_owned();
+    drop(parsed);
+    let (blobs, files): (Vec<_>, Vec<_>) = files.into_iter().unzip();
+    // Look for a repetition before the quota is checked: the first submission may have used it up.
+    if let Some(key) = &idempotency_key
+        && let Some(earlier) = app.conductor.made_by(&tenant, key, &plan.manifest_digest)?
+    {
+        app.gate
+            .permit(principal, Action::InquirySubmit, &plan.manifest_id, Some(&tenant))
+            .await
+            .map(drop)?;
+        return repeat(app, earlier, &files).await;
+    }
+    let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
+    let mut inquiry = inquiries::new_inquiry(&plan, &tenant, origin.clone());
+    for blob in blobs {
+        app.conductor.put_blob(blob).await?;
+    }
+    let (base_dir, access) = (app.config.base_dir().map(Path::to_owned), Some(permit.into_access()));
+    let submission = Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, access };
+    let submitted = app.execution.engine.submit(submission).await?;
+    if submitted.earlier {
+        return repeat(app, submitted.inquiry, &files).await;
+    }
+    app.execution.dispatcher.wake(&submitted.inquiry);
+    (inquiry.id, inquiry.submitted) = (submitted.inquiry, rfc3339(submitted.at));
+    Ok(Submitted::Created(Box::new(inquiry)))
+}
+
+/// Check that a repeated submission has the same files as the one that created the inquiry `id`.
+async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submitted> {
+    app.execution.dispatcher.wake(&id);
+    // Another member may know more about the earlier inquiry, so catch up first.
+    app.conductor.linearize().await?;
+    let earlier = from_plan(app, &id, |plan| plan.sent_files()).await?.unwrap_or_default();
+    if !earlier.values().map(|sent| &sent.sha256).eq(files.iter().map(|file| &file.sha256)) {
+        let detail = format!("the idempotency key made inquiry {id} of other data");
+        return Err(Problem::new(Kind::IdempotencyKeyReused, detail));
+    }
+    Ok(Submitted::Earlier(id))
+}
+
+/// Ask for an inquiry to end.
+pub(crate) async fn cancel(app: &App, permit: Permit, id: &str) -> Result<()> {
+    app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: now() }).await?;
+    app.execution.dispatcher.cancel(id);
+    Ok(())
+}
+
+/// The mistakes of a manifest, all that [`submit`] would refuse in it, and the plan that would run.
+pub(crate) async fn report(app: &App, validation: Validation) -> Result<ValidationReport> {
+    let bytes = validation.bytes();
+    let Validation { tenant, validated: Validated { plan, diagnostics, .. }, .. } = validation;
+    let Obstacles { violations, remedies } = match &plan {
+        Some(plan) => review(app, &tenant, plan, bytes).await?,
+        None => Obstacles::default(),
+    };
+    Ok(ValidationReport {
+        valid: plan.is_some() && violations.is_empty(),
+        errors: diagnostics.errors(),
+        warnings: diagnostics.warnings(),
+        omitted: diagnostics.omitted(),
+        diagnostics: diagnostics.as_slice().to_vec(),
+        violations,
+        remedies,
+        plan: plan.map(|plan| inquiries::plan_summary(&plan, tenant)),
+    })
+}
+
+/// The problem of a manifest with mistakes.
+fn invalid(diagnostics: &Diagnostics) -> Problem {
+    let first = diagnostics.iter().find(|one| one.severity == Severity::Error);
+    let place = |one: &Diagnostic| format!("line {}: {}", one.line, one.message);
+    let detail = match (diagnostics.errors(), first) {
+        (1, Some(one)) => place(one),
+        (errors, Some(one)) => format!("{errors} errors; the first is in {}", place(one)),
+        (_, None) => "the manifest comes to no plan".to_owned(),
+    };
+    let errors = diagnostics.iter().filter_map(|one| serde_json::to_value(one).ok()).collect();
+    Problem::new(Kind::InvalidManifest, detail).errors(errors)
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_manifest::parse_bytes;
+
+    use super::*;
+
+    #[test]
+    fn the_first_mistake_is_told_and_all_are_listed() {
+        let parsed = parse_bytes("manifest", b"manifest:\n  nmae: x\n  id: 3\n");
+        let problem = invalid(&parsed.diagnostics);
+        assert_eq!(problem.status, 422);
+        assert_eq!(problem.errors.len(), parsed.diagnostics.as_slice().len());
+        assert!(problem.detail.contains("errors; the first is in line"), "{}", problem.detail);
+        let not_text = invalid(&parse_bytes("manifest", b"\xff").diagnostics);
+        assert!(not_text.detail.contains("not UTF-8"), "{}", not_text.detail);
+    }
+}

@@ -1,0 +1,40 @@
+//! Passes each request through the gate, and gives its principal to the handler.
+
+use std::sync::Arc;
+
+use axum::extract::{FromRequestParts, Request, State};
+use axum::middleware::Next;
+use axum::response::Response;
+use http::request::Parts;
+
+use crate::app::App;
+use crate::gate::{NO_GOOD_KEY, Principal};
+use crate::listen::{OpenConnection, RequestId};
+use crate::problem::{Kind, Problem, Result};
+
+/// Middleware before every route that takes a key: lets a request in if its key is good and its tenant is within its rate.
+pub(crate) async fn enter(State(app): State<Arc<App>>, mut request: Request, next: Next) -> Result<Response> {
+    let (principal, _slot) = app.gate.enter(&request, RequestId::of(request.extensions()))?;
+    if let Some(connection) = request.extensions().get::<Arc<OpenConnection>>() {
+        connection.has_good_key();
+    }
+    request.extensions_mut().insert(principal.clone());
+    let mut response = next.run(request).await;
+    // The access log is outside of this middleware and needs the principal too.
+    response.extensions_mut().insert(principal);
+    Ok(response)
+}
+
+/// Extracts the host and the principal of a request.
+pub(crate) struct Caller(pub(crate) Arc<App>, pub(crate) Principal);
+
+impl FromRequestParts<Arc<App>> for Caller {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
+        // Only a route outside of `enter` has no principal.
+        let principal = parts.extensions.get().cloned();
+        let nobody = || Problem::new(Kind::Unauthorized, NO_GOOD_KEY);
+        Ok(Self(app.clone(), principal.ok_or_else(nobody)?))
+    }
+}

@@ -1,0 +1,50 @@
+//! A tenant's measurements, for Prometheus.
+
+use std::sync::Arc;
+
+use axum::response::{IntoResponse as _, Response};
+use http::header;
+use serde::Deserialize;
+use utoipa::IntoParams;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::auth::Caller;
+use super::extract::Query;
+use super::problems::OfSomething;
+use crate::app::App;
+use crate::problem::Result;
+use crate::queries::measurements;
+
+pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new().routes(routes!(show))
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct MeasurementsQuery {
+    /// For keys above tenants: the tenant whose inquiries are shown. If left out, `default`.
+    #[param(max_length = 63)]
+    tenant: Option<String>,
+}
+
+/// What a tenant's inquiries measure, for Prometheus.
+///
+/// In Prometheus' text format 0.0.4. Shows the running inquiry of each manifest, or else its last one: estimates with their
+/// uncertainties, the last value of each instrument and whether it agrees, requirements, the verdict. An answer is reused
+/// for a second, or for twenty times as long as it took to make.
+#[utoipa::path(
+    get,
+    path = "/v1/metrics",
+    tag = "inquiries",
+    params(MeasurementsQuery),
+    responses(
+        (status = 200, description = "The measurements.", body = String, content_type = "text/plain; version=0.0.4"),
+        OfSomething,
+    )
+)]
+async fn show(Caller(app, principal): Caller, Query(query): Query<MeasurementsQuery>) -> Result<Response> {
+    let text = measurements::text(&app, &principal, query.tenant.as_deref()).await?;
+    Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], text).into_response())
+}

@@ -1,0 +1,65 @@
+//! The readings of an inquiry, as pages of JSON or as CSV.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::body::Body;
+use axum::response::{IntoResponse as _, Response};
+use http::{HeaderMap, header};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::auth::Caller;
+use super::extract::{Path, Query, prefers};
+use super::problems::OfSomething;
+use crate::app::App;
+use crate::problem::Result;
+use crate::queries::page::Page;
+use crate::queries::readings::{self, Format, ReadingsQuery};
+
+pub use crate::queries::readings::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
+
+pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new().routes(routes!(list))
+}
+
+/// The readings of an inquiry.
+///
+/// Sorted by step of the plan, then by round, then as the instrument gave them. JSON comes in pages. CSV (RFC 4180, with a
+/// header) has all readings. In CSV everything but numbers is quoted, and a text that spreadsheets would take for a formula
+/// has an apostrophe before it.
+#[utoipa::path(
+    get,
+    path = "/v1/inquiries/{id}/readings",
+    tag = "inquiries",
+    params(("id" = String, Path, description = "Id of the inquiry."), ReadingsQuery),
+    responses(
+        (status = 200, description = "The readings.", content(
+            (Page<ReadingItem> = "application/json"),
+            (String = "text/csv"),
+        )),
+        OfSomething,
+    )
+)]
+async fn list(
+    Caller(app, principal): Caller,
+    Path(id): Path<String>,
+    Query(query): Query<ReadingsQuery>,
+    headers: HeaderMap,
+) -> Result<Response> {
+    let is_csv = match query.format {
+        Some(format) => format == Format::Csv,
+        None => prefers(&headers, "text/csv", "application/json"),
+    };
+    if !is_csv {
+        return Ok(Json(readings::list(&app, &principal, &id, query).await?).into_response());
+    }
+    let lines = readings::csv(app, principal, &id, query).await?;
+    let name = id.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+    let headers = [
+        (header::CONTENT_TYPE, "text/csv; charset=utf-8; header=present".to_owned()),
+        (header::CONTENT_DISPOSITION, format!("attachment; filename=\"readings-{name}.csv\"")),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
+    ];
+    Ok((headers, Body::from_stream(lines)).into_response())
+}

@@ -1,0 +1,146 @@
+//! Responses that the host reuses. Callers check the key before each use of a cache.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+
+use crate::problem::Result;
+
+/// All cached answers together have at most this many bytes. Beyond that, the whole cache is emptied.
+const MAX_KEPT: usize = 8 << 20;
+/// A larger answer, in bytes, is not cached. Sending it takes long anyway.
+const MAX_ANSWER: usize = 64 << 10;
+
+#[derive(Default)]
+pub(crate) struct Caches {
+    pub(crate) ended: EndedInquiries,
+    pub(crate) measurements: Measurements,
+    pub(crate) step_names: StepNames,
+    /// The last text of `/metrics`, and when it was written.
+    pub(crate) metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
+}
+
+/// The details of ended inquiries as JSON, by id. They no longer change.
+#[derive(Default)]
+pub(crate) struct EndedInquiries(Mutex<Kept>);
+
+#[derive(Default)]
+struct Kept {
+    answers: HashMap<String, Bytes>,
+    bytes: usize,
+}
+
+impl EndedInquiries {
+    pub(crate) fn get(&self, id: &str) -> Option<Bytes> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).answers.get(id).cloned()
+    }
+
+    pub(crate) fn keep(&self, id: &str, answer: &Bytes) {
+        if answer.len() > MAX_ANSWER {
+            return;
+        }
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let added = id.len() + answer.len();
+        if kept.bytes + added > MAX_KEPT {
+            *kept = Kept::default();
+        }
+        if kept.answers.insert(id.to_owned(), answer.clone()).is_none() {
+            kept.bytes += added;
+        }
+    }
+}
+
+/// The last answer for each tenant, while it is fresh.
+#[derive(Default)]
+pub(crate) struct Measurements(Mutex<HashMap<String, Slot>>);
+
+/// Locked while an answer is made, so that other requests wait for that answer instead of making their own.
+type Slot = Arc<tokio::sync::Mutex<Option<Answer>>>;
+
+struct Answer {
+    text: Bytes,
+    until: Instant,
+}
+
+impl Measurements {
+    /// The cached text, or else the result of `write`: a text, and how long it stays fresh.
+    pub(crate) async fn get_or_write(
+        &self,
+        tenant: &str,
+        write: impl Future<Output = Result<(Bytes, Duration)>>,
+    ) -> Result<Bytes> {
+        let slot = self.slot(tenant);
+        let mut answer = slot.lock().await;
+        if let Some(answer) = answer.as_ref().filter(|answer| Instant::now() < answer.until) {
+            return Ok(answer.text.clone());
+        }
+        let (text, fresh) = write.await?;
+        *answer = Some(Answer { text: text.clone(), until: Instant::now() + fresh });
+        Ok(text)
+    }
+
+    /// The slot for a tenant's answer. Old answers that no request waits for are dropped.
+    fn slot(&self, tenant: &str) -> Slot {
+        let now = Instant::now();
+        let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        slots.retain(|_, slot| {
+            let is_fresh = |answer: &Option<Answer>| answer.as_ref().is_some_and(|answer| now < answer.until);
+            slot.try_lock().map_or(true, |answer| is_fresh(&answer) || Arc::strong_count(slot) > 1)
+        });
+        slots.entry(tenant.to_owned()).or_default().clone()
+    }
+}
+
+/// Names of steps with their instruments, by position.
+pub(crate) type Names = [(String, Option<String>)];
+
+/// Step names of the inquiries that are followed, shared by all their followers.
+#[derive(Default)]
+pub(crate) struct StepNames(tokio::sync::Mutex<HashMap<String, Weak<Names>>>);
+
+impl StepNames {
+    pub(crate) async fn get_or_read(
+        &self,
+        id: &str,
+        read: impl Future<Output = Result<Option<Arc<Names>>>>,
+    ) -> Result<Arc<Names>> {
+        if let Some(names) = self.0.lock().await.get(id).and_then(Weak::upgrade) {
+            return Ok(names);
+        }
+        let read = read.await?.unwrap_or_default();
+        let mut known = self.0.lock().await;
+        known.retain(|_, names| names.strong_count() > 0);
+        // Another follower may have read them meanwhile.
+        let names: Arc<Names> = known.get(id).and_then(Weak::upgrade).unwrap_or(read);
+        known.insert(id.to_owned(), Arc::downgrade(&names));
+        Ok(names)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answers_are_kept_within_their_bound() {
+        let answers = EndedInquiries::default();
+        let answer = Bytes::from(vec![b'x'; MAX_ANSWER]);
+        for number in 0..1000 {
+            answers.keep(&number.to_string(), &answer);
+            answers.keep(&number.to_string(), &answer);
+            assert!(answers.get(&number.to_string()).is_some());
+        }
+        assert_eq!(answers.get("0"), None);
+        let kept = answers.0.lock().unwrap();
+        assert!(kept.bytes <= MAX_KEPT && kept.answers.len() * MAX_ANSWER <= MAX_KEPT);
+    }
+
+    #[test]
+    fn a_large_answer_is_not_kept() {
+        let answers = EndedInquiries::default();
+        answers.keep("a", &Bytes::from(vec![b'x'; MAX_ANSWER + 1]));
+        assert_eq!(answers.get("a"), None);
+    }
+}

@@ -1,0 +1,6 @@
+//! The system clock.
+
+/// Nanoseconds since the Unix epoch, now. Saturates in the year 2262.
+pub(crate) fn now() -> i64 {
+    i64::try_from(jiff::Timestamp::now().as_nanosecond()).unwrap_or(i64::MAX)
+}

@@ -1,0 +1,98 @@
+//! Submits and cancels the inquiries of declared files. No key is involved, but the tenant's policy applies.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use inquisitor_engine::gating::Origin;
+use inquisitor_engine::journal::InquiryId;
+use sha2::{Digest as _, Sha256};
+
+use super::check::{DECLARED, validate};
+use super::files::Content;
+use super::plan::Wanted;
+use super::scan;
+use crate::admission::{self, Submitted};
+use crate::app::App;
+use crate::gate::{Action, Principal};
+use crate::problem::{Problem, Result};
+
+pub(super) enum Outcome {
+    /// The file has this inquiry. `earlier` if it was submitted before.
+    Submitted { inquiry: InquiryId, earlier: bool },
+    /// The file's text has changed since the plan was made, or its plugins are gone.
+    Changed,
+    /// It is not allowed. Trying again is useless while text, tenants and plugins stay the same.
+    Refused(String),
+    /// It failed, but may succeed later.
+    NotNow(String),
+}
+
+pub(super) async fn cancel(app: &App, principal: &Principal, inquiry: &str, tenant: &str) -> Result<()> {
+    let permit = app.gate.permit(principal, Action::InquiryCancel, inquiry, Some(tenant)).await?;
+    admission::cancel(app, permit, inquiry).await
+}
+
+/// Read a file again and submit it. `after` is the ended inquiry of the same text that this one follows.
+pub(super) async fn submit(
+    app: &Arc<App>,
+    principal: &Principal,
+    directory: &Path,
+    file: &str,
+    wanted: &Wanted,
+    after: Option<&str>,
+) -> Outcome {
+    let Content::Bytes(text) = scan::read(directory, file).await else { return Outcome::Changed };
+    let validation = validate(app, principal, file, text.into()).await.ok().filter(|validation| {
+        validation.validated.plan.as_ref().is_some_and(|plan| plan.manifest_digest == wanted.digest)
+    });
+    let Some(validation) = validation else { return Outcome::Changed };
+    let origin = Origin::Declared { file: file.to_owned() };
+    let key = idempotency_key(file, &wanted.digest, after);
+    match admission::submit(app, principal, validation, origin, Some(key)).await {
+        Ok(Submitted::Created(inquiry)) => Outcome::Submitted { inquiry: inquiry.id, earlier: false },
+        Ok(Submitted::Earlier(inquiry)) => Outcome::Submitted { inquiry, earlier: true },
+        // These pass: a rate limit, a missing leader, another running inquiry of the same manifest id, a full quota.
+        Err(problem) if matches!(problem.status, 408 | 409 | 429 | 500..) || is_of_quota(&problem) => {
+            Outcome::NotNow(problem.told())
+        }
+        Err(problem) => Outcome::Refused(problem.told()),
+    }
+}
+
+/// Whether only the quota is in the way. Removing inquiries makes room, and changes neither text nor tenants.
+fn is_of_quota(problem: &Problem) -> bool {
+    let is_quota = |rule: &str| rule.starts_with("quota.");
+    let of_quota = |error: &serde_json::Value| error["rule"].as_str().is_some_and(is_quota);
+    !problem.errors.is_empty() && problem.errors.iter().all(of_quota)
+}
+
+/// The key for the same file, text and ended inquiry before it is the same on every member and after every restart. It is a
+/// digest, because file names may be longer than a key.
+fn idempotency_key(file: &str, digest: &str, after: Option<&str>) -> String {
+    let mut hash = Sha256::new();
+    for part in [file, digest, after.unwrap_or_default()] {
+        hash.update(part.as_bytes());
+        hash.update([0]);
+    }
+    format!("{DECLARED}:{}", hex::encode(hash.finalize()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_key_tells_file_text_and_what_was_before() {
+        let key = idempotency_key("a.yaml", "1", None);
+        assert_eq!(key, idempotency_key("a.yaml", "1", None));
+        for other in [
+            idempotency_key("b.yaml", "1", None),
+            idempotency_key("a.yaml", "2", None),
+            idempotency_key("a.yaml", "1", Some("x")),
+            idempotency_key("a.yam", "l1", None),
+        ] {
+            assert_ne!(key, other);
+        }
+        assert!(key.len() <= 255);
+    }
+}

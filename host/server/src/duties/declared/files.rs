@@ -1,0 +1,185 @@
+//! Lists and reads the files of the directory of declared manifests. These functions block.
+//!
+//! Manifests are the files `*.yaml`, `*.yml` and `*.json` directly in the directory, except hidden ones. Subfolders are not
+//! searched, so they may hold data.
+//!
+//! Symbolic links are followed as long as they stay in the directory. A mounted ConfigMap needs that: every visible name is
+//! a link through the hidden `..data`, which an update replaces.
+
+use std::collections::BTreeSet;
+use std::io::{ErrorKind, Read as _};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use inquisitor_folder::{Error, Folder};
+use inquisitor_manifest::MAX_MANIFEST_BYTES;
+
+/// Files that are looked at; the rest are counted.
+pub(super) const MAX_FILES: usize = 1000;
+
+/// Device and inode of the directory. They differ if another directory was mounted or renamed to its place.
+pub(super) type Identity = (u64, u64);
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Names {
+    pub(super) identity: Identity,
+    pub(super) files: BTreeSet<String>,
+    /// How many more files there are than [`MAX_FILES`].
+    pub(super) beyond: usize,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Content {
+    Bytes(Vec<u8>),
+    /// The file was deleted after it was listed.
+    Gone,
+    /// Something is there that cannot be used, and why.
+    Unusable(String),
+}
+
+/// The names of the files.
+///
+/// # Errors
+/// If the directory is missing or cannot be read; a sentence for people.
+pub(super) fn names(directory: &Path) -> Result<Names, String> {
+    let failed = |error: std::io::Error| match error.kind() {
+        ErrorKind::NotFound => "the directory is not there".to_owned(),
+        _ => format!("the directory cannot be read: {error}"),
+    };
+    let identity = identity(directory).map_err(failed)?;
+    let mut files = BTreeSet::new();
+    let mut beyond = 0;
+    for entry in std::fs::read_dir(directory).map_err(failed)? {
+        let name = entry.map_err(failed)?.file_name();
+        let Some(name) = name.to_str() else {
+            tracing::debug!(name = %name.display(), "not a manifest: its name is not UTF-8");
+            continue;
+        };
+        if is_manifest(name) {
+            files.insert(name.to_owned());
+        }
+        if files.len() > MAX_FILES {
+            files.pop_last();
+            beyond += 1;
+        }
+    }
+    Ok(Names { identity, files, beyond })
+}
+
+/// The identity of the directory that is there.
+///
+/// # Errors
+/// If it cannot be accessed.
+pub(super) fn identity(directory: &Path) -> std::io::Result<Identity> {
+    let metadata = std::fs::metadata(directory)?;
+    Ok((metadata.dev(), metadata.ino()))
+}
+
+/// Whether this is the name of a manifest.
+pub(super) fn is_manifest(name: &str) -> bool {
+    !name.starts_with('.')
+        && Path::new(name)
+            .extension()
+            .is_some_and(|extension| extension == "yaml" || extension == "yml" || extension == "json")
+}
+
+/// Read a file of the directory, up to one byte more than a manifest may have, so that a larger one is noticed.
+pub(super) fn read(directory: &Path, name: &str) -> Content {
+    let file = match Folder::open(directory).and_then(|folder| folder.file(Path::new(name))) {
+        Ok(file) => file,
+        // A link without a target still declares an inquiry, which must not end for that.
+        Err(Error::NotFound) if directory.join(name).is_symlink() => {
+            return Content::Unusable("it is a symbolic link to something that is not there".to_owned());
+        }
+        Err(Error::NotFound) => return Content::Gone,
+        Err(error) => return Content::Unusable(format!("it {error}")),
+    };
+    let mut bytes = Vec::new();
+    match file.take(MAX_MANIFEST_BYTES as u64 + 1).read_to_end(&mut bytes) {
+        Ok(_) => Content::Bytes(bytes),
+        Err(error) => Content::Unusable(format!("it cannot be read: {error}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn visible_manifests_directly_in_the_directory_are_files() {
+        let folder = tempfile::tempdir().unwrap();
+        for name in
+            ["a.yaml", "b.yml", "c.json", ".hidden.yaml", "..data.yaml", "notes.txt", "data.csv", "yaml"]
+        {
+            std::fs::write(folder.path().join(name), "").unwrap();
+        }
+        std::fs::create_dir(folder.path().join("folder.yaml")).unwrap();
+        let names = names(folder.path()).unwrap();
+        assert_eq!(names.files.iter().collect::<Vec<_>>(), ["a.yaml", "b.yml", "c.json", "folder.yaml"]);
+        assert_eq!(
+            read(folder.path(), "folder.yaml"),
+            Content::Unusable("it is a directory, not a file".into())
+        );
+    }
+
+    #[test]
+    fn a_mounted_config_map_is_read_through_its_links() {
+        let folder = tempfile::tempdir().unwrap();
+        let version = |name: &str, text: &str| {
+            std::fs::create_dir(folder.path().join(name)).unwrap();
+            std::fs::write(folder.path().join(name).join("a.yaml"), text).unwrap();
+        };
+        version("..2026_01", "one");
+        symlink("..2026_01", folder.path().join("..data")).unwrap();
+        symlink("..data/a.yaml", folder.path().join("a.yaml")).unwrap();
+        assert_eq!(names(folder.path()).unwrap().files, BTreeSet::from(["a.yaml".to_owned()]));
+        assert_eq!(read(folder.path(), "a.yaml"), Content::Bytes(b"one".to_vec()));
+        version("..2026_02", "two");
+        symlink("..2026_02", folder.path().join("..data_tmp")).unwrap();
+        std::fs::rename(folder.path().join("..data_tmp"), folder.path().join("..data")).unwrap();
+        assert_eq!(read(folder.path(), "a.yaml"), Content::Bytes(b"two".to_vec()));
+        // Half an update: the link is there, its target is not.
+        std::fs::remove_file(folder.path().join("..data")).unwrap();
+        assert!(matches!(read(folder.path(), "a.yaml"), Content::Unusable(_)));
+    }
+
+    #[test]
+    fn what_went_away_is_gone_and_a_directory_that_is_not_there_is_said() {
+        let folder = tempfile::tempdir().unwrap();
+        assert_eq!(read(folder.path(), "a.yaml"), Content::Gone);
+        let message = names(&folder.path().join("none")).unwrap_err();
+        assert_eq!(message, "the directory is not there");
+    }
+
+    #[test]
+    fn a_link_out_of_the_directory_is_no_manifest() {
+        let folder = tempfile::tempdir().unwrap();
+        let directory = folder.path().join("manifests");
+        std::fs::create_dir(&directory).unwrap();
+        std::fs::write(folder.path().join("beside.yaml"), "").unwrap();
+        symlink("../beside.yaml", directory.join("a.yaml")).unwrap();
+        let Content::Unusable(why) = read(&directory, "a.yaml") else { panic!("it was read") };
+        assert_eq!(why, "it leads out of the folder that it is confined to");
+    }
+
+    #[test]
+    fn no_more_is_read_than_a_manifest_may_have() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("a.yaml"), vec![b'#'; 2 * MAX_MANIFEST_BYTES]).unwrap();
+        let Content::Bytes(bytes) = read(folder.path(), "a.yaml") else { panic!("it is a file") };
+        assert_eq!(bytes.len(), MAX_MANIFEST_BYTES + 1);
+    }
+
+    #[test]
+    fn files_beyond_the_bound_are_counted() {
+        let folder = tempfile::tempdir().unwrap();
+        for number in 0..MAX_FILES + 3 {
+            std::fs::write(folder.path().join(format!("{number:05}.yaml")), "").unwrap();
+        }
+        let names = names(folder.path()).unwrap();
+        assert_eq!((names.files.len(), names.beyond), (MAX_FILES, 3));
+        assert!(names.files.contains("00000.yaml"));
+    }
+}

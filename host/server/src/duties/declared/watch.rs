@@ -1,0 +1,67 @@
+//! Watches the directory, so that changes are noticed early. Network file systems report no changes, and events get lost, so
+//! the directory is also read at intervals.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use notify::event::{AccessKind, AccessMode, EventKind};
+use notify::{RecommendedWatcher, RecursiveMode, Watcher as _};
+use tokio::sync::Notify;
+
+use super::files::{self, Identity};
+
+/// Tells when something in the directory changes.
+pub(super) struct Watch {
+    wake: Arc<Notify>,
+    current: Option<(Identity, RecommendedWatcher)>,
+    /// Whether the log says already that the directory cannot be watched.
+    complained: bool,
+}
+
+impl Watch {
+    /// `wake` is notified after each change.
+    pub(super) fn new(wake: Arc<Notify>) -> Self {
+        Self { wake, current: None, complained: false }
+    }
+
+    /// Watch the directory. If another one has taken its place, watch that one.
+    pub(super) fn follow(&mut self, directory: &Path) {
+        let identity = files::identity(directory).ok();
+        if self.current.as_ref().map(|(identity, _)| *identity) == identity {
+            return;
+        }
+        self.current = None;
+        let Some(identity) = identity else { return };
+        match watch(directory, self.wake.clone()) {
+            Ok(watcher) => self.current = Some((identity, watcher)),
+            Err(error) if !self.complained => {
+                self.complained = true;
+                tracing::warn!(
+                    directory = %directory.display(),
+                    error = &error as &dyn std::error::Error,
+                    "changes of the directory of declared manifests are noticed late: it cannot be watched"
+                );
+            }
+            Err(_) => {}
+        }
+    }
+}
+
+fn watch(directory: &Path, wake: Arc<Notify>) -> notify::Result<RecommendedWatcher> {
+    let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
+        // Ignore reads, or reading the files would cause the next read. An error may mean that events were lost.
+        if !event.is_ok_and(|event| is_read(event.kind)) {
+            wake.notify_one();
+        }
+    })?;
+    watcher.watch(directory, RecursiveMode::NonRecursive)?;
+    Ok(watcher)
+}
+
+fn is_read(kind: EventKind) -> bool {
+    match kind {
+        EventKind::Access(AccessKind::Close(AccessMode::Write)) => false,
+        EventKind::Access(_) => true,
+        _ => false,
+    }
+}

@@ -1,0 +1,101 @@
+//! Samples the state of the host when Prometheus scrapes it.
+
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use inquisitor_conductor::Volume;
+
+use crate::app::App;
+use crate::metrics::gauge;
+use crate::problem::{Problem, Result};
+
+/// How long an answer is reused. Anybody may ask, as often as they like.
+const REUSE_FOR: Duration = Duration::from_millis(100);
+
+/// All metrics of the host, in the text format of Prometheus.
+pub(crate) async fn scrape(app: &App) -> Result<Bytes> {
+    let mut last = app.caches.metrics.lock().await;
+    if let Some((_, text)) = last.as_ref().filter(|(written, _)| written.elapsed() < REUSE_FOR) {
+        return Ok(text.clone());
+    }
+    let began = Instant::now();
+    app.metrics.plugins(&app.plugins.catalogue.installed());
+    sample(app).await;
+    let text = app.metrics.text().map_err(|error| Problem::internal(&error))?;
+    Ok(last.insert((began, text.into())).1.clone())
+}
+
+/// Set the gauges. A value that cannot be read stays as it was, except for leadership. The log says why.
+async fn sample(app: &App) {
+    let gauges = &app.metrics.gauges;
+    match app.conductor.status().await {
+        Ok(status) => {
+            // A member that has lost its majority leads nobody.
+            gauges.leader.set(i64::from(status.role == "leader" && status.has_leader));
+            gauges.has_leader.set(i64::from(status.has_leader));
+            gauges.term.set(gauge(status.term));
+            gauges.last_log_index.set(gauge(status.last_log_index.unwrap_or(0)));
+            gauges.applied_index.set(gauge(status.applied_index.unwrap_or(0)));
+            gauges.snapshot_index.set(gauge(status.snapshot_index.unwrap_or(0)));
+            // Reset first, because members come and go, and only a leader knows their lag.
+            gauges.peer_lag.reset();
+            for member in &status.members {
+                app.metrics.member(&member.name);
+            }
+            for member in status.members.iter().filter(|member| member.name != status.name) {
+                if let Some(lag) = member.lag {
+                    gauges.peer_lag.with_label_values(&[&member.name]).set(gauge(lag));
+                }
+            }
+        }
+        Err(error) => {
+            // If the state is unknown, do not claim to lead.
+            gauges.leader.set(0);
+            gauges.has_leader.set(0);
+            tracing::warn!(
+                error = &error as &dyn std::error::Error,
+                "the metrics lack the state of consensus"
+            );
+        }
+    }
+    match app.conductor.sizes().await {
+        Ok(sizes) => {
+            gauges.ledger_entries.set(gauge(sizes.ledger_entries));
+            gauges.inquiries.set(gauge(sizes.inquiries));
+            gauges.unfinished.set(gauge(sizes.unfinished));
+            gauges.blobs.set(gauge(sizes.blobs));
+            for (store, bytes) in
+                [("log", sizes.log_bytes), ("state", sizes.state_bytes), ("blobs", sizes.blob_bytes)]
+            {
+                gauges.store_bytes.with_label_values(&[store]).set(gauge(bytes));
+            }
+            for (store, bytes) in [
+                ("log", sizes.log_used_bytes),
+                ("state", sizes.state_used_bytes),
+                ("ledger", sizes.ledger_bytes),
+            ] {
+                gauges.store_used_bytes.with_label_values(&[store]).set(gauge(bytes));
+            }
+            gauges.volume("data", sizes.volume);
+            if let Some(Ok(volume)) = app.config.artifact_dir.as_deref().map(Volume::of) {
+                gauges.volume("artifacts", volume);
+            }
+        }
+        Err(error) => {
+            tracing::warn!(
+                error = &error as &dyn std::error::Error,
+                "the metrics lack the sizes of the stores"
+            );
+        }
+    }
+    let counts = app.execution.dispatcher.counts();
+    gauges.running.set(gauge(counts.running as u64));
+    gauges.queued.set(gauge(counts.queued as u64));
+    gauges.continuous.set(gauge(counts.continuous as u64));
+    gauges.calls.set(gauge(app.execution.engine.calls_in_flight() as u64));
+    gauges.open_breakers.set(gauge(app.execution.engine.open_breakers() as u64));
+    gauges.leased.set(gauge(app.execution.leased.running() as u64));
+    gauges.event_streams.set(gauge(app.hub.open_streams() as u64));
+    gauges.longest_stall.set(gauge(app.execution.dispatcher.longest_stall().as_secs()));
+    gauges.last_backup.set(gauge(app.backups.last_finished().unwrap_or(0)));
+}

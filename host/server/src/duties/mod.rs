@@ -1,0 +1,6 @@
+//! Work that a host does besides answering the API.
+
+pub(crate) mod declared;
+pub(crate) mod leadership;
+pub(crate) mod metrics;
+pub(crate) mod retention;

@@ -1,0 +1,268 @@
+//! Finds and lists inquiries, and reads their details, findings, logs and reports.
+
+mod types;
+mod view;
+
+use inquisitor_conductor::{Attempted, InquiryFilter, Removed, Summary, SummaryStage};
+use inquisitor_engine::journal::{Attached, Journal as _};
+use inquisitor_engine::media_type;
+use inquisitor_findings::finding::Verdict;
+use inquisitor_ledger::{Hash, rfc3339};
+use inquisitor_runtime::request::LogLine;
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use super::entry::{CONCLUDED, Entry, UPDATED};
+use super::page::{self, Page};
+use super::plan::{from_plan, room_for_plan};
+use crate::app::App;
+use crate::gate::{Action, Permit, Principal};
+use crate::problem::{Problem, Result, shortened};
+
+pub use types::*;
+pub(crate) use view::{new_inquiry, plan_summary, summary};
+
+/// Longest id that is looked up. Ids are UUIDs, which are shorter.
+const MAX_ID: usize = 64;
+/// This many steps take up to a MiB while their details are written, because messages of failures are long.
+const STEPS_IN_A_MIB: usize = 32;
+/// Ledger entries that [`last_entry`] reads at once.
+const LOOK_BACK: usize = 32;
+/// Members' clocks differ by less than this, in nanoseconds.
+const CLOCKS_DIFFER: i64 = 60_000_000_000;
+/// An answer has the logs of at most this many attempts.
+const MAX_LOGGED_ATTEMPTS: usize = 20;
+
+pub(crate) fn missing(id: &str) -> Problem {
+    Problem::not_found(format!("there is no inquiry {}", shortened(id)))
+}
+
+fn gone(id: &str, removed: &Removed) -> Problem {
+    let Removed { rule, at, .. } = removed;
+    let at = rfc3339(*at);
+    Problem::not_found(format!("the inquiry {id} was removed at {at} ({rule}); the ledger keeps its entries"))
+}
+
+/// Check that the principal may read the inquiry, and that the inquiry still has its readings and logs.
+pub(super) async fn check_has_readings(app: &App, principal: &Principal, id: &str) -> Result<()> {
+    readable(app, principal, id).await?;
+    match app.conductor.removed_readings(id).await? {
+        None => Ok(()),
+        Some(removed) => Err(Problem::not_found(format!("inquiry {id}: {}", view::no_readings(&removed)))),
+    }
+}
+
+/// Find an inquiry that the principal sees, and check that it may do `action` to it.
+pub(crate) async fn look_up(
+    app: &App,
+    principal: &Principal,
+    action: Action,
+    id: &str,
+) -> Result<(Summary, Permit)> {
+    if id.len() > MAX_ID {
+        return Err(missing(id));
+    }
+    let summary = app.conductor.summary(id).await?.filter(|summary| principal.sees_tenant(&summary.tenant));
+    let Some(summary) = summary else {
+        let removed = app.conductor.removed(id).await?;
+        let removed = removed.filter(|removed| principal.sees_tenant(&removed.tenant));
+        return Err(removed.map_or_else(|| missing(id), |removed| gone(id, &removed)));
+    };
+    let permit = app.gate.permit(principal, action, id, Some(&summary.tenant)).await?;
+    Ok((summary, permit))
+}
+
+/// Find an inquiry that the principal may read.
+pub(crate) async fn readable(app: &App, principal: &Principal, id: &str) -> Result<Summary> {
+    Ok(look_up(app, principal, Action::InquiryRead, id).await?.0)
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ListQuery {
+    /// Only those in this state.
+    #[param(inline)]
+    state: Option<InquiryStatus>,
+    /// Only those with this verdict.
+    #[param(value_type = Option<String>, example = "VERIFIED")]
+    verdict: Option<Verdict>,
+    /// Only those with this tag.
+    tag: Option<String>,
+    /// Only those of this tenant.
+    #[param(max_length = 63)]
+    tenant: Option<String>,
+    /// Only those of manifests with this id.
+    manifest: Option<String>,
+    /// Only those of this type of inquiry.
+    kind: Option<String>,
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    limit: Option<usize>,
+    /// `next` of the page before.
+    cursor: Option<String>,
+}
+
+/// A page of inquiries, newest first.
+pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<Page<InquirySummary>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let limit = page::limit(query.limit)?;
+    let before = query
+        .cursor
+        .as_deref()
+        .map(|text| text.parse::<u64>().map_err(|_| page::bad_cursor()))
+        .transpose()?;
+    let tenant = match (principal.sees(), query.tenant) {
+        (None, asked) => asked,
+        // Another tenant looks like one that does not exist: the list is empty.
+        (Some(own), Some(asked)) if own != asked => return Ok(Page { items: Vec::new(), next: None }),
+        (Some(own), _) => Some(own.to_owned()),
+    };
+    let filter = InquiryFilter {
+        tenant,
+        state: query.state,
+        tag: query.tag,
+        manifest: query.manifest,
+        kind: query.kind,
+        verdict: query.verdict,
+    };
+    let page = app.conductor.inquiries(&filter, before, limit).await?;
+    let items = page.items.into_iter().map(view::summary).collect();
+    Ok(Page { items, next: page.next.map(|sequence| sequence.to_string()) })
+}
+
+/// Render the details of an inquiry that [`readable`] returned. `removed` says why its readings are no longer kept.
+///
+/// The details of thousands of steps take much memory, which stays reserved until `render` returns.
+pub(crate) async fn details<T: Send + 'static>(
+    app: &App,
+    summary: Summary,
+    removed: Option<Removed>,
+    render: impl FnOnce(&InquiryDetails) -> T + Send + 'static,
+) -> Result<T> {
+    let queued_before = match summary.queued {
+        true => Some(app.conductor.queued_before(&summary).await?),
+        false => None,
+    };
+    let (id, engine) = (summary.id.clone(), app.execution.engine.clone());
+    let room = room_for_plan(app, &id, summary.steps as usize / STEPS_IN_A_MIB).await?;
+    let show = move |inquiry| {
+        let _held = room;
+        render(&view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queued_before))
+    };
+    app.conductor.inquiry_into(&id, show).await?.ok_or_else(|| missing(&id))
+}
+
+/// The latest finding of an inquiry, and its place in the ledger.
+pub(crate) async fn finding(app: &App, principal: &Principal, id: String) -> Result<StoredFindingDocument> {
+    let summary = readable(app, principal, &id).await?;
+    let Some(stored) = app.conductor.finding(&id).await? else {
+        return Err(Problem::not_found(match summary.stage {
+            SummaryStage::Aborted { .. } => format!("the inquiry {id} was aborted and has no finding"),
+            _ => format!("the inquiry {id} is running and has no finding yet"),
+        }));
+    };
+    let kind = if stored.interim { UPDATED } else { CONCLUDED };
+    let finding_digest = Hash::digest(&stored.json).to_string();
+    // An interim finding that equals the one before has no entry of its own.
+    let entry = last_entry(app, &id, kind, stored.at).await?;
+    let entry = entry.filter(|entry| entry.body.finding.as_ref() == Some(&finding_digest));
+    let checkpoint = app.conductor.ledger_checkpoint()?;
+    let finding = serde_json::from_slice(&stored.json).map_err(|error| Problem::internal(&error))?;
+    Ok(StoredFindingDocument {
+        inquiry: id,
+        interim: stored.interim,
+        at: rfc3339(stored.at),
+        finding,
+        provenance: Provenance {
+            index: entry.map(|entry| entry.index),
+            finding_digest: Some(finding_digest),
+            manifest_digest: summary.manifest_digest,
+            checkpoint: LedgerCheckpoint { size: checkpoint.size, root: checkpoint.root.to_string() },
+        },
+    })
+}
+
+/// The inquiry's last ledger entry of this kind, which was made at `at`. Searches backwards, because few entries follow a finding.
+/// An interim finding that equals the one before has no entry, so the search ends at entries that are older.
+async fn last_entry(app: &App, id: &str, kind: &str, at: i64) -> Result<Option<Entry>> {
+    let earliest = rfc3339(at.saturating_sub(CLOCKS_DIFFER));
+    let mut before = u64::MAX;
+    let mut wanted = 1;
+    loop {
+        let entries = app.conductor.last_entries(id, before, wanted).await?;
+        let is_whole = entries.len() < wanted;
+        for (index, bytes) in entries {
+            before = index;
+            let entry: Entry = serde_json::from_slice(&bytes).map_err(|error| Problem::internal(&error))?;
+            if entry.kind == kind {
+                return Ok(Some(entry));
+            }
+            if entry.time < earliest {
+                return Ok(None);
+            }
+        }
+        if is_whole {
+            return Ok(None);
+        }
+        wanted = LOOK_BACK;
+        tokio::task::yield_now().await;
+    }
+}
+
+/// The manifest of an inquiry, as it was submitted.
+pub(crate) async fn manifest(app: &App, principal: &Principal, id: &str) -> Result<Vec<u8>> {
+    let summary = readable(app, principal, id).await?;
+    Ok(app.conductor.blob(&summary.manifest).await?)
+}
+
+/// The log lines of the last attempts at a step, of one round or of all.
+pub(crate) async fn logs(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    position: usize,
+    round: Option<u32>,
+) -> Result<StepLogs> {
+    check_has_readings(app, principal, id).await?;
+    let step = from_plan(app, id, move |plan| plan.steps.get(position).map(|step| step.name.clone()));
+    let step = step.await?.ok_or_else(|| missing(id))?;
+    let step = step.ok_or_else(|| Problem::not_found(format!("the inquiry has no step {position}")))?;
+    let rounds = round.map_or(0..=u32::MAX, |round| round..=round);
+    let last = app.conductor.attempts(id, position, rounds, MAX_LOGGED_ATTEMPTS, true).await?;
+    let large = last.iter().filter(|one| matches!(one.record.logs, Some(Attached::Blob(_)))).count();
+    // A log takes several times its size while it is parsed and written.
+    let _memory = match large {
+        0 => None,
+        large => Some(app.budgets.reading.wait(principal.sees(), 2 * large).await),
+    };
+    let mut attempts = Vec::with_capacity(last.len());
+    for Attempted { round, record, .. } in last.into_iter().rev() {
+        let lines: Vec<LogLine> = match &record.logs {
+            None => Vec::new(),
+            Some(Attached::Inline(lines)) => lines.clone(),
+            Some(Attached::Blob(digest)) => {
+                let bytes = app.conductor.blob(digest).await?;
+                serde_json::from_slice(&bytes).map_err(|error| Problem::internal(&error))?
+            }
+        };
+        attempts.push(AttemptLogs {
+            round,
+            started: rfc3339(record.started),
+            outcome: view::outcome(&record).to_owned(),
+            lines,
+        });
+    }
+    Ok(StepLogs { position, step, attempts })
+}
+
+/// The reports of an inquiry.
+pub(crate) async fn artifacts(app: &App, principal: &Principal, id: &str) -> Result<Artifacts> {
+    readable(app, principal, id).await?;
+    let artifacts = app.conductor.artifacts(id).await?;
+    let items = artifacts
+        .into_iter()
+        .map(|(name, digest)| Artifact { media_type: media_type(&name).to_owned(), name, digest })
+        .collect();
+    Ok(Artifacts { items })
+}

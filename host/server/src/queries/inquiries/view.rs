@@ -1,0 +1,282 @@
+//! Converts the conductor's records of an inquiry to the types that clients see.
+
+use std::collections::BTreeMap;
+
+use inquisitor_conductor::{Removed, Summary, SummaryStage};
+use inquisitor_engine::journal::{Abort, Attached, Inquiry, Status, StepRecord, StepResult, StepState};
+use inquisitor_engine::{Engine, next_attempt, outcomes};
+use inquisitor_ledger::rfc3339;
+use inquisitor_manifest::plan::{Action, Plan};
+
+use super::types::{
+    InquiryDetails, InquiryInstrument, InquiryOrigin, InquiryStatus, InquirySummary, InterimFinding,
+    PlanStep, PlanSummary, StepDetails, StepUsage,
+};
+use crate::clock::now;
+
+pub(crate) fn summary(summary: Summary) -> InquirySummary {
+    let (status, verdict, reason, ended) = match summary.stage {
+        SummaryStage::Running => (InquiryStatus::Running, None, None, None),
+        SummaryStage::Concluded { verdict, at } => (InquiryStatus::Concluded, Some(verdict), None, Some(at)),
+        SummaryStage::Aborted { reason, at } => (InquiryStatus::Aborted, None, Some(reason), Some(at)),
+    };
+    InquirySummary {
+        id: summary.id,
+        manifest_id: summary.manifest_id,
+        name: summary.name,
+        manifest_digest: summary.manifest_digest,
+        tenant: summary.tenant,
+        kind: summary.kind,
+        tags: summary.tags,
+        origin: summary.origin,
+        submitted: rfc3339(summary.submitted),
+        status,
+        verdict,
+        reason,
+        ended: ended.map(rfc3339),
+        steps: summary.steps,
+        recorded: summary.recorded,
+        continuous: summary.continuous,
+        cancel_requested: summary.cancel_requested.is_some(),
+        missed: summary.missed,
+        queued: summary.queued,
+    }
+}
+
+/// The summary of an inquiry that is being submitted. The caller fills in its id and time.
+pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> InquirySummary {
+    InquirySummary {
+        id: String::new(),
+        manifest_id: plan.manifest_id.clone(),
+        name: plan.name.clone(),
+        manifest_digest: plan.manifest_digest.clone(),
+        tenant: tenant.to_owned(),
+        kind: plan.kind.clone(),
+        tags: plan.tags.clone(),
+        origin,
+        submitted: String::new(),
+        status: InquiryStatus::Running,
+        verdict: None,
+        reason: None,
+        ended: None,
+        steps: u32::try_from(plan.steps.len()).unwrap_or(u32::MAX),
+        recorded: 0,
+        continuous: plan.is_continuous(),
+        cancel_requested: false,
+        missed: 0,
+        queued: true,
+    }
+}
+
+/// An inquiry with its steps and finding, and what `engine` says of those that wait. `inquiry` was read after `summary`, so it may have ended in between.
+/// `removed` says why its readings are no longer kept, `queued_before` how many inquiries are ahead of it.
+pub(super) fn details(
+    engine: &Engine,
+    mut summary: InquirySummary,
+    inquiry: Inquiry,
+    removed: Option<&Removed>,
+    queued_before: Option<usize>,
+) -> InquiryDetails {
+    let is_blocked = inquiry.status == Status::Running && engine.has_full_disk();
+    let full_disk = is_blocked.then_some(FULL_DISK);
+    let step_details = steps(engine, &inquiry, full_disk, now());
+    let instruments = instruments(&inquiry.plan);
+    let interim =
+        inquiry.interim.map(|interim| InterimFinding { finding: interim.finding, at: rfc3339(interim.at) });
+    let mut details = InquiryDetails {
+        inquiry: summary.clone(),
+        message: full_disk.map(str::to_owned),
+        queued_before: None,
+        finding: None,
+        interim,
+        artifacts: Vec::new(),
+        instruments,
+        step_details,
+    };
+    match inquiry.status {
+        Status::Running if inquiry.steps.is_empty() => {
+            let others = match queued_before {
+                None | Some(0) => String::new(),
+                Some(1) => ", behind 1 other of its tenant".to_owned(),
+                Some(count) => format!(", behind {count} others of its tenant"),
+            };
+            let reason =
+                full_disk.map_or_else(|| format!("it waits for its turn to run{others}"), str::to_owned);
+            details.message = Some(format!("no step has begun: {reason}"));
+            details.queued_before = queued_before;
+        }
+        Status::Running => {}
+        Status::Concluded { finding, artifacts, at } => {
+            summary.status = InquiryStatus::Concluded;
+            summary.verdict = Some(finding.verdict);
+            summary.ended = Some(rfc3339(at));
+            details.finding = Some(*finding);
+            details.interim = None;
+            details.artifacts = artifacts.into_iter().map(|(name, _)| name).collect();
+        }
+        Status::Aborted { reason, at } => {
+            summary.status = InquiryStatus::Aborted;
+            summary.reason.get_or_insert_with(|| reason.name().to_owned());
+            summary.ended = Some(rfc3339(at));
+            details.message = Some(sentence(&reason));
+        }
+    }
+    if let Some(removed) = removed {
+        details.message.get_or_insert_with(|| no_readings(removed));
+        // A step that somebody ran has a record, or had one.
+        for step in &mut details.step_details {
+            if step.outcome == "not run" && step.executor.is_some() {
+                "removed".clone_into(&mut step.outcome);
+            }
+        }
+    }
+    details.inquiry = summary;
+    details
+}
+
+/// Why there are no readings and logs of an inquiry any more.
+pub(super) fn no_readings(removed: &Removed) -> String {
+    let at = rfc3339(removed.at);
+    format!("its readings and logs were removed at {at} ({}); the ledger keeps their digests", removed.rule)
+}
+
+/// Why an inquiry was aborted, as a sentence.
+fn sentence(reason: &Abort) -> String {
+    match reason {
+        Abort::Cancelled => "the inquiry was cancelled".to_owned(),
+        Abort::TimedOut => "the inquiry reached its time limit (execution.timeout)".to_owned(),
+        Abort::Preflight { message } => format!("a preflight check did not pass: {message}"),
+        Abort::NoFinding { message } => format!("no finding can be drawn: {message}"),
+        Abort::Broken { step, message } => {
+            format!("the step `{step}` failed, and break_on_failure ends the inquiry: {message}")
+        }
+    }
+}
+
+pub(crate) fn plan_summary(plan: &Plan, tenant: String) -> PlanSummary {
+    PlanSummary {
+        manifest_id: plan.manifest_id.clone(),
+        name: plan.name.clone(),
+        manifest_digest: plan.manifest_digest.clone(),
+        tenant,
+        kind: plan.kind.clone(),
+        tags: plan.tags.clone(),
+        continuous: plan.is_continuous(),
+        instruments: instruments(plan),
+        steps: (0..plan.steps.len()).filter_map(|position| plan_step(plan, position)).collect(),
+    }
+}
+
+fn instruments(plan: &Plan) -> BTreeMap<String, InquiryInstrument> {
+    plan.instruments
+        .iter()
+        .map(|(id, instrument)| {
+            let view = InquiryInstrument {
+                plugin: instrument.plugin.clone(),
+                version: instrument.version.clone(),
+                digest: instrument.digest.clone(),
+                probe_interval_seconds: instrument.probe_interval.map(seconds),
+            };
+            (id.clone(), view)
+        })
+        .collect()
+}
+
+fn seconds(nanoseconds: u64) -> f64 {
+    std::time::Duration::from_nanos(nanoseconds).as_secs_f64()
+}
+
+fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
+    let step = plan.steps.get(position)?;
+    let action = match &step.action {
+        Action::SelfTest { .. } => "self_test",
+        Action::Observe { .. } => "observe",
+        Action::Analyze => "analyze",
+        Action::Report => "report",
+        Action::Close => "close",
+    };
+    Some(PlanStep {
+        position,
+        name: step.name.clone(),
+        phase: step.phase.clone(),
+        action: action.to_owned(),
+        instrument: step.action.instrument().map(str::to_owned),
+        after: step.after.clone(),
+    })
+}
+
+const FULL_DISK: &str = "instruments wait, because the disk of this host is almost full";
+
+/// Steps as they stand at `now`, in nanoseconds since the Unix epoch. `full_disk` says why none of them can go on.
+fn steps(engine: &Engine, inquiry: &Inquiry, full_disk: Option<&str>, now: i64) -> Vec<StepDetails> {
+    let outcomes = outcomes(inquiry);
+    let steps = outcomes.into_iter().enumerate().filter_map(|(position, outcome)| {
+        let step = plan_step(&inquiry.plan, position)?;
+        let state = inquiry.steps.get(&position);
+        let last = state.and_then(last_record);
+        let current = state.filter(|state| state.record.is_none() && inquiry.status == Status::Running);
+        let next_attempt =
+            current.and_then(|state| next_attempt(&inquiry.plan, state)).filter(|next| *next > now);
+        // An attempt that runs has begun and not ended; one that waits shows the attempt before.
+        let runs_since = current.filter(|_| next_attempt.is_none()).map(|state| state.leased);
+        let instrument = current.and_then(|_| inquiry.plan.steps[position].action.instrument());
+        let open_breaker = || engine.open_breaker(inquiry, instrument?);
+        let obstacle = current.and(full_disk).map(str::to_owned).or_else(open_breaker);
+        let last_failure = current.and_then(|state| failure(state.earlier.last()?));
+        Some(StepDetails {
+            step,
+            outcome: match (current, next_attempt) {
+                (None, _) => outcome.outcome,
+                (Some(_), None) => "running".to_owned(),
+                (Some(_), Some(_)) => "waiting".to_owned(),
+            },
+            message: outcome.message.or(obstacle).or(last_failure),
+            next_attempt: next_attempt.map(rfc3339),
+            attempts: outcome.attempts,
+            round: state.map_or(0, |state| state.round),
+            missed: state.map_or(0, |state| state.missed),
+            history: state.map_or(0, |state| state.history.len()),
+            executor: state.map(|state| state.executor.clone()),
+            readings: outcome.readings,
+            files: outcome.files,
+            started: runs_since.unwrap_or(last.map(|record| record.started)).map(rfc3339),
+            ended: last.filter(|_| runs_since.is_none()).map(|record| rfc3339(record.ended)),
+            usage: last.filter(|record| record.transcript.is_some()).map(usage),
+            denials: last.map(|record| record.denials.clone()).unwrap_or_default(),
+            transcript: last.and_then(|record| record.transcript.as_ref()).map(Attached::digest),
+        })
+    });
+    steps.collect()
+}
+
+fn failure(record: &StepRecord) -> Option<String> {
+    match &record.result {
+        StepResult::Failed(failure) => Some(failure.to_string()),
+        _ => None,
+    }
+}
+
+/// The record of the last attempt that was recorded.
+fn last_record(state: &StepState) -> Option<&StepRecord> {
+    state.record.as_ref().or(state.earlier.last()).or(state.history.last().map(|(_, record)| record))
+}
+
+fn usage(record: &StepRecord) -> StepUsage {
+    StepUsage {
+        wall_seconds: seconds(record.usage.wall),
+        fuel: record.usage.fuel,
+        peak_memory: record.usage.peak_memory,
+        host_calls: record.usage.host_calls,
+        rows: record.usage.rows,
+        dropped_log_lines: record.usage.dropped_log_lines,
+    }
+}
+
+/// How an attempt ended, in a word.
+pub(super) fn outcome(record: &StepRecord) -> &'static str {
+    match &record.result {
+        StepResult::Inline(_) | StepResult::Blob { .. } => "completed",
+        StepResult::Failed(failure) => failure.name(),
+        StepResult::Skipped { .. } => "skipped",
+    }
+}

@@ -1,0 +1,224 @@
+//! Reads entries, checkpoints and proofs from the ledger.
+
+use std::collections::HashMap;
+
+use inquisitor_ledger::{Checkpoint, leaf_hash};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use super::page::{self, Page};
+use crate::app::App;
+use crate::gate::{Action, Principal};
+use crate::problem::{Problem, Result};
+
+/// A ledger entry. For another tenant's entry there is only the hash, which is enough to check the whole tree.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct LedgerItem {
+    /// Position, from 0.
+    pub index: u64,
+    /// `SHA-256(0x00 ‖ entry)` over the entry's canonical JSON (RFC 8785), lower-case hex.
+    pub leaf_hash: String,
+    /// The entry: format, index, kind, time, inquiry, body.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub entry: Option<serde_json::Value>,
+}
+
+/// Proof that an entry is in the ledger of the given size. `inquisitor ledger verify` needs nothing else.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct InclusionProof {
+    /// Position of the entry.
+    pub index: u64,
+    /// Size of the ledger.
+    pub size: u64,
+    /// Root of the ledger of this size, lower-case hex.
+    pub root: String,
+    /// Hash of the entry, lower-case hex.
+    pub leaf_hash: String,
+    /// The entry; left out if it is another tenant's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub entry: Option<serde_json::Value>,
+    /// Audit path (RFC 6962, section 2.1.1), lowest first, lower-case hex.
+    pub proof: Vec<String>,
+    /// For an entry `rounds-recorded`: the inquiry's own entries that it stands for, as long as all of them are kept. They
+    /// are the leaves of a tree whose root is in that entry.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub rounds: Vec<serde_json::Value>,
+}
+
+/// Proof that a ledger is the beginning of a later one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ConsistencyProof {
+    /// The earlier size.
+    pub from: u64,
+    /// Root of the earlier ledger, lower-case hex.
+    pub from_root: String,
+    /// The later size.
+    pub to: u64,
+    /// Root of the later ledger, lower-case hex.
+    pub to_root: String,
+    /// The proof (RFC 6962, section 2.1.2), lower-case hex.
+    pub proof: Vec<String>,
+}
+
+/// The checkpoint of this size, or the current one.
+pub(crate) async fn checkpoint(app: &App, principal: &Principal, size: Option<u64>) -> Result<Checkpoint> {
+    app.gate.require(principal, Action::LedgerRead).await?;
+    at(app, size).await
+}
+
+async fn at(app: &App, size: Option<u64>) -> Result<Checkpoint> {
+    let now = app.conductor.ledger_checkpoint()?;
+    match size {
+        None => Ok(now),
+        Some(size) if size > now.size => {
+            Err(Problem::not_found(format!("the ledger has {} entries and not yet {size}", now.size)))
+        }
+        Some(size) => Ok(app.conductor.checkpoint_at(size).await?),
+    }
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EntriesQuery {
+    /// Position of the first entry.
+    #[param(default = 0)]
+    from: Option<u64>,
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    limit: Option<usize>,
+    /// `next` of the page before; the same as `from`.
+    cursor: Option<u64>,
+}
+
+/// A page of entries. Those of other tenants are only hashes.
+pub(crate) async fn entries(
+    app: &App,
+    principal: &Principal,
+    query: EntriesQuery,
+) -> Result<Page<LedgerItem>> {
+    app.gate.require(principal, Action::LedgerRead).await?;
+    let limit = page::limit(query.limit)?;
+    if query.from.is_some() && query.cursor.is_some() {
+        return Err(Problem::bad_request("`from` and `cursor` are the same; give one of them"));
+    }
+    let from = query.cursor.or(query.from).unwrap_or(0);
+    let entries = app.conductor.ledger_entries(from, limit).await?;
+    let mut owners = Owners::new(app, principal);
+    let mut items = Vec::with_capacity(entries.len());
+    for (index, bytes) in entries {
+        items.push(owners.item(index, &bytes).await?);
+    }
+    let next = items.last().filter(|_| items.len() == limit).map(|item| (item.index + 1).to_string());
+    Ok(Page { items, next })
+}
+
+/// Tells which entries a principal sees.
+struct Owners<'a> {
+    app: &'a App,
+    /// The tenant whose entries are seen; `None`: all tenants.
+    sees: Option<&'a str>,
+    /// By inquiry, whether it is the principal's. Remembered because most entries of a page belong to few inquiries.
+    known: HashMap<String, bool>,
+}
+
+/// The fields of an entry that tell whose it is.
+#[derive(Deserialize)]
+struct Whose {
+    inquiry: String,
+    body: WhoseBody,
+}
+
+#[derive(Deserialize)]
+struct WhoseBody {
+    tenant: Option<String>,
+}
+
+impl<'a> Owners<'a> {
+    fn new(app: &'a App, principal: &'a Principal) -> Self {
+        Self { app, sees: principal.sees(), known: HashMap::new() }
+    }
+
+    async fn item(&mut self, index: u64, bytes: &[u8]) -> Result<LedgerItem> {
+        let is_seen = match self.sees {
+            None => true,
+            Some(own) => self.is_of(own, bytes).await?,
+        };
+        let parsed = is_seen.then(|| serde_json::from_slice(bytes)).transpose();
+        let entry = parsed.map_err(|error| Problem::internal(&error))?;
+        Ok(LedgerItem { index, leaf_hash: leaf_hash(bytes).to_string(), entry })
+    }
+
+    async fn is_of(&mut self, own: &str, bytes: &[u8]) -> Result<bool> {
+        let whose: Whose = serde_json::from_slice(bytes).map_err(|error| Problem::internal(&error))?;
+        // An entry about an inquiry belongs to that inquiry's tenant, even if a key of another tenant caused it.
+        if whose.inquiry.is_empty() {
+            return Ok(whose.body.tenant.as_deref() == Some(own));
+        }
+        if let Some(known) = self.known.get(&whose.inquiry) {
+            return Ok(*known);
+        }
+        let tenant = match self.app.conductor.summary(&whose.inquiry).await? {
+            Some(summary) => Some(summary.tenant),
+            None => self.app.conductor.removed(&whose.inquiry).await?.map(|removed| removed.tenant),
+        };
+        let is_own = tenant.as_deref() == Some(own);
+        self.known.insert(whose.inquiry, is_own);
+        Ok(is_own)
+    }
+}
+
+/// Proof that an entry is in the ledger of this size, or in the current one. `rounds` is left empty.
+pub(crate) async fn inclusion(
+    app: &App,
+    principal: &Principal,
+    index: u64,
+    size: Option<u64>,
+) -> Result<InclusionProof> {
+    let checkpoint = checkpoint(app, principal, size).await?;
+    let outside = || {
+        let size = checkpoint.size;
+        Problem::not_found(format!("a ledger of {size} entries has none at the position {index}"))
+    };
+    if index >= checkpoint.size {
+        return Err(outside());
+    }
+    let found = app.conductor.ledger_entries(index, 1).await?;
+    let (index, bytes) = found.into_iter().next().ok_or_else(outside)?;
+    let item = Owners::new(app, principal).item(index, &bytes).await?;
+    let proof = app.conductor.inclusion_proof(index, checkpoint.size).await?;
+    Ok(InclusionProof {
+        index,
+        size: checkpoint.size,
+        root: checkpoint.root.to_string(),
+        leaf_hash: item.leaf_hash,
+        entry: item.entry,
+        proof: proof.iter().map(ToString::to_string).collect(),
+        rounds: Vec::new(),
+    })
+}
+
+/// Proof that the ledger of size `from` is the beginning of the one of size `to`, or of the current one.
+pub(crate) async fn consistency(
+    app: &App,
+    principal: &Principal,
+    from: u64,
+    to: Option<u64>,
+) -> Result<ConsistencyProof> {
+    let to = checkpoint(app, principal, to).await?;
+    if from > to.size {
+        return Err(Problem::bad_request(format!("`from` is {from} and lies after `to`, {}", to.size)));
+    }
+    let from = at(app, Some(from)).await?;
+    let proof = app.conductor.consistency_proof(from.size, to.size).await?;
+    Ok(ConsistencyProof {
+        from: from.size,
+        from_root: from.root.to_string(),
+        to: to.size,
+        to_root: to.root.to_string(),
+        proof: proof.iter().map(ToString::to_string).collect(),
+    })
+}

@@ -1,0 +1,132 @@
+//! What a tenant's inquiries measure, for Prometheus.
+//!
+//! Series have stable labels: the manifest's id, instruments, quantities. The id of the inquiry changes with each
+//! submission, so only `inquisitor_inquiry_info` has it. [`series`] defines the series. This module chooses the inquiries and
+//! reuses answers, so that scrapes cost little.
+
+mod series;
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use inquisitor_conductor::{Summary, SummaryStage};
+
+use super::plan::from_plan;
+use crate::app::{App, off_thread};
+use crate::gate::{Action, Principal};
+use crate::problem::{Problem, Result};
+use series::{Exposition, Shown};
+
+/// Inquiries to choose from: at most this many unfinished ones, and this many of the latest.
+const LOOKED_AT: usize = 1000;
+/// An answer is reused for at least this long, because several Prometheus servers ask at nearly the same time.
+const FRESH: Duration = Duration::from_secs(1);
+/// An answer is reused for this many times as long as it took to make, so scrapes take at most a twentieth of a processor.
+const FRESH_SHARE: u32 = 20;
+
+/// The measurements of a tenant, by default the principal's own, in the text format of Prometheus.
+pub(crate) async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Result<Bytes> {
+    let tenant = app.gate.tenant_of(principal, tenant)?;
+    app.gate.permit(principal, Action::InquiryRead, "", Some(&tenant)).await.map(drop)?;
+    let write = async {
+        let _turn = app.budgets.large_response(Some(&tenant)).await?;
+        let began = Instant::now();
+        let text = write(app, &tenant).await?;
+        Ok((text, FRESH.max(began.elapsed() * FRESH_SHARE)))
+    };
+    app.caches.measurements.get_or_write(&tenant, write).await
+}
+
+async fn write(app: &App, tenant: &str) -> Result<Bytes> {
+    let mut exposition = Exposition::new(tenant);
+    for shown in choose(app.conductor.recent(tenant, LOOKED_AT).await?) {
+        let finding = app.conductor.finding(&shown.inquiry.id).await?;
+        let intervals = match shown.is_observed() {
+            true => from_plan(app, &shown.inquiry.id, series::intervals).await?.unwrap_or_default(),
+            false => Vec::new(),
+        };
+        // Findings may be large.
+        exposition =
+            off_thread(move || exposition.add(&shown, finding.as_ref(), &intervals).map(|()| exposition))
+                .await?
+                .map_err(|error| Problem::internal(&error))?;
+    }
+    let stored = app.quotas.of(tenant);
+    let quota = app.conductor.registry().tenant(tenant).map(|known| known.policy.quota).unwrap_or_default();
+    let text = off_thread(move || exposition.text(stored, quota)).await?;
+    text.map(Bytes::from).map_err(|error| Problem::internal(&error))
+}
+
+/// Choose an inquiry for each manifest. `recent` is sorted newest first. An inquiry that runs once has no results until it
+/// ends, so the one before it is shown. Running continuous inquiries come first, then the newest.
+fn choose(recent: Vec<Summary>) -> Vec<Shown> {
+    let mut chosen: BTreeMap<String, Shown> = BTreeMap::new();
+    for inquiry in recent {
+        let is_running = inquiry.stage == SummaryStage::Running;
+        match chosen.get_mut(&inquiry.manifest_id) {
+            None => {
+                chosen.insert(inquiry.manifest_id.clone(), Shown { inquiry, is_running });
+            }
+            Some(shown) if shown.inquiry.stage == SummaryStage::Running && !shown.is_observed() => {
+                shown.inquiry = inquiry;
+            }
+            Some(_) => {}
+        }
+    }
+    let mut chosen: Vec<Shown> = chosen.into_values().collect();
+    chosen.sort_by_key(|shown| (!shown.is_observed(), std::cmp::Reverse(shown.inquiry.sequence)));
+    chosen
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_engine::gating::Origin;
+    use inquisitor_findings::finding::Verdict;
+
+    use super::*;
+
+    fn inquiry(sequence: u64, manifest: &str, continuous: bool, stage: SummaryStage) -> Summary {
+        Summary {
+            id: sequence.to_string(),
+            sequence,
+            manifest: String::new(),
+            manifest_digest: String::new(),
+            manifest_id: manifest.to_owned(),
+            name: String::new(),
+            tenant: "t".to_owned(),
+            kind: None,
+            tags: Vec::new(),
+            origin: Origin::Local,
+            continuous,
+            submitted: 0,
+            cancel_requested: None,
+            steps: 1,
+            recorded: 0,
+            missed: 0,
+            queued: false,
+            stage,
+        }
+    }
+
+    #[test]
+    fn of_each_manifest_the_inquiry_that_tells_most_is_shown() {
+        let ended = SummaryStage::Concluded { verdict: Verdict::Verified, at: 0 };
+        let aborted = SummaryStage::Aborted { reason: "preflight".to_owned(), at: 0 };
+        let chosen = choose(vec![
+            inquiry(9, "nightly", false, SummaryStage::Running),
+            inquiry(8, "broken", false, aborted),
+            inquiry(7, "nightly", false, ended.clone()),
+            inquiry(6, "nightly", false, ended.clone()),
+            inquiry(5, "broken", false, ended.clone()),
+            inquiry(4, "first", false, SummaryStage::Running),
+            inquiry(1, "room", true, SummaryStage::Running),
+            inquiry(0, "room", true, ended),
+        ]);
+        let told: Vec<(&str, u64, bool)> = chosen
+            .iter()
+            .map(|shown| (shown.inquiry.manifest_id.as_str(), shown.inquiry.sequence, shown.is_running))
+            .collect();
+        assert_eq!(told, [("room", 1, true), ("broken", 8, false), ("nightly", 7, true), ("first", 4, true)]);
+    }
+}

@@ -1,0 +1,17 @@
+//! Reads the state of the host on behalf of a principal.
+//!
+//! Each query asks the gate first, and returns a view or a `Problem`. Queries know no routes, headers or bodies, so the API and
+//! any other front end get the same answers under the same rules.
+
+pub(crate) mod entry;
+pub(crate) mod inquiries;
+pub(crate) mod keys;
+pub(crate) mod ledger;
+pub(crate) mod manifests;
+pub(crate) mod measurements;
+pub mod page;
+pub(crate) mod plan;
+pub(crate) mod plugins;
+pub(crate) mod readings;
+pub(crate) mod status;
+pub(crate) mod tenants;
