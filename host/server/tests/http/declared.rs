@@ -10,19 +10,19 @@ use serde_json::{Value, json};
 
 use crate::support::{Answer, Host, PATIENCE, Setup};
 
-struct Directory(tempfile::TempDir);
+pub(crate) struct Directory(tempfile::TempDir);
 
 impl Directory {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self(tempfile::tempdir().unwrap())
     }
 
-    fn path(&self) -> PathBuf {
+    pub(crate) fn path(&self) -> PathBuf {
         self.0.path().to_owned()
     }
 
     /// Write another file and rename it, as a careful tool does.
-    fn write(&self, file: &str, text: &str) {
+    pub(crate) fn write(&self, file: &str, text: &str) {
         let beside = self.0.path().join(format!(".{file}.new"));
         std::fs::write(&beside, text).unwrap();
         std::fs::rename(beside, self.0.path().join(file)).unwrap();
@@ -32,7 +32,7 @@ impl Directory {
         std::fs::remove_file(self.0.path().join(file)).unwrap();
     }
 
-    fn setup(&self) -> Setup {
+    pub(crate) fn setup(&self) -> Setup {
         let path = self.path();
         Setup::new().configure(|config| config.manifest_dir = Some(path))
     }
@@ -57,7 +57,7 @@ instruments:
 }
 
 /// A manifest that runs once.
-fn once(id: &str, message: &str) -> String {
+pub(crate) fn once(id: &str, message: &str) -> String {
     manifest(id, message, "", "")
 }
 
@@ -71,7 +71,7 @@ async fn shown(host: &Host, file: &str) -> Answer {
 }
 
 /// Wait until the host shows a file as `is_so` wants it.
-async fn until(host: &Host, file: &str, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
+pub(crate) async fn until(host: &Host, file: &str, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
     let mut last = Value::Null;
     let waited = tokio::time::timeout(PATIENCE, async {
         loop {
@@ -88,7 +88,7 @@ async fn until(host: &Host, file: &str, what: &str, is_so: impl Fn(&Value) -> bo
     last
 }
 
-async fn until_state(host: &Host, file: &str, state: &str) -> Value {
+pub(crate) async fn until_state(host: &Host, file: &str, state: &str) -> Value {
     until(host, file, state, |shown| shown["state"] == state).await
 }
 
@@ -107,7 +107,7 @@ async fn until_no_inquiry_runs(host: &Host) {
     tokio::time::timeout(PATIENCE, ended).await.expect("what is no longer declared ends");
 }
 
-async fn metric(host: &Host, line: &str) -> String {
+pub(crate) async fn metric(host: &Host, line: &str) -> String {
     let answer = Answer::of(host.request(Method::GET, "/metrics")).await;
     let text = answer.body.as_str().unwrap();
     let value = text.lines().find_map(|there| there.strip_prefix(line));

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod access;
+mod admission;
 mod backup;
 mod crossing;
 mod declared;

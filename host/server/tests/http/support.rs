@@ -47,6 +47,8 @@ pub(crate) struct Setup {
     pub(crate) folders: Vec<PathBuf>,
     /// A shell script that runs instead of the compiler. Nothing is compiled before.
     pub(crate) compiler: Option<String>,
+    /// The folder of compiled code.
+    pub(crate) cache: PathBuf,
 }
 
 /// The arguments with which this program compiles, as a child of itself.
@@ -65,6 +67,7 @@ impl Setup {
             named: Vec::new(),
             folders: Vec::new(),
             compiler: None,
+            cache: Path::new(env!("CARGO_TARGET_TMPDIR")).join("http-cache"),
         }
     }
 
@@ -121,7 +124,7 @@ impl Setup {
 
     async fn parts(&self, folder: &Path) -> Parts {
         let data_dir = folder.join("data");
-        let mut runtime = RuntimeConfig::new(Path::new(env!("CARGO_TARGET_TMPDIR")).join("http-cache"));
+        let mut runtime = RuntimeConfig::new(self.cache.clone());
         runtime.compiler = CompilerCommand { program: None, arguments: COMPILE.map(Into::into).into() };
         if let Some(script) = &self.compiler {
             runtime = RuntimeConfig::new(folder.join("cache"));
