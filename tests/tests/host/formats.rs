@@ -62,6 +62,10 @@ fn assert_whole(folder: TempDir, format: u16) {
     for (path, then) in expected["texts"].as_object().unwrap() {
         assert_eq!(String::from_utf8(body(&server, path)).unwrap(), then.as_str().unwrap(), "{path}");
     }
+    if format >= 4 {
+        let then = std::fs::read(server.folder().join("report.pdf")).unwrap();
+        assert!(body(&server, text("pdf")) == then, "the PDF report has changed");
+    }
     for (key, status) in [("key", 200), ("revoked_key", 401)] {
         let headers = [("X-Inquisitor-Key", text(key))];
         let address = server.url().trim_start_matches("http://");
@@ -74,11 +78,13 @@ fn assert_whole(folder: TempDir, format: u16) {
         (document(&server, &format!("{running}/findings"))["at"] != drawn).then_some(())
     });
     if format >= 3 {
-        // The summary of the forgotten rounds goes on. The release kept no sums for a mean.
+        // The summary of the forgotten rounds goes on.
         let subject =
             &document(&server, &format!("{running}/findings"))["finding"]["requirements"][0]["subjects"][0];
         assert!(subject["assessed"].as_u64() > Some(12_000_000_000), "{subject}");
-        assert!(subject["mean"]["since"].is_i64(), "{subject}");
+        // The release of format 3 kept no sums for a mean, so that mean begins later than the period.
+        assert!(subject["mean"]["value"].is_number(), "{subject}");
+        assert_eq!(subject["mean"]["since"].is_i64(), format == 3, "{subject}");
     }
     server.ask("POST", &format!("{running}/cancel"), b"").unwrap();
     server.until("its conclusion", || (document(&server, running)["status"] == "concluded").then_some(()));
@@ -126,4 +132,14 @@ fn a_directory_of_format_3_opens_whole_and_keeps_its_format() {
 #[test]
 fn a_backup_of_format_3_is_restored_whole_and_keeps_its_format() {
     assert_whole(restore(3), 3);
+}
+
+#[test]
+fn a_directory_of_format_4_opens_whole_and_keeps_its_format() {
+    assert_whole(unpack(4), 4);
+}
+
+#[test]
+fn a_backup_of_format_4_is_restored_whole_and_keeps_its_format() {
+    assert_whole(restore(4), 4);
 }
