@@ -110,21 +110,25 @@ fn the_document_is_the_same_each_time() {
     assert_eq!(document().tag.len(), 64);
 }
 
-/// The documentation for people. The tests compare it with what is served.
-const README: &str = include_str!("../../README.md");
+/// A page of the manual's reference. The tests compare it with what is served.
+fn reference_page(name: &str) -> String {
+    let path = format!("{}/../../docs/reference/{name}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("cannot read {path}: {error}"))
+}
 
 /// The first cells of the tables' rows, without their code marks.
-fn first_cells() -> impl Iterator<Item = &'static str> {
-    README.lines().filter_map(|line| line.strip_prefix("| `")?.split_once('`').map(|(cell, _)| cell))
+fn first_cells(page: &str) -> impl Iterator<Item = &str> {
+    page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once('`').map(|(cell, _)| cell))
 }
 
 #[test]
-fn the_readme_lists_every_operation_and_no_other() {
+fn the_manual_lists_every_operation_and_no_other() {
     let is_operation = |cell: &&str| {
         let (method, path) = cell.split_once(' ').unwrap_or_default();
         ["GET", "POST", "PUT", "DELETE"].contains(&method) && path.starts_with('/')
     };
-    let listed: BTreeSet<String> = first_cells().filter(is_operation).map(str::to_owned).collect();
+    let page = reference_page("http-api.md");
+    let listed: BTreeSet<String> = first_cells(&page).filter(is_operation).map(str::to_owned).collect();
     let served: BTreeSet<String> =
         operations(&description()).into_iter().map(|(method, path, _)| format!("{method} {path}")).collect();
     assert_eq!(listed, served);
@@ -152,9 +156,9 @@ fn fits(template: &str, path: &str) -> bool {
 }
 
 #[test]
-fn the_readme_has_an_example_of_every_operation_and_each_is_one() {
+fn the_manual_has_an_example_of_every_operation_and_each_is_one() {
     let operations = operations(&description());
-    let commands = README.replace("\\\n", " ");
+    let commands = reference_page("http-api.md").replace("\\\n", " ");
     let requests: Vec<(&str, &str)> =
         commands.lines().filter(|line| line.starts_with("$ curl ")).filter_map(request).collect();
     for (method, path) in &requests {
@@ -169,9 +173,10 @@ fn the_readme_has_an_example_of_every_operation_and_each_is_one() {
 }
 
 #[test]
-fn the_readme_lists_every_kind_of_problem_with_its_status() {
+fn the_manual_lists_every_kind_of_problem_with_its_status() {
+    let page = reference_page("http-api.md");
     let rows: BTreeSet<String> =
-        README.lines().filter(|line| line.starts_with("| `")).map(|line| line.replace('`', "")).collect();
+        page.lines().filter(|line| line.starts_with("| `")).map(|line| line.replace('`', "")).collect();
     for kind in Kind::VARIANTS {
         let row = format!("| {} | {} | ", kind.slug(), kind.parts().0.as_u16());
         assert!(rows.iter().any(|line| line.starts_with(&row)), "no row for {}", kind.slug());
@@ -179,9 +184,10 @@ fn the_readme_lists_every_kind_of_problem_with_its_status() {
 }
 
 #[test]
-fn the_readme_says_what_each_role_may() {
+fn the_manual_says_what_each_role_may() {
+    let page = reference_page("policies.md");
     for action in Action::ALL {
-        let row = README.lines().find(|line| line.starts_with(&format!("| `{}` |", action.name())));
+        let row = page.lines().find(|line| line.starts_with(&format!("| `{}` |", action.name())));
         let row = row.unwrap_or_else(|| panic!("no row for {}", action.name()));
         let cells: Vec<&str> = row.split('|').map(str::trim).skip(3).take(Role::ALL.len()).collect();
         let told: Vec<bool> = cells.iter().map(|cell| *cell == "✓").collect();

@@ -229,10 +229,12 @@ fn served(text: &str) -> BTreeSet<String> {
 /// The family that has no series on a member that is alone.
 const IN_A_CLUSTER: &str = "inquisitor_raft_peer_lag_entries";
 
-/// The same from the documentation for people, where a row has name, type, labels and meaning. Measurements have the label
+/// The same from the manual, where a row has name, type, labels and meaning. Measurements have the label
 /// `tenant`, and what is said of the host never has.
 fn documented(is_measured: bool) -> BTreeSet<String> {
-    let rows = include_str!("../../README.md").lines().filter_map(|line| {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/metrics.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let rows = page.lines().filter_map(|line| {
         let mut cells = line.strip_prefix("| `")?.split('|').map(str::trim);
         let (name, kind, labels) = (cells.next()?.trim_end_matches('`'), cells.next()?, cells.next()?);
         let is_metric = name.starts_with("inquisitor_") || name.starts_with("process_");
