@@ -1,4 +1,4 @@
-"""The section "Consensus" of docs/decision-rule.md, for weighted means and independent errors."""
+"""The section "Consensus" of docs/reference/decision-rule.md, for weighted means and independent errors."""
 
 from bisect import bisect_left
 from itertools import pairwise

@@ -1,4 +1,4 @@
-"""The decision rule of docs/decision-rule.md for one instrument, written from that page alone.
+"""The decision rule of docs/reference/decision-rule.md for one instrument, written from that page alone.
 
 A requirement is one of the JSON compliance report. Times are in nanoseconds, values in the requirement's unit.
 """

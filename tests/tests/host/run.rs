@@ -20,14 +20,12 @@ fn the_reference_manifests_run_unchanged() {
 
 #[test]
 fn the_manifests_of_the_reference_page_run() {
-    let page =
-        std::fs::read_to_string(inquisitor_tests::repository().join("host/manifest/README.md")).unwrap();
-    let blocks = page.split("```yaml\n").skip(1).map(|block| block.split("```").next().unwrap());
-    // The other blocks are only parts of a manifest, or need a server.
-    let is_whole = |block: &&str| {
-        block.contains("metadata:")
-            && !["type: push", "type: api", "type: database"].iter().any(|kind| block.contains(kind))
-    };
+    let folder = inquisitor_tests::repository().join("docs/reference");
+    let read = |page: &str| std::fs::read_to_string(folder.join(page)).unwrap();
+    let pages = read("manifest.md") + read("continuous.md").as_str();
+    let blocks = pages.split("```yaml\n").skip(1).map(|block| block.split("```").next().unwrap());
+    // The other blocks are only parts of a manifest, or need a file.
+    let is_whole = |block: &&str| block.contains("metadata:");
     let manifests: Vec<&str> = blocks.filter(is_whole).collect();
     assert_eq!(manifests.len(), 3);
     for manifest in manifests {

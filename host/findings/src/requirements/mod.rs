@@ -1,7 +1,7 @@
 //! Requirements: did a quantity stay within its limits, all the time?
 //!
 //! A decision depends only on the readings and on numbers that the finding states. Nothing is estimated from the shape of a
-//! record. `docs/decision-rule.md` has the rule, and [`crate::answer::rule`] prints it with a requirement's numbers.
+//! record. `docs/reference/decision-rule.md` has the rule, and [`crate::answer::rule`] prints it with a requirement's numbers.
 //!
 //! | module | does |
 //! |---|---|

@@ -34,12 +34,12 @@ enum Trouble {
 
 impl Trouble {
     const ALL: [(Self, &str); 6] = [
-        (Self::None, "errors as stated"),
-        (Self::Differences, "real differences, nothing stated"),
-        (Self::SharedReference, "a shared reference"),
-        (Self::Memory, "memory in the series"),
-        (Self::MemoryAlone, "memory in the series, nothing stated"),
-        (Self::FalseStatements, "twice the stated errors"),
+        (Self::None, "correct accuracy"),
+        (Self::Differences, "no stated accuracy"),
+        (Self::SharedReference, "shared reference"),
+        (Self::Memory, "autocorrelation"),
+        (Self::MemoryAlone, "autocorrelation, no stated accuracy"),
+        (Self::FalseStatements, "understated errors"),
     ];
 }
 
@@ -138,7 +138,7 @@ fn an_interval_of_95_percent_holds_the_truth_that_often() {
 #[ignore = "computes for minutes: `cargo xtask test --all` runs it"]
 fn the_interval_holds_the_truth_in_long_records_too() {
     let rows = table(&[1, 10, 100, 1000]);
-    let head = "| | instruments | 1 reading | 10 | 100 | 1,000 |\n|---|--:|--:|--:|--:|--:|\n";
+    let head = "| scenario | instruments | 1 reading | 10 | 100 | 1,000 |\n|---|--:|--:|--:|--:|--:|\n";
     // The last digits depend on the machine's cosine, so the table is written but not compared.
-    crate::common::readme::write_table("coverage", &format!("{head}{rows}"));
+    crate::common::manual::write_table("statistics.md", "coverage", &format!("{head}{rows}"));
 }

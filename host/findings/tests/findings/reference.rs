@@ -282,8 +282,8 @@ fn row(case: &Value, figures: &[Row]) -> String {
         Some(off) => format!("{off:.0e}"),
         None => String::new(),
     };
-    let (about, source) = (text(&case["about"]), text(&case["source"]));
-    format!("| {about} | {source} | {what} | {} | {} | {difference} |\n", shown(expected), shown(own))
+    let (id, source) = (text(&case["id"]), text(&case["source"]));
+    format!("| `{id}` | {source} | {what} | {} | {} | {difference} |\n", shown(expected), shown(own))
 }
 
 #[test]
@@ -292,7 +292,8 @@ fn ours_are_the_answers_of_others() {
     let cases: Vec<Value> = serde_json::from_slice(&std::fs::read(cases).unwrap()).unwrap();
     let mut wrong = String::new();
     let mut table =
-        "| case | source | figure | expected | ours | difference |\n|---|---|---|--:|--:|--:|\n".to_owned();
+        "| case | source | figure | expected | Inquisitor | difference |\n|---|---|---|--:|--:|--:|\n"
+            .to_owned();
     for case in &cases {
         let finding = find(case);
         let tolerance = case["tolerance"].as_f64().unwrap_or(1e-6);
@@ -306,5 +307,5 @@ fn ours_are_the_answers_of_others() {
         }
     }
     assert!(wrong.is_empty(), "\n{wrong}");
-    crate::common::readme::assert_table("reference cases", &table);
+    crate::common::manual::assert_table("reference-cases.md", "reference cases", &table);
 }

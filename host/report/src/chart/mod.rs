@@ -1,4 +1,4 @@
-//! Charts of the readings, for reports and as SVG files. `docs/reports.md` lists the kinds and their parameters.
+//! Charts of the readings, for reports and as SVG files. `docs/reference/reports.md` lists the kinds and their parameters.
 //!
 //! `data` selects the readings and `reduced` shortens long records. Each kind has a module that draws it into a `frame`.
 

@@ -1,7 +1,7 @@
 //! Plans and observations for tests.
 #![allow(dead_code, unreachable_pub)]
 
-pub mod readme;
+pub mod manual;
 
 use std::collections::BTreeMap;
 
