@@ -17,6 +17,7 @@ mod exports;
 mod formats;
 mod installed;
 mod large;
+mod manual;
 mod metrics;
 mod python;
 mod reports;
