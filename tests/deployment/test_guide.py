@@ -1,4 +1,4 @@
-"""The deployment guide, deployments/README.md: its commands run or name what exists, its values are valid, its links lead somewhere."""
+"""The deployment pages of the manual: their commands run or name what exists, their values are valid, their links lead somewhere."""
 
 import copy
 import json
@@ -16,14 +16,20 @@ import chart
 from conftest import rendered
 from test_objects import FOREIGN
 
-GUIDE = chart.DEPLOYMENTS / "README.md"
+DOCS = chart.REPOSITORY / "docs"
+CHART_PAGE = DOCS / "reference/chart.md"
+OPERATE = ("cluster", "backup", "upgrade", "monitoring", "alerts", "security", "troubleshooting", "docker")
+# The tutorial is first, because test_cluster.py begins with the first three commands.
+PAGES = [DOCS / "tutorials/kubernetes.md", CHART_PAGE, *(DOCS / f"operate/{name}.md" for name in OPERATE)]
+PAGES += [DOCS / "design/consensus.md", DOCS / "design/storage.md", chart.DEPLOYMENTS / "README.md"]
+TEXT = "\n".join(page.read_text() for page in PAGES)
 BLOCK = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.M | re.S)
-KINDS = {"sh runs", "sh cluster", "sh docker", "yaml values", "yaml foreign"}
+KINDS = {"sh runs", "sh cluster", "sh host", "sh docker", "yaml values", "yaml foreign", "text"}
 
 
-def blocks(kind: str) -> list[str]:
+def blocks(kind: str, pages: str = TEXT) -> list[str]:
     """The text of every code block of a kind."""
-    return [text for word, text in BLOCK.findall(GUIDE.read_text()) if word == kind]
+    return [text for word, text in BLOCK.findall(pages) if word == kind]
 
 
 def commands(kind: str) -> list[str]:
@@ -37,13 +43,13 @@ def objects() -> list[dict]:
 
 
 def test_every_block_says_how_it_is_checked() -> None:
-    assert {word for word, _ in BLOCK.findall(GUIDE.read_text())} == KINDS
+    assert {word for word, _ in BLOCK.findall(TEXT)} == KINDS
 
 
 @pytest.mark.parametrize("command", commands("sh runs"))
 def test_a_command_that_needs_no_cluster_runs(command: str, tmp_path: Path) -> None:
     (tmp_path / "deployments").symlink_to(chart.DEPLOYMENTS)
-    (tmp_path / "values.yaml").write_text(blocks("yaml values")[0])
+    (tmp_path / "values.yaml").write_text(blocks("yaml values", CHART_PAGE.read_text())[0])
     done = subprocess.run(
         ["bash", "-euo", "pipefail", "-c", command],
         cwd=tmp_path,
@@ -56,7 +62,7 @@ def test_a_command_that_needs_no_cluster_runs(command: str, tmp_path: Path) -> N
     assert done.stdout.strip()
 
 
-@pytest.mark.parametrize("command", commands("sh cluster") + commands("sh docker"))
+@pytest.mark.parametrize("command", commands("sh cluster") + commands("sh host") + commands("sh docker"))
 def test_a_command_that_needs_more_names_what_exists(command: str) -> None:
     words = shlex.split(command)
     pods = {f"inquisitor-{number}" for number in range(3)}
@@ -106,23 +112,43 @@ def test_the_certificate_names_the_members() -> None:
     assert certificate["spec"]["secretName"] in named
 
 
-def test_links_lead_somewhere() -> None:
-    text = GUIDE.read_text()
-    anchors = {
-        re.sub(r"[^\w -]", "", line.lstrip("# ").lower()).strip().replace(" ", "-")
-        for line in text.splitlines()
-        if line.startswith("#")
-    }
-    for target in re.findall(r"\]\(([^)]+)\)", text):
-        if target.startswith("#"):
-            assert target[1:] in anchors, target
-        else:
-            assert (GUIDE.parent / target.split("#")[0]).exists(), target
+def anchors(page: Path) -> set[str]:
+    """The anchors of a page's headings."""
+    headings = re.findall(r"^#+ (.*)", BLOCK.sub("", page.read_text()), re.M)
+    return {re.sub(r"[^\w -]", "", heading.lower()).strip().replace(" ", "-") for heading in headings}
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
+def test_links_lead_somewhere(page: Path) -> None:
+    for target in re.findall(r"\]\((?!https://)([^)]+)\)", page.read_text()):
+        name, _, anchor = target.partition("#")
+        linked = page.parent / name if name else page
+        assert linked.exists(), target
+        assert not anchor or anchor in anchors(linked), target
+
+
+def test_the_reference_has_every_value_with_its_default() -> None:
+    rows = re.findall(r"^\| (`[^|]+`) \| ([^|]+) \| [^|]+ \|$", CHART_PAGE.read_text(), re.M)
+    stated = {name: default for names, default in rows for name in re.findall(r"`([^`]+)`", names)}
+
+    def check(path: str, value: object) -> None:
+        if path not in stated:
+            assert isinstance(value, dict) and value, f"{path} is not in the reference"
+            for name, inner in value.items():
+                check(f"{path}.{name}", inner)
+        elif (default := stated.pop(path)) == "empty":
+            assert not value, path
+        elif default != "see the effect":
+            assert yaml.safe_load(default.strip("`")) == value, path
+
+    for name, value in yaml.safe_load((chart.CHART / "values.yaml").read_text()).items():
+        check(name, value)
+    assert not stated, "the chart has no such values"
 
 
 def test_values_that_the_text_names_exist() -> None:
     schema = json.loads((chart.CHART / "values.schema.json").read_text())
-    for path in set(re.findall(r"`([a-z][A-Za-z]+(?:\.[a-z][A-Za-z]+)+)[:`]", GUIDE.read_text())):
+    for path in set(re.findall(r"`([a-z][A-Za-z]+(?:\.[a-z][A-Za-z]+)+)[:`]", TEXT)):
         node = schema
         if path.endswith((".yaml", ".yml", ".json", ".crt", ".key")) or path.split(".")[0] not in schema["properties"]:
             continue
@@ -134,8 +160,7 @@ def test_values_that_the_text_names_exist() -> None:
 def test_variables_and_metrics_that_the_text_names_exist() -> None:
     from test_monitoring import metrics
 
-    text = GUIDE.read_text()
     known = set(chart.environment()) | {"DATABASE_PASSWORD", "INQUISITOR_PORT"}
-    assert set(re.findall(r"`([A-Z]+(?:_[A-Z]+)+)[`=]", text)) <= known
+    assert set(re.findall(r"`([A-Z]+(?:_[A-Z]+)+)[`=]", TEXT)) <= known
     names = {re.sub("_(bucket|sum|count)$", "", name) for name in metrics()}
-    assert set(re.findall(r"`(inquisitor_[a-z_]+)", text)) <= names | {"inquisitor_runtime"}
+    assert set(re.findall(r"`(inquisitor_[a-z_]+)", TEXT)) <= names

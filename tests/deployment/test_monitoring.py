@@ -26,7 +26,7 @@ TARGET_LABELS = {"job", "instance", "namespace", "le", "__name__"}
 
 def promtool(*arguments: str | Path) -> str:
     """Its output; fails with it when it finds something."""
-    assert PROMTOOL, "promtool is not installed; run.sh says how"
+    assert PROMTOOL, "promtool is not installed; .ci/install installs it"
     done = subprocess.run([PROMTOOL, *arguments], capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
@@ -159,19 +159,20 @@ def test_alerts_use_metrics_that_exist() -> None:
 
 
 def test_every_alert_says_what_to_do() -> None:
-    headings = {
-        re.sub(r"[^\w -]", "", line.lstrip("# ").lower()).strip().replace(" ", "-")
-        for line in (chart.DEPLOYMENTS / "README.md").read_text().splitlines()
-        if line.startswith("#")
-    }
+    headings = re.findall(r"^### (.*)", (chart.REPOSITORY / "docs/operate/alerts.md").read_text(), re.M)
     names = [rule["alert"] for rule in rules()]
     assert len(names) == len(set(names))
+    assert sorted(headings) == sorted(names)
     for rule in rules():
         assert rule["labels"]["severity"] in ("critical", "warning", "info")
         assert set(rule["annotations"]) == {"summary", "description", "runbook_url"}
         page, anchor = rule["annotations"]["runbook_url"].split("#")
-        assert page.endswith("/deployments/README.md")
-        assert anchor == rule["alert"].lower() and anchor in headings, rule["alert"]
+        assert page.endswith("/docs/operate/alerts.md")
+        assert anchor == rule["alert"].lower()
+
+
+def test_the_link_in_the_alerts_of_installed_charts_still_leads_to_the_alerts() -> None:
+    assert "(../docs/operate/alerts.md)" in (chart.DEPLOYMENTS / "README.md").read_text()
 
 
 def test_the_objects_of_the_prometheus_operator() -> None:

@@ -1,5 +1,5 @@
 # Alerts of a cluster of Inquisitor hosts. They know the members by job="inquisitor", which every scrape configuration of
-# this repository sets. deployments/README.md has a section on each: what it means and what to do.
+# this repository sets. docs/operate/alerts.md has a section on each: what it means and what to do.
 groups:
   - name: inquisitor-cluster
     rules:
@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: The cluster has no leader
           description: No member has known a leader for a minute. Nothing can be submitted or recorded until there is a majority again.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitornoleader
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornoleader
       - alert: InquisitorMemberWithoutLeader
         expr: inquisitor_raft_has_leader{job="inquisitor"} == 0
         for: 2m
@@ -20,7 +20,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no leader"
           description: The member cannot reach the majority. If the others have a leader, its connection on port 4321 is at fault.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitormemberwithoutleader
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormemberwithoutleader
       - alert: InquisitorSeveralLeaders
         expr: sum by (job, namespace) (inquisitor_raft_leader{job="inquisitor"}) > 1
         for: 2m
@@ -29,7 +29,7 @@ groups:
         annotations:
           summary: "{{ $value }} members say that they lead"
           description: One of them is cut off from the majority and cannot commit, but whoever asks it gets old answers.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorseveralleaders
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorseveralleaders
       - alert: InquisitorMemberDown
         expr: up{job="inquisitor"} == 0
         for: 2m
@@ -38,7 +38,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: The member's metrics could not be read for two minutes.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitormemberdown
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormemberdown
       - alert: InquisitorNoMembers
         expr: absent(up{job="inquisitor"})
         for: 5m
@@ -47,7 +47,7 @@ groups:
         annotations:
           summary: No member is known to Prometheus
           description: There is no target of the job inquisitor. Either nothing runs or the scrape configuration does not find it.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitornomembers
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornomembers
       - alert: InquisitorNoFailureToSpare
         expr: |
           count by (job, namespace) (up{job="inquisitor"} == 1)
@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: "{{ $value }} members are left, the least that can commit"
           description: One more failure stops the cluster.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitornofailuretospare
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornofailuretospare
       - alert: InquisitorMemberLags
         expr: max by (job, namespace, peer) (inquisitor_raft_peer_lag_entries{job="inquisitor"}) > 1000
         for: 5m
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} is {{ $value }} entries behind the leader"
           description: Its disk or its network is slower than what is written, or it does not answer.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitormemberlags
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormemberlags
       - alert: InquisitorApplyLags
         expr: inquisitor_raft_last_log_index{job="inquisitor"} - inquisitor_raft_applied_index{job="inquisitor"} > 1000
         for: 5m
@@ -77,7 +77,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} entries that it did not apply yet"
           description: The member's processor or disk is too slow, or it has no leader that commits them.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorapplylags
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorapplylags
       - alert: InquisitorLeaderChanges
         expr: max by (job, namespace) (changes(inquisitor_raft_term{job="inquisitor"}[15m])) > 4
         labels:
@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: "{{ $value }} elections in 15 minutes"
           description: Leaders are lost again and again. Slow disks and overloaded processors do that more often than the network. Where that is how they are, raise RAFT_ELECTION_TIMEOUT on all members.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorleaderchanges
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorleaderchanges
       - alert: InquisitorVersionsDiffer
         expr: count by (job, namespace) (count by (job, namespace, version) (inquisitor_build_info{job="inquisitor"})) > 1
         for: 1h
@@ -94,7 +94,7 @@ groups:
         annotations:
           summary: "{{ $value }} versions have run for an hour"
           description: An update has stopped half way.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorversionsdiffer
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorversionsdiffer
       - alert: InquisitorLedgerDiffers
         expr: |
           (max by (job, namespace) (inquisitor_ledger_entries{job="inquisitor"})
@@ -105,7 +105,7 @@ groups:
         annotations:
           summary: "A member's ledger is {{ $value }} entries shorter than another's"
           description: The member does not keep up; reads from it are old.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorledgerdiffers
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorledgerdiffers
 
   - name: inquisitor-work
     rules:
@@ -119,7 +119,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the inquiries ended without a finding"
           description: More than a tenth of the inquiries of the last 15 minutes were aborted.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorinquiriesaborted
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinquiriesaborted
       - alert: InquisitorInstrumentFails
         expr: |
           sum by (job, namespace, plugin) (rate(inquisitor_instrument_executions_total{job="inquisitor", outcome!~"completed|cancelled"}[15m]))
@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls of {{ $labels.plugin }} fail"
           description: More than a quarter of the plugin's calls of the last 15 minutes had another outcome than completed.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorinstrumentfails
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinstrumentfails
       - alert: InquisitorRoundsMissed
         expr: sum by (job, namespace) (increase(inquisitor_inquiry_missed_rounds_total{job="inquisitor"}[15m])) > 0
         for: 15m
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: "Continuous inquiries missed {{ $value | humanize }} rounds in 15 minutes"
           description: Instruments take longer than their interval, or the members have too much to do.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorroundsmissed
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorroundsmissed
       - alert: InquisitorQueueGrows
         expr: sum by (job, namespace) (inquisitor_inquiries_queued{job="inquisitor"}) > 100
         for: 15m
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: "{{ $value }} inquiries have been waiting"
           description: More is submitted than the members run.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorqueuegrows
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorqueuegrows
       - alert: InquisitorInquiryStalls
         expr: max by (job, namespace) (inquisitor_inquiry_longest_stall_seconds{job="inquisitor"}) > 3600
         for: 5m
@@ -157,7 +157,7 @@ groups:
         annotations:
           summary: "An inquiry has got no further for {{ $value | humanizeDuration }}"
           description: None of its steps has begun or ended in that time.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorinquirystalls
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinquirystalls
       - alert: InquisitorPluginLeftAlone
         expr: max by (job, namespace) (inquisitor_breakers_open{job="inquisitor"}) > 0
         for: 15m
@@ -166,7 +166,7 @@ groups:
         annotations:
           summary: "{{ $value }} plugins fail again and again"
           description: For a quarter of an hour, the host has called them only now and then, to see whether they work.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorpluginleftalone
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorpluginleftalone
       - alert: InquisitorBackupOld
         expr: time() - (max by (job, namespace) (inquisitor_last_backup_timestamp_seconds{job="inquisitor"}) > 0) > 172800
         for: 1h
@@ -175,7 +175,7 @@ groups:
         annotations:
           summary: "The last backup is {{ $value | humanizeDuration }} old"
           description: No member has finished a backup for two days.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorbackupold
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorbackupold
       - alert: InquisitorDeclaredDrift
         expr: max by (job, namespace) (inquisitor_declared_drift{job="inquisitor"}) > 0
         for: 15m
@@ -184,7 +184,7 @@ groups:
         annotations:
           summary: "{{ $value }} declared manifests are not as declared"
           description: What runs has not been what MANIFEST_DIR declares for 15 minutes.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitordeclareddrift
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitordeclareddrift
       - alert: InquisitorDeclaredBroken
         expr: max by (job, namespace) (inquisitor_declared_manifests{job="inquisitor", state="broken"}) > 0
         for: 5m
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: "{{ $value }} declared manifests are broken"
           description: GET /v1/manifests has their diagnostics.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitordeclaredbroken
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitordeclaredbroken
       - alert: InquisitorManifestsInvalid
         expr: |
           sum by (job, namespace) (rate(inquisitor_manifest_validation_errors_total{job="inquisitor"}[30m]))
@@ -204,7 +204,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the submitted manifests are invalid"
           description: A client probably submits the same broken manifest again and again.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitormanifestsinvalid
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormanifestsinvalid
 
   - name: inquisitor-service
     rules:
@@ -218,7 +218,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests fail"
           description: More than one request in twenty was answered with a status of 500 or above.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorerrors
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorerrors
       - alert: InquisitorSlow
         expr: |
           histogram_quantile(0.99, sum by (job, namespace, le) (rate(inquisitor_http_request_duration_seconds_bucket{job="inquisitor", route!~".*/events|/v1/plugins"}[5m]))) > 1
@@ -228,7 +228,7 @@ groups:
         annotations:
           summary: "One request in a hundred takes more than {{ $value | humanizeDuration }}"
           description: Event streams and uploads of plugins are not counted.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorslow
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorslow
       - alert: InquisitorAccessDenied
         expr: sum by (job, namespace, reason) (rate(inquisitor_access_denied_total{job="inquisitor"}[5m])) > 1
         for: 10m
@@ -237,7 +237,7 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} requests in a second are refused: {{ $labels.reason }}"
           description: A client has a wrong or an expired key, or somebody is trying keys.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitoraccessdenied
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitoraccessdenied
 
       - alert: InquisitorPanics
         expr: sum by (job, namespace, instance) (increase(inquisitor_http_panics_total{job="inquisitor"}[15m])) > 0
@@ -246,7 +246,7 @@ groups:
         annotations:
           summary: "A defect of the host ended {{ $value | humanize }} requests of {{ $labels.instance }}"
           description: Each is an error in the log of the member.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorpanics
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorpanics
 
   - name: inquisitor-resources
     rules:
@@ -260,7 +260,7 @@ groups:
         annotations:
           summary: "The volume for {{ $labels.folder }} of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
           description: Below a fifth (512 MiB at most) the member takes in nothing new; below half of that, instruments wait. Enlarge the volume; the member goes on by itself.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitordiskalmostfull
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitordiskalmostfull
       - alert: InquisitorTenantNearQuota
         expr: |
           max by (job, namespace, tenant) (inquisitor_tenant_stored_bytes{job="inquisitor-measurements"})
@@ -273,7 +273,7 @@ groups:
         annotations:
           summary: "{{ $labels.tenant }} has stored {{ $value | humanizePercentage }} of what it may"
           description: At its quota, the tenant can submit nothing new, and beyond its bytes instruments bring nothing.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitortenantnearquota
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitortenantnearquota
       - alert: InquisitorDiskFillsUp
         expr: predict_linear(inquisitor_volume_free_bytes{job="inquisitor"}[6h], 4 * 24 * 3600) < 0
         for: 1h
@@ -282,7 +282,7 @@ groups:
         annotations:
           summary: "The volume for {{ $labels.folder }} of {{ $labels.instance }} will be full within four days"
           description: That is where the growth of the last six hours leads.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitordiskfillsup
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitordiskfillsup
       - alert: InquisitorStoreGrows
         expr: |
           sum by (job, namespace, instance) (inquisitor_store_bytes{job="inquisitor"})
@@ -294,7 +294,7 @@ groups:
         annotations:
           summary: "The stores of {{ $labels.instance }} doubled within a day, to {{ $value | humanize1024 }}B"
           description: The dashboard shows which store grows.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorstoregrows
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorstoregrows
       - alert: InquisitorCertificateExpires
         expr: |
           certmanager_certificate_expiration_timestamp_seconds{name=~".*inquisitor.*"} - time() < 14 * 24 * 3600
@@ -305,7 +305,7 @@ groups:
         annotations:
           summary: "A certificate expires in {{ $value | humanizeDuration }}"
           description: It should have been renewed by now. The hosts read certificate files again when they change.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorcertificateexpires
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorcertificateexpires
       - alert: InquisitorCertificateNotReloaded
         expr: sum by (job, namespace, instance) (increase(inquisitor_tls_reload_failures_total{job="inquisitor"}[1h])) > 0
         labels:
@@ -313,7 +313,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use its new certificate"
           description: The one before it stays in use until it expires. The log says what is wrong with the files.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorcertificatenotreloaded
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorcertificatenotreloaded
       - alert: InquisitorManyOpenFiles
         expr: process_open_fds{job="inquisitor"} / process_max_fds{job="inquisitor"} > 0.8
         for: 10m
@@ -322,7 +322,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the files open that it may"
           description: Connections are not closed, or there are very many clients.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitormanyopenfiles
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormanyopenfiles
       - alert: InquisitorMemoryHigh
         expr: |
           max by (namespace, pod) (container_memory_working_set_bytes{container="inquisitor"})
@@ -333,7 +333,7 @@ groups:
         annotations:
           summary: "{{ $labels.pod }} uses {{ $value | humanizePercentage }} of its memory limit"
           description: Raise the limit before the member is killed.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitormemoryhigh
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormemoryhigh
 
   # What inquiries measure: GET /v1/metrics, which takes a key. Any number of members may be asked for the same.
   - name: inquisitor-measurements
@@ -347,7 +347,7 @@ groups:
         annotations:
           summary: "Prometheus cannot read what is measured"
           description: No member answers GET /v1/metrics; the other alerts on measurements are blind.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitornomeasurements
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornomeasurements
       - alert: InquisitorNoReading
         expr: |
           time() - max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements"})
@@ -357,7 +357,7 @@ groups:
         annotations:
           summary: "{{ $labels.instrument }} of {{ $labels.inquiry }} has brought no reading for {{ $value | humanizeDuration }}"
           description: That is more than three of its probe intervals and two minutes. Readings that an axiom excludes do not count.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitornoreading
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornoreading
       - alert: InquisitorInstrumentDiffers
         expr: |
           max by (job, namespace, tenant, inquiry, instrument, quantity) (avg_over_time(inquisitor_instrument_agrees{job="inquisitor-measurements"}[15m])) < 0.5
@@ -369,7 +369,7 @@ groups:
         annotations:
           summary: "{{ $labels.instrument }} of {{ $labels.inquiry }} differs in {{ $labels.quantity }}"
           description: For most of a quarter of an hour it was farther from the others than the uncertainties explain, or an axiom excluded what it read.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorinstrumentdiffers
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinstrumentdiffers
       - alert: InquisitorRequirementInDanger
         expr: |
           min by (job, namespace, tenant, inquiry, requirement, subject) (predict_linear(inquisitor_requirement_margin{job="inquisitor-measurements"}[1h], 3600)) < 0
@@ -381,7 +381,7 @@ groups:
         annotations:
           summary: "{{ $labels.subject }} of {{ $labels.inquiry }} leaves the limits of {{ $labels.requirement }} within an hour"
           description: That is where the last hour leads, or it is there already.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorrequirementindanger
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorrequirementindanger
       - alert: InquisitorRequirementNotMet
         expr: |
           max by (job, namespace, tenant, inquiry, requirement) (inquisitor_requirement_decision{job="inquisitor-measurements", decision="does_not_conform"}) == 1
@@ -392,4 +392,4 @@ groups:
         annotations:
           summary: "{{ $labels.inquiry }} does not meet {{ $labels.requirement }}"
           description: It was decided against within the last day.
-          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/deployments/README.md#inquisitorrequirementnotmet
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorrequirementnotmet
