@@ -114,7 +114,7 @@ def test_the_certificate_names_the_members() -> None:
 
 def anchors(page: Path) -> set[str]:
     """The anchors of a page's headings."""
-    headings = re.findall(r"^#+ (.*)", BLOCK.sub("", page.read_text()), re.M)
+    headings = re.findall(r"^#+ (.*)", BLOCK.sub("", page.read_text()), re.MULTILINE)
     return {re.sub(r"[^\w -]", "", heading.lower()).strip().replace(" ", "-") for heading in headings}
 
 
@@ -128,7 +128,7 @@ def test_links_lead_somewhere(page: Path) -> None:
 
 
 def test_the_reference_has_every_value_with_its_default() -> None:
-    rows = re.findall(r"^\| (`[^|]+`) \| ([^|]+) \| [^|]+ \|$", CHART_PAGE.read_text(), re.M)
+    rows = re.findall(r"^\| (`[^|]+`) \| ([^|]+) \| [^|]+ \|$", CHART_PAGE.read_text(), re.MULTILINE)
     stated = {name: default for names, default in rows for name in re.findall(r"`([^`]+)`", names)}
 
     def check(path: str, value: object) -> None:

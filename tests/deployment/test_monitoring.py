@@ -159,7 +159,7 @@ def test_alerts_use_metrics_that_exist() -> None:
 
 
 def test_every_alert_says_what_to_do() -> None:
-    headings = re.findall(r"^### (.*)", (chart.REPOSITORY / "docs/operate/alerts.md").read_text(), re.M)
+    headings = re.findall(r"^### (.*)", (chart.REPOSITORY / "docs/operate/alerts.md").read_text(), re.MULTILINE)
     names = [rule["alert"] for rule in rules()]
     assert len(names) == len(set(names))
     assert sorted(headings) == sorted(names)
