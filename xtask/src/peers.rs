@@ -37,6 +37,12 @@ pub(crate) const NFTABLES: Program = Program { name: "nft", package: "nftables" 
 /// Installs packages for Node.js.
 pub(crate) const NPM: Program = Program { name: "npm", package: "npm" };
 
+/// Sends the HTTP requests of the tutorials.
+pub(crate) const CURL: Program = Program { name: "/usr/bin/curl", package: "curl" };
+
+/// Creates a key in a tutorial.
+pub(crate) const OPENSSL: Program = Program { name: "/usr/bin/openssl", package: "openssl" };
+
 /// A database server.
 pub(crate) const MARIADB: Program = Program { name: "/usr/sbin/mariadbd", package: "mariadb-server" };
 
@@ -108,25 +114,22 @@ fn environment(repository: &Path, folder: &str, list: &str) -> anyhow::Result<Pa
     Ok(folder.join("bin"))
 }
 
-/// Tools for the generated TypeScript client: the packages of `tests/typescript/package.json`, in the target folder.
-/// Returns that folder.
+/// Install the packages of `tests/NAME/package.json` into the folder `NAME` of the target folder. Installs them again
+/// if that list has changed.
 ///
 /// # Errors
 /// When npm is missing or a package cannot be installed.
-pub(crate) fn typescript(repository: &Path) -> anyhow::Result<PathBuf> {
-    let folder = plugins::target_dir(repository).join("typescript");
-    let wanted = std::fs::read_to_string(repository.join("tests/typescript/package.json"))
-        .context("cannot read tests/typescript/package.json")?;
-    let there = folder.join("package.json");
-    if folder.join("node_modules/.bin/tsc").exists()
-        && std::fs::read_to_string(&there).is_ok_and(|installed| installed == wanted)
-    {
-        return Ok(folder);
+pub(crate) fn node_packages(repository: &Path, name: &str) -> anyhow::Result<()> {
+    let folder = plugins::target_dir(repository).join(name);
+    let wanted = read(&repository.join("tests").join(name).join("package.json"))?;
+    let done = folder.join("installed.txt");
+    if !read(&done).is_ok_and(|installed| installed == wanted) {
+        std::fs::create_dir_all(&folder)?;
+        std::fs::write(folder.join("package.json"), &wanted)?;
+        run(Command::new("npm")
+            .args(["install", "--silent", "--no-audit", "--no-fund", "--no-package-lock", "--cache", "cache"])
+            .current_dir(&folder))?;
+        std::fs::write(&done, wanted).context("cannot note what was installed")?;
     }
-    std::fs::create_dir_all(&folder)?;
-    std::fs::write(&there, wanted)?;
-    run(Command::new("npm")
-        .args(["install", "--silent", "--no-audit", "--no-fund", "--no-package-lock", "--cache", "cache"])
-        .current_dir(&folder))?;
-    Ok(folder)
+    Ok(())
 }

@@ -1,4 +1,4 @@
-//! The files of the tutorial do what the README says, and the README shows exactly these files.
+//! The files of the tutorial do what the manual says, and the manual shows exactly these files.
 
 // The instrument with its tests. It is included, not a module, because it is formatted as in a crate without rustfmt.toml.
 include!("../tutorial/freezer_door.rs");
@@ -7,20 +7,20 @@ mod power_meter {
     include!("../tutorial/power_meter.rs");
 }
 
-const README: &str = include_str!("../README.md");
-
 #[test]
-fn the_readme_shows_the_files_as_they_are() {
+fn the_manual_shows_the_files_as_they_are() {
     let files = [
-        ("rust", include_str!("../tutorial/freezer_door.rs")),
-        ("rust", include_str!("../tutorial/power_meter.rs")),
-        ("csv", include_str!("../tutorial/door.csv")),
-        ("yaml", include_str!("../tutorial/inquiry.yaml")),
+        ("tutorials/write-a-plugin.md", "rust", include_str!("../tutorial/freezer_door.rs")),
+        ("tutorials/write-a-plugin.md", "csv", include_str!("../tutorial/door.csv")),
+        ("tutorials/write-a-plugin.md", "yaml", include_str!("../tutorial/inquiry.yaml")),
+        ("reference/rust-sdk.md", "rust", include_str!("../tutorial/power_meter.rs")),
     ];
-    for (language, text) in files {
+    for (page, language, file) in files {
+        let text =
+            std::fs::read_to_string(format!("{}/../../docs/{page}", env!("CARGO_MANIFEST_DIR"))).unwrap();
         assert!(
-            README.contains(&format!("```{language}\n{text}```\n")),
-            "the README lacks the {language} file of the tutorial, or shows another one"
+            text.contains(&format!("```{language}\n{file}```\n")),
+            "docs/{page} lacks the {language} file of the tutorial, or shows another one"
         );
     }
 }

@@ -27,3 +27,5 @@ mod sources;
 mod story;
 mod tables;
 mod traces;
+mod tutorials;
+mod walkthrough;

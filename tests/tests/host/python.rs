@@ -12,8 +12,10 @@ use inquisitor_tests::{
 };
 use serde_json::Value;
 
+use crate::walkthrough::Walkthrough;
+
 /// A path in the target folder that `cargo xtask test` installs. `None` if it is missing and the test may be skipped.
-fn installed(path: &str) -> Option<PathBuf> {
+pub(crate) fn installed(path: &str) -> Option<PathBuf> {
     let path = target().join(path);
     if path.exists() {
         return Some(path);
@@ -276,33 +278,15 @@ fn the_tutorial_leads_from_nothing_to_a_plugin() {
         return;
     }
     plugin("python");
-    let blocks = blocks("sdk/python/README.md", "\n### 1. Start\n", "\n## Packages");
-    let folder = tempfile::tempdir().unwrap();
-    let project = folder.path().join("freezer-door");
-    let good = |command: &str, folder: &Path| {
-        let ended = shell(command, folder);
-        assert_eq!(ended.code, 0, "{command}:\n{}\n{}", ended.stdout, ended.stderr);
-        ended.stdout
-    };
-    good(&block(&blocks, "text", "plugin new"), folder.path());
-    let files = [
-        ("pyproject.toml", "toml", ""),
-        ("probe.py", "python", "def observe"),
-        ("tests/test_probe.py", "python", "def test_"),
-        ("door.csv", "csv", ""),
-        ("inquiry.yaml", "yaml", ""),
-    ];
-    for (name, language, with) in files {
-        std::fs::write(project.join(name), block(&blocks, language, with)).unwrap();
-    }
-    good("python3 -m pytest && python3 -m mypy --strict probe.py", &project);
+    let mut page = Walkthrough::start("tutorials/python-plugin.md", &[]);
+    page.follow_until("cat > door.csv");
+    // The tests of the new project pass before anything is changed.
+    page.run("python3 -m pytest");
+    page.follow_until("inquisitor plugin build");
+    page.run("python3 -m mypy --strict probe.py");
     // Reuse the environment that the shipped plugin was built with, so that nothing is downloaded.
-    std::fs::create_dir(project.join("target")).unwrap();
-    std::os::unix::fs::symlink(target().join("python-build"), project.join("target/python-build")).unwrap();
-    let said = good(&block(&blocks, "text", "plugin build"), &project);
-    assert!(said.contains(block(&blocks, "text", "completed with").trim()), "{said}");
-    let said = good(&block(&blocks, "text", "inquisitor run"), &project);
-    assert!(said.starts_with(block(&blocks, "text", "VERIFIED").trim_end().trim_end_matches('…')), "{said}");
+    page.run(&format!("mkdir target && ln -s '{}' target/", target().join("python-build").display()));
+    page.finish();
 }
 
 #[test]

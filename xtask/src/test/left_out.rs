@@ -10,7 +10,7 @@ use crate::peers::{self, Program};
 use crate::process::succeeds;
 
 /// Tests that skip themselves if a program is missing.
-const NEED_A_PROGRAM: [(&str, &Program); 7] = [
+const NEED_A_PROGRAM: [(&str, &Program); 9] = [
     ("metrics checked by promtool", &peers::PROMTOOL),
     ("metrics scraped by Prometheus", &peers::PROMETHEUS),
     ("MySQL sources", &peers::MARIADB),
@@ -18,6 +18,8 @@ const NEED_A_PROGRAM: [(&str, &Program); 7] = [
     ("MQTT with a real broker", &peers::MOSQUITTO),
     ("NATS sources", &peers::NATS),
     ("members killed at system calls", &peers::STRACE),
+    ("tutorials that use curl", &peers::CURL),
+    ("the tutorial for hosts", &peers::OPENSSL),
 ];
 
 /// Collects the parts that a run leaves out.
@@ -51,10 +53,15 @@ impl LeftOut {
         }
         all &= self.can_run("cut networks, in tests and among the cluster's faults", no_namespaces())?;
         all &= self.can_run("full and resized volumes", no_root())?;
-        if self.can_run("the generated TypeScript client", peers::NPM.obstacle())? {
-            peers::typescript(repository)?;
-        } else {
-            all = false;
+        for (part, packages, obstacle) in [
+            ("the generated TypeScript client", "typescript", peers::NPM.obstacle()),
+            ("the JavaScript tutorial", "javascript", peers::NPM.obstacle().or_else(old_node)),
+        ] {
+            if self.can_run(part, obstacle)? {
+                peers::node_packages(repository, packages)?;
+            } else {
+                all = false;
+            }
         }
         Ok(all)
     }
@@ -74,6 +81,14 @@ impl LeftOut {
 pub(crate) fn no_root() -> Option<String> {
     let is_root = Command::new("id").arg("-u").output().is_ok_and(|id| id.stdout.trim_ascii() == b"0");
     (!is_root).then(|| "it needs root".to_owned())
+}
+
+/// The packages that jco depends on do not run on older versions of Node.js.
+fn old_node() -> Option<String> {
+    let script = "const [major, minor] = process.versions.node.split('.').map(Number); \
+                  process.exit(major > 20 || (major == 20 && minor >= 19) ? 0 : 1)";
+    (!succeeds(Command::new("node").args(["-e", script])))
+        .then(|| "it needs Node.js 20.19 or later".to_owned())
 }
 
 fn no_namespaces() -> Option<String> {

@@ -1,0 +1,81 @@
+//! The tutorials of the manual print what their pages show. The tutorial for Python is in `python.rs`.
+
+use std::path::Path;
+
+use inquisitor_tests::peers::{self, free_port, wait_for};
+use inquisitor_tests::repository;
+use inquisitor_tests::server::{API_KEY, Server};
+use serde_json::Value;
+
+use crate::python::installed;
+use crate::walkthrough::Walkthrough;
+
+/// Move the default address of the host and of its clients to this port.
+fn use_port(page: &mut Walkthrough, port: u16) {
+    page.run(&format!("export HTTP_LISTEN=127.0.0.1:{port} INQUISITOR_SERVER=http://127.0.0.1:{port}"));
+}
+
+fn has(program: &str) -> bool {
+    peers::installed(&[&Path::new("/usr/bin").join(program)]).is_some()
+}
+
+#[test]
+fn test_the_installation() {
+    Walkthrough::start("install.md", &[]).finish();
+}
+
+#[test]
+fn check_logger_files() {
+    let mut page = Walkthrough::start("tutorials/check-files.md", &[]);
+    page.finish();
+    page.run("test $(head -c 4 shipment.pdf) = %PDF");
+}
+
+#[test]
+fn watch_a_device() {
+    if !has("curl") {
+        return;
+    }
+    let (device, host) = (free_port(), free_port());
+    let ports = [(":15020", format!(":{device}")), (":8000", format!(":{host}"))];
+    let mut page = Walkthrough::start("tutorials/watch-a-device.md", &ports);
+    use_port(&mut page, host);
+    page.follow_until("python3 tank.py");
+    // The test of the example uses the simulator's fixed ports at the same time.
+    page.run(&format!("sed -i 's/(1502[12],/(0,/g; s/(15020,/({device},/' tank.py"));
+    page.follow_until("inquisitor run");
+    wait_for(device);
+    page.finish();
+}
+
+#[test]
+fn run_a_host() {
+    if !has("curl") || !has("openssl") {
+        return;
+    }
+    let host = free_port();
+    let mut page = Walkthrough::start("tutorials/run-a-host.md", &[(":8000", format!(":{host}"))]);
+    use_port(&mut page, host);
+    page.finish();
+}
+
+/// All commands and the host share one cache, so the component is compiled only once.
+#[test]
+fn write_a_plugin_in_javascript() {
+    let Some(packages) = installed("javascript/node_modules") else { return };
+    let list = std::fs::read(repository().join("tests/javascript/package.json")).unwrap();
+    let list: Value = serde_json::from_slice(&list).unwrap();
+    let version = list["dependencies"]["@bytecodealliance/jco"].as_str().unwrap();
+    // The version that the page names is already installed, so nothing is downloaded.
+    let install = format!("npm install --save-dev --save-exact @bytecodealliance/jco@{version}");
+    let gauge = free_port();
+    let replacements =
+        [("18080", gauge.to_string()), (&install, format!("ln -s '{}' .", packages.display()))];
+    let mut page = Walkthrough::start("tutorials/javascript-plugin.md", &replacements);
+    page.follow_until("inquisitor plugin call");
+    wait_for(gauge);
+    page.follow_until("inquisitor plugin push");
+    let server = Server::start();
+    page.run(&format!("export INQUISITOR_SERVER={} INQUISITOR_KEY={API_KEY}", server.url()));
+    page.finish();
+}
