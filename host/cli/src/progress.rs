@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
-use inquisitor_engine::events::{Event, Observer};
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::{LogLevel, LogLine};
 use inquisitor_report::printable;
-use inquisitor_runtime::request::{LogLevel, LogLine};
 
 use crate::print;
 

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use futures::future::join_all;
-use inquisitor_engine::journal::Journal;
+use inquisitor_journal::Journal;
 use redb::{Database, TableDefinition};
 use tokio::sync::{mpsc, oneshot};
 

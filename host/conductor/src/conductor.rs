@@ -7,18 +7,21 @@ mod queries;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
+
+use inquisitor_journal::AttemptStore;
+use parking_lot::Mutex;
 
 pub use members::{MemberStatus, Staleness};
 pub use queries::{RaftStatus, StoreSizes};
 
 use async_trait::async_trait;
 use futures::FutureExt as _;
-use inquisitor_engine::journal::{
+use inquisitor_journal::execution::{Executors, Worker};
+use inquisitor_journal::{
     Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal, JournalError, Outline,
 };
-use inquisitor_engine::placement::{Pool, Worker};
 use openraft::ServerState;
 use openraft::error::{InitializeError, RaftError};
 use tokio::task::JoinSet;
@@ -37,17 +40,14 @@ use crate::command::change::{self, Proposal};
 use crate::command::facts::number;
 use crate::command::logged;
 use crate::error::{ConductorError, Result, chain};
-use crate::log::compact;
-use crate::log::{RaftLog, Shared};
+use crate::log::{RaftLog, Shared, compact};
 use crate::raft::{Member, Raft};
 use crate::state::head::has_applied;
-use crate::state::list;
 use crate::state::machine::StateMachine;
-use crate::state::read;
-use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::state::sweep::{self, Swept};
 use crate::state::usage::{Meter, Usage};
+use crate::state::{list, read, snapshot};
 use crate::storage::blobs::{Blobs, sync_dir};
 use crate::storage::blocking::blocking;
 use crate::storage::database::LITTLE;
@@ -248,8 +248,7 @@ impl Conductor {
     /// When the state or a blob's size cannot be read.
     pub async fn usage(&self) -> Result<BTreeMap<String, Usage>> {
         let (meter, blobs) = (self.meter.clone(), self.node.blobs.clone());
-        self.read(move |store| meter.lock().unwrap_or_else(PoisonError::into_inner).measure(store, &blobs))
-            .await
+        self.read(move |store| meter.lock().measure(store, &blobs)).await
     }
 
     /// Begins a backup of all that is committed before this call, with all blobs that it names. First copies the state
@@ -271,7 +270,7 @@ impl Conductor {
 
     /// Keeps the pool filled with the other voters that take attempts. This is for the leader: it never ends, and dropping
     /// the future empties the pool. It does nothing for a single member.
-    pub async fn follow_executors(&self, pool: &Pool) {
+    pub async fn follow_executors(&self, pool: &dyn Executors) {
         steps::ask::follow(&self.node, pool).await;
     }
 
@@ -447,6 +446,42 @@ fn is_large(command: &Command) -> bool {
 }
 
 #[async_trait]
+impl AttemptStore for Conductor {
+    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
+        self.node.use_format(format).await
+    }
+
+    fn format(&self) -> DataFormat {
+        self.node.format()
+    }
+
+    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+        Ok(self.inquiry_into(id, |inquiry| inquiry).await?)
+    }
+
+    async fn outline(&self, id: &str) -> Result<Option<Outline>, JournalError> {
+        Ok(self.read_few(|store| read::outline(store, id))?)
+    }
+
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
+        Ok(self.node.put_blob(bytes).await?.to_string())
+    }
+
+    async fn blob(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
+        self.node.blob(digest).await
+    }
+
+    async fn pushed(&self, inquiry: &str, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+        // The lease says which rows are read, and may not be applied here yet.
+        if !self.is_alone() {
+            self.linearize().await?;
+        }
+        let (inquiry, step) = (inquiry.to_owned(), number("step", step)?);
+        Ok(self.read(move |store| read::pushed(store, &inquiry, step)).await?)
+    }
+}
+
+#[async_trait]
 impl Journal for Conductor {
     async fn propose(&self, mut command: Command) -> Result<Applied, JournalError> {
         let (large, format) = (is_large(&command), command.format());
@@ -477,22 +512,6 @@ impl Journal for Conductor {
         Ok(committed.applied)
     }
 
-    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
-        self.node.use_format(format).await
-    }
-
-    fn format(&self) -> DataFormat {
-        self.node.format()
-    }
-
-    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
-        Ok(self.inquiry_into(id, |inquiry| inquiry).await?)
-    }
-
-    async fn outline(&self, id: &str) -> Result<Option<Outline>, JournalError> {
-        Ok(self.read_few(|store| read::outline(store, id))?)
-    }
-
     async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {
         Ok(self.read(list::unfinished).await?)
     }
@@ -500,23 +519,6 @@ impl Journal for Conductor {
     async fn checkpoint(&self) -> Result<Checkpoint, JournalError> {
         let checkpoint = self.read_few(read::checkpoint)?;
         Ok(Checkpoint { size: checkpoint.size, root: checkpoint.root.to_string() })
-    }
-
-    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
-        Ok(self.node.put_blob(bytes).await?.to_string())
-    }
-
-    async fn blob(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
-        self.node.blob(digest).await
-    }
-
-    async fn pushed(&self, inquiry: &str, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
-        // The lease says which rows are read, and may not be applied here yet.
-        if !self.is_alone() {
-            self.linearize().await?;
-        }
-        let (inquiry, step) = (inquiry.to_owned(), number("step", step)?);
-        Ok(self.read(move |store| read::pushed(store, &inquiry, step)).await?)
     }
 
     async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {

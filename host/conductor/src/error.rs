@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use inquisitor_engine::journal::JournalError;
+use inquisitor_journal::JournalError;
 use inquisitor_ledger::{LedgerError, ProofError};
 use openraft::{AnyError, StorageIOError};
 

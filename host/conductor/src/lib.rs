@@ -1,7 +1,7 @@
 //! The conductor: Raft, the state that it agrees on, and the engine's journal on top.
 //!
 //! What it is: the one place where commands become durable, ordered and final. [`Conductor`] implements the engine's
-//! [`Journal`](inquisitor_engine::journal::Journal) as a member of a Raft cluster; one that is alone is a cluster of one, by
+//! [`Journal`](inquisitor_journal::Journal) as a member of a Raft cluster; one that is alone is a cluster of one, by
 //! the same code. What it is not: it runs no steps, knows no HTTP, and decides nothing by the clock: every time comes with a
 //! command.
 //!

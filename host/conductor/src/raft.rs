@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::{Applied, DataFormat};
+use inquisitor_journal::{Applied, DataFormat};
 use serde::{Deserialize, Serialize};
 
 use crate::storage::format::LOG_ENTRY;

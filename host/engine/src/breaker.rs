@@ -4,9 +4,9 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use inquisitor_journal::Failure;
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Limits;
-use inquisitor_runtime::outcome::Failure;
 use serde_json::Value;
 
 /// When a plugin is left alone.

@@ -13,7 +13,7 @@ impl Clock {
     /// Nanoseconds since the Unix epoch.
     pub(crate) fn now(&self) -> i64 {
         match self {
-            Self::Wall => crate::now(),
+            Self::Wall => inquisitor_journal::now(),
             #[cfg(test)]
             Self::Timer { epoch, start } => {
                 epoch + i64::try_from(start.elapsed().as_nanos()).expect("a test of less than 292 years")

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_journal::{Command, Failure, Inquiry, JournalError, StepRecord, StepResult, StepState};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::{ReportInput, StepOutcome};
-use inquisitor_runtime::outcome::Failure;
 use tokio::sync::mpsc;
 
 use crate::Engine;
@@ -16,7 +16,6 @@ use crate::deaths::Running;
 use crate::deliver::KeptReports;
 use crate::error::EngineError;
 use crate::history::{HistoryLocation, Occasion};
-use crate::journal::{Command, Inquiry, JournalError, StepRecord, StepResult, StepState};
 use crate::run::{Signals, Stop};
 
 /// A report: file name and bytes.
@@ -159,7 +158,7 @@ impl Engine {
             finding: Box::new(finding),
             artifacts,
             inline,
-            at: crate::now(),
+            at: inquisitor_journal::now(),
         };
         self.accept("concluding the inquiry", command).await.map(|_| ())
     }

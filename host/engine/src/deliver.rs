@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures::future::join_all;
 use http::Request;
+use inquisitor_journal::{BlobDigest, InlineReports, Inquiry};
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Destination, Parameters};
 use inquisitor_substrate::s3::Keys;
@@ -14,7 +15,6 @@ use url::Url;
 
 use crate::Engine;
 use crate::error::EngineError;
-use crate::journal::{BlobDigest, InlineReports, Inquiry};
 use crate::signed::signed;
 
 /// How long all reports together may take to their destinations.

@@ -4,6 +4,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use inquisitor_journal::events::{Ending, Event, Observer};
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{Abort, Applied, Command, Inquiry, Status, now};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use tokio_util::sync::CancellationToken;
@@ -12,12 +15,8 @@ use tracing::Instrument as _;
 use crate::Engine;
 use crate::data::keeps_listening;
 use crate::error::EngineError;
-use crate::events::{Ending, Event, Observer};
-use crate::gating::Origin;
 use crate::history::HistoryLocation;
-use crate::journal::{Abort, Applied, Command, Inquiry, Status};
 use crate::notify::{self, News, Told};
-use crate::now;
 use crate::run::{Run, Signals, Stop};
 use crate::standing::Standing;
 use crate::suspects::Suspects;
@@ -300,7 +299,7 @@ impl Engine {
                 Ok(Ok(())) => {}
                 Ok(Err(message)) => {
                     return Ok(Some(Outcome::Aborted(Abort::Preflight {
-                        message: crate::text::bounded(message),
+                        message: inquisitor_journal::text::bounded(message),
                     })));
                 }
                 // `work` sees the same signal, and knows whether an inquiry of this kind aborts or concludes.

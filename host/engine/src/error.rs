@@ -1,7 +1,7 @@
 //! Why the engine could not go on. The failure of a step or of an inquiry is not among these: it is a result, and is
 //! recorded.
 
-use crate::journal::{JournalError, Refusal};
+use inquisitor_journal::{JournalError, Refusal};
 
 /// Why the engine could not go on.
 #[derive(Debug, thiserror::Error)]

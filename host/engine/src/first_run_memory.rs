@@ -7,7 +7,7 @@
 use std::collections::HashSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use inquisitor_runtime::outcome::Failure;
+use inquisitor_journal::Failure;
 use inquisitor_runtime::request::{Limits, Report};
 
 use crate::breaker::Use;

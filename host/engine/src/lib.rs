@@ -25,18 +25,13 @@ pub mod dispatch;
 mod drawing;
 mod drive;
 pub mod error;
-pub mod events;
 mod first_run_memory;
-pub mod gating;
 mod history;
 mod idle;
-pub mod journal;
 mod log_lines;
 mod notify;
 pub mod placement;
 mod preflight;
-pub mod recent;
-mod rounds;
 mod run;
 mod schedule;
 pub mod secrets;
@@ -48,13 +43,15 @@ mod submit;
 mod suspects;
 #[cfg(test)]
 mod testing;
-mod text;
 mod turns;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_journal::execution::{Propagation, Untraced};
+use inquisitor_journal::recent::RecentDigests;
+use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::spec::FileGrant;
 use inquisitor_runtime::Runtime;
 use inquisitor_runtime::network::Networks;
@@ -68,10 +65,8 @@ use crate::data::{Answers, Listeners};
 use crate::deaths::Deaths;
 use crate::first_run_memory::FirstRunMemory;
 use crate::idle::Idle;
-use crate::journal::{Inquiry, Journal};
 use crate::log_lines::LogLines;
-use crate::placement::{InquiryCache, Pool, Propagation, Untraced};
-use crate::recent::RecentDigests;
+use crate::placement::{InquiryCache, Pool};
 use crate::secrets::{AllowedSecrets, Secrets};
 
 pub use crate::conclude::outcomes;
@@ -297,9 +292,4 @@ impl Engine {
     pub fn calls_in_flight(&self) -> usize {
         self.calls.taken()
     }
-}
-
-/// Nanoseconds since the Unix epoch, now. Saturates in the year 2262.
-pub(crate) fn now() -> i64 {
-    i64::try_from(jiff::Timestamp::now().as_nanosecond()).unwrap_or(i64::MAX)
 }

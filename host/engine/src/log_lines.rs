@@ -4,12 +4,10 @@
 use std::num::NonZeroU32;
 
 use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
+use inquisitor_journal::events::Ending;
+use inquisitor_journal::text::bounded;
+use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_manifest::plan::PlannedStep;
-use inquisitor_runtime::outcome::Failure;
-
-use crate::events::Ending;
-use crate::journal::Inquiry;
-use crate::text::bounded;
 
 /// Most lines of each kind in a second.
 const MOST: NonZeroU32 = NonZeroU32::new(10).unwrap();

@@ -15,9 +15,9 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use http::header::{CONTENT_TYPE, USER_AGENT};
 use http::{Request, StatusCode};
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_manifest::spec::Notice;
 use inquisitor_runtime::client;
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::Grants;
 use inquisitor_runtime::shares::Share;
 use serde_json::json;
@@ -25,7 +25,6 @@ use sha2::Sha256;
 use tokio::task::JoinSet;
 
 use crate::Engine;
-use crate::journal::Inquiry;
 
 /// Timeout of each part of an attempt.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(15);

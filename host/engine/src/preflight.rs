@@ -3,17 +3,16 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use inquisitor_journal::events::Silent;
+use inquisitor_journal::{Failure, Inquiry, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::{PreflightCheck, Substrate};
-use inquisitor_runtime::outcome::Failure;
 use tokio_util::sync::CancellationToken;
 
 use crate::Engine;
 use crate::attempt::Attempt;
 use crate::breaker::Use;
 use crate::data::Wanted;
-use crate::events::Silent;
-use crate::journal::{Inquiry, StepResult};
 
 impl Engine {
     /// Run the checks in the manifest's order.

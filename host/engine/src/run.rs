@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use inquisitor_findings::Memory;
+use inquisitor_journal::Inquiry;
+use inquisitor_journal::events::{Event, Observer};
 use tokio_util::sync::CancellationToken;
 
 use crate::Engine;
-use crate::events::{Event, Observer};
-use crate::journal::Inquiry;
 use crate::notify::Told;
 use crate::suspects::Suspects;
 

@@ -5,10 +5,10 @@ use std::pin::Pin;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 
 use crate::error::EngineError;
-use crate::journal::{StepRecord, StepResult};
 use crate::run::{Run, Stop};
 use crate::standing::{Ran, Standing};
 

@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use inquisitor_findings::reading::{Observation, Value};
+use inquisitor_journal::Failure;
+use inquisitor_journal::policy::Bounds;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{self, AddedHeaders, Parameters};
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::{HostHeaders, Report, Trust};
 use inquisitor_runtime::strike::Secrets as Struck;
-
-use crate::gating::Bounds;
 
 /// Shortest secret. Striking out shorter ones would blank out ordinary text.
 const MIN_SECRET_BYTES: usize = 4;
@@ -244,7 +243,7 @@ pub(crate) fn strike_failure(failure: &mut Failure, secrets: &Struck) {
 #[cfg(test)]
 mod tests {
     use inquisitor_findings::reading::Reading;
-    use inquisitor_runtime::request::{LogLevel, LogLine, Transcript, Usage};
+    use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
     use inquisitor_runtime::strike::STRUCK_OUT;
 
     use super::*;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_journal::{Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 
 use crate::history::{Added, HistoryLocation};
-use crate::journal::{Inquiry, StepRecord, StepResult};
 
 /// How far a step is.
 #[derive(Debug, Clone, Copy, Default)]

@@ -3,20 +3,21 @@
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
+use inquisitor_journal::events::Event;
+use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage};
+use inquisitor_journal::text::bounded;
+use inquisitor_journal::{
+    Applied, Command, Failure, JournalError, StepRecord, StepResult, StepState, Token, now,
+};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
-use inquisitor_runtime::outcome::Failure;
 
 use crate::attempt::Attempt;
 use crate::data::keeps_listening;
 use crate::error::EngineError;
-use crate::events::Event;
 use crate::history::{Added, counts};
-use crate::journal::{Applied, Command, JournalError, StepRecord, StepResult, StepState, Token};
-use crate::now;
-use crate::placement::{Assignment, Lost, OnMessage, Own, Place};
+use crate::placement::{Own, Place};
 use crate::run::Run;
 use crate::standing::{Ran, Turn};
-use crate::text::bounded;
 
 /// The longest wait between two attempts, whatever the backoff or the instrument asks for.
 const MAX_WAIT: Duration = Duration::from_secs(300);
@@ -200,7 +201,7 @@ impl Run<'_> {
                     step: position,
                     round,
                     token,
-                    deaths,
+                    crashes: deaths,
                     state,
                     trace: self.engine.config.traces.current(),
                 };

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use inquisitor_journal::policy::{Access, Bounds, Origin};
+use inquisitor_journal::{Applied, Command, InquiryId, JournalError, now};
 use inquisitor_manifest::plan::Plan;
 
 use crate::Engine;
 use crate::error::EngineError;
-use crate::gating::{Access, Bounds, Origin};
-use crate::journal::{Applied, Command, InquiryId, JournalError};
-use crate::now;
 
 /// Largest manifest, in bytes, whose text travels with the command. A blob of its own must reach the disks of a majority
 /// before the command may name it, which takes longer than the command itself.
@@ -136,8 +135,9 @@ impl Engine {
 mod tests {
     use std::sync::Arc;
 
+    use inquisitor_journal::AttemptStore as _;
+
     use crate::catalogue::Catalogue;
-    use crate::journal::Journal as _;
     use crate::testing::{MemoryJournal, component, engine_of, runtime};
 
     #[tokio::test]

@@ -7,10 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use inquisitor_runtime::outcome::Failure;
+use inquisitor_journal::{Failure, Inquiry, StepRecord, StepResult, StepState};
 use tokio::time::Instant;
-
-use crate::journal::{Inquiry, StepRecord, StepResult, StepState};
 
 /// How long a step waits for its executor to come back: a container that died twice is started again after ten seconds.
 const PATIENCE: Duration = Duration::from_secs(15);

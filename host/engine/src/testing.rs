@@ -7,18 +7,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::policy::{Bounds, Origin};
+use inquisitor_journal::{
+    Applied, AttemptStore, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Interim, Journal,
+    JournalError, Refusal, Status, StepState, Token,
+};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::{PluginInfo, PluginReference, ResolveError};
 use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, compile_child_if_requested};
 
 use crate::catalogue::Catalogue;
 use crate::clock::Clock;
-use crate::events::{Event, Observer};
-use crate::gating::{Bounds, Origin};
-use crate::journal::{
-    Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Interim, Journal, JournalError,
-    Refusal, Status, StepState, Token,
-};
 use crate::{Engine, EngineConfig};
 
 /// When the tests' inquiries are submitted.
@@ -169,17 +169,7 @@ impl MemoryJournal {
 }
 
 #[async_trait]
-impl Journal for MemoryJournal {
-    async fn propose(&self, command: Command) -> Result<Applied, JournalError> {
-        let down =
-            self.unavailable.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
-        if down.is_ok() {
-            return Err(JournalError::Unavailable("no leader".to_owned()));
-        }
-        self.use_format(command.format()).await?;
-        Ok(self.apply(command).unwrap_or_else(Applied::Refused))
-    }
-
+impl AttemptStore for MemoryJournal {
     async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
         match &*self.old_member.lock().unwrap() {
             Some(name) if format > DataFormat::V2 => {
@@ -197,16 +187,6 @@ impl Journal for MemoryJournal {
         Ok(self.inquiries().get(id).cloned())
     }
 
-    async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {
-        let inquiries = self.inquiries();
-        let running = inquiries.values().filter(|inquiry| inquiry.status == Status::Running);
-        Ok(running.map(|inquiry| inquiry.id.clone()).collect())
-    }
-
-    async fn checkpoint(&self) -> Result<Checkpoint, JournalError> {
-        Ok(Checkpoint { size: 0, root: String::new() })
-    }
-
     async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
         let digest = inquisitor_manifest::digest(&bytes);
         self.blobs.lock().unwrap().insert(digest.clone(), bytes);
@@ -218,6 +198,29 @@ impl Journal for MemoryJournal {
             digest: digest.to_owned(),
             message: "is not there".to_owned(),
         })
+    }
+}
+
+#[async_trait]
+impl Journal for MemoryJournal {
+    async fn propose(&self, command: Command) -> Result<Applied, JournalError> {
+        let down =
+            self.unavailable.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+        if down.is_ok() {
+            return Err(JournalError::Unavailable("no leader".to_owned()));
+        }
+        self.use_format(command.format()).await?;
+        Ok(self.apply(command).unwrap_or_else(Applied::Refused))
+    }
+
+    async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {
+        let inquiries = self.inquiries();
+        let running = inquiries.values().filter(|inquiry| inquiry.status == Status::Running);
+        Ok(running.map(|inquiry| inquiry.id.clone()).collect())
+    }
+
+    async fn checkpoint(&self) -> Result<Checkpoint, JournalError> {
+        Ok(Checkpoint { size: 0, root: String::new() })
     }
 }
 

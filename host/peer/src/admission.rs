@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures::future::AbortHandle;
+use parking_lot::Mutex;
 
 /// Connections that have not proved themselves yet.
 #[derive(Debug, Clone)]
@@ -44,7 +45,7 @@ impl Admission {
     /// Lets a stranger in. If there are too many, the oldest one is aborted.
     pub(crate) fn enter(&self, address: IpAddr, handle: AbortHandle) -> Place {
         let source = source(address);
-        let mut waiting = self.0.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.0.waiting.lock();
         let strangers = &waiting.strangers;
         let of_source =
             || strangers.iter().filter(|(_, (other, _))| *other == source).map(|(number, _)| *number);
@@ -65,7 +66,7 @@ impl Admission {
 
 impl Drop for Place {
     fn drop(&mut self) {
-        self.shared.waiting.lock().unwrap_or_else(PoisonError::into_inner).strangers.remove(&self.number);
+        self.shared.waiting.lock().strangers.remove(&self.number);
     }
 }
 

@@ -1,12 +1,13 @@
 //! Asking: channels to peers, and requests on them.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use http::{Method, StatusCode, Uri};
+use parking_lot::Mutex;
 use tokio::time::{Instant, timeout_at};
 
 use crate::address::{Address, Resolver, SystemResolver};
@@ -90,7 +91,7 @@ impl Peers {
     /// The channel to the member at `address`. If `member` is given, nobody else is accepted there. Connects with the first
     /// request.
     pub fn channel(&self, address: &Address, member: Option<&MemberName>) -> Channel {
-        let mut channels = self.0.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut channels = self.0.channels.lock();
         let key = (address.clone(), member.cloned());
         if let Some(channel) = channels.get(&key) {
             return channel.clone();
@@ -119,7 +120,7 @@ impl Peers {
 
     /// Lets go of the connections to `address`, as when its member was removed. Requests under way go on.
     pub fn forget(&self, address: &Address) {
-        let mut channels = self.0.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut channels = self.0.channels.lock();
         channels.retain(|(other, _), _| other != address);
     }
 }

@@ -1,10 +1,11 @@
 //! How members prove themselves: a shared secret, or certificate files.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hmac::{Hmac, KeyInit, Mac};
+use parking_lot::Mutex;
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use sha2::Sha256;
 
@@ -140,8 +141,8 @@ async fn read(paths: &CertificatePaths) -> Result<Files, PeerError> {
     })
 }
 
-fn lock(loaded: &Mutex<Loaded>) -> std::sync::MutexGuard<'_, Loaded> {
-    loaded.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock(loaded: &Mutex<Loaded>) -> parking_lot::MutexGuard<'_, Loaded> {
+    loaded.lock()
 }
 
 pub(crate) fn refused(what: String) -> PeerError {

@@ -1,8 +1,9 @@
 //! Logs connections that were turned away: enough to find a wrong secret, too little for strangers to fill a disk.
 
 use std::net::SocketAddr;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::error::{ErrorKind, PeerError};
 
@@ -31,7 +32,7 @@ impl RejectionLog {
 
     fn count(&self, address: SocketAddr, why: &str) {
         tracing::debug!(%address, why, "a connection was turned away");
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.0.lock();
         let (count, warned) = &mut *state;
         *count += 1;
         if warned.is_none_or(|warned| warned.elapsed() >= PAUSE) {

@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::time::{Duration, Instant};
 
+use inquisitor_journal::Failure;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTableError;
 use wasmtime::{PoolConcurrencyLimitError, Store, Trap, WasmBacktrace};
@@ -10,7 +11,6 @@ use wasmtime_wasi::I32Exit;
 
 use crate::engine::GUEST_STACK;
 use crate::guest::{Guest, MAX_RESOURCES};
-use crate::outcome::Failure;
 use crate::ticker::{Running, Ticker};
 
 /// How long a guest may go on after cancellation, so that one which asks `cancelled` can return by itself.

@@ -8,13 +8,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::{BodyExt as _, Full};
+use inquisitor_journal::Failure;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use wasmtime_wasi_http::{RequestOptions, WasiBody, WasiHttpHooks as _};
 
-use crate::outcome::Failure;
 use crate::request::Grants;
 use crate::trust::public;
 use crate::wasi::gate::Gate;

@@ -2,10 +2,10 @@
 //! degrees is well-formed, and findings decide what it is worth.
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
+use inquisitor_journal::Failure;
 use serde_json::Map;
 
 use crate::description::{ANY_QUANTITY, Capability, Description};
-use crate::outcome::Failure;
 
 /// Attributes of one reading, series or calibration.
 pub(crate) const MAX_ATTRIBUTES: usize = 32;

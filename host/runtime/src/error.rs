@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::outcome::Failure;
+use inquisitor_journal::Failure;
 
 /// Why a runtime could not be made.
 #[derive(Debug, thiserror::Error)]

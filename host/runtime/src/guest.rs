@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use inquisitor_journal::Failure;
+use inquisitor_substrate::batch::Source;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store, StoreContextMut, UpdateDeadline};
@@ -10,11 +12,9 @@ use wasmtime::{CallHook, Store, StoreContextMut, UpdateDeadline};
 use crate::call::Ended;
 use crate::limiter::Limiter;
 use crate::logs::Logs;
-use crate::outcome::Failure;
 use crate::recorder::Recorder;
 use crate::request::{Facts, Limits, Listener, SessionRequest};
 use crate::wasi::Wasi;
-use inquisitor_substrate::batch::Source;
 
 /// Host resources (streams, sockets, files, pollables, readers) that a session may hold at once. Programs use a few
 /// dozen. Each takes memory of the host, and perhaps one of its open files.

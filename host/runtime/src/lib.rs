@@ -43,7 +43,6 @@ mod limiter;
 mod logs;
 pub mod memory;
 pub mod network;
-pub mod outcome;
 mod plugin;
 mod recorder;
 pub mod request;

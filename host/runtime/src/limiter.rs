@@ -1,8 +1,8 @@
 //! Memory and tables of one session, counted over all memories and tables of all its instances.
 
+use inquisitor_journal::Failure;
 use wasmtime::ResourceLimiter;
 
-use crate::outcome::Failure;
 use crate::request::Limits;
 
 /// Most linear memories and tables of a session, by number and not by size. The pool of instances allows fewer for each

@@ -2,7 +2,9 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::request::{Listener, LogLevel, LogLine};
+use inquisitor_journal::{LogLevel, LogLine};
+
+use crate::request::Listener;
 
 /// Bytes of one line's text that are kept.
 pub(crate) const MAX_LINE: usize = 8 << 10;

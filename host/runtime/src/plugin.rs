@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_findings::reading::Observation;
+use inquisitor_journal::{Failure, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use tokio::sync::Semaphore;
 use wasmtime::Engine;
@@ -10,8 +11,7 @@ use wasmtime::Engine;
 use crate::description::Description;
 use crate::guest::{self, Guest};
 use crate::kept::Kept;
-use crate::outcome::Failure;
-use crate::request::{Report, SessionRequest, Transcript, Usage};
+use crate::request::{Report, SessionRequest};
 use crate::session::{Session, SessionEnd};
 use crate::ticker::Ticker;
 use crate::world_v1;

@@ -4,12 +4,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use bytemuck::NoUninit;
+use inquisitor_journal::{Failure, Transcript};
 use inquisitor_substrate::batch::{Batch, ColumnValues};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-use crate::outcome::Failure;
-use crate::request::{Nondeterminism, Transcript};
+use crate::request::Nondeterminism;
 
 /// Readings of each clock that are recorded. A session that reads more often goes on, but its record is incomplete.
 /// 100,000 of each are 1.6 MB.

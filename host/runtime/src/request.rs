@@ -6,6 +6,7 @@ use std::time::Duration;
 use http::{HeaderName, HeaderValue};
 use inquisitor_findings::reading::Observation;
 use inquisitor_folder::Folder;
+use inquisitor_journal::{Failure, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::batch::Source;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::guest::MAX_RESOURCES;
 use crate::network::Networks;
-use crate::outcome::Failure;
 use crate::strike::Secrets;
 pub use crate::trust::Trust;
 use crate::wasi::FEW_SOCKETS;
@@ -235,75 +235,6 @@ pub enum Nondeterminism {
     Seeded([u8; 32]),
     /// Everything that an earlier session observed, so that the same component comes to the same bytes.
     Recorded(Arc<Transcript>),
-}
-
-/// What a session observed of time and randomness, enough to run it again.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct Transcript {
-    /// Seed of the random generator.
-    pub seed: [u8; 32],
-    /// Wall-clock readings in the order in which the guest made them, nanoseconds since the Unix epoch.
-    pub wall_clock: Vec<i64>,
-    /// Monotonic readings in the order in which the guest made them, nanoseconds since the session was opened.
-    pub monotonic_clock: Vec<u64>,
-    /// BLAKE3 over all substrate batches in the order in which the guest pulled them, lower-case hex; empty if none.
-    /// SHA-256 would take a third of the time that it takes to bring numbers into a component.
-    pub substrate_digest: String,
-    /// Answers of the network, digests in the order in which they came. Empty where nothing was granted.
-    pub network: Vec<String>,
-    /// Whether the session can be replayed from this. Not if the guest read clocks more often than the bound, used the
-    /// network or files, or asked whether it was cancelled.
-    pub complete: bool,
-}
-
-/// Resources that a session used so far.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct Usage {
-    /// Nanoseconds of wall time in calls.
-    pub wall: u64,
-    /// Fuel consumed; `None` without a limit on fuel.
-    pub fuel: Option<u64>,
-    /// Largest linear memory, bytes.
-    pub peak_memory: u64,
-    /// Calls to the host.
-    pub host_calls: u64,
-    /// Rows pulled from the substrate.
-    pub rows: u64,
-    /// Log lines dropped over the limit.
-    pub dropped_log_lines: u64,
-}
-
-/// How much a log line matters.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display)]
-#[serde(rename_all = "lowercase")]
-#[strum(serialize_all = "lowercase")]
-pub enum LogLevel {
-    /// Every detail.
-    Trace,
-    /// For the author.
-    Debug,
-    /// For the operator, when all is well.
-    Info,
-    /// Something is odd.
-    Warn,
-    /// Something failed.
-    Error,
-}
-
-/// A line that a guest logged, or wrote to stdout (info) or stderr (warn).
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[schema(as = LogItem)]
-pub struct LogLine {
-    /// `trace`, `debug`, `info`, `warn` or `error`.
-    #[schema(value_type = String)]
-    pub level: LogLevel,
-    /// Text, control characters escaped, cut at 8 KiB.
-    pub message: String,
-    /// Attributes, name and value.
-    // Generators of API clients do not support pairs.
-    #[schema(value_type = Vec<Vec<String>>)]
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub attributes: Vec<(String, String)>,
 }
 
 /// Gets what a session says while it runs. Must not block.

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use inquisitor_journal::Failure;
 use sha2::{Digest, Sha256};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
@@ -11,22 +12,19 @@ use wasmtime::Engine;
 use wasmtime::component::{Component, Linker};
 
 use crate::aot::{Cache, Key};
-use crate::budget;
 use crate::call::{self, Outcome};
 use crate::check::{self, CheckReport};
-use crate::compile;
 use crate::config::RuntimeConfig;
 use crate::engine::{self, MAX_CORE_INSTANCES, PoolSize};
 use crate::error::{LoadError, RuntimeError};
 use crate::guest::{self, Guest};
 use crate::inspect::{Inspection, inspect};
 use crate::memory::Memory;
-use crate::outcome::Failure;
 use crate::plugin::{Caps, Loaded, Plugin};
 use crate::request::{Facts, Grants, Limits, Nondeterminism, SessionRequest};
 use crate::shares::Shares;
 use crate::ticker::Ticker;
-use crate::{shipped, wasi, world_v1};
+use crate::{budget, compile, shipped, wasi, world_v1};
 
 /// Wall time of `describe`. A Python component starts its interpreter for it.
 const DESCRIBE_WALL: Duration = Duration::from_secs(10);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_findings::reading::{Observation, Value};
+use inquisitor_journal::{Failure, LogLevel, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::Store;
@@ -14,9 +15,8 @@ use crate::description::Calibration;
 use crate::guest::Guest;
 use crate::kept::Kept;
 use crate::logs::attribute;
-use crate::outcome::Failure;
 use crate::plugin::Loaded;
-use crate::request::{LogLevel, LogLine, SessionRequest, Transcript, Usage};
+use crate::request::SessionRequest;
 use crate::world_v1;
 
 /// What a session gives back beside its results.

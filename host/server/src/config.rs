@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use inquisitor_engine::gating::Retention;
+use inquisitor_journal::policy::Retention;
 
 use crate::cors::Origin;
 

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use inquisitor_engine::journal::JournalError;
+use inquisitor_journal::JournalError;
 
 /// Why a host does not start or had to stop.
 #[derive(Debug, thiserror::Error)]

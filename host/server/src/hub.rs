@@ -16,13 +16,14 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use inquisitor_conductor::{Conductor, Gathered};
-use inquisitor_engine::events::{Event, Observer};
+use inquisitor_journal::events::{Event, Observer};
 use inquisitor_runtime::shares::{Share, Shares};
+use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::CancellationToken;
@@ -223,7 +224,7 @@ impl Hub {
     }
 
     fn channels(&self) -> MutexGuard<'_, HashMap<String, Channel>> {
-        self.channels.lock().unwrap_or_else(PoisonError::into_inner)
+        self.channels.lock()
     }
 }
 

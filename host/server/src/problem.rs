@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use http::{HeaderValue, StatusCode, header};
 use inquisitor_conductor::ConductorError;
 use inquisitor_engine::EngineError;
-use inquisitor_engine::journal::{JournalError, Refusal};
+use inquisitor_journal::{JournalError, Refusal};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_conductor::{Conductor, Usage, Volume};
 use inquisitor_engine::Storage;
 use inquisitor_engine::confine::AllowedBy;
-use inquisitor_engine::gating::Tenant;
+use inquisitor_journal::policy::Tenant;
 use inquisitor_manifest::show_size as size;
+use parking_lot::RwLock;
 use tokio::sync::Mutex;
 
 use crate::violation::Obstacle;
@@ -36,12 +37,12 @@ impl Quotas {
     }
 
     pub(crate) fn of(&self, tenant: &str) -> Usage {
-        self.usage.read().unwrap_or_else(PoisonError::into_inner).get(tenant).copied().unwrap_or_default()
+        self.usage.read().get(tenant).copied().unwrap_or_default()
     }
 
     /// Count what a tenant stores until the next measurement.
     pub(crate) fn add(&self, tenant: &str, inquiries: u64, bytes: u64) {
-        let mut usage = self.usage.write().unwrap_or_else(PoisonError::into_inner);
+        let mut usage = self.usage.write();
         let stored = usage.entry(tenant.to_owned()).or_default();
         stored.inquiries += inquiries;
         stored.bytes += bytes;
@@ -49,7 +50,7 @@ impl Quotas {
 
     /// Note that an inquiry was removed. Its bytes count until the next measurement.
     pub(crate) fn remove_inquiry(&self, tenant: &str) {
-        if let Some(stored) = self.usage.write().unwrap_or_else(PoisonError::into_inner).get_mut(tenant) {
+        if let Some(stored) = self.usage.write().get_mut(tenant) {
             stored.inquiries = stored.inquiries.saturating_sub(1);
         }
     }
@@ -60,10 +61,10 @@ impl Quotas {
     }
 
     async fn measure_now(&self, measured: &mut Option<Instant>) {
-        let before = self.usage.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let before = self.usage.read().clone();
         match self.conductor.usage().await {
             Ok(mut measured) => {
-                let mut usage = self.usage.write().unwrap_or_else(PoisonError::into_inner);
+                let mut usage = self.usage.write();
                 // Add what came in during the measurement. Some of it may be counted twice until the next one.
                 for (tenant, now) in usage.iter() {
                     let then = before.get(tenant).copied().unwrap_or_default();

@@ -1,9 +1,9 @@
 //! Whether this host should be sent requests, and what is missing if not.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use inquisitor_conductor::Conductor;
+use parking_lot::{Mutex, MutexGuard};
 
 /// How long a successful round trip to the cluster counts.
 const FRESH: Duration = Duration::from_secs(1);
@@ -61,7 +61,7 @@ impl Readiness {
 
     /// Set which plugins could not be loaded.
     pub(crate) fn lacks(&self, plugins: Vec<String>) {
-        *self.lacks.lock().unwrap_or_else(PoisonError::into_inner) = plugins;
+        *self.lacks.lock() = plugins;
     }
 
     pub(crate) fn serving(&self) {
@@ -88,7 +88,7 @@ impl Readiness {
         if stage == HostState::Stopping {
             reasons.push("stopping".to_owned());
         }
-        let lacks = self.lacks.lock().unwrap_or_else(PoisonError::into_inner).join(", ");
+        let lacks = self.lacks.lock().join(", ");
         if !lacks.is_empty() {
             reasons.push(format!(
                 "these plugins could not be loaded, and are tried again: {lacks}; the log says why"
@@ -121,6 +121,6 @@ impl Readiness {
     }
 
     fn stage(&self) -> MutexGuard<'_, HostState> {
-        self.stage.lock().unwrap_or_else(PoisonError::into_inner)
+        self.stage.lock()
     }
 }

@@ -1,18 +1,19 @@
 //! Attempts at steps that run here because the leader leased them to this member.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use inquisitor_engine::Engine;
-use inquisitor_engine::events::{Event, Observer};
-use inquisitor_engine::journal::StepRecord;
-use inquisitor_engine::placement::{Assignment, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker};
+use inquisitor_journal::StepRecord;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::execution::{
+    Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
+};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
-
-const FULL_DISK: &str = "its disk is almost full";
 
 /// Runs leased attempts with the host's engine.
 pub(crate) struct Leased {
@@ -50,7 +51,7 @@ impl Leased {
 
     /// Take attempts from now on.
     pub(crate) fn open(&self) {
-        let mut stage = self.stage.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stage = self.stage.lock();
         if *stage == WorkerState::Starting {
             *stage = WorkerState::Open;
         }
@@ -63,7 +64,7 @@ impl Leased {
     /// Take nothing more, and let running attempts finish until `deadline` has passed. The others are handed back and run
     /// elsewhere.
     pub(crate) async fn stop(&self, deadline: Duration) {
-        *self.stage.lock().unwrap_or_else(PoisonError::into_inner) = WorkerState::Stopping;
+        *self.stage.lock() = WorkerState::Stopping;
         let all_ended = async {
             loop {
                 let mut ended = std::pin::pin!(self.ended.notified());
@@ -83,11 +84,11 @@ impl Leased {
 
     /// # Errors
     /// Why nothing is taken.
-    fn is_open(&self) -> Result<(), String> {
-        match *self.stage.lock().unwrap_or_else(PoisonError::into_inner) {
-            WorkerState::Starting => Err("its plugins are loading".to_owned()),
+    fn is_open(&self) -> Result<(), Declined> {
+        match *self.stage.lock() {
+            WorkerState::Starting => Err(Declined::Starting),
             WorkerState::Open => Ok(()),
-            WorkerState::Stopping => Err("it is stopping".to_owned()),
+            WorkerState::Stopping => Err(Declined::Stopping),
         }
     }
 }
@@ -96,27 +97,27 @@ impl Leased {
 impl Executor for Leased {
     async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
         let _counted = Counted::new(self);
-        self.is_open().map_err(Lost::new)?;
+        self.is_open().map_err(|declined| Lost::new(declined.to_string()))?;
         let observer = Arc::new(Split { own: self.observer.clone(), on_message });
         tokio::select! {
             done = self.engine.run_leased(assignment, observer) => done,
             // Others may have room.
-            () = self.engine.disk_is_full() => Err(Lost::new(FULL_DISK)),
+            () = self.engine.disk_is_full() => Err(Lost::new(Declined::DiskFull.to_string())),
             () = self.broken_off.cancelled() => Err(Lost::new("it stops, and the attempt was not done in time")),
         }
     }
 }
 
 impl Worker for Leased {
-    fn offer(&self) -> Result<Offer, String> {
+    fn offer(&self) -> Result<Offer, Declined> {
         self.is_open()?;
         if self.engine.has_full_disk() {
-            return Err(FULL_DISK.to_owned());
+            return Err(Declined::DiskFull);
         }
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         // Leave out what the leader leased: it knows that best, and our number is old when it arrives.
         let busy = self.engine.calls_in_flight().saturating_sub(self.running());
-        Ok(Offer { places: count(self.engine.max_calls()), busy: count(busy) })
+        Ok(Offer { slots: count(self.engine.max_calls()), busy: count(busy) })
     }
 }
 
@@ -155,8 +156,8 @@ impl Observer for Split {
 mod tests {
     use inquisitor_conductor::{Conductor, ConductorConfig};
     use inquisitor_engine::EngineConfig;
-    use inquisitor_engine::events::Silent;
-    use inquisitor_engine::journal::Token;
+    use inquisitor_journal::Token;
+    use inquisitor_journal::events::Silent;
     use inquisitor_runtime::{Runtime, RuntimeConfig};
 
     use super::*;
@@ -174,20 +175,20 @@ mod tests {
             step: 0,
             round: 0,
             token: Token { term: 1, attempt: 1 },
-            deaths: 0,
+            crashes: 0,
             state: None,
             trace: None,
         };
         let lost =
             async || leased.run(&assignment, Arc::new(|_: InstrumentMessage| {})).await.unwrap_err().reason;
-        assert_eq!(leased.offer(), Err("its plugins are loading".to_owned()));
+        assert_eq!(leased.offer(), Err(Declined::Starting));
         assert_eq!(lost().await, "its plugins are loading");
         leased.open();
-        assert_eq!(leased.offer(), Ok(Offer { places: 100, busy: 0 }));
+        assert_eq!(leased.offer(), Ok(Offer { slots: 100, busy: 0 }));
         assert_eq!(lost().await, "the inquiry q is not known there");
         leased.stop(Duration::from_secs(60)).await;
         leased.open();
-        assert_eq!(leased.offer(), Err("it is stopping".to_owned()));
+        assert_eq!(leased.offer(), Err(Declined::Stopping));
         assert_eq!(lost().await, "it is stopping");
         assert_eq!(leased.running(), 0);
         conductor.shutdown().await;

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_conductor::{ClusterConfig, Conductor, ConductorConfig, Credentials};
-use inquisitor_engine::gating::{Bounds, Origin};
-use inquisitor_engine::journal::{Applied, Command, Journal as _};
+use inquisitor_journal::policy::{Bounds, Origin};
+use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 
 use crate::PAYLOAD_BYTES;

@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::events::Observer;
-use inquisitor_engine::journal::{Abort, Checkpoint, DataFormat, Inquiry, InquiryId, Journal, Status};
 use inquisitor_engine::secrets::AllowedSecrets;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
+use inquisitor_journal::events::Observer;
+use inquisitor_journal::{
+    Abort, AttemptStore as _, Checkpoint, DataFormat, Inquiry, InquiryId, Journal, Status,
+};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::{Audience, StepOutcome, Summary};
 use serde::Serialize;

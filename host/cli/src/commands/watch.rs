@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::process::ExitCode;
 
+use inquisitor_journal::LogLevel;
 use inquisitor_report::{Audience, StepOutcome, Summary};
-use inquisitor_runtime::request::LogLevel;
 use inquisitor_server::api::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
 use inquisitor_server::api::inquiries::{FindingDocument, InquiryDetails};
 use jiff::Timestamp;

@@ -6,9 +6,10 @@
 //! identity, and not in the replicated state: they are needed before there is one.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use inquisitor_peer::MemberName;
+use parking_lot::RwLock;
 use redb::{ReadableTable, TableDefinition};
 use uuid::Uuid;
 
@@ -35,7 +36,7 @@ impl Claims {
 
     /// The incarnation that owns the name, if anybody was ever heard under it.
     pub(crate) fn owner(&self, name: &MemberName) -> Option<Uuid> {
-        self.known.read().unwrap_or_else(PoisonError::into_inner).get(name).copied()
+        self.known.read().get(name).copied()
     }
 
     /// Records this incarnation as the name's owner if the name has none, and returns the owner.
@@ -48,7 +49,7 @@ impl Claims {
         }
         let (store, key) = (self.store.clone(), name.clone());
         let owner = blocking(move || record(store.file(), &key, incarnation)).await?;
-        self.known.write().unwrap_or_else(PoisonError::into_inner).insert(name.clone(), owner);
+        self.known.write().insert(name.clone(), owner);
         Ok(owner)
     }
 }

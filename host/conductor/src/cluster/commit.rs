@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::JournalError;
+use inquisitor_journal::JournalError;
 use inquisitor_peer::{ErrorKind, Refusal};
 use tokio::time::{Instant, interval, sleep};
 use uuid::Uuid;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_engine::journal::DataFormat;
+use inquisitor_journal::DataFormat;
 use inquisitor_peer::{Credentials, MemberName, Resolver, SystemResolver};
 use openraft::SnapshotPolicy;
 

@@ -1,9 +1,10 @@
 //! What the parts of a running member share: its identity, its stores, its links to others, and Raft once it has started.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::ServerState;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{SetOnce, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
@@ -109,7 +110,7 @@ impl Node {
     }
 
     pub(crate) fn identity(&self) -> MutexGuard<'_, Identity> {
-        self.identity.lock().unwrap_or_else(PoisonError::into_inner)
+        self.identity.lock()
     }
 
     /// Raft, once it has started.

@@ -1,9 +1,9 @@
 //! Group commit: commands that arrive while one batch is being committed go together into the next.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::Applied;
+use inquisitor_journal::Applied;
 use openraft::error::ClientWriteError;
 use openraft::raft::ClientWriteResponse;
 use tokio::sync::{Mutex, MutexGuard, mpsc, oneshot};
@@ -43,8 +43,8 @@ pub(crate) struct Proposer {
     /// Held while a batch is being committed. Only one at a time: two would compete for the disk and the processors, and
     /// each command costs less in a larger batch.
     gate: Arc<Mutex<()>>,
-    queue: std::sync::Mutex<Option<mpsc::Sender<Command>>>,
-    task: std::sync::Mutex<Option<JoinHandle<()>>>,
+    queue: parking_lot::Mutex<Option<mpsc::Sender<Command>>>,
+    task: parking_lot::Mutex<Option<JoinHandle<()>>>,
 }
 
 impl Proposer {
@@ -52,13 +52,13 @@ impl Proposer {
         let (queue, waiting) = mpsc::channel(MAX_WAITING);
         let gate = Arc::new(Mutex::new(()));
         let task = tokio::spawn(run(raft, waiting, gate.clone()));
-        Self { gate, queue: std::sync::Mutex::new(Some(queue)), task: std::sync::Mutex::new(Some(task)) }
+        Self { gate, queue: parking_lot::Mutex::new(Some(queue)), task: parking_lot::Mutex::new(Some(task)) }
     }
 
     /// Commits an encoded change and returns its result. A caller that stops waiting before the change is in a batch
     /// withdraws it.
     pub(crate) async fn propose(&self, change: Bytes) -> Result<Committed, NotNow> {
-        let queue = self.queue.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let queue = self.queue.lock().clone();
         let closed = || "the conductor is shut down".to_owned();
         let (answer, answered) = oneshot::channel();
         queue.ok_or_else(closed)?.send(Command { change, answer }).await.map_err(|_| closed())?;
@@ -80,8 +80,8 @@ impl Proposer {
 
     /// Takes no more commands, and waits until all that were taken are answered.
     pub(crate) async fn stop(&self) {
-        drop(self.queue.lock().unwrap_or_else(PoisonError::into_inner).take());
-        let task = self.task.lock().unwrap_or_else(PoisonError::into_inner).take();
+        drop(self.queue.lock().take());
+        let task = self.task.lock().take();
         if let Some(task) = task
             && let Err(error) = task.await
         {

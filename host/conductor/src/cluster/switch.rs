@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use inquisitor_engine::journal::{DataFormat, JournalError};
+use inquisitor_journal::{DataFormat, JournalError};
 use inquisitor_peer::{Class, ErrorKind, PeerIdentity, Refusal};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -1,10 +1,11 @@
 //! Limits on the transfer of blobs between members, and what finished transfers have shown.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
-use inquisitor_engine::recent::RecentDigests;
+use inquisitor_journal::recent::RecentDigests;
 use inquisitor_ledger::Hash;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Semaphore;
 
 /// Blobs that this member fetches at a time; others wait. Bounds the memory that they take.
@@ -34,7 +35,7 @@ impl Default for Transfers {
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl Transfers {

@@ -1,8 +1,9 @@
 //! The worker that runs the steps which the leader leases to this member.
 
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
-use inquisitor_engine::placement::Worker;
+use inquisitor_journal::execution::Worker;
+use parking_lot::Mutex;
 
 /// The worker of this member, once it is set and until it is dropped.
 #[derive(Default)]
@@ -10,13 +11,13 @@ pub(crate) struct Slot(Mutex<Option<Weak<dyn Worker>>>);
 
 impl Slot {
     pub(crate) fn set(&self, worker: &Arc<dyn Worker>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(Arc::downgrade(worker));
+        *self.0.lock() = Some(Arc::downgrade(worker));
     }
 
     /// # Errors
     /// If there is no worker.
     pub(crate) fn worker(&self) -> Result<Arc<dyn Worker>, String> {
-        let there = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let there = self.0.lock().clone();
         there.and_then(|worker| worker.upgrade()).ok_or_else(|| "it runs no steps yet".to_owned())
     }
 }

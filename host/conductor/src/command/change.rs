@@ -10,8 +10,8 @@
 //! A change of these types needs a new data format, and an arm in [`Command::format`] for the commands that use it.
 
 use bytes::Bytes;
-use inquisitor_engine::gating::{Access, KeyRecord, PluginRecord};
-use inquisitor_engine::journal::{BlobDigest, Command, InlineReports};
+use inquisitor_journal::policy::{Access, KeyRecord, PluginRecord};
+use inquisitor_journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -21,8 +21,7 @@ use crate::command::facts::{
 };
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
-use crate::storage::encoding::encode;
-use crate::storage::encoding::last_if_there;
+use crate::storage::encoding::{encode, last_if_there};
 
 /// Bytes of one encoded command. A plan of ten thousand steps has about four million; an entry is held in memory and sent
 /// to every member as a whole.
@@ -375,7 +374,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_engine::gating::Role;
+    use inquisitor_journal::policy::Role;
 
     use super::*;
     use crate::command::parts::RepeatedSteps;

@@ -1,6 +1,6 @@
 //! What the ledger says of each command: small values, and digests of what is large. Never the hash of a key's secret.
 
-use inquisitor_engine::gating::Access;
+use inquisitor_journal::policy::Access;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
 use serde_json::{Map, Value, json};
 

@@ -2,8 +2,8 @@
 //! records and policies.
 
 use bytes::Bytes;
-use inquisitor_engine::gating::Tenant;
-use inquisitor_engine::journal::{Attached, BlobDigest, StepRecord, StepResult};
+use inquisitor_journal::policy::Tenant;
+use inquisitor_journal::{Attached, BlobDigest, StepRecord, StepResult};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::Plan;
 use itertools::Itertools as _;

@@ -7,7 +7,7 @@
 //! A submission may contain its manifest's text, which is then kept in the state and not as a blob.
 
 use bytes::Bytes;
-use inquisitor_engine::journal::Command;
+use inquisitor_journal::Command;
 use inquisitor_ledger::Hash;
 
 use crate::command::change::{Change, Proposal};

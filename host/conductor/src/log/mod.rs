@@ -16,11 +16,12 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::{Bound, RangeBounds};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{EntryPayload, OptionalSend, RaftLogReader, ServerState};
+use parking_lot::{Mutex, MutexGuard};
 use redb::{ReadableTable, TableDefinition};
 use tokio::sync::{oneshot, watch};
 
@@ -127,7 +128,7 @@ impl Tail {
 impl Shared {
     fn recent(&self) -> MutexGuard<'_, Tail> {
         // No code that holds the lock can leave it half changed.
-        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
+        self.recent.lock()
     }
 
     /// Called by the writer thread when entries below `next` are on disk.

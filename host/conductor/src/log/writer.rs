@@ -1,11 +1,12 @@
 //! The one thread that writes the log's file.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Weak;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Mutex, PoisonError, Weak};
 use std::thread::JoinHandle;
 
 use openraft::storage::LogFlushed;
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::error::{ConductorError, Result, chain};
@@ -68,7 +69,7 @@ impl Writer {
 
     /// Ends the thread once all that was handed over is written.
     pub(crate) fn stop(&self) {
-        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let thread = self.thread.lock().take();
         if let Some(thread) = thread {
             // An error of either says that the thread is gone already.
             let _ = self.ops.send(Op::Stop);

@@ -16,7 +16,7 @@ mod steps;
 mod submission;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::{Applied, Refusal};
+use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::{Entry, Frontier};
 use uuid::Uuid;
 

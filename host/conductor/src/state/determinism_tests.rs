@@ -2,8 +2,8 @@
 //! in between, and when a member begins from a snapshot.
 
 use bytes::Bytes;
-use inquisitor_engine::gating::{Access, KeyRecord, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
-use inquisitor_engine::journal::{Applied, Refusal};
+use inquisitor_journal::policy::{Access, KeyRecord, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
+use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_engine::gating::Origin;
-use inquisitor_engine::journal::{BlobDigest, InquiryId};
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{BlobDigest, InquiryId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

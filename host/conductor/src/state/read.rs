@@ -5,10 +5,10 @@ use std::io::Write;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::{
+use inquisitor_findings::finding::Finding;
+use inquisitor_journal::{
     BlobDigest, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
 };
-use inquisitor_findings::finding::Finding;
 use inquisitor_ledger::{
     Checkpoint, Hash, LedgerError, NodeReader, consistency_proof, export_checkpoint_line, inclusion_proof,
     leaf_hash, node_hash, root_at,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::{BlobDigest, InlineReports, InquiryId};
+use inquisitor_journal::{BlobDigest, InlineReports, InquiryId};
 use serde::{Deserialize, Serialize};
 
 use crate::command::parts::{Digest, OriginRow, RepeatedSteps};

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use inquisitor_engine::gating::PluginRecord;
+use inquisitor_journal::policy::PluginRecord;
 
 use crate::command::parts::{Digest, digest};
 use crate::error::Result;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use inquisitor_engine::gating::{DEFAULT_TENANT, KeyRecord, PluginRecord, Policy, Tenant};
+use inquisitor_journal::policy::{DEFAULT_TENANT, KeyRecord, PluginRecord, Policy, Tenant};
 
 use crate::error::{ConductorError, Result};
 use crate::state::record::TenantRow;

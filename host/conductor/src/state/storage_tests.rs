@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_engine::gating::{Access, DEFAULT_TENANT, KeyRecord, Policy, Role};
-use inquisitor_engine::journal::{Applied, DataFormat, Refusal};
+use inquisitor_journal::policy::{Access, DEFAULT_TENANT, KeyRecord, Policy, Role};
+use inquisitor_journal::{Applied, DataFormat, Refusal};
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};
 use openraft::{CommittedLeaderId, EntryPayload, RaftLogReader, RaftSnapshotBuilder, StorageHelper};
@@ -18,11 +18,10 @@ use crate::log::RaftLog;
 use crate::raft::{Batch, COMMAND_FORMAT, Entry, LogId, SnapshotData, StorageError, TypeConfig, Vote};
 use crate::state::list::{self, InquiryFilter, Summary};
 use crate::state::machine::StateMachine;
-use crate::state::read;
 use crate::state::rows::{ReadRows as _, View};
-use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::state::table::Table;
+use crate::state::{read, snapshot};
 use crate::storage::database::LARGE;
 use crate::storage::format::LOG_ENTRY;
 

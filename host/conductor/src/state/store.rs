@@ -12,9 +12,10 @@
 
 use std::collections::HashSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
-use inquisitor_engine::journal::DataFormat;
+use inquisitor_journal::DataFormat;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result};
@@ -96,7 +97,7 @@ impl Unflushed {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     // What is locked is changed in one step, so a panic leaves nothing half done.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl StateStore {

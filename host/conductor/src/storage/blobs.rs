@@ -7,12 +7,13 @@ use std::collections::HashSet;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use inquisitor_engine::journal::{JournalError, MAX_BLOB_BYTES};
-use inquisitor_engine::recent::RecentDigests;
+use inquisitor_journal::recent::RecentDigests;
+use inquisitor_journal::{JournalError, MAX_BLOB_BYTES};
 use inquisitor_ledger::Hash;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::{ConductorError, Result, chain};
 use crate::storage::volume::Volume;
@@ -66,7 +67,7 @@ impl Blobs {
     }
 
     fn lock(&self) -> MutexGuard<'_, Totals> {
-        self.totals.lock().unwrap_or_else(PoisonError::into_inner)
+        self.totals.lock()
     }
 
     /// Why the volume takes nothing new; `None` if it has room or cannot be asked.
@@ -98,7 +99,7 @@ impl Blobs {
     }
 
     fn candidates(&self) -> MutexGuard<'_, HashSet<Hash>> {
-        self.candidates.lock().unwrap_or_else(PoisonError::into_inner)
+        self.candidates.lock()
     }
 
     /// The blobs that were written since the last call, or were too young to be removed.
@@ -223,7 +224,7 @@ impl Blobs {
     /// A temporary file in the folder where the blob will be.
     fn incoming(&self, path: &Path) -> std::io::Result<tempfile::NamedTempFile> {
         let folder = path.parent().unwrap_or(&self.dir);
-        let durable = || self.durable_folders.lock().unwrap_or_else(PoisonError::into_inner);
+        let durable = || self.durable_folders.lock();
         if !durable().contains(folder) {
             std::fs::create_dir_all(folder)?;
             sync_dir(&self.dir)?;

@@ -2,9 +2,9 @@
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::RwLock;
 use std::time::Instant;
 
+use parking_lot::RwLock;
 use redb::{
     CompactionError, Database, DatabaseError, ReadOnlyTable, ReadableDatabase as _, TableDefinition,
     TableError, WriteTransaction,
@@ -72,7 +72,7 @@ impl Store {
 
     pub(crate) fn with<T>(&self, work: impl FnOnce(&Database) -> Result<T>) -> Result<T> {
         // A poisoned lock only says that another thread panicked; redb guards its own data.
-        let guard = self.database.read().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let guard = self.database.read();
         work(guard.as_ref().ok_or(ConductorError::Closed)?)
     }
 
@@ -127,7 +127,7 @@ impl Store {
         if !matters || taken < 3 * used + LITTLE || volume.free < LITTLE {
             return Ok(());
         }
-        let mut guard = self.database.write().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut guard = self.database.write();
         match guard.as_mut().ok_or(ConductorError::Closed)?.compact() {
             Err(CompactionError::TransactionInProgress) => return Ok(()),
             compacted => compacted.map_err(self.error())?,
@@ -139,7 +139,7 @@ impl Store {
 
     /// Closes the file and frees its lock.
     pub(crate) fn close(&self) -> Result<()> {
-        let mut guard = self.database.write().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut guard = self.database.write();
         let Some(database) = guard.take() else { return Ok(()) };
         database.close().map_err(self.error())
     }

@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
-use crate::support::*;
 use inquisitor_conductor::{Backup, Conductor, ConductorError, Verified, restore, verify};
-use inquisitor_engine::journal::{Applied, Attached, Command, Journal};
+use inquisitor_journal::{Applied, Attached, AttemptStore as _, Command, Journal};
 use inquisitor_ledger::Checkpoint;
+
+use crate::support::*;
 
 const AT: i64 = 1_700_000_000_123_456_789;
 

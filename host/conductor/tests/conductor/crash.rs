@@ -4,10 +4,11 @@ use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use crate::support::*;
 use inquisitor_conductor::InquiryFilter;
-use inquisitor_engine::journal::Journal;
+use inquisitor_journal::{AttemptStore as _, Journal};
 use inquisitor_ledger::{Checkpoint, verify_export};
+
+use crate::support::*;
 
 /// Names the directory that the child works in; set by the parent alone.
 const CHILD_DIR: &str = "INQUISITOR_TEST_CRASH_DIR";

@@ -2,9 +2,10 @@
 
 use std::os::unix::fs::PermissionsExt;
 
-use crate::support::*;
 use inquisitor_conductor::{Conductor, ConductorConfig, ConductorError, InquiryFilter};
-use inquisitor_engine::journal::{Journal, JournalError};
+use inquisitor_journal::{AttemptStore as _, Journal, JournalError};
+
+use crate::support::*;
 
 async fn refused(dir: &std::path::Path) -> ConductorError {
     match Conductor::open(ConductorConfig::new(dir, "a")).await {

@@ -2,9 +2,10 @@
 
 use std::sync::LazyLock;
 
-use crate::support::*;
 use inquisitor_conductor::{Conductor, ConductorConfig};
-use inquisitor_engine::journal::{Applied, Journal, StepRecord};
+use inquisitor_journal::{Applied, AttemptStore as _, Journal, StepRecord};
+
+use crate::support::*;
 
 /// Bytes of one record.
 const RECORD: usize = 128 << 10;

@@ -1,8 +1,9 @@
 //! Tenants, keys, uploaded plugins and decisions: what is kept, what is refused, and what the ledger says of it.
 
+use inquisitor_journal::policy::{DEFAULT_TENANT, MAX_RECORD_BYTES, Policy};
+use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal};
+
 use crate::support::*;
-use inquisitor_engine::gating::{DEFAULT_TENANT, MAX_RECORD_BYTES, Policy};
-use inquisitor_engine::journal::{Abort, Applied, Command, Journal, Refusal};
 
 fn update_tenant(name: &str, description: &str) -> Command {
     let mut changed = tenant(name, Some(1));

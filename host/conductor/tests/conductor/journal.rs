@@ -1,15 +1,15 @@
 //! What the engine relies on: which commands change what, which are refused, and what can be read and proved afterwards.
 
-use crate::support::*;
-use inquisitor_engine::journal::{
-    Abort, Attached, Command, Journal, JournalError, Refusal, Status, StepResult, Token,
-};
+use inquisitor_conductor::{InquiryFilter, SummaryStage};
 use inquisitor_findings::reading::Value;
+use inquisitor_journal::{
+    Abort, Attached, AttemptStore as _, Command, Journal, JournalError, Refusal, Status, StepResult, Token,
+};
 use inquisitor_ledger::{
     Checkpoint, Entry, Hash, leaf_hash, verify_consistency, verify_export, verify_inclusion,
 };
 
-use inquisitor_conductor::{InquiryFilter, SummaryStage};
+use crate::support::*;
 
 /// The text with each digest as `#`: most change with every new field of a plan or a record.
 fn without_digests(text: &str) -> String {

@@ -1,11 +1,12 @@
 //! What can be listed, watched and counted.
 
-use crate::support::*;
 use inquisitor_conductor::{Conductor, InquiryFilter, InquiryState, MAX_PAGE_SCAN};
-use inquisitor_engine::gating::Origin;
-use inquisitor_engine::journal::{Abort, Applied, Command, Journal, Refusal, Status};
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal, Status};
 use inquisitor_ledger::{Entry, Hash};
+
+use crate::support::*;
 
 async fn ids(conductor: &Conductor, filter: &InquiryFilter) -> Vec<String> {
     let page = conductor.inquiries(filter, None, 100).await.unwrap();

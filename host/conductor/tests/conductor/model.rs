@@ -1,11 +1,12 @@
 //! Random commands against a model of a few lines.
 
-use crate::reference::Model;
-use crate::support::*;
-use inquisitor_engine::gating::{DEFAULT_TENANT, Tenant};
-use inquisitor_engine::journal::{Abort, Command, Journal, Token};
+use inquisitor_journal::policy::{DEFAULT_TENANT, Tenant};
+use inquisitor_journal::{Abort, AttemptStore as _, Command, Journal, Token};
 use inquisitor_ledger::verify_export;
 use proptest::prelude::*;
+
+use crate::reference::Model;
+use crate::support::*;
 
 /// A command with small numbers, so that commands often concern the same things.
 #[derive(Debug, Clone)]
@@ -242,7 +243,7 @@ async fn compare(draws: Vec<(bool, Draw)>) -> Result<(), TestCaseError> {
             prop_assert_eq!(conductor.propose(command).await.unwrap(), expected, "{:?}", draw);
         }
     }
-    let ids = |found: Vec<&inquisitor_engine::journal::Inquiry>| {
+    let ids = |found: Vec<&inquisitor_journal::Inquiry>| {
         found.into_iter().map(|one| one.id.clone()).collect::<Vec<_>>()
     };
     for (id, expected) in &model.inquiries {

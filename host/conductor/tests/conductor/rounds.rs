@@ -1,12 +1,13 @@
 //! Continuous inquiries: rounds of their steps, what is kept of them, findings before the end, and cancelling.
 
-use crate::support::*;
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::journal::{
-    Abort, Applied, Command, Interim, Journal, Refusal, Status, StepRecord, StepResult, Token,
+use inquisitor_journal::{
+    Abort, Applied, AttemptStore as _, Command, Failure, Interim, Journal, Refusal, Status, StepRecord,
+    StepResult, Token,
 };
 use inquisitor_ledger::{Entry, Frontier};
-use inquisitor_runtime::outcome::Failure;
+
+use crate::support::*;
 
 async fn watching(dir: &std::path::Path, history: u32) -> Conductor {
     let conductor = open(&dir.join("data")).await;

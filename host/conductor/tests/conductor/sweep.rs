@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use crate::support::*;
 use inquisitor_conductor::{Conductor, MIN_SWEEP_AGE, Swept};
-use inquisitor_engine::journal::{Attached, Command, Journal};
+use inquisitor_journal::{Attached, AttemptStore as _, Command, Journal};
+
+use crate::support::*;
 
 fn file(data: &Path, digest: &str) -> PathBuf {
     data.join("blobs").join(&digest[..2]).join(&digest[2..])
@@ -42,7 +43,7 @@ async fn what_the_state_names_stays_and_the_rest_goes_when_it_is_old() {
     let kept = blob(&conductor, "transcript of round 1").await;
     for (round, transcript) in [(0, &pruned), (1, &kept)] {
         let token = match conductor.propose(lease_round("q", 0, round, round + 1)).await.unwrap() {
-            inquisitor_engine::journal::Applied::Leased(token) => token,
+            inquisitor_journal::Applied::Leased(token) => token,
             other => panic!("{other:?}"),
         };
         let mut with = readings(1.0);

@@ -9,35 +9,33 @@ use bytes::Bytes;
 use http::Request;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::reading::Observation;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::rounds::Rounds;
+use inquisitor_journal::text::bounded;
+use inquisitor_journal::{
+    Attached, DataFormat, Encoding, Failure, Inquiry, JournalError, MAX_ATTACHED_BYTES, MAX_BLOB_BYTES,
+    MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult, Transcript, Usage, encode_readings,
+    now,
+};
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{self, Parameters};
 use inquisitor_runtime::client::{self, Answer};
-use inquisitor_runtime::outcome::Failure;
-use inquisitor_runtime::request::{Grants, Limits, Report, SessionRequest, Transcript, Usage};
+use inquisitor_runtime::request::{Grants, Limits, Report, SessionRequest};
 use inquisitor_runtime::shares::Share;
 use inquisitor_runtime::{Plugin, Session};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::Instrument as _;
 
+use self::request::Prepared;
 use crate::Engine;
 use crate::breaker::{Use, left_alone};
 use crate::data::Wanted;
 use crate::error::EngineError;
-use crate::events::{Event, Observer};
 use crate::idle::{self, Owner};
-use crate::journal::{
-    Attached, DataFormat, Encoding, Inquiry, JournalError, MAX_ATTACHED_BYTES, MAX_BLOB_BYTES,
-    MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult, encode_readings,
-};
-use crate::now;
-use crate::rounds::Rounds;
 use crate::secrets::strike_out;
-use crate::text::bounded;
 use crate::turns::InTurns;
-
-use self::request::Prepared;
 
 /// An attempt may take this many times the limit of one call: it also opens and calibrates, and the host has work to do.
 const ATTEMPT_CALLS: u32 = 3;
@@ -487,8 +485,9 @@ fn nanoseconds(duration: Duration) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_journal::{AttemptStore as _, decode_readings};
+
     use super::*;
-    use crate::journal::{Journal as _, decode_readings};
     use crate::testing::{engine, plan};
 
     #[tokio::test]
@@ -513,7 +512,7 @@ mod tests {
         *journal.old_member.lock().unwrap() = None;
         let kept = engine.keep(&inquiry, report, 0).await.unwrap().result;
         let StepResult::Blob { digest, .. } = kept else { panic!("{kept:?}") };
-        assert!(decode_readings(&journal.blob(&digest).await.unwrap()) == Ok(observation));
+        assert!(decode_readings(&journal.blob(&digest).await.unwrap()).unwrap() == observation);
     }
 
     #[test]

@@ -3,21 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::text::bounded;
+use inquisitor_journal::{Failure, Inquiry, LogLine};
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::{self, Parameters};
 use inquisitor_runtime::network::named;
-use inquisitor_runtime::outcome::Failure;
-use inquisitor_runtime::request::{Facts, Grants, Limits, Listener, LogLine, Nondeterminism, SessionRequest};
+use inquisitor_runtime::request::{Facts, Grants, Limits, Listener, Nondeterminism, SessionRequest};
 use inquisitor_runtime::strike::Secrets;
 
 use super::{Attempt, Call, attempt_timeout};
 use crate::Engine;
 use crate::data::{Fetched, OpenData};
-use crate::events::{Event, Observer};
-use crate::journal::Inquiry;
 use crate::secrets::Resolver;
 use crate::seed::seed;
-use crate::text::bounded;
 
 /// A call that can be made.
 pub(super) struct Prepared {

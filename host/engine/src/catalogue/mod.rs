@@ -20,13 +20,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use futures::{StreamExt as _, stream};
+use inquisitor_journal::Journal;
+use inquisitor_journal::policy::{DEFAULT_TENANT, PluginRecord};
+use inquisitor_journal::text::bounded;
 use inquisitor_manifest::spec::Manifest;
 use inquisitor_manifest::{ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError};
 use inquisitor_runtime::{Plugin, Runtime};
-
-use crate::gating::{DEFAULT_TENANT, PluginRecord};
-use crate::journal::Journal;
-use crate::text::bounded;
 
 use self::plugins::{Plugins, UploadKey};
 use self::shipped::{BuiltIns, load_built_in, load_file};

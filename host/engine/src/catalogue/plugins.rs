@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use inquisitor_journal::policy::PluginRecord;
 use inquisitor_manifest::{PluginInfo, Quantity, WantedCapability};
 use inquisitor_runtime::{Capability, Description, Plugin};
 
 use super::{Broken, BuiltIn, Installed, Source};
-use crate::gating::PluginRecord;
 
 /// An upload is known by its digest and by who has it: two tenants may upload the same bytes.
 pub(super) type UploadKey = (String, Option<String>);

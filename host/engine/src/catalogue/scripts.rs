@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use inquisitor_journal::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{Diagnostic, Validated};
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::{Facts, Grants, Limits, Nondeterminism, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime};
 use tokio_util::sync::CancellationToken;

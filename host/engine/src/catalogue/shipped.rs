@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use inquisitor_journal::text::bounded;
 use inquisitor_runtime::{Plugin, Runtime};
 
 use super::plugins::Plugins;
 use super::{Broken, BuiltIn, MAX_COMPONENTS, Source, files, read_component};
-use crate::text::bounded;
 
 /// Components of a folder with at least this many bytes are not loaded at start, but when somebody asks for them. They are
 /// interpreters, which take a tenth of a second to load and more than a minute to compile.

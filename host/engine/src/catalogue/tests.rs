@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::{Catalogue as _, ResolveError};
 
 use super::*;

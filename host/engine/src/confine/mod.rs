@@ -20,14 +20,14 @@ use std::fs::File;
 use std::path::{Component, Path};
 
 use inquisitor_folder::{Error, Folder};
+use inquisitor_journal::Failure;
+use inquisitor_journal::policy::{Bounds, Origin};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Destination, FileGrant, Substrate};
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::FolderGrant;
 
 use crate::Engine;
-use crate::gating::{Bounds, Origin};
 
 /// A file of a manifest that the inquiry may not use.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

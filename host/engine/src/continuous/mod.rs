@@ -10,17 +10,17 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::events::Event;
+use inquisitor_journal::rounds::{Due, Rounds, missed};
+use inquisitor_journal::{Command, Inquiry, JournalError};
 use inquisitor_manifest::plan::Plan;
 use tokio_util::sync::CancellationToken;
 
 use crate::Engine;
 use crate::conclude::recorded;
 use crate::error::EngineError;
-use crate::events::Event;
 use crate::history::{Added, History, HistoryLocation, Occasion};
-use crate::journal::{Command, Inquiry, JournalError};
 use crate::notify::News;
-use crate::rounds::{Due, Rounds, missed};
 use crate::run::{Run, Stop, past};
 use crate::schedule::{Board, RunningSteps, broken, skip_reason};
 use crate::standing::Standing;
@@ -142,7 +142,7 @@ impl Run<'_> {
                 () = past(possible) => {}
                 () = past(closes) => {
                     closes = None;
-                    let (inquiry, at) = (self.inquiry.id.clone(), crate::now());
+                    let (inquiry, at) = (self.inquiry.id.clone(), inquisitor_journal::now());
                     self.engine.accept("closing rounds", Command::CloseRounds { inquiry, at }).await?;
                 }
             }
@@ -341,7 +341,7 @@ impl Engine {
         let (history, finding) = self.draw(draw, stop.cancelled()).await?;
         let Some(finding) = finding else { return Ok(Ok((Some(history), None))) };
         let verdict = finding.verdict;
-        let at = crate::now();
+        let at = inquisitor_journal::now();
         let command = Command::Update { inquiry: inquiry.id.clone(), finding: Box::new(finding), at };
         match self.accept("keeping a finding", command).await {
             Err(EngineError::Journal(JournalError::Invalid(message))) => {

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use inquisitor_journal::events::{Event, Observer, Silent};
+use inquisitor_journal::{Abort, Inquiry, Status, StepResult};
 use tokio_util::sync::CancellationToken;
 
 use crate::catalogue::Catalogue;
 use crate::drive::Drive;
-use crate::events::{Event, Observer, Silent};
-use crate::journal::{Abort, Inquiry, Status, StepResult};
 use crate::testing::{Heard, MemoryJournal, component, engine, engine_of, plan, runtime};
 use crate::{Engine, outcomes};
 
@@ -264,7 +264,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     );
     assert_eq!(finding.estimates[0].readings, 4, "the last rounds that are kept: {:?}", finding.reasons);
     let kept = state.record.as_ref().unwrap().state.as_ref().unwrap();
-    let kept = crate::journal::Journal::blob(&*journal, kept).await.unwrap();
+    let kept = inquisitor_journal::AttemptStore::blob(&*journal, kept).await.unwrap();
     // Behind a mark and a length comes the state, then the checkpoint.
     assert_eq!(kept[13], u8::try_from(calls).unwrap(), "one for each round");
     let values: std::collections::BTreeSet<String> =

@@ -8,12 +8,12 @@ use std::io::{self, Read as _};
 use std::os::unix::fs::MetadataExt as _;
 
 use inquisitor_findings::files::FileRead;
+use inquisitor_journal::Inquiry;
 use inquisitor_manifest::spec::Substrate;
 use sha2::{Digest as _, Sha256};
 
 use super::OpenData;
 use crate::Engine;
-use crate::journal::Inquiry;
 
 /// A larger file gets no digest. It is a database of which a step reads little, and hashing it would take longer than the step.
 const MAX_BYTES: u64 = 4 << 30;

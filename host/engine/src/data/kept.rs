@@ -6,12 +6,11 @@
 use std::fs::File;
 use std::io::{self, Seek as _, Write as _};
 
+use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_runtime::outcome::Failure;
 
 use super::unavailable;
 use crate::Engine;
-use crate::journal::Inquiry;
 
 /// The blob for a file of this tenant.
 pub fn of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {

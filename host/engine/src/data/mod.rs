@@ -18,10 +18,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_folder::Folder;
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_manifest::{ParameterProblem, secret};
 use inquisitor_runtime::client::{self, Encryption};
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::Trust;
 use inquisitor_runtime::shares::{Share, Shares};
 use inquisitor_substrate::OpenError;
@@ -32,8 +33,6 @@ use inquisitor_substrate::table::{Format, unfinished};
 use crate::Engine;
 use crate::blocking::StopsWork;
 use crate::confine::substrate_file;
-use crate::gating::Origin;
-use crate::journal::Inquiry;
 use crate::secrets::{Resolver, strike_failure};
 use crate::seed::seed;
 

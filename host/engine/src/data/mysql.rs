@@ -8,8 +8,8 @@ use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
 use inquisitor_formats::{CLIENT_MIB, Question};
+use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_runtime::client::{self, Encryption};
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_substrate::database::Query;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
@@ -17,7 +17,6 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::{PATIENCE, unavailable, unreadable};
 use crate::Engine;
-use crate::journal::Inquiry;
 
 /// Every server waits at least this long for the answer to its greeting.
 const GREETING_LASTS: Duration = Duration::from_secs(5);

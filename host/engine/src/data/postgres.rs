@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use bytes::{BufMut as _, BytesMut};
 use futures::TryStreamExt as _;
+use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_runtime::client::{self, Encryption};
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_substrate::database::Query;
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -25,7 +25,6 @@ use url::Url;
 use super::rows::Rows;
 use super::{failed, unavailable};
 use crate::Engine;
-use crate::journal::Inquiry;
 
 /// Largest message of the server, in bytes. A message has one row at most.
 const MAX_MESSAGE: u32 = 2 << 20;

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::Seek as _;
 
-use inquisitor_runtime::outcome::Failure;
+use inquisitor_journal::Failure;
 use tokio::io::AsyncWriteExt as _;
 
 use super::{check_room, failed, unavailable};

@@ -16,18 +16,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::{Abort, Command, InquiryId, Outline};
 use inquisitor_runtime::shares::{Shares, share};
 use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 
+use self::queue::{Queue, Waiting};
 use crate::Engine;
 use crate::drive::Drive;
 use crate::error::EngineError;
-use crate::events::{Event, Observer};
-use crate::journal::{Abort, Command, InquiryId, Outline};
-
-use self::queue::{Queue, Waiting};
 
 /// Most ids in memory of inquiries that wait in one line. Each tenant has a line for inquiries that run once, and one for
 /// continuous ones. The rest of a line is read from the journal when half of this is free.
@@ -453,7 +452,7 @@ impl Shared {
     async fn give_up(&self, inquiry: &str) -> Result<(), EngineError> {
         let message = "a defect of the host ends it again and again; the host's log says more".to_owned();
         let reason = Abort::NoFinding { message };
-        let command = Command::Abort { inquiry: inquiry.to_owned(), reason, at: crate::now() };
+        let command = Command::Abort { inquiry: inquiry.to_owned(), reason, at: inquisitor_journal::now() };
         self.engine.accept("giving an inquiry up", command).await.map(drop)
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use crate::journal::InquiryId;
+use inquisitor_journal::InquiryId;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Waiting {

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use crate::events::Silent;
-use crate::journal::{Abort, Command, Journal as _, Status};
-use crate::testing::{EPOCH, MemoryJournal, engine, plan};
+use inquisitor_journal::events::Silent;
+use inquisitor_journal::{Abort, Command, Journal as _, Status};
 
 use super::queue::Waiting;
 use super::{Counts, DispatchConfig, Dispatcher, DispatcherState, MAX_LINE, State};
+use crate::testing::{EPOCH, MemoryJournal, engine, plan};
 
 fn dispatcher(config: DispatchConfig) -> (tempfile::TempDir, Arc<MemoryJournal>, Dispatcher) {
     let cache = tempfile::tempdir().unwrap();

@@ -1,15 +1,14 @@
 //! Turns the journal's records into the rounds of a history, and decides whether that stays in memory.
 
 use inquisitor_findings::reading::Observed;
+use inquisitor_journal::{Failure, Inquiry, StepRecord, StepResult, decode_readings};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_runtime::outcome::Failure;
 
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};
 use crate::Engine;
 use crate::data::UNREADABLE_ROW;
 use crate::error::EngineError;
-use crate::journal::{Inquiry, StepRecord, StepResult, decode_readings};
 
 /// See [`Round::broken_at`].
 fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
@@ -111,10 +110,10 @@ impl Engine {
             StepResult::Inline(observation) => Ok(observation.clone()),
             StepResult::Blob { digest, .. } => {
                 let bytes = self.journal.blob(digest).await?;
-                Ok(decode_readings(&bytes).map_err(|message| EngineError::Corrupt {
+                Ok(decode_readings(&bytes).map_err(|error| EngineError::Corrupt {
                     digest: digest.clone(),
                     step: step.name.clone(),
-                    message,
+                    message: error.to_string(),
                 })?)
             }
         };

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use inquisitor_journal::StepRecord;
+use inquisitor_journal::events::Observer;
+use inquisitor_journal::execution::{Assignment, Lost};
 use tokio_util::sync::CancellationToken;
 
-use super::{Assignment, Lost};
 use crate::Engine;
 use crate::attempt::Attempt;
-use crate::events::Observer;
-use crate::journal::StepRecord;
 
 impl Engine {
     /// Run an attempt that the driver of another host leased to this one. Dropping the future ends the attempt.
@@ -51,7 +51,7 @@ impl Engine {
                 step,
                 number: assignment.token.attempt,
                 round: assignment.round,
-                deaths: assignment.deaths,
+                deaths: assignment.crashes,
                 state,
                 cancel,
                 observer,

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use inquisitor_journal::execution::{Executor, Executors, Offer};
 use inquisitor_runtime::shares::share;
 use tokio::sync::Notify;
-
-use super::{Executor, Offer};
 
 /// The other executors that attempts can be given to. While there are none, everything runs here.
 ///
@@ -54,27 +53,26 @@ enum Choice {
     There(String, Arc<dyn Executor>),
 }
 
-impl Pool {
-    /// An executor takes attempts. `offer` replaces its previous one.
-    pub fn offer(&self, name: &str, executor: Arc<dyn Executor>, offer: Offer) {
+impl Executors for Pool {
+    fn offer(&self, name: &str, executor: Arc<dyn Executor>, offer: Offer) {
         self.state().offers.insert(name.to_owned(), (executor, offer));
         self.changed.notify_waiters();
     }
 
-    /// An executor takes no more attempts until it is offered again.
-    pub fn withdraw(&self, name: &str) {
+    fn withdraw(&self, name: &str) {
         if self.state().offers.remove(name).is_some() {
             // Those who waited for one of its places have to choose again.
             self.changed.notify_waiters();
         }
     }
 
-    /// Keep only the offers of executors whose names pass.
-    pub fn retain(&self, mut keeps: impl FnMut(&str) -> bool) {
+    fn retain(&self, keeps: &dyn Fn(&str) -> bool) {
         self.state().offers.retain(|name, _| keeps(name));
         self.changed.notify_waiters();
     }
+}
 
+impl Pool {
     /// The names of the executors that take attempts.
     pub fn names(&self) -> Vec<String> {
         self.state().offers.keys().cloned().collect()
@@ -162,7 +160,7 @@ impl State {
         if self.offers.is_empty() {
             return Some(Choice::Here);
         }
-        let places = own.places + self.offers.values().map(|(_, offer)| offer.places as usize).sum::<usize>();
+        let places = own.places + self.offers.values().map(|(_, offer)| offer.slots as usize).sum::<usize>();
         if self.tenants.get(tenant).is_some_and(|has| *has >= share(places)) {
             return None;
         }
@@ -173,7 +171,7 @@ impl State {
         let mut best = (free_here, None);
         for (name, (executor, offer)) in &self.offers {
             let given = self.given.get(name).copied().unwrap_or(0);
-            let free = (offer.places as usize).saturating_sub(offer.busy as usize).saturating_sub(given);
+            let free = (offer.slots as usize).saturating_sub(offer.busy as usize).saturating_sub(given);
             if free > 0 && before == Some(name) {
                 return Some(Choice::There(name.clone(), executor.clone()));
             }
@@ -219,10 +217,10 @@ impl Drop for Place {
 mod tests {
     use async_trait::async_trait;
     use futures::FutureExt as _;
+    use inquisitor_journal::StepRecord;
+    use inquisitor_journal::execution::{Assignment, Lost, OnMessage};
 
     use super::*;
-    use crate::journal::StepRecord;
-    use crate::placement::{Assignment, Lost, OnMessage};
 
     struct Nobody;
 
@@ -234,7 +232,7 @@ mod tests {
     }
 
     fn offer(pool: &Pool, name: &str, places: u32, busy: u32) {
-        pool.offer(name, Arc::new(Nobody), Offer { places, busy });
+        pool.offer(name, Arc::new(Nobody), Offer { slots: places, busy });
     }
 
     fn own(places: usize) -> Own {

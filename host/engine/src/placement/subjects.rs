@@ -4,10 +4,9 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use inquisitor_journal::execution::Lost;
+use inquisitor_journal::{Inquiry, Journal};
 use tokio::sync::OnceCell;
-
-use super::Lost;
-use crate::journal::{Inquiry, Journal};
 
 /// Most inquiries that are kept.
 const MAX_INQUIRIES: usize = 256;

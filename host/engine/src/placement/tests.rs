@@ -1,18 +1,22 @@
 //! A driver whose executors do what a test wants.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use inquisitor_findings::reading::Observation;
-use inquisitor_runtime::outcome::Failure;
+use inquisitor_journal::events::{Event, Observer, Silent};
+use inquisitor_journal::execution::{
+    Assignment, Executor, Executors as _, InstrumentMessage, Lost, Offer, OnMessage,
+};
+use inquisitor_journal::{
+    Abort, Applied, Command, Failure, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult, Token,
+};
 use tokio::sync::Notify;
 
-use super::*;
 use crate::Engine;
 use crate::drive::Drive;
-use crate::events::{Observer, Silent};
-use crate::journal::{Abort, Applied, Command, Inquiry, Journal as _, Refusal, Status, StepResult};
 use crate::testing::{EPOCH, Heard, MemoryJournal, engine, plan};
 
 /// What an executor makes of an attempt.
@@ -77,7 +81,7 @@ fn well() -> Does {
 }
 
 fn offer(engine: &Engine, name: &str, executor: &Arc<impl Executor + 'static>, places: u32) {
-    engine.pool().offer(name, executor.clone(), Offer { places, busy: 0 });
+    engine.pool().offer(name, executor.clone(), Offer { slots: places, busy: 0 });
 }
 
 async fn driven(engine: &Engine, observer: Arc<dyn Observer>) -> Inquiry {
@@ -139,7 +143,7 @@ async fn what_somebody_may_have_died_of_goes_back_to_it() {
     };
     let (ended, ()) = tokio::join!(driven(&engine, Arc::new(Silent)), comes_back);
     assert_eq!(last(&ended, FIRST), ("b", 2));
-    assert_eq!(again.given.lock().unwrap()[0].deaths, 0, "it knows itself whether it died");
+    assert_eq!(again.given.lock().unwrap()[0].crashes, 0, "it knows itself whether it died");
 }
 
 #[tokio::test(start_paused = true)]
@@ -152,7 +156,7 @@ async fn who_does_not_come_back_counts_as_dead_of_it() {
     offer(&engine, "c", &c, 200);
     let ended = driven(&engine, Arc::new(Silent)).await;
     assert_eq!(last(&ended, FIRST), ("c", 2));
-    let told: Vec<u32> = c.given.lock().unwrap().iter().map(|assignment| assignment.deaths).collect();
+    let told: Vec<u32> = c.given.lock().unwrap().iter().map(|assignment| assignment.crashes).collect();
     assert_eq!(told, [1, 0], "of this step, and of no other");
 }
 
@@ -283,7 +287,7 @@ async fn a_step_that_waits_for_a_place_is_handed_back_at_once() {
     let (journal, engine) = engine(cache.path());
     journal.submit("it", "default", plan("", ""));
     let _all = engine.calls.wait(None, usize::MAX).await;
-    engine.pool().offer("b", Remote::that(well()), Offer { places: 1, busy: 1 });
+    engine.pool().offer("b", Remote::that(well()), Offer { slots: 1, busy: 1 });
     let drive = Drive::once();
     let hand_back = async {
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -330,7 +334,7 @@ async fn calls_are_told_where_they_were_made() {
         step: FIRST,
         round: 0,
         token: Token { term: 1, attempt: 1 },
-        deaths: 0,
+        crashes: 0,
         state: None,
         trace: None,
     };

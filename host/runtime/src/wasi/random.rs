@@ -1,12 +1,12 @@
 //! `wasi:random`: one seeded generator for all three interfaces, so that one seed in the record is enough.
 
+use inquisitor_journal::Failure;
 use rand::Rng;
 use wasmtime_wasi::p2::bindings::random::{insecure, insecure_seed, random};
 
 use super::MAX_RANDOM_BYTES;
 use crate::call::Ended;
 use crate::guest::Guest;
-use crate::outcome::Failure;
 
 impl Guest {
     fn random_bytes(&mut self, length: u64) -> wasmtime::Result<Vec<u8>> {

@@ -2,12 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use inquisitor_journal::LogLevel;
+
 use super::own::{context, state, types};
 use crate::call::Ended;
 use crate::guest::Guest;
 use crate::logs::{self, MAX_ATTRIBUTES};
 use crate::recorder::wall_now;
-use crate::request::LogLevel;
 
 /// Reports of progress that come faster than this are dropped, save the last one.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);

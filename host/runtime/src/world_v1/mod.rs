@@ -5,6 +5,8 @@ mod convert;
 mod imports;
 mod substrate;
 
+use inquisitor_findings::reading::Observation;
+use inquisitor_journal::Failure;
 use wasmtime::Store;
 use wasmtime::component::{HasSelf, InstancePre, Linker, ResourceAny};
 
@@ -12,8 +14,6 @@ use crate::contract;
 use crate::description::{Calibration, Description};
 use crate::guest::Guest;
 use crate::inspect::{Inspection, serves};
-use crate::outcome::Failure;
-use inquisitor_findings::reading::Observation;
 
 #[allow(missing_docs, unreachable_pub)]
 mod bindings {

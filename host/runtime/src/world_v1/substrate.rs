@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use inquisitor_journal::Failure;
 use inquisitor_substrate::batch::{
     Batch, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Rows, Scalar, Selection, Source, SourceError,
 };
@@ -11,7 +12,6 @@ use super::own::substrate::{self, SubstrateError};
 use super::own::types::Value;
 use crate::call::Ended;
 use crate::guest::Guest;
-use crate::outcome::Failure;
 
 /// Most columns, and most conditions, of one selection. The guest chooses how many it asks for; a source has few.
 const MAX_SELECTED: usize = 4_096;

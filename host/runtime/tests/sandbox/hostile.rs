@@ -2,14 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use crate::support::{
-    assert_well, failure, guest, hostile, misbehave, number, parameters, request, runtime, with_core_module,
-};
+use inquisitor_journal::Failure;
 use inquisitor_runtime::LoadError;
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_runtime::request::{Limits, SessionRequest};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
+
+use crate::support::{
+    assert_well, failure, guest, hostile, misbehave, number, parameters, request, runtime, with_core_module,
+};
 
 fn limited(change: impl FnOnce(&mut Limits)) -> SessionRequest {
     let mut request = request();

@@ -3,13 +3,14 @@
 
 use std::sync::Arc;
 
-use crate::support::{failure, misbehave, request, text};
 use inquisitor_folder::Folder;
-use inquisitor_runtime::outcome::Failure;
-use inquisitor_runtime::request::{FolderGrant, Grants, LogLevel, Nondeterminism, SessionRequest};
+use inquisitor_journal::{Failure, LogLevel};
+use inquisitor_runtime::request::{FolderGrant, Grants, Nondeterminism, SessionRequest};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
+
+use crate::support::{failure, misbehave, request, text};
 
 fn granted(grants: Grants) -> SessionRequest {
     SessionRequest { grants, ..request() }

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::support::{Numbers, number, parameters, plain, request};
 use inquisitor_findings::reading::Value;
-use inquisitor_runtime::outcome::Failure;
-use inquisitor_runtime::request::{LogLevel, SessionRequest};
+use inquisitor_journal::{Failure, LogLevel};
+use inquisitor_runtime::request::SessionRequest;
 use serde_json::json;
+
+use crate::support::{Numbers, number, parameters, plain, request};
 
 fn over(rows: usize, blocking: bool) -> SessionRequest {
     SessionRequest { substrate: Some(Arc::new(Numbers { rows, blocking })), ..request() }

@@ -2,7 +2,7 @@
 
 use inquisitor_conductor::Usage;
 use inquisitor_engine::catalogue::{Installed, Source};
-use inquisitor_engine::gating::{Bounds, Origin, Tenant};
+use inquisitor_journal::policy::{Bounds, Origin, Tenant};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 
 use crate::app::App;

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use inquisitor_engine::Submission;
-use inquisitor_engine::gating::Origin;
-use inquisitor_engine::journal::{Command, InquiryId, Journal as _};
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{AttemptStore as _, Command, InquiryId};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
 

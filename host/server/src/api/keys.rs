@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
-use inquisitor_engine::gating::{KeyRecord, Role};
-use inquisitor_engine::journal::Command;
+use inquisitor_journal::Command;
+use inquisitor_journal::policy::{KeyRecord, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;

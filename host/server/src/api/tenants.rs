@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
-use inquisitor_engine::gating;
-use inquisitor_engine::gating::MAX_RECORD_BYTES;
-use inquisitor_engine::journal::{Applied, Command};
+use inquisitor_journal::policy::MAX_RECORD_BYTES;
+use inquisitor_journal::{Applied, Command, policy as stored};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
@@ -165,7 +164,7 @@ async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQ
     }
 }
 
-fn checked(name: String, description: String, policy: &Policy, created: i64) -> Result<gating::Tenant> {
+fn checked(name: String, description: String, policy: &Policy, created: i64) -> Result<stored::Tenant> {
     if description.chars().count() > MAX_DESCRIPTION {
         return Err(Problem::bad_request(format!(
             "`description` has more than {MAX_DESCRIPTION} characters"
@@ -174,7 +173,7 @@ fn checked(name: String, description: String, policy: &Policy, created: i64) -> 
     let policy = policy.check().map_err(|errors| {
         Problem::bad_request("the policy has mistakes; `errors` has them all").errors(errors)
     })?;
-    let tenant = gating::Tenant { name, description, policy, created };
+    let tenant = stored::Tenant { name, description, policy, created };
     let bytes = serde_json::to_vec(&tenant).map_err(|error| Problem::internal(&error))?.len();
     if bytes > MAX_RECORD_BYTES {
         let detail = format!("the tenant takes {bytes} bytes to keep; {MAX_RECORD_BYTES} are possible");

@@ -1,10 +1,11 @@
 //! Responses that the host reuses. Callers check the key before each use of a cache.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::problem::Result;
 
@@ -34,14 +35,14 @@ struct Kept {
 
 impl EndedInquiries {
     pub(crate) fn get(&self, id: &str) -> Option<Bytes> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).answers.get(id).cloned()
+        self.0.lock().answers.get(id).cloned()
     }
 
     pub(crate) fn keep(&self, id: &str, answer: &Bytes) {
         if answer.len() > MAX_ANSWER {
             return;
         }
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.0.lock();
         let added = id.len() + answer.len();
         if kept.bytes + added > MAX_KEPT {
             *kept = Kept::default();
@@ -84,7 +85,7 @@ impl Measurements {
     /// The slot for a tenant's answer. Old answers that no request waits for are dropped.
     fn slot(&self, tenant: &str) -> Slot {
         let now = Instant::now();
-        let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slots = self.0.lock();
         slots.retain(|_, slot| {
             let is_fresh = |answer: &Option<Answer>| answer.as_ref().is_some_and(|answer| now < answer.until);
             slot.try_lock().map_or(true, |answer| is_fresh(&answer) || Arc::strong_count(slot) > 1)
@@ -133,7 +134,7 @@ mod tests {
             assert!(answers.get(&number.to_string()).is_some());
         }
         assert_eq!(answers.get("0"), None);
-        let kept = answers.0.lock().unwrap();
+        let kept = answers.0.lock();
         assert!(kept.bytes <= MAX_KEPT && kept.answers.len() * MAX_ANSWER <= MAX_KEPT);
     }
 

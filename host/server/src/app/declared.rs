@@ -1,9 +1,10 @@
 //! The state of the declared manifests, as the reconciler last found it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use inquisitor_manifest::Diagnostic;
+use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -71,10 +72,10 @@ pub(crate) struct Declared(RwLock<Arc<Directory>>);
 
 impl Declared {
     pub(crate) fn get(&self) -> Arc<Directory> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.read().clone()
     }
 
     pub(crate) fn set(&self, directory: Directory) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(directory);
+        *self.0.write() = Arc::new(directory);
     }
 }

@@ -28,7 +28,7 @@ pub(crate) async fn follow(app: Arc<App>) {
         tokio::select! {
             changed = leads.changed() => if changed.is_err() { return },
             () = follow_ledger(&app), if leading => {}
-            () = app.conductor.follow_executors(app.execution.engine.pool()), if leading => {}
+            () = app.conductor.follow_executors(app.execution.engine.pool().as_ref()), if leading => {}
         }
     }
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
-use inquisitor_engine::gating::Retention;
-use inquisitor_engine::journal::{Applied, Command, Journal as _};
+use inquisitor_journal::policy::Retention;
+use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
 
 use crate::app::App;

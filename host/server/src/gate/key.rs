@@ -3,7 +3,7 @@
 use axum::extract::Request;
 use http::{HeaderMap, HeaderName, header};
 use inquisitor_conductor::Registry;
-use inquisitor_engine::gating::{KeyRecord, Role};
+use inquisitor_journal::policy::{KeyRecord, Role};
 use rand::Rng as _;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq as _;

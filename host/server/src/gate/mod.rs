@@ -12,21 +12,22 @@ mod principal;
 mod rates;
 mod refusals;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::extract::Request;
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::gating::{Access, DEFAULT_TENANT, Role, Tenant};
-use inquisitor_engine::journal::{Applied, Command, Journal as _};
+use inquisitor_journal::policy::{Access, DEFAULT_TENANT, Role, Tenant};
+use inquisitor_journal::{Applied, Command, Journal as _};
+use key::SecretHash;
+use parking_lot::Mutex;
+use rates::RateLimits;
+use refusals::Refusals;
 
 use crate::clock::now;
 use crate::metrics::{Denied, Metrics};
 use crate::problem::{Kind, Problem, Result};
 use crate::violation::Obstacles;
-use key::SecretHash;
-use rates::RateLimits;
-use refusals::Refusals;
 
 pub(crate) use action::Action;
 pub(crate) use key::{NO_GOOD_KEY, draw_secret, has_key, hash_secret, still_good};
@@ -83,7 +84,7 @@ impl Gate {
     pub(crate) async fn learn_keys(&self) {
         let asked = Instant::now();
         if self.conductor.linearize().await.is_ok() {
-            *self.knew_all.lock().unwrap_or_else(PoisonError::into_inner) = Some(asked);
+            *self.knew_all.lock() = Some(asked);
         }
     }
 
@@ -116,7 +117,7 @@ impl Gate {
 
     /// Whether this member heard its leader lately, and so knows which keys are revoked.
     fn knows_keys(&self) -> bool {
-        let knew_all = *self.knew_all.lock().unwrap_or_else(PoisonError::into_inner);
+        let knew_all = *self.knew_all.lock();
         self.conductor.is_alone() || knew_all.is_some_and(|at| at.elapsed() <= TRUSTS_KEYS_FOR)
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path};
 
 use inquisitor_engine::confine::AllowedBy;
-use inquisitor_engine::gating::{Bounds, Policy};
+use inquisitor_journal::policy::{Bounds, Policy};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Substrate};
 use inquisitor_manifest::{secret, show_duration as duration, show_size as size};

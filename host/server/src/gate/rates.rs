@@ -2,13 +2,14 @@
 
 use std::collections::HashMap;
 use std::num::NonZeroU32;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use governor::clock::{Clock as _, DefaultClock};
 use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
 use inquisitor_conductor::Registry;
-use inquisitor_engine::gating::{Rates, Tenant};
+use inquisitor_journal::policy::{Rates, Tenant};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::problem::{Kind, Problem, Result};
 
@@ -90,7 +91,7 @@ impl RateLimits {
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<String, Arc<Limiters>>> {
-        self.tenants.lock().unwrap_or_else(PoisonError::into_inner)
+        self.tenants.lock()
     }
 }
 
@@ -135,8 +136,9 @@ fn check(
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_journal::policy::Policy;
+
     use super::*;
-    use inquisitor_engine::gating::Policy;
 
     fn tenant(rates: Rates) -> Tenant {
         let policy = Policy { rates, ..Policy::default() };

@@ -2,12 +2,12 @@
 //! grow.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::gating::Access;
-use inquisitor_engine::journal::{Command, Journal as _};
+use inquisitor_journal::policy::Access;
+use inquisitor_journal::{Command, Journal as _};
+use parking_lot::{Mutex, MutexGuard};
 
 /// How long refusals are counted together.
 pub(crate) const WINDOW: Duration = Duration::from_secs(60);
@@ -66,7 +66,7 @@ impl Refusals {
     }
 
     fn lock(&self) -> MutexGuard<'_, Window> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 }
 

@@ -1,11 +1,12 @@
 //! Tracks what a connection does, to tell an idle one from one that waits for its answer.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use http::Version;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 /// How long a connection may be idle between two requests. Common proxies reuse idle connections for up to a minute. This is
@@ -50,7 +51,7 @@ impl Activity {
     }
 
     fn untaken(&self) -> MutexGuard<'_, HashMap<u64, Instant>> {
-        self.untaken.lock().unwrap_or_else(PoisonError::into_inner)
+        self.untaken.lock()
     }
 }
 

@@ -1,7 +1,7 @@
 //! How long the body of a request may take, and how much memory.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -9,6 +9,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use hyper::body::{Body as HttpBody, Frame, SizeHint};
 use inquisitor_runtime::shares::{Share, Shares, share};
+use parking_lot::Mutex;
 use tokio::time::{Instant, Sleep, sleep_until};
 
 use crate::problem::{BodyProblem, Kind, Problem, Result};
@@ -38,7 +39,7 @@ impl BodyMemory {
             return Ok(());
         }
         let share = take(&self.memory, self.tenant.as_deref(), kibibytes)?;
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner).push(share);
+        self.taken.lock().push(share);
         Ok(())
     }
 }
@@ -195,13 +196,13 @@ mod tests {
         assert_eq!(read_of("a", 1).await.unwrap_err().status, 503);
         assert_eq!(read_of("b", 1).await.unwrap().len(), 1 << 10);
         // An incomplete body takes only as much as has come.
-        taken.lock().unwrap().clear();
+        taken.lock().clear();
         let endless = parts(6).into_data_stream().chain(stream::pending());
         let endless = Body::from_stream(endless);
         let reading = read(TimedBody::wrap(endless, 60 * second, None, Some(weighed("a"))));
         assert!(tokio::time::timeout(Duration::from_millis(50), reading).await.is_err());
         assert_eq!(memory.taken(), 6);
-        taken.lock().unwrap().clear();
+        taken.lock().clear();
         assert_eq!(memory.taken(), 0);
     }
 }

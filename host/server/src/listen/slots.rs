@@ -8,7 +8,7 @@
 use std::collections::VecDeque;
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use axum::Router;
@@ -17,6 +17,7 @@ use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderValue, Version, header};
 use inquisitor_runtime::shares::{Share, Shares};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -132,7 +133,7 @@ impl Slots {
     }
 
     fn take_away_oldest(&self, may_go: impl Fn(&OpenConnection) -> bool) -> Option<()> {
-        let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut holders = self.holders.lock();
         holders.retain(|holder| holder.strong_count() > 0);
         let position =
             holders.iter().position(|holder| holder.upgrade().is_some_and(|holder| may_go(&holder)))?;
@@ -141,7 +142,7 @@ impl Slots {
     }
 
     fn note(&self, holder: &Arc<OpenConnection>) {
-        let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut holders = self.holders.lock();
         if holders.len() >= 2 * self.usual.whole() {
             holders.retain(|holder| holder.strong_count() > 0);
         }
@@ -158,7 +159,7 @@ impl Slots {
             let bounds = Bounds { header_timeout: self.header_timeout, others, holder };
             return Slot { router: self.router.clone(), bounds, _share: Some(share) };
         }
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.kept.lock();
         if kept.len() >= KEPT
             && let Some(oldest) = kept.pop_front()
         {
@@ -196,7 +197,7 @@ async fn probes_alone(request: Request, next: Next) -> Response {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_engine::gating::Role;
+    use inquisitor_journal::policy::Role;
 
     use super::*;
     use crate::gate::Principal;

@@ -1,9 +1,10 @@
 //! TLS: the certificate, and reloading it when its files change.
 
 use std::path::Path;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::RwLock;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -107,13 +108,13 @@ struct Current {
 
 impl Current {
     fn replace(&self, certified: CertifiedKey) {
-        *self.certified.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(certified);
+        *self.certified.write() = Arc::new(certified);
     }
 }
 
 impl ResolvesServerCert for Current {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(self.certified.read().unwrap_or_else(PoisonError::into_inner).clone())
+        Some(self.certified.read().clone())
     }
 }
 
@@ -161,7 +162,7 @@ mod tests {
     }
 
     fn served(tls: &Tls) -> Vec<u8> {
-        tls.current.certified.read().unwrap().cert[0].to_vec()
+        tls.current.certified.read().cert[0].to_vec()
     }
 
     #[tokio::test(start_paused = true)]

@@ -11,12 +11,13 @@ use std::collections::HashSet;
 use std::future::poll_fn;
 use std::io;
 use std::pin::{Pin, pin};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use futures::FutureExt as _;
 use futures::future::{Fuse, FusedFuture as _};
 use inquisitor_runtime::shares::{Share, Shares};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::tcp::OwnedReadHalf;
 
@@ -176,14 +177,14 @@ impl AsyncRead for ReadInTurns {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 #[cfg(test)]
 mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use inquisitor_engine::gating::Role;
+    use inquisitor_journal::policy::Role;
 
     use super::*;
 

@@ -1,7 +1,8 @@
 //! Keeps the values of the label `plugin` few, although plugins come from outside.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// Plugins that have series of their own; the rest are counted together as [`OTHER`].
 pub(crate) const MAX_PLUGINS: usize = 200;
@@ -20,14 +21,14 @@ pub(super) struct PluginLabels(Mutex<BTreeSet<String>>);
 impl PluginLabels {
     pub(super) fn of(&self, name: &str, version: &str) -> String {
         let label = format!("{name}@{version}");
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.0.lock();
         if known.contains(&label) { label } else { OTHER.to_owned() }
     }
 
     /// Give a plugin a label. `None` if it has one already, or there is no room.
     pub(super) fn add(&self, name: &str, version: &str) -> Option<String> {
         let label = format!("{name}@{version}");
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         (known.len() < MAX_PLUGINS && known.insert(label.clone())).then_some(label)
     }
 }

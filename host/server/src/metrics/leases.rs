@@ -1,8 +1,8 @@
 //! Counts the leases that this member gives while it leads, by the member that runs the attempt.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use prometheus::IntCounterVec;
 
 use super::families::Families;
@@ -50,7 +50,7 @@ impl Leases {
     }
 
     fn label<'m>(&self, member: &'m str) -> &'m str {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         if known.contains(member) {
             return member;
         }

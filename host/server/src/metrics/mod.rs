@@ -16,19 +16,18 @@ mod leases;
 use std::sync::Arc;
 use std::time::Duration;
 
+use families::Families;
+use gauges::Gauges;
+use http::Http;
 use inquisitor_engine::catalogue::{Installed, Source};
-use inquisitor_engine::events::{Event, Observer};
-use inquisitor_runtime::request::Usage;
+use inquisitor_journal::Usage;
+use inquisitor_journal::events::{Event, Observer};
+use labels::PluginLabels;
+use leases::Leases;
 use prometheus::{
     Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry, TextEncoder,
 };
 use strum::VariantArray as _;
-
-use families::Families;
-use gauges::Gauges;
-use http::Http;
-use labels::PluginLabels;
-use leases::Leases;
 
 pub(crate) use families::gauge;
 pub(crate) use http::http;

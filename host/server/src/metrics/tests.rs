@@ -5,9 +5,9 @@ use axum::body::Body;
 use axum::http::Request;
 use axum::middleware::from_fn_with_state;
 use axum::routing::get;
-use inquisitor_engine::events::Ending;
-use inquisitor_engine::journal::Abort;
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::Abort;
+use inquisitor_journal::events::Ending;
 use tower::ServiceExt as _;
 
 use super::*;

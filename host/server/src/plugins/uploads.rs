@@ -6,9 +6,10 @@
 use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use inquisitor_runtime::shares::{Share, Shares};
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::OwnedMutexGuard;
 use utoipa::ToSchema;
@@ -92,7 +93,7 @@ impl Uploads {
     /// Wait until no other upload installs these bytes.
     pub(crate) async fn alone(&self, digest: &str) -> OwnedMutexGuard<()> {
         let lock = {
-            let mut digests = self.digests.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut digests = self.digests.lock();
             // There are never more live locks than slots, so the map stays small.
             digests.retain(|_, lock| lock.strong_count() > 0);
             match digests.get(digest).and_then(Weak::upgrade) {
@@ -150,7 +151,7 @@ impl Uploads {
     }
 
     fn kept(&self) -> MutexGuard<'_, VecDeque<(Option<String>, Upload)>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.lock()
     }
 }
 
@@ -199,7 +200,7 @@ mod tests {
         drop(first);
         drop(second.await);
         drop(uploads.alone("c").await);
-        assert!(uploads.digests.lock().unwrap().len() <= 2);
+        assert!(uploads.digests.lock().len() <= 2);
     }
 
     #[test]

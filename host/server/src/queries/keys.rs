@@ -1,7 +1,7 @@
 //! Lists and finds the keys that a principal sees.
 
 use inquisitor_conductor::Registry;
-use inquisitor_engine::gating::{KeyRecord, Role};
+use inquisitor_journal::policy::{KeyRecord, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 

@@ -1,6 +1,6 @@
 //! Reads the plan of an inquiry within the memory budget, because plans may be large.
 
-use inquisitor_engine::journal::Journal as _;
+use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_runtime::shares::Share;
 

@@ -1,7 +1,7 @@
 //! The status of the host and of its cluster.
 
 use inquisitor_conductor::RaftStatus as Raft;
-use inquisitor_engine::journal::Journal as _;
+use inquisitor_journal::Journal as _;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_engine::gating::PluginRecord;
-use inquisitor_engine::journal::{Applied, Command, Journal as _};
+use inquisitor_journal::policy::PluginRecord;
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_manifest::digest;
 use reqwest::Method;
 use serde_json::{Value, json};

@@ -43,8 +43,8 @@ async fn one_backup_is_made_at_a_time() {
     let host = Setup::new().start().await;
     // More than the buffers of a connection hold, so that the first backup stays under way while nobody reads it.
     let component = vec![0xa5; 24 << 20];
-    let blob = inquisitor_engine::journal::Journal::put_blob(&*host.conductor, component).await.unwrap();
-    let plugin = inquisitor_engine::gating::PluginRecord {
+    let blob = inquisitor_journal::AttemptStore::put_blob(&*host.conductor, component).await.unwrap();
+    let plugin = inquisitor_journal::policy::PluginRecord {
         digest: blob,
         name: "large".into(),
         version: "1.0.0".into(),
@@ -53,8 +53,8 @@ async fn one_backup_is_made_at_a_time() {
         uploaded_by: "test".into(),
         uploaded: 1,
     };
-    let command = inquisitor_engine::journal::Command::InstallPlugin { plugin: Box::new(plugin), at: 1 };
-    inquisitor_engine::journal::Journal::propose(&*host.conductor, command).await.unwrap();
+    let command = inquisitor_journal::Command::InstallPlugin { plugin: Box::new(plugin), at: 1 };
+    inquisitor_journal::Journal::propose(&*host.conductor, command).await.unwrap();
     let first = host.admin(Method::POST, "/v1/backup").send().await.unwrap();
     let second = Answer::of(host.admin(Method::POST, "/v1/backup")).await;
     assert_eq!((second.status, second.kind()), (429, "too-many-requests"), "{second:?}");

@@ -21,11 +21,12 @@ mod value;
 
 pub use self::detect::unit_in_name;
 use std::fs::File;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use parking_lot::Mutex;
 
 use self::content::{Content, whole_lines};
 use self::detect::Refusal;
@@ -137,7 +138,7 @@ impl Source for FileSource {
 
     fn open(&self, selection: &Selection) -> Result<Box<dyn Rows>, SourceError> {
         let position = Arc::<AtomicU64>::default();
-        *self.position.lock().unwrap_or_else(PoisonError::into_inner) = position.clone();
+        *self.position.lock() = position.clone();
         let rows = self.dialect.syntax.rows(self.content.watched(position))?;
         let records =
             FileRecords::new(rows, self.dialect.clone(), &selection.columns, self.description.clone());
@@ -145,11 +146,10 @@ impl Source for FileSource {
     }
 
     fn description(&self) -> Option<Description> {
-        Some(self.description.lock().unwrap_or_else(PoisonError::into_inner).clone())
+        Some(self.description.lock().clone())
     }
 
     fn progress(&self) -> Option<f64> {
-        self.content
-            .share(self.position.lock().unwrap_or_else(PoisonError::into_inner).load(Ordering::Relaxed))
+        self.content.share(self.position.lock().load(Ordering::Relaxed))
     }
 }

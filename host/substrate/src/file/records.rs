@@ -2,7 +2,9 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::TOPIC;
 use super::cells::{self, Memory};
@@ -117,7 +119,7 @@ impl FileRecords {
 
     /// Puts the counts into the description.
     fn finish(&mut self) {
-        let mut description = self.description.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut description = self.description.lock();
         let (skipped, trailer) = self.rows.skipped();
         (description.rows, description.skipped, description.period) = (self.count, skipped, self.period);
         description.assumptions.retain(|assumption| !assumption.starts_with(TRAILER));

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_engine::journal::Journal as _;
+use inquisitor_journal::Journal as _;
 use inquisitor_ledger::Checkpoint;
 use serde_json::json;
 
@@ -32,7 +32,7 @@ pub(super) async fn checkpoint(
 }
 
 /// The conductor's checkpoint in the ledger's own type.
-fn ledger_checkpoint(checkpoint: &inquisitor_engine::journal::Checkpoint) -> anyhow::Result<Checkpoint> {
+fn ledger_checkpoint(checkpoint: &inquisitor_journal::Checkpoint) -> anyhow::Result<Checkpoint> {
     let root = checkpoint.root.parse().context("the conductor's root is not a hash")?;
     Ok(Checkpoint { size: checkpoint.size, root })
 }

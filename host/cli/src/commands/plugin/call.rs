@@ -9,14 +9,12 @@ use anyhow::{Context as _, bail};
 use inquisitor_engine::catalogue::Catalogue;
 use inquisitor_engine::confine::open_grant;
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
+use inquisitor_journal::{Failure, LogLine, Usage};
 use inquisitor_manifest::Severity;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{self, Parameters};
 use inquisitor_runtime::network::named;
-use inquisitor_runtime::outcome::Failure;
-use inquisitor_runtime::request::{
-    Facts, Grants, Limits, LogLine, Nondeterminism, Report, SessionRequest, Trust, Usage,
-};
+use inquisitor_runtime::request::{Facts, Grants, Limits, Nondeterminism, Report, SessionRequest, Trust};
 use serde::Serialize;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
@@ -315,7 +313,7 @@ fn series_line(series: &Series) -> String {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_runtime::request::Transcript;
+    use inquisitor_journal::Transcript;
 
     use super::*;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use inquisitor_conductor::{CertificatePaths, ClusterConfig, ConductorConfig, Credentials, PeerList};
-use inquisitor_engine::gating::Retention;
+use inquisitor_journal::policy::Retention;
 use inquisitor_server::{ServerConfig, TlsFiles};
 
 use crate::args::serve::Serve;

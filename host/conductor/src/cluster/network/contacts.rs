@@ -1,8 +1,8 @@
 //! When other members last answered, and why some do not.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 /// What this member knows of the others from talking to them.
@@ -25,7 +25,7 @@ pub(crate) struct Contact {
 
 impl Contacts {
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn heard_leader(&self) {

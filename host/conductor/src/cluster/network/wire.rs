@@ -6,8 +6,8 @@
 //! raises the version in [`protocol`].
 
 use bytes::Bytes;
-use inquisitor_engine::journal::{Applied, DataFormat};
-use inquisitor_engine::placement::{Assignment, Offer};
+use inquisitor_journal::execution::{Assignment, Offer};
+use inquisitor_journal::{Applied, DataFormat};
 use inquisitor_peer::Protocol;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

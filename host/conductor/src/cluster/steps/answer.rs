@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::stream;
-
-use inquisitor_engine::placement::{Lost, OnMessage, Worker};
+use inquisitor_journal::execution::{Lost, OnMessage, Worker};
 use inquisitor_peer::{Payload, Refusal, Response};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
@@ -25,7 +24,7 @@ pub(crate) fn offer(node: &Node, running: &Running, from: u64) -> OfferReply {
     if running.raft.server_metrics().borrow().current_leader != Some(from) {
         return Err("it knows of another leader, or of none".to_owned());
     }
-    node.worker.worker()?.offer()
+    node.worker.worker()?.offer().map_err(|declined| declined.to_string())
 }
 
 /// Begins an attempt that the member `from` leased to this one. The answer's body lasts as long as the attempt.

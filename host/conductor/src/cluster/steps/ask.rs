@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::join_all;
-use inquisitor_engine::journal::StepRecord;
-use inquisitor_engine::placement::{Assignment, Executor, InstrumentMessage, Lost, Offer, OnMessage, Pool};
+use inquisitor_journal::StepRecord;
+use inquisitor_journal::execution::{
+    Assignment, Executor, Executors, InstrumentMessage, Lost, Offer, OnMessage,
+};
 use inquisitor_ledger::Hash;
 use inquisitor_peer::{Call, Class};
 use tokio::time::sleep;
@@ -27,7 +29,7 @@ const ASK_SOON: Duration = Duration::from_millis(250);
 const OFFER_DEADLINE: Duration = Duration::from_secs(1);
 
 /// Keeps the pool filled with the other voters that take attempts. Never ends; when it is dropped, it empties the pool.
-pub(crate) async fn follow(node: &Arc<Node>, pool: &Pool) {
+pub(crate) async fn follow(node: &Arc<Node>, pool: &dyn Executors) {
     let (Some(links), Some(_)) = (node.links.clone(), node.running()) else {
         return std::future::pending().await;
     };
@@ -35,7 +37,7 @@ pub(crate) async fn follow(node: &Arc<Node>, pool: &Pool) {
     loop {
         let others = node.running().map(Running::other_voters).unwrap_or_default();
         let names: BTreeSet<&str> = others.iter().map(|other| other.member.name.as_str()).collect();
-        pool.retain(|name| names.contains(name));
+        pool.retain(&|name| names.contains(name));
         let asked = others.iter().map(|other| async {
             let name = other.member.name.as_str();
             match offer(node, &links, other).await {
@@ -56,11 +58,11 @@ pub(crate) async fn follow(node: &Arc<Node>, pool: &Pool) {
     }
 }
 
-struct Empties<'a>(&'a Pool);
+struct Empties<'a>(&'a dyn Executors);
 
 impl Drop for Empties<'_> {
     fn drop(&mut self) {
-        self.0.retain(|_| false);
+        self.0.retain(&|_| false);
     }
 }
 
@@ -71,7 +73,7 @@ async fn offer(node: &Node, links: &Links, other: &Target) -> Result<Offer, Stri
         .exchange(running.id, other, Class::Request, &question)
         .await
         .map_err(|error| error.to_string())?;
-    reply.map(|offer| Offer { places: offer.places.min(MAX_GIVEN), ..offer })
+    reply.map(|offer| Offer { slots: offer.slots.min(MAX_GIVEN), ..offer })
 }
 
 /// Another member as an executor.

@@ -1,7 +1,7 @@
 //! Findings, and how inquiries end.
 
 use bytes::Bytes;
-use inquisitor_engine::journal::Refusal;
+use inquisitor_journal::Refusal;
 
 use super::submission::release;
 use super::{Outcome, already_done, done, inquiry_row, no_such_inquiry, pushed, put_inquiry, refused};

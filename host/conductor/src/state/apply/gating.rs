@@ -1,9 +1,9 @@
 //! Tenants, keys and uploaded plugins.
 
-use inquisitor_engine::gating::{
+use inquisitor_journal::policy::{
     Access, DEFAULT_TENANT, KeyRecord, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord,
 };
-use inquisitor_engine::journal::{Applied, Refusal};
+use inquisitor_journal::{Applied, Refusal};
 
 use super::submission::tenant_use;
 use super::{Outcome, already_done, done, refused};

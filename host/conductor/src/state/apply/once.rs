@@ -3,7 +3,7 @@
 //! A member that got no answer sends the same bytes again, and gets the first answer. Only the last [`MAX_REMEMBERED`]
 //! answers are kept; a proposer gives up long before so many others have passed.
 
-use inquisitor_engine::journal::Applied;
+use inquisitor_journal::Applied;
 
 use crate::command::logged::RequestId;
 use crate::error::{ConductorError, Result};
@@ -45,7 +45,7 @@ pub(super) fn remember(
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_engine::journal::Refusal;
+    use inquisitor_journal::Refusal;
 
     use super::*;
     use crate::state::store::StateStore;

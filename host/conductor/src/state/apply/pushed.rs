@@ -10,7 +10,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_engine::journal::Refusal;
+use inquisitor_journal::Refusal;
 
 use super::{Outcome, done, inquiry_row, no_such_inquiry, refused};
 use crate::error::Result;

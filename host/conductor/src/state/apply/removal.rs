@@ -1,7 +1,7 @@
 //! Removes the data of ended inquiries. Their ledger entries stay, so that every proof still verifies, and a small row says
 //! whose inquiry it was.
 
-use inquisitor_engine::journal::Refusal;
+use inquisitor_journal::Refusal;
 
 use super::submission::count_manifest;
 use super::{Outcome, already_done, done, gathered, inquiry_row, no_such_inquiry, refused};

@@ -1,6 +1,6 @@
 //! Leases and records of steps.
 
-use inquisitor_engine::journal::{Applied, Refusal, Token};
+use inquisitor_journal::{Applied, Refusal, Token};
 
 use super::{Outcome, already_done, inquiry_row, no_such_inquiry, pushed, put_inquiry, refused};
 use crate::command::change::Change;

@@ -1,7 +1,7 @@
 //! Accepting a submitted inquiry.
 
-use inquisitor_engine::gating::DEFAULT_TENANT;
-use inquisitor_engine::journal::{Applied, Refusal};
+use inquisitor_journal::policy::DEFAULT_TENANT;
+use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use inquisitor_conductor::{Backup, restore, verify};
-use inquisitor_engine::journal::Journal;
+use inquisitor_journal::{AttemptStore as _, Journal};
 
 use super::harness::*;
 use crate::support::*;

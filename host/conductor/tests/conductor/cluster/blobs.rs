@@ -1,6 +1,6 @@
 //! Blobs are on a majority before anything names them, and are fetched from any member that has them.
 
-use inquisitor_engine::journal::{Command, Journal, JournalError};
+use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
 use inquisitor_ledger::Hash;
 
 use super::harness::*;

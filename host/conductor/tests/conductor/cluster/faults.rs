@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use inquisitor_conductor::ConductorError;
-use inquisitor_engine::journal::{Applied, Command, Journal, JournalError};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal, JournalError};
 
 use super::harness::*;
 use crate::support::*;

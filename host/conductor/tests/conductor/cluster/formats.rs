@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use inquisitor_conductor::{Conductor, restore};
-use inquisitor_engine::journal::{DataFormat, Journal, JournalError};
+use inquisitor_journal::{AttemptStore as _, DataFormat, Journal, JournalError};
 
 use super::harness::*;
 use crate::support::*;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use inquisitor_conductor::{Conductor, ConductorConfig};
-use inquisitor_engine::journal::Journal;
+use inquisitor_journal::AttemptStore as _;
 
 use super::harness::*;
 use crate::support::*;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use inquisitor_conductor::{
     ClusterConfig, Conductor, ConductorConfig, ConductorError, Credentials, RaftStatus,
 };
-use inquisitor_engine::journal::{DataFormat, Journal};
+use inquisitor_journal::{AttemptStore as _, DataFormat};
 use inquisitor_ledger::verify_export;
 use tempfile::TempDir;
 

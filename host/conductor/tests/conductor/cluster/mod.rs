@@ -10,4 +10,3 @@ mod harness;
 mod kills;
 mod members;
 mod net;
-mod steps;

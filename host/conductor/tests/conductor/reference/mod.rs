@@ -3,11 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_engine::gating::{Bounds, DEFAULT_TENANT, KeyRecord, PluginRecord, Tenant};
-use inquisitor_engine::journal::{
-    Applied, Command, Inquiry, Interim, Refusal, Status, StepRecord, StepState, Token,
-};
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::policy::{Bounds, DEFAULT_TENANT, KeyRecord, PluginRecord, Tenant};
+use inquisitor_journal::{Applied, Command, Inquiry, Interim, Refusal, Status, StepRecord, StepState, Token};
 use inquisitor_manifest::plan::{Action, Plan};
 
 /// A record with its token, and whether it is final.

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use inquisitor_runtime::outcome::Failure;
+use inquisitor_journal::Failure;
 use inquisitor_runtime::shares::{Share, Shares};
 use tokio_util::task::AbortOnDropHandle;
 

@@ -9,20 +9,21 @@ use std::fs::File;
 use std::time::Duration;
 
 use bytes::Bytes;
+use inquisitor_journal::Failure;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_runtime::client::Encryption;
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_substrate::stream::Stream;
 use tokio::time::Instant;
 
 pub(crate) use self::listener::Listeners;
+use inquisitor_journal::Inquiry;
+
 use self::subscription::Subscription;
 use super::rows::Rows;
 use super::{PATIENCE, Wanted, failed, invalid, unavailable};
 use crate::Engine;
-use crate::journal::Inquiry;
 
 /// Bytes of a message with its topic.
 const MAX_MESSAGE: usize = 1 << 20;

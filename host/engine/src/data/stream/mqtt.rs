@@ -1,8 +1,8 @@
 //! MQTT 3.1.1.
 
 use futures::{SinkExt as _, StreamExt as _};
+use inquisitor_journal::Failure;
 use inquisitor_runtime::client;
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_substrate::stream::Stream;
 use rumqttc::mqttbytes::QoS;
 use rumqttc::mqttbytes::v4::{

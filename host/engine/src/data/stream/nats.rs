@@ -7,8 +7,8 @@ use std::io::{Error, ErrorKind};
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use futures::{SinkExt as _, StreamExt as _};
+use inquisitor_journal::Failure;
 use inquisitor_runtime::client;
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_substrate::stream::Stream;
 use serde_json::{Value, json};
 use tokio_util::codec::{Decoder, Encoder, Framed};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use inquisitor_journal::Failure;
 use inquisitor_runtime::client;
-use inquisitor_runtime::outcome::Failure;
 use inquisitor_substrate::stream::{Stream, row};
 use jiff::Timestamp;
 use tokio::time::Instant;

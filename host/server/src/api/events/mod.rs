@@ -18,9 +18,9 @@ use axum::response::sse::{Event as SseEvent, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
 use futures::{Stream, stream};
 use http::{HeaderMap, HeaderValue, header};
-use inquisitor_engine::events::Event;
-use inquisitor_engine::journal::{StepRecord, StepResult};
 use inquisitor_findings::reading::Observation;
+use inquisitor_journal::events::Event;
+use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
@@ -38,9 +38,9 @@ use crate::gate::{Action, Principal};
 use crate::hub::{LiveEvent, Watcher};
 use crate::problem::{Kind, Problem, Result};
 use crate::queries::entry::{Body, Entry, RECORDED, ROUNDS};
-use crate::queries::inquiries::{InquiryStatus, InquirySummary};
+use crate::queries::inquiries::{self, InquiryStatus, InquirySummary};
 use crate::queries::plan::from_plan;
-use crate::queries::{inquiries, readings};
+use crate::queries::readings;
 
 pub use types::{DurableEvent, EndEvent, EventValue, LogEvent, ProgressEvent};
 

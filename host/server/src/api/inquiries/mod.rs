@@ -10,7 +10,7 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use http::{StatusCode, header};
 use inquisitor_conductor::SummaryStage;
-use inquisitor_engine::journal::{Applied, Command};
+use inquisitor_journal::{Applied, Command};
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;

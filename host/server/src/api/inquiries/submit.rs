@@ -6,7 +6,7 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
-use inquisitor_engine::gating::Origin;
+use inquisitor_journal::policy::Origin;
 use inquisitor_manifest::Severity;
 use serde::Deserialize;
 use utoipa::IntoParams;

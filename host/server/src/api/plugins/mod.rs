@@ -9,7 +9,7 @@ use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use inquisitor_engine::catalogue::{Source, read_component};
-use inquisitor_engine::journal::Journal as _;
+use inquisitor_journal::AttemptStore as _;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;

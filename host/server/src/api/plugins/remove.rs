@@ -1,7 +1,7 @@
 //! Removing plugins.
 
 use http::StatusCode;
-use inquisitor_engine::gating::PluginRecord;
+use inquisitor_journal::policy::PluginRecord;
 
 use crate::api::auth::Caller;
 use crate::api::extract::{Path, Query};

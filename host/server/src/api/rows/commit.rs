@@ -4,7 +4,7 @@ use std::io::{Seek as _, Write as _};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_engine::journal::Command;
+use inquisitor_journal::Command;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_substrate::batch::Selection;
 use serde::{Deserialize, Serialize};

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use flate2::read::GzDecoder;
 use http::{HeaderMap, StatusCode, header};
 use inquisitor_conductor::MAX_PUSH_BYTES;
-use inquisitor_engine::journal::{Journal as _, Outline};
+use inquisitor_journal::{AttemptStore as _, Outline};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_engine::gating::Origin;
-use inquisitor_engine::journal::InquiryId;
+use inquisitor_journal::InquiryId;
+use inquisitor_journal::policy::Origin;
 use sha2::{Digest as _, Sha256};
 
 use super::check::{DECLARED, validate};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_engine::gating::{DEFAULT_TENANT, Role};
+use inquisitor_journal::policy::{DEFAULT_TENANT, Role};
 use inquisitor_manifest::{Diagnostic, Diagnostics, Parsed, Style, Validated, parse_bytes, render};
 
 use super::plan::Wanted;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_conductor::{Conductor, ConductorError, InquiryFilter, Summary, SummaryStage};
-use inquisitor_engine::gating::Origin;
-use inquisitor_engine::journal::InquiryId;
+use inquisitor_journal::InquiryId;
+use inquisitor_journal::policy::Origin;
 
 use super::plan::{End, Last, Live, Wanted};
 

@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_engine::journal::InquiryId;
+use inquisitor_journal::InquiryId;
 
 /// A file that can be run.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,11 +4,10 @@ mod types;
 mod view;
 
 use inquisitor_conductor::{Attempted, InquiryFilter, Removed, Summary, SummaryStage};
-use inquisitor_engine::journal::{Attached, Journal as _};
 use inquisitor_engine::media_type;
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::{Attached, AttemptStore as _, LogLine};
 use inquisitor_ledger::{Hash, rfc3339};
-use inquisitor_runtime::request::LogLine;
 use serde::Deserialize;
 use utoipa::IntoParams;
 

@@ -11,9 +11,9 @@ use utoipa::ToSchema;
 use crate::violation::{Remedy, Violation};
 
 pub use inquisitor_conductor::InquiryState as InquiryStatus;
-pub use inquisitor_engine::gating::Origin as InquiryOrigin;
-pub use inquisitor_engine::journal::Checkpoint as LedgerCheckpoint;
-pub use inquisitor_runtime::request::LogLine as LogItem;
+pub use inquisitor_journal::Checkpoint as LedgerCheckpoint;
+pub use inquisitor_journal::LogLine as LogItem;
+pub use inquisitor_journal::policy::Origin as InquiryOrigin;
 
 /// An inquiry in the list.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]

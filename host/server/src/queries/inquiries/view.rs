@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_conductor::{Removed, Summary, SummaryStage};
-use inquisitor_engine::journal::{Abort, Attached, Inquiry, Status, StepRecord, StepResult, StepState};
 use inquisitor_engine::{Engine, next_attempt, outcomes};
+use inquisitor_journal::{Abort, Attached, Inquiry, Status, StepRecord, StepResult, StepState};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::{Action, Plan};
 

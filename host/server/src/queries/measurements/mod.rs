@@ -81,8 +81,8 @@ fn choose(recent: Vec<Summary>) -> Vec<Shown> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_engine::gating::Origin;
     use inquisitor_findings::finding::Verdict;
+    use inquisitor_journal::policy::Origin;
 
     use super::*;
 

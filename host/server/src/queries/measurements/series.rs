@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use inquisitor_conductor::{StoredFinding, Summary, SummaryStage, Usage};
-use inquisitor_engine::gating::Quota;
 use inquisitor_findings::finding::{
     Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, SubjectFinding,
     Verdict,
 };
+use inquisitor_journal::policy::Quota;
 use inquisitor_manifest::plan::Plan;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
 use inquisitor_conductor::{Attempted, StoredFinding};
-use inquisitor_engine::journal::{BlobDigest, Journal as _, MAX_JSON_READINGS, StepResult, decode_readings};
 use inquisitor_findings::finding::{Exclusion, Finding};
 use inquisitor_findings::reading::{Observation, Value};
+use inquisitor_journal::{AttemptStore as _, BlobDigest, MAX_JSON_READINGS, StepResult, decode_readings};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_runtime::shares::Share;

@@ -2,7 +2,8 @@
 
 pub mod policy;
 
-use inquisitor_engine::gating;
+use inquisitor_journal::policy as stored;
+use policy::Policy;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -10,7 +11,6 @@ use super::page::{self, Page};
 use crate::app::App;
 use crate::gate::{Action, Principal};
 use crate::problem::Result;
-use policy::Policy;
 
 pub use inquisitor_conductor::Usage as Stored;
 
@@ -32,7 +32,7 @@ pub struct Tenant {
 }
 
 impl Tenant {
-    pub(crate) fn new(tenant: &gating::Tenant, app: &App) -> Self {
+    pub(crate) fn new(tenant: &stored::Tenant, app: &App) -> Self {
         Self {
             name: tenant.name.clone(),
             description: tenant.description.clone(),
@@ -60,7 +60,7 @@ pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> 
     let limit = page::limit(query.limit)?;
     let registry = app.conductor.registry();
     let after = query.cursor.unwrap_or_default();
-    let found: Vec<&gating::Tenant> = registry
+    let found: Vec<&stored::Tenant> = registry
         .tenants()
         .filter(|tenant| tenant.name > after && principal.sees_tenant(&tenant.name))
         .collect();

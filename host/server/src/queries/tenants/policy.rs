@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
-use inquisitor_engine::gating;
+use inquisitor_journal::policy as stored;
 use inquisitor_manifest::{show_duration as duration, show_size as size};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 use crate::gate::policy::secret_entry;
 use crate::problem::Result;
 
-pub use inquisitor_engine::gating::Rates;
+pub use inquisitor_journal::policy::Rates;
 
 /// What the inquiries of a tenant may do. The default allows every kind of inquiry and every plugin that the tenant can see,
 /// but no network, files or secrets.
@@ -158,7 +158,7 @@ impl Policy {
     ///
     /// # Errors
     /// All mistakes in it, as `{path, message}` for the problem's `errors`.
-    pub(crate) fn check(&self) -> Result<gating::Policy, Vec<Value>> {
+    pub(crate) fn check(&self) -> Result<stored::Policy, Vec<Value>> {
         let mut mistakes = Vec::new();
         self.find_mistakes(&mut mistakes);
         let mut policy = json!(self);
@@ -250,8 +250,8 @@ fn is_secret_name(name: &str) -> bool {
         && !name.starts_with(|first: char| first.is_ascii_digit())
 }
 
-impl From<&gating::Policy> for Policy {
-    fn from(policy: &gating::Policy) -> Self {
+impl From<&stored::Policy> for Policy {
+    fn from(policy: &stored::Policy) -> Self {
         let mut policy = json!(policy);
         for (place, _, show, _) in QUANTITIES {
             if let Some(there) = policy.pointer_mut(place)
@@ -284,7 +284,7 @@ mod tests {
 
     #[test]
     fn the_default_is_the_default() {
-        assert_eq!(Policy::default().check().unwrap(), gating::Policy::default());
+        assert_eq!(Policy::default().check().unwrap(), stored::Policy::default());
     }
 
     proptest! {
@@ -296,7 +296,7 @@ mod tests {
                 fuel,
                 wall: wall.map(|wall| u64::from(wall) * factor),
             };
-            let policy = gating::Policy { limits, ..gating::Policy::default() };
+            let policy = stored::Policy { limits, ..stored::Policy::default() };
             prop_assert_eq!(Policy::from(&policy).check().unwrap(), policy);
         }
     }

@@ -1,17 +1,18 @@
-//! When a step of a continuous inquiry is due. Pure: time is an argument.
+//! Calculates when a step of a continuous inquiry is due.
 
 /// The rounds of one step: round k is at `anchor + k · interval` and may begin until the next one is due. The anchor is when
 /// the inquiry was submitted, so the rounds are the same after a restart and on another member, and never drift.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Rounds {
+pub struct Rounds {
     /// Nanoseconds since the Unix epoch.
-    pub(crate) anchor: i64,
+    pub anchor: i64,
     /// Nanoseconds, at least 1.
-    pub(crate) interval: u64,
+    pub interval: u64,
 }
 
+/// The next round of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Due {
+pub enum Due {
     /// This round, now. All between the last one and this one are missed.
     Now(u32),
     /// The next round, at this time, in nanoseconds since the Unix epoch.
@@ -20,7 +21,7 @@ pub(crate) enum Due {
 
 impl Rounds {
     /// What comes after round `last`, which ended at the time `ended`, at the time `now`.
-    pub(crate) fn due(&self, last: u32, ended: i64, now: i64) -> Due {
+    pub fn due(&self, last: u32, ended: i64, now: i64) -> Due {
         let current = self.current(now);
         if current > last {
             return Due::Now(current);
@@ -39,7 +40,7 @@ impl Rounds {
     }
 
     /// When a round is due. Saturates in the year 2262.
-    pub(crate) fn start(&self, round: u32) -> i64 {
+    pub fn start(&self, round: u32) -> i64 {
         let since = i128::from(self.interval.max(1)) * i128::from(round);
         i64::try_from(i128::from(self.anchor) + since).unwrap_or(i64::MAX)
     }
@@ -52,7 +53,7 @@ impl Rounds {
 }
 
 /// Rounds that were missed when `round` begins after `last`.
-pub(crate) fn missed(last: u32, round: u32) -> u64 {
+pub fn missed(last: u32, round: u32) -> u64 {
     u64::from(round.saturating_sub(last).saturating_sub(1))
 }
 

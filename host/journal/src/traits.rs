@@ -1,31 +1,13 @@
-//! What the engine needs of a conductor: commands that are durable before they are answered, and reads of what they made.
-//!
-//! The engine knows no Raft. A conductor turns each [`Command`] into a committed, deterministic change; the engine only
-//! sees whether it was accepted.
-
-mod command;
-mod format;
-mod inquiry;
-mod readings;
-mod record;
+//! The traits that the conductor implements. The conductor turns each [`Command`] into a committed, deterministic change, and
+//! callers only learn whether the change was accepted.
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
-pub use self::command::{Abort, Applied, Command, Refusal};
-pub use self::format::DataFormat;
-pub use self::inquiry::{Inquiry, Interim, Outline, Status, StepState, Token};
-pub use self::readings::{Encoding, MAX_JSON_READINGS, decode_readings, encode_readings};
-pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
-
-/// Identifier of an inquiry: a UUIDv7 in its usual text form.
-pub type InquiryId = String;
-
-/// SHA-256 of a blob, lower-case hex.
-pub type BlobDigest = String;
-
-/// The texts of small reports, by digest. They are kept with the finding: a blob takes a file, and two syncs on every member.
-pub type InlineReports = std::collections::BTreeMap<BlobDigest, String>;
+use crate::command::{Applied, Command};
+use crate::format::DataFormat;
+use crate::ids::{BlobDigest, InquiryId};
+use crate::inquiry::{Inquiry, Outline};
 
 /// Size and root of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -63,17 +45,10 @@ pub enum JournalError {
     },
 }
 
-/// Largest blob that a journal takes, in bytes. The largest are components and readings in columns; more is a mistake, and
-/// reading a blob takes this much memory at once.
-pub const MAX_BLOB_BYTES: usize = 256 << 20;
-
-/// The conductor as the engine sees it.
+/// The part of the journal that an executor needs: it reads the inputs of an attempt and stores the blobs of its result. It
+/// commits no command, so it can be implemented where there is no Raft.
 #[async_trait]
-pub trait Journal: Send + Sync {
-    /// Commit a command. When this returns `Ok`, the change is durable and [`Journal::inquiry`] shows it. Submitted inquiries
-    /// and pushed rows are durable too, but only the member that drives inquiries is sure to show them at once.
-    async fn propose(&self, command: Command) -> Result<Applied, JournalError>;
-
+pub trait AttemptStore: Send + Sync {
     /// Make sure that commands of this format can be committed from now on. If the cluster has an earlier format, it switches
     /// for good, which ends rollback: ask only when the format is needed. [`Journal::propose`] does this by itself, so this
     /// method is for callers that can fall back to an earlier encoding.
@@ -93,12 +68,6 @@ pub trait Journal: Send + Sync {
         Ok(self.inquiry(id).await?.map(Outline::from))
     }
 
-    /// Ids of the inquiries that have not ended, oldest first.
-    async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError>;
-
-    /// Position and root of the ledger.
-    async fn checkpoint(&self) -> Result<Checkpoint, JournalError>;
-
     /// Store a blob; durable when this returns.
     async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError>;
 
@@ -111,6 +80,20 @@ pub trait Journal: Send + Sync {
         let _ = (inquiry, step);
         Ok(Vec::new())
     }
+}
+
+/// The conductor as the engine sees it.
+#[async_trait]
+pub trait Journal: AttemptStore {
+    /// Commit a command. When this returns `Ok`, the change is durable and [`AttemptStore::inquiry`] shows it. Submitted inquiries
+    /// and pushed rows are durable too, but only the member that drives inquiries is sure to show them at once.
+    async fn propose(&self, command: Command) -> Result<Applied, JournalError>;
+
+    /// Ids of the inquiries that have not ended, oldest first.
+    async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError>;
+
+    /// Position and root of the ledger.
+    async fn checkpoint(&self) -> Result<Checkpoint, JournalError>;
 
     /// Positions of the steps that failed to read pushed rows, and have not caught up with them.
     async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {

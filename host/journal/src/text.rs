@@ -1,10 +1,10 @@
-//! Cuts text from strangers to a bounded length.
+//! Cuts untrusted text to a length that can be stored and shown.
 
 /// Longest message that is kept or shown, in bytes.
-pub(crate) const MAX_MESSAGE_BYTES: usize = 2 << 10;
+pub const MAX_MESSAGE_BYTES: usize = 2 << 10;
 
 /// The text, cut after [`MAX_MESSAGE_BYTES`] with `…` where it is longer.
-pub(crate) fn bounded(mut text: String) -> String {
+pub fn bounded(mut text: String) -> String {
     if text.len() > MAX_MESSAGE_BYTES {
         text.truncate(text.floor_char_boundary(MAX_MESSAGE_BYTES));
         text.push('…');

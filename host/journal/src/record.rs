@@ -1,14 +1,14 @@
-//! What is recorded of each attempt at a step.
+//! The record of one attempt at a step.
 
 use inquisitor_findings::Memory;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::reading::Observation;
-use inquisitor_runtime::outcome::Failure;
-use inquisitor_runtime::request::{LogLine, Transcript, Usage};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::BlobDigest;
+use crate::call::{LogLine, Transcript, Usage};
+use crate::failure::Failure;
+use crate::ids::BlobDigest;
 
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -103,7 +103,7 @@ impl<T> Attached<T> {
 pub enum StepResult {
     /// Readings that lie in the record itself: small sets.
     Inline(Observation),
-    /// Readings in a blob ([`encode_readings`](super::encode_readings)): sets whose JSON is larger than [`MAX_INLINE_READINGS_BYTES`].
+    /// Readings in a blob ([`encode_readings`](crate::encode_readings)): sets whose JSON is larger than [`MAX_INLINE_READINGS_BYTES`].
     Blob {
         /// The blob.
         digest: BlobDigest,

@@ -1,4 +1,4 @@
-//! How a call to a component may end. Every limit has a name of its own; nothing is a generic error.
+//! The ways in which an attempt can fail. Each limit has its own variant.
 
 use serde::{Deserialize, Serialize};
 

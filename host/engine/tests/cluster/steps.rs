@@ -7,11 +7,13 @@ use std::sync::{Arc, Mutex, Weak};
 use async_trait::async_trait;
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::catalogue::Catalogue;
-use inquisitor_engine::events::{Event, Observer};
-use inquisitor_engine::journal::{Attached, Inquiry, Journal, Status, StepRecord, StepResult};
-use inquisitor_engine::placement::{Assignment, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker};
 use inquisitor_engine::{Drive, Engine, EngineConfig};
 use inquisitor_findings::reading::Observation;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::execution::{
+    Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
+};
+use inquisitor_journal::{Attached, AttemptStore as _, Inquiry, Status, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 
@@ -61,8 +63,8 @@ impl Executor for Double {
 }
 
 impl Worker for Double {
-    fn offer(&self) -> Result<Offer, String> {
-        Ok(Offer { places: 100, busy: 0 })
+    fn offer(&self) -> Result<Offer, Declined> {
+        Ok(Offer { slots: 100, busy: 0 })
     }
 }
 
@@ -150,7 +152,7 @@ impl Driver {
     /// Keeps the pool filled until the returned value is dropped.
     fn follow(&self) -> Follows {
         let (member, pool) = (self.member.clone(), self.engine.pool().clone());
-        Follows(tokio::spawn(async move { member.follow_executors(&pool).await }))
+        Follows(tokio::spawn(async move { member.follow_executors(pool.as_ref()).await }))
     }
 
     async fn knows(&self, executors: usize) {

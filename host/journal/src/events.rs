@@ -1,12 +1,12 @@
-//! What an inquiry reports while it runs. Events are for people and metrics; what must last is in the journal.
+//! The events of a running inquiry. They feed progress displays and metrics, and are not stored.
 //!
-//! Texts in events are bounded and hold no secrets.
+//! Texts in events have a bounded length and hold no secrets.
 
 use inquisitor_findings::finding::Verdict;
-use inquisitor_runtime::request::{LogLine, Usage};
 use serde::Serialize;
 
-use crate::journal::Abort;
+use crate::call::{LogLine, Usage};
+use crate::inquiry::Abort;
 
 /// Something that happened in an inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize)]

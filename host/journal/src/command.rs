@@ -1,11 +1,15 @@
-//! The changes that a conductor makes, and what becomes of them.
+//! The commands that change the journal, and their results.
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 
-use super::{BlobDigest, DataFormat, InlineReports, InquiryId, MAX_JSON_READINGS, StepRecord, Token};
-use crate::gating::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
+use crate::format::DataFormat;
+use crate::ids::{BlobDigest, InlineReports, InquiryId};
+use crate::inquiry::{Abort, Token};
+use crate::policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
+use crate::readings::MAX_JSON_READINGS;
+use crate::record::StepRecord;
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -213,46 +217,6 @@ impl Command {
             Self::Submit { plan, .. } if plan.needs_format_3() => DataFormat::V3,
             Self::Record { record, .. } if record.result.readings() > MAX_JSON_READINGS => DataFormat::V3,
             _ => DataFormat::V2,
-        }
-    }
-}
-
-/// Why an inquiry ended without a finding.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "abort", rename_all = "snake_case")]
-pub enum Abort {
-    /// Somebody asked for it.
-    Cancelled,
-    /// The time limit of the whole inquiry was reached.
-    TimedOut,
-    /// A preflight check did not pass.
-    Preflight {
-        /// Which and why.
-        message: String,
-    },
-    /// A step with `break_on_failure` failed.
-    Broken {
-        /// Name of the step.
-        step: String,
-        /// Why it failed.
-        message: String,
-    },
-    /// Every step has its record, but no finding can be drawn.
-    NoFinding {
-        /// Why.
-        message: String,
-    },
-}
-
-impl Abort {
-    /// The reason in a word.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Cancelled => "cancelled",
-            Self::TimedOut => "timed-out",
-            Self::Preflight { .. } => "preflight",
-            Self::Broken { .. } => "broken",
-            Self::NoFinding { .. } => "no-finding",
         }
     }
 }

@@ -14,7 +14,9 @@ use std::io::{self, Write};
 
 use inquisitor_findings::reading::{Observation, Series};
 
-use super::{DataFormat, MAX_BLOB_BYTES, MAX_INLINE_READINGS_BYTES};
+use crate::format::DataFormat;
+use crate::ids::MAX_BLOB_BYTES;
+use crate::record::MAX_INLINE_READINGS_BYTES;
 
 /// Most readings that are stored as JSON. Versions that read no columns never recorded more.
 pub const MAX_JSON_READINGS: usize = 1_000_000;
@@ -48,12 +50,26 @@ pub fn encode_readings(observation: &Observation, encoding: Encoding) -> Option<
     }
 }
 
+/// Why a blob holds no readings.
+#[derive(Debug, thiserror::Error)]
+pub enum DecodeError {
+    /// The JSON is not that of an observation.
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+    /// The blob is too short.
+    #[error("a column is cut off")]
+    Truncated,
+    /// The blob is too long.
+    #[error("there are bytes after the last column")]
+    Trailing,
+}
+
 /// The observation in a blob of either encoding.
 ///
 /// # Errors
 /// What is wrong with the bytes.
-pub fn decode_readings(blob: &[u8]) -> Result<Observation, String> {
-    let parse = |json| serde_json::from_slice::<Observation>(json).map_err(|error| error.to_string());
+pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
+    let parse = |json| serde_json::from_slice::<Observation>(json).map_err(DecodeError::Json);
     let Some(mut rest) = blob.strip_prefix(MAGIC) else { return parse(blob) };
     let mut observation = parse(take::<1>(&mut rest)?.as_flattened())?;
     for series in &mut observation.series {
@@ -61,7 +77,7 @@ pub fn decode_readings(blob: &[u8]) -> Result<Observation, String> {
         series.values = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
         series.uncertainties = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
     }
-    if rest.is_empty() { Ok(observation) } else { Err("there are bytes after the last column".to_owned()) }
+    if rest.is_empty() { Ok(observation) } else { Err(DecodeError::Trailing) }
 }
 
 fn json(observation: &Observation) -> Option<Vec<u8>> {
@@ -105,11 +121,11 @@ fn put<T: Copy, const N: usize>(blob: &mut Vec<u8>, list: &[T], bytes: impl Fn(T
 }
 
 /// Takes the next list, whose items have `N` bytes each.
-fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Result<&'a [[u8; N]], String> {
+fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Result<&'a [[u8; N]], DecodeError> {
     let split = rest.split_first_chunk().and_then(|(length, after)| {
         after.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?.checked_mul(N)?)
     });
-    let (list, after) = split.ok_or("a column is cut off")?;
+    let (list, after) = split.ok_or(DecodeError::Truncated)?;
     *rest = after;
     Ok(list.as_chunks().0)
 }
@@ -148,7 +164,7 @@ mod tests {
         let observation = decode_readings(JSON.as_bytes()).unwrap();
         assert_eq!(encode_readings(&observation, Encoding::Json).unwrap(), JSON.as_bytes());
         assert_eq!(encode_readings(&observation, Encoding::Columns).unwrap(), stored_columns());
-        assert_eq!(decode_readings(&stored_columns()), Ok(observation));
+        assert_eq!(decode_readings(&stored_columns()).unwrap(), observation);
     }
 
     #[test]

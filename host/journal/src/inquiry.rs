@@ -1,4 +1,4 @@
-//! An inquiry as the commands so far have made it.
+//! The state of an inquiry, after all commands so far.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +6,9 @@ use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_manifest::plan::{Plan, memory_of};
 use serde::{Deserialize, Serialize};
 
-use super::{Abort, BlobDigest, InquiryId, StepRecord};
-use crate::gating::{Bounds, Origin};
+use crate::ids::{BlobDigest, InquiryId};
+use crate::policy::{Bounds, Origin};
+use crate::record::StepRecord;
 
 /// Fencing token of a lease: term and attempt number. A later lease has a greater token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -111,6 +112,46 @@ impl Status {
         match self {
             Self::Concluded { finding, .. } => Some(finding.verdict),
             Self::Running | Self::Aborted { .. } => None,
+        }
+    }
+}
+
+/// Why an inquiry ended without a finding.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "abort", rename_all = "snake_case")]
+pub enum Abort {
+    /// Somebody asked for it.
+    Cancelled,
+    /// The time limit of the whole inquiry was reached.
+    TimedOut,
+    /// A preflight check did not pass.
+    Preflight {
+        /// Which and why.
+        message: String,
+    },
+    /// A step with `break_on_failure` failed.
+    Broken {
+        /// Name of the step.
+        step: String,
+        /// Why it failed.
+        message: String,
+    },
+    /// Every step has its record, but no finding can be drawn.
+    NoFinding {
+        /// Why.
+        message: String,
+    },
+}
+
+impl Abort {
+    /// The reason in a word.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Cancelled => "cancelled",
+            Self::TimedOut => "timed-out",
+            Self::Preflight { .. } => "preflight",
+            Self::Broken { .. } => "broken",
+            Self::NoFinding { .. } => "no-finding",
         }
     }
 }

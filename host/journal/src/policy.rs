@@ -1,7 +1,7 @@
-//! Who may do what: tenants and their policies, keys and their roles, and the decisions that go into the ledger.
+//! Tenants and their policies, keys and their roles, and the access decisions that the ledger records.
 //!
-//! These are the types that the journal stores; the server decides. What a tenant allowed travels with its inquiries as
-//! [`Bounds`], so that running a step needs no lookup.
+//! The journal stores these types, and the server makes the decisions. Each inquiry carries its tenant's permissions as
+//! [`Bounds`], so running a step needs no lookup.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,0 +1,13 @@
+//! The engine on a real cluster of conductors. The cluster comes from the conductor's own tests.
+
+#![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
+
+#[allow(dead_code, reason = "the conductor's tests use the rest")]
+#[path = "../../../conductor/tests/conductor/cluster/harness.rs"]
+mod harness;
+#[allow(dead_code, reason = "the conductor's tests use the rest")]
+#[path = "../../../conductor/tests/conductor/cluster/net.rs"]
+mod net;
+mod steps;
+#[path = "../../../conductor/tests/conductor/support/mod.rs"]
+mod support;

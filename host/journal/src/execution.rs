@@ -1,0 +1,174 @@
+//! How an attempt reaches the executor that runs it.
+//!
+//! The host that drives an inquiry leases each step in the name of an executor, has it run the attempt, and records the result.
+//! Only the driver records, with the token of the lease. So an executor that was given up but still works changes nothing.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+
+use crate::call::LogLine;
+use crate::events::Event;
+use crate::ids::{BlobDigest, InquiryId};
+use crate::inquiry::Token;
+use crate::record::StepRecord;
+
+/// An attempt that is leased to an executor. The executor knows the plan, and what the tenant allows, from the journal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Assignment {
+    /// The inquiry.
+    pub inquiry: InquiryId,
+    /// Position of the step in its plan.
+    pub step: usize,
+    /// Which observation of the step.
+    pub round: u32,
+    /// The lease.
+    pub token: Token,
+    /// How many other executors are known to have crashed on this step.
+    #[serde(rename = "deaths")]
+    pub crashes: u32,
+    /// State that the instrument kept in an earlier step.
+    pub state: Option<BlobDigest>,
+    /// The span that the attempt belongs to, as [`Propagation`] writes it down.
+    pub trace: Option<String>,
+}
+
+/// The attempt brought no record: its executor cannot be reached, has stopped, or cannot store the result. Says nothing of
+/// the instrument.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{reason}")]
+pub struct Lost {
+    /// Why, in words for the log.
+    pub reason: String,
+    /// Whether the executor fell silent, so that the attempt may have crashed it.
+    pub is_silent: bool,
+}
+
+impl Lost {
+    /// Lost for a reason that the executor itself gives.
+    pub fn new(reason: impl Into<String>) -> Self {
+        Self { reason: reason.into(), is_silent: false }
+    }
+
+    /// Lost because the executor fell silent.
+    pub fn silently(reason: impl Into<String>) -> Self {
+        Self { reason: reason.into(), is_silent: true }
+    }
+}
+
+/// Hears what an instrument says. Must not block.
+pub type OnMessage = Arc<dyn Fn(InstrumentMessage) + Send + Sync>;
+
+/// Runs attempts that a driver leased to it.
+#[async_trait]
+pub trait Executor: Send + Sync {
+    /// Run an attempt to its end. The failure of the instrument is a record too. All blobs that the record names are in the
+    /// journal when it is returned. `on_message` hears what the instrument says meanwhile. Dropping the future ends the attempt.
+    ///
+    /// # Errors
+    /// When there will be no record. Then another executor may get the step.
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost>;
+}
+
+/// An executor that says how many attempts it takes.
+pub trait Worker: Executor {
+    /// How many attempts it takes now.
+    ///
+    /// # Errors
+    /// If it takes none.
+    fn offer(&self) -> Result<Offer, Declined>;
+}
+
+/// Why a worker takes no attempts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Declined {
+    /// The worker has not loaded its plugins yet.
+    #[error("its plugins are loading")]
+    Starting,
+    /// The worker could not store a result.
+    #[error("its disk is almost full")]
+    DiskFull,
+    /// The worker is shutting down.
+    #[error("it is stopping")]
+    Stopping,
+}
+
+/// The executors that a driver can choose from. The conductor keeps this set up to date. A change does not affect running
+/// attempts: their own connections tell when they are lost.
+pub trait Executors: Send + Sync {
+    /// Adds an executor, or replaces its previous offer.
+    fn offer(&self, name: &str, executor: Arc<dyn Executor>, offer: Offer);
+
+    /// Removes an executor until it is offered again.
+    fn withdraw(&self, name: &str);
+
+    /// Removes the executors whose names fail the test.
+    fn retain(&self, keeps: &dyn Fn(&str) -> bool);
+}
+
+/// How many attempts an executor takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Offer {
+    /// Attempts that it runs at once.
+    #[serde(rename = "places")]
+    pub slots: u32,
+    /// Slots that other calls have taken. The driver counts its leased attempts itself.
+    pub busy: u32,
+}
+
+/// Carries traces from one host to another. The default carries none.
+pub trait Propagation: Send + Sync {
+    /// The current span, as a `traceparent` of the W3C.
+    fn current(&self) -> Option<String> {
+        None
+    }
+
+    /// Make a span that has not begun the child of `parent`, which [`Propagation::current`] wrote down. An invalid `parent` is
+    /// ignored.
+    fn adopt(&self, span: &tracing::Span, parent: &str) {
+        let _ = (span, parent);
+    }
+}
+
+/// Carries no traces.
+pub struct Untraced;
+
+impl Propagation for Untraced {}
+
+/// What an instrument says while it runs, on its way from the executor to the driver. Other events stay at the executor: calls
+/// are counted where they are made.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum InstrumentMessage {
+    /// How far it is.
+    Progress {
+        /// 0 to 1.
+        fraction: f64,
+        /// What is being done.
+        message: String,
+    },
+    /// A log line.
+    Log(LogLine),
+}
+
+impl InstrumentMessage {
+    /// The message of an event; `None` if the event is not from an instrument.
+    pub fn of(event: &Event) -> Option<Self> {
+        match event {
+            Event::StepProgress { fraction, message, .. } => {
+                Some(Self::Progress { fraction: *fraction, message: message.clone() })
+            }
+            Event::StepLog { line, .. } => Some(Self::Log(line.clone())),
+            _ => None,
+        }
+    }
+
+    /// The event of the step of this name.
+    pub fn into_event(self, step: String) -> Event {
+        match self {
+            Self::Progress { fraction, message } => Event::StepProgress { step, fraction, message },
+            Self::Log(line) => Event::StepLog { step, line },
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! How commands and records refer to inquiries and blobs.
+
+use std::collections::BTreeMap;
+
+/// Identifier of an inquiry: a UUIDv7 in its usual text form.
+pub type InquiryId = String;
+
+/// SHA-256 of a blob, in lower-case hex.
+pub type BlobDigest = String;
+
+/// The texts of small reports, by digest. They are stored with the finding, because a blob costs a file and two syncs on every
+/// member.
+pub type InlineReports = BTreeMap<BlobDigest, String>;
+
+/// The largest blob, in bytes. Reading a blob takes this much memory at once.
+pub const MAX_BLOB_BYTES: usize = 256 << 20;

@@ -1,0 +1,38 @@
+//! The contract between the engine, the executor and the conductor: the data that they exchange, and the traits that they
+//! implement for each other.
+//!
+//! This crate does no I/O. It depends on neither the sandbox, nor a source, nor Raft. Most of its types are stored or sent to
+//! other members, so their serialized form belongs to a [`DataFormat`].
+//!
+//! Start with [`Journal`] and [`Command`]. [`execution`] describes how an attempt reaches the executor that runs it.
+
+mod call;
+mod command;
+pub mod events;
+pub mod execution;
+mod failure;
+mod format;
+mod ids;
+mod inquiry;
+pub mod policy;
+mod readings;
+pub mod recent;
+mod record;
+pub mod rounds;
+pub mod text;
+mod traits;
+
+pub use self::call::{LogLevel, LogLine, Transcript, Usage};
+pub use self::command::{Applied, Command, Refusal};
+pub use self::failure::Failure;
+pub use self::format::DataFormat;
+pub use self::ids::{BlobDigest, InlineReports, InquiryId, MAX_BLOB_BYTES};
+pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
+pub use self::readings::{DecodeError, Encoding, MAX_JSON_READINGS, decode_readings, encode_readings};
+pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
+pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError};
+
+/// The current time as commands and records have it: nanoseconds since the Unix epoch. It saturates in the year 2262.
+pub fn now() -> i64 {
+    i64::try_from(jiff::Timestamp::now().as_nanosecond()).unwrap_or(i64::MAX)
+}

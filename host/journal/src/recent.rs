@@ -1,0 +1,69 @@
+//! Remembers for a short while that something is true for a digest, such as that its blob is stored.
+
+use std::borrow::Borrow;
+use std::hash::Hash;
+use std::num::NonZeroUsize;
+use std::time::{Duration, Instant};
+
+use lru::LruCache;
+use parking_lot::Mutex;
+
+/// How long a note counts. Below the age at which a journal may delete a blob that nothing names.
+pub const COUNTS_FOR: Duration = Duration::from_secs(300);
+/// The most digests that are remembered.
+const MAX_REMEMBERED: NonZeroUsize = NonZeroUsize::new(65_536).unwrap();
+
+/// The digests, with the time at which each was noted.
+#[derive(Debug)]
+pub struct RecentDigests<D: Eq + Hash>(Mutex<LruCache<D, Instant>>);
+
+impl<D: Eq + Hash> Default for RecentDigests<D> {
+    fn default() -> Self {
+        Self(Mutex::new(LruCache::sparse(MAX_REMEMBERED)))
+    }
+}
+
+impl<D: Eq + Hash> RecentDigests<D> {
+    /// Whether the digest was noted lately.
+    pub fn has<Q: Eq + Hash + ?Sized>(&self, digest: &Q) -> bool
+    where
+        D: Borrow<Q>,
+    {
+        self.has_at(digest, Instant::now())
+    }
+
+    /// Notes that it is true for this digest.
+    pub fn note(&self, digest: D) {
+        self.0.lock().put(digest, Instant::now());
+    }
+
+    /// Forgets the digest: it may no longer be true.
+    pub fn forget<Q: Eq + Hash + ?Sized>(&self, digest: &Q)
+    where
+        D: Borrow<Q>,
+    {
+        self.0.lock().pop(digest);
+    }
+
+    fn has_at<Q: Eq + Hash + ?Sized>(&self, digest: &Q, now: Instant) -> bool
+    where
+        D: Borrow<Q>,
+    {
+        self.0.lock().peek(digest).is_some_and(|at| now.saturating_duration_since(*at) < COUNTS_FOR)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_note_counts_until_it_is_old_or_forgotten() {
+        let recent = RecentDigests::<String>::default();
+        recent.note("a".into());
+        assert!(recent.has("a") && !recent.has("b"));
+        assert!(!recent.has_at("a", Instant::now() + COUNTS_FOR));
+        recent.forget("a");
+        assert!(!recent.has("a"));
+    }
+}
