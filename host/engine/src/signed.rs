@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use inquisitor_substrate::s3::Keys;
-use jiff_0_2::Timestamp;
+use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use rusty_s3::Method;
 use rusty_s3::signing::sign;

@@ -2,8 +2,6 @@
 
 use std::path::Path;
 
-use wit_component::ComponentEncoder;
-
 use crate::Error;
 
 /// The eight bytes that a core module starts with: magic number, version 1, layer 0.
@@ -21,15 +19,20 @@ pub(crate) fn component(crate_dir: &Path, artifact: &Path) -> Result<Vec<u8>, Er
     if !bytes.starts_with(&MODULE_HEADER) {
         return Err(problem(format!("{} is not WebAssembly", artifact.display())));
     }
-    let component = ComponentEncoder::default()
-        .module(&bytes)
+    from_module(&bytes).map_err(problem)
+}
+
+#[cfg(feature = "core-modules")]
+fn from_module(module: &[u8]) -> Result<Vec<u8>, String> {
+    wit_component::ComponentEncoder::default()
+        .module(module)
         .and_then(|encoder| encoder.validate(true).encode())
-        .map_err(|error| problem(format!("{error:#}")))?;
-    if component.starts_with(&COMPONENT_HEADER) {
-        Ok(component)
-    } else {
-        Err(problem("the encoder gave something else".to_owned()))
-    }
+        .map_err(|error| format!("{error:#}"))
+}
+
+#[cfg(not(feature = "core-modules"))]
+fn from_module(_: &[u8]) -> Result<Vec<u8>, String> {
+    Err("it is a core module; run `rustup target add wasm32-wasip2`".to_owned())
 }
 
 #[cfg(test)]
@@ -43,6 +46,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(feature = "core-modules")]
     fn a_component_is_kept_and_a_bare_module_becomes_one() {
         let mut empty = COMPONENT_HEADER.to_vec();
         assert_eq!(try_bytes(&empty).unwrap(), empty);
