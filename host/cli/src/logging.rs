@@ -55,7 +55,7 @@ pub(crate) fn start(cli: &Cli, settings: &Settings) -> anyhow::Result<Guard> {
     let lines = match format {
         LogFormat::Json => lines
             .fmt_fields(JsonFields::new())
-            .event_format(JsonLines::new(host.member.clone(), host.namespace.clone()))
+            .event_format(JsonLines { member: host.member.clone(), namespace: host.namespace.clone() })
             .boxed(),
         LogFormat::Text => lines.with_ansi(std::io::IsTerminal::is_terminal(&std::io::stderr())).boxed(),
     };

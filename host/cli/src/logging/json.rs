@@ -1,145 +1,109 @@
-//! Log lines for machines: one JSON object on each line. It also has the fields of the spans around the event, so
-//! that one can search for `inquiry`, `step`, `tenant` or `request`, whichever part of the host logged.
+//! Formats an event as one line of JSON. The fields of the enclosing spans are merged into the same object, so that a
+//! search for `inquiry`, `step`, `tenant` or `request` finds the lines of every part of the host.
+//!
+//! No library writes these lines. tracing-subscriber nests the fields of spans, json-subscriber repeats a key that both
+//! a span and the event have, and both leave out the causes of an error.
 
+use std::error::Error;
 use std::fmt;
 
-use serde::ser::SerializeMap as _;
-use serde::{Serialize, Serializer};
-use serde_json::{Map, Value};
+use serde::Serialize;
+use serde_json::{Map, Number, Value};
 use tracing::field::{Field, Visit};
-use tracing::{Event, Metadata, Subscriber};
+use tracing::{Event, Subscriber};
 use tracing_subscriber::fmt::format::{FormatEvent, JsonFields, Writer};
 use tracing_subscriber::fmt::{FmtContext, FormattedFields};
-use tracing_subscriber::registry::LookupSpan;
+use tracing_subscriber::registry::{LookupSpan, Scope};
 
-/// Members that fields of an event or a span cannot replace.
+/// Keys that the fields of an event or a span cannot replace.
 const RESERVED: [&str; 6] = ["timestamp", "level", "message", "target", "member", "namespace"];
 
-/// Writes an event as a line.
+/// The formatter. Its own fields appear on every line.
+#[derive(Serialize)]
 pub(super) struct JsonLines {
-    member: Option<String>,
-    namespace: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) member: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) namespace: Option<String>,
 }
 
-impl JsonLines {
-    /// Lines that name the member and its namespace, if known.
-    pub(super) fn new(member: Option<String>, namespace: Option<String>) -> Self {
-        Self { member, namespace }
-    }
+#[derive(Serialize)]
+struct Line<'a> {
+    timestamp: jiff::Timestamp,
+    level: &'a str,
+    message: String,
+    target: &'a str,
+    #[serde(flatten)]
+    host: &'a JsonLines,
+    #[serde(flatten)]
+    fields: Map<String, Value>,
 }
 
-impl<S> FormatEvent<S, JsonFields> for JsonLines
-where
-    S: Subscriber + for<'a> LookupSpan<'a>,
-{
+impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, JsonFields> for JsonLines {
     fn format_event(
         &self,
         context: &FmtContext<'_, S, JsonFields>,
         mut writer: Writer<'_>,
         event: &Event<'_>,
     ) -> fmt::Result {
-        let mut fields = Fields::default();
-        for span in context.event_scope().into_iter().flat_map(tracing_subscriber::registry::Scope::from_root)
-        {
-            if let Some(formatted) = span.extensions().get::<FormattedFields<JsonFields>>()
-                && let Ok(of_span) = serde_json::from_str::<Map<String, Value>>(formatted)
-            {
-                // The inner span's fields replace those of the outer spans.
-                fields.others.extend(of_span);
+        let mut line = Line {
+            timestamp: jiff::Timestamp::now(),
+            level: event.metadata().level().as_str(),
+            message: String::new(),
+            target: event.metadata().target(),
+            host: self,
+            fields: Map::new(),
+        };
+        // An inner span's fields replace those of the outer spans, and the event's fields replace both.
+        for span in context.event_scope().into_iter().flat_map(Scope::from_root) {
+            if let Some(formatted) = span.extensions().get::<FormattedFields<JsonFields>>() {
+                line.fields.extend(serde_json::from_str::<Map<_, _>>(formatted).unwrap_or_default());
             }
         }
-        event.record(&mut fields);
-        let line = Line { lines: self, metadata: event.metadata(), fields };
-        let text = serde_json::to_string(&line).map_err(|_| fmt::Error)?;
-        writeln!(writer, "{text}")
+        event.record(&mut line);
+        line.fields.retain(|name, _| !RESERVED.contains(&name.as_str()));
+        writeln!(writer, "{}", serde_json::to_string(&line).map_err(|_| fmt::Error)?)
     }
 }
 
-struct Line<'a> {
-    lines: &'a JsonLines,
-    metadata: &'static Metadata<'static>,
-    fields: Fields,
-}
-
-impl Serialize for Line<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut line = serializer.serialize_map(None)?;
-        line.serialize_entry("timestamp", &jiff::Timestamp::now())?;
-        line.serialize_entry("level", self.metadata.level().as_str())?;
-        line.serialize_entry("message", &self.fields.message)?;
-        line.serialize_entry("target", self.metadata.target())?;
-        if let Some(member) = &self.lines.member {
-            line.serialize_entry("member", member)?;
+impl Line<'_> {
+    fn put(&mut self, field: &Field, value: impl Into<Value>) {
+        match (field.name(), value.into()) {
+            ("message", Value::String(text)) => self.message = text,
+            (name, value) => drop(self.fields.insert(name.to_owned(), value)),
         }
-        if let Some(namespace) = &self.lines.namespace {
-            line.serialize_entry("namespace", namespace)?;
-        }
-        for (name, value) in &self.fields.others {
-            if !RESERVED.contains(&name.as_str()) {
-                line.serialize_entry(name, value)?;
-            }
-        }
-        line.end()
     }
 }
 
-/// The fields of an event and of the spans around it.
-#[derive(Default)]
-struct Fields {
-    message: String,
-    others: Map<String, Value>,
-}
-
-impl Fields {
-    fn put(&mut self, field: &Field, value: Value) {
-        self.others.insert(field.name().to_owned(), value);
-    }
-}
-
-impl Visit for Fields {
+impl Visit for Line<'_> {
     fn record_f64(&mut self, field: &Field, value: f64) {
-        // NaN and infinities, which JSON does not have, are written as text.
-        let number = serde_json::Number::from_f64(value);
-        self.put(field, number.map_or_else(|| Value::String(value.to_string()), Value::Number));
+        // JSON has no NaN and no infinity, so they are written as text.
+        self.put(field, Number::from_f64(value).map_or_else(|| value.to_string().into(), Value::Number));
     }
 
     fn record_i64(&mut self, field: &Field, value: i64) {
-        self.put(field, value.into());
+        self.put(field, value);
     }
 
     fn record_u64(&mut self, field: &Field, value: u64) {
-        self.put(field, value.into());
+        self.put(field, value);
     }
 
     fn record_bool(&mut self, field: &Field, value: bool) {
-        self.put(field, value.into());
+        self.put(field, value);
     }
 
     fn record_str(&mut self, field: &Field, value: &str) {
-        if field.name() == "message" {
-            value.clone_into(&mut self.message);
-        } else {
-            self.put(field, value.into());
-        }
+        self.put(field, value);
     }
 
-    fn record_error(&mut self, field: &Field, value: &(dyn std::error::Error + 'static)) {
-        let mut text = value.to_string();
-        let mut cause = value.source();
-        while let Some(error) = cause {
-            text.push_str(": ");
-            text.push_str(&error.to_string());
-            cause = error.source();
-        }
-        self.put(field, text.into());
+    fn record_error(&mut self, field: &Field, value: &(dyn Error + 'static)) {
+        let causes: Vec<_> = anyhow::Chain::new(value).map(ToString::to_string).collect();
+        self.put(field, causes.join(": "));
     }
 
     fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
-        if field.name() == "message" {
-            self.message = format!("{value:?}");
-        } else {
-            self.put(field, format!("{value:?}").into());
-        }
+        self.put(field, format!("{value:?}"));
     }
 }
 
@@ -171,7 +135,7 @@ mod tests {
         let out = written.clone();
         let layer = tracing_subscriber::fmt::layer()
             .fmt_fields(JsonFields::new())
-            .event_format(JsonLines::new(Some("inquisitor-0".into()), Some("lab".into())))
+            .event_format(JsonLines { member: Some("inquisitor-0".into()), namespace: Some("lab".into()) })
             .with_writer(move || out.clone());
         tracing::subscriber::with_default(tracing_subscriber::registry().with(layer), log);
         let text = String::from_utf8(written.0.lock().unwrap().clone()).unwrap();
