@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use inquisitor_conductor::{Conductor, ConductorConfig};
-use inquisitor_engine::catalogue::{Catalogue, PluginFiles};
-use inquisitor_engine::secrets::AllowedSecrets;
-use inquisitor_engine::{Engine, EngineConfig};
+use inquisitor_engine::Engine;
+use inquisitor_executor::catalogue::{Catalogue, PluginFiles};
+use inquisitor_executor::{AllowedSecrets, ExecutorConfig, LocalExecutor};
 use inquisitor_manifest::Validated;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 
@@ -124,8 +124,9 @@ pub(crate) async fn open(
     secrets: AllowedSecrets,
 ) -> anyhow::Result<Host> {
     let conductor = conductor(data_dir, LOCAL).await?;
-    let config = EngineConfig { secrets: Arc::new(secrets), ..EngineConfig::new(LOCAL) };
-    let engine = Engine::new(conductor.clone(), runtime, catalogue, config);
+    let config = ExecutorConfig { secrets: Arc::new(secrets), ..ExecutorConfig::new(LOCAL) };
+    let executor = LocalExecutor::new(conductor.clone(), runtime, catalogue, config);
+    let engine = Engine::new(conductor.clone(), Arc::new(executor), None);
     Ok(Host { conductor, engine })
 }
 

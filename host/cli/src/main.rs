@@ -34,7 +34,7 @@ const COMPILE: &str = "__compile";
 fn main() -> ExitCode {
     match std::env::args_os().nth(1) {
         Some(argument) if argument == COMPILE => return inquisitor_runtime::compile_child_main(),
-        Some(argument) if argument == inquisitor_formats::CHILD => return inquisitor_formats::child_main(),
+        Some(argument) if argument == inquisitor_sources::CHILD => return inquisitor_sources::child_main(),
         _ => {}
     }
     let mut cli = Cli::read();

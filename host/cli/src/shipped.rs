@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
-use inquisitor_engine::catalogue::{BuiltIn, read_component};
+use inquisitor_executor::catalogue::{BuiltIn, read_component};
 
 macro_rules! built_in {
     ($($name:literal $aliases:expr,)+) => {

@@ -1,6 +1,7 @@
 //! What time it is, for schedules.
 
 /// Where schedules take the time from.
+#[derive(Clone, Copy)]
 pub(crate) enum Clock {
     /// The system's clock, so that every member means the same moment.
     Wall,

@@ -1,6 +1,7 @@
 //! Why the engine could not go on. The failure of a step or of an inquiry is not among these: it is a result, and is
 //! recorded.
 
+use inquisitor_executor::AttemptError;
 use inquisitor_journal::{JournalError, Refusal};
 
 /// Why the engine could not go on.
@@ -30,14 +31,9 @@ pub enum EngineError {
         /// What is wrong.
         message: String,
     },
-    /// A value could not be written as JSON.
-    #[error("cannot encode {what}: {source}")]
-    Encode {
-        /// What was being encoded.
-        what: &'static str,
-        /// Why it could not be.
-        source: serde_json::Error,
-    },
+    /// An attempt on this host has no record.
+    #[error(transparent)]
+    Attempt(#[from] AttemptError),
     /// A component that the inquiry was planned with cannot be kept.
     #[error("{message}")]
     Component {

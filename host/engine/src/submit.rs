@@ -1,14 +1,17 @@
-//! Taking an inquiry in: everything that its run will need becomes durable before it is acknowledged.
+//! Accepts an inquiry. Everything that its run needs is durable before the submission is acknowledged.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_journal::policy::{Access, Bounds, Origin};
-use inquisitor_journal::{Applied, Command, InquiryId, JournalError, now};
+use inquisitor_journal::recent::RecentDigests;
+use inquisitor_journal::{Applied, Command, InquiryId, Journal, JournalError, now};
 use inquisitor_manifest::plan::Plan;
 
-use crate::Engine;
+use crate::commit::commit;
 use crate::error::EngineError;
 
 /// Largest manifest, in bytes, whose text travels with the command. A blob of its own must reach the disks of a majority
@@ -62,12 +65,22 @@ pub struct Submitted {
     pub at: i64,
 }
 
-impl Engine {
-    /// Take an inquiry in. When this returns, it is durable: its plan, the manifest and the components that it will run.
-    ///
-    /// # Errors
-    /// When the journal cannot keep it, or a component is no longer installed.
-    pub async fn submit(&self, submission: Submission) -> Result<Submitted, EngineError> {
+/// Stores new inquiries.
+pub(crate) struct Intake {
+    journal: Arc<dyn Journal>,
+    catalogue: Arc<Catalogue>,
+    /// The components that the journal is known to have.
+    stored: RecentDigests<String>,
+    /// Locked while a component is put into the journal.
+    keeping: tokio::sync::Mutex<()>,
+}
+
+impl Intake {
+    pub(crate) fn new(journal: Arc<dyn Journal>, catalogue: Arc<Catalogue>) -> Self {
+        Self { journal, catalogue, stored: RecentDigests::default(), keeping: tokio::sync::Mutex::default() }
+    }
+
+    pub(crate) async fn submit(&self, submission: Submission) -> Result<Submitted, EngineError> {
         let digests: BTreeSet<&str> =
             submission.plan.instruments.values().map(|instrument| instrument.digest.as_str()).collect();
         for digest in digests {
@@ -96,11 +109,12 @@ impl Engine {
             None => submit,
             Some(access) => Command::Authorized { access: Box::new(access), change: Box::new(submit) },
         };
-        let accepted = self.accept("submitting the inquiry", command).await.inspect_err(|error| {
-            if let EngineError::Journal(JournalError::Blob { digest, .. }) = error {
-                self.stored.forget(digest);
-            }
-        });
+        let accepted =
+            commit(self.journal.as_ref(), "submitting the inquiry", command).await.inspect_err(|error| {
+                if let EngineError::Journal(JournalError::Blob { digest, .. }) = error {
+                    self.stored.forget(digest);
+                }
+            });
         match accepted? {
             Applied::Earlier(inquiry) => Ok(Submitted { inquiry, earlier: true, at }),
             _ => Ok(Submitted { inquiry, earlier: false, at }),
@@ -121,8 +135,8 @@ impl Engine {
         let (catalogue, wanted) = (self.catalogue.clone(), digest.to_owned());
         let read = tokio::task::spawn_blocking(move || catalogue.component(&wanted)).await;
         let component = read
-            .unwrap_or_else(|error| Err(error.to_string()))
-            .map_err(|message| EngineError::Component { message })?;
+            .map_err(|error| EngineError::Component { message: error.to_string() })?
+            .map_err(|error| EngineError::Component { message: error.to_string() })?;
         if let Some(component) = component {
             self.journal.put_blob(component).await?;
             self.stored.note(digest.to_owned());
@@ -135,10 +149,12 @@ impl Engine {
 mod tests {
     use std::sync::Arc;
 
+    use inquisitor_executor::catalogue::Catalogue;
     use inquisitor_journal::AttemptStore as _;
+    use inquisitor_testing::{MemoryJournal, component};
 
-    use crate::catalogue::Catalogue;
-    use crate::testing::{MemoryJournal, component, engine_of, runtime};
+    use super::Intake;
+    use crate::testing::runtime;
 
     #[tokio::test]
     async fn a_component_is_kept_once_and_again_when_the_journal_has_lost_it() {
@@ -147,16 +163,17 @@ mod tests {
         let (bytes, file) = (component(1), folder.path().join("plain.wasm"));
         std::fs::write(&file, &bytes).unwrap();
         let catalogue = Catalogue::of(runtime.load(&bytes).await.unwrap(), file.clone());
-        let (journal, engine) = engine_of(runtime, Arc::new(MemoryJournal::default()), catalogue);
+        let journal = Arc::new(MemoryJournal::default());
+        let intake = Intake::new(journal.clone(), Arc::new(catalogue));
         let digest = inquisitor_manifest::digest(&bytes);
 
-        engine.keep_component(&digest).await.unwrap();
+        intake.keep_component(&digest).await.unwrap();
         assert_eq!(journal.blob(&digest).await.unwrap(), bytes);
         std::fs::remove_file(&file).unwrap();
-        engine.keep_component(&digest).await.unwrap();
+        intake.keep_component(&digest).await.unwrap();
 
-        engine.stored.forget(&digest);
-        let error = engine.keep_component(&digest).await.unwrap_err().to_string();
+        intake.stored.forget(&digest);
+        let error = intake.keep_component(&digest).await.unwrap_err().to_string();
         assert!(error.contains("plain.wasm"), "{error}");
     }
 }

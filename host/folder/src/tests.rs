@@ -1,5 +1,7 @@
+use std::fs::File;
 use std::io::Read as _;
 use std::os::unix::fs::symlink;
+use std::path::Path;
 
 use super::*;
 

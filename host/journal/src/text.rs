@@ -1,4 +1,4 @@
-//! Cuts untrusted text to a length that can be stored and shown.
+//! Makes untrusted text safe to store and to show.
 
 /// Longest message that is kept or shown, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 2 << 10;
@@ -12,6 +12,28 @@ pub fn bounded(mut text: String) -> String {
     text
 }
 
+/// The text with control characters escaped (a line break in the middle, too: what is logged is one line), cut at a
+/// number of bytes, with a mark where it was cut.
+pub fn escape(text: &str, bytes: usize) -> String {
+    let mut out = String::with_capacity(text.len().min(bytes));
+    for character in text.trim_end_matches(['\n', '\r']).chars() {
+        // Bidirectional overrides make a terminal show another text than is there.
+        let hidden = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        let start = out.len();
+        if (character.is_control() && character != '\t') || hidden {
+            out.extend(character.escape_default());
+        } else {
+            out.push(character);
+        }
+        if out.len() > bytes {
+            out.truncate(start);
+            out.push('…');
+            break;
+        }
+    }
+    out
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -21,5 +43,11 @@ mod tests {
         assert_eq!(bounded("short".into()), "short");
         let cut = bounded("ä".repeat(MAX_MESSAGE_BYTES));
         assert!(cut.ends_with("ä…") && cut.len() <= MAX_MESSAGE_BYTES + '…'.len_utf8());
+    }
+
+    #[test]
+    fn control_characters_do_not_reach_a_terminal() {
+        assert_eq!(escape("a\u{1b}[31mred\u{202e}x\ty\nz\n", 100), "a\\u{1b}[31mred\\u{202e}x\ty\\nz");
+        assert_eq!(escape("äöü", 4), "äö…");
     }
 }

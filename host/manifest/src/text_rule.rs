@@ -2,7 +2,7 @@
 
 use crate::diagnostic::{nearest, quote};
 use crate::shape::{MAX_NAME, TextRule};
-use crate::spec::{AMAZON, BROKERS, DATABASES, HTTP, Schemes, authority};
+use crate::spec::{AMAZON, BROKERS, DATABASES, HTTP, Schemes, authority, server};
 use crate::{secret, units};
 
 /// Bytes of a path, a unit or an expression. Longer ones are not mistakes but an attack on the compiler.
@@ -70,12 +70,12 @@ impl TextRule {
             ),
             Self::Url if is_address(text, HTTP) => Ok(()),
             Self::Url => fault("is no address of HTTP", "write it as `https://api.example.com/rows`"),
-            Self::Database if is_address(text, DATABASES) => Ok(()),
+            Self::Database if is_server(text, DATABASES) => Ok(()),
             Self::Database => fault(
                 "is no address of a PostgreSQL, MySQL or MariaDB database",
                 "write it as `postgres://db.example.com/plant` or `mysql://…`, and `user` and `password` among the parameters",
             ),
-            Self::Broker if is_address(text, BROKERS) => Ok(()),
+            Self::Broker if is_server(text, BROKERS) => Ok(()),
             Self::Broker => fault(
                 "is no address of a broker of MQTT or NATS",
                 "write it as `mqtts://broker.example.com` or `nats://broker.example.com`, and `topics` among the parameters",
@@ -116,8 +116,7 @@ impl TextRule {
             Self::Plugin => Some("^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}(@.+)?$"),
             Self::Identity => Some("\\$\\{"),
             Self::Url => Some("^https?://[^/?#@]+"),
-            Self::Database => Some("^postgres(ql)?://[^/?#@]+"),
-            Self::Broker => Some("^(mqtts?|nats|tls)://[^/?#@]+"),
+            Self::Database | Self::Broker => Some("^[^:/]*://[^/?#@]+"),
             Self::Store => Some("^(s3|https?)://[^/?#@]+"),
             Self::AbsolutePath => Some("^/"),
             Self::Authority => Some("^[^\\s/@]+:[0-9]{1,5}$"),
@@ -127,6 +126,10 @@ impl TextRule {
 
 fn is_address(text: &str, schemes: Schemes) -> bool {
     text.len() <= MAX_LINE && authority(text, schemes).is_some()
+}
+
+fn is_server(text: &str, schemes: Schemes) -> bool {
+    text.len() <= MAX_LINE && server(text, schemes).is_some()
 }
 
 fn check_name(text: &str) -> Result<(), Fault> {

@@ -148,7 +148,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: Outcome<std::convert::I
         return Failure::CapabilityDenied { asked };
     }
     let message = match guest.logs.last_words() {
-        Some(words) => crate::logs::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT),
+        Some(words) => inquisitor_journal::text::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT),
         None => text,
     };
     Failure::Trap { message }
@@ -198,5 +198,5 @@ fn trap_text(error: &wasmtime::Error) -> String {
             text.push_str(&names.join(" < "));
         }
     }
-    crate::logs::escape(&text, MAX_TRAP_TEXT)
+    inquisitor_journal::text::escape(&text, MAX_TRAP_TEXT)
 }

@@ -5,6 +5,7 @@
 use std::fs;
 use std::process::ExitCode;
 
+use inquisitor_resources::child::limit_child;
 use rustix::process::{Resource, Rlimit, setrlimit};
 
 use crate::engine;
@@ -30,9 +31,6 @@ pub(crate) const BROKEN: u8 = 67;
 
 /// Files that the child may have open: its three streams, the component, the result and what the system library needs.
 const OPEN_FILES: u64 = 32;
-
-/// How much the child yields to everything else on the machine (`nice`).
-const NICENESS: i32 = 10;
 
 /// Serve as the compiling child and end the process, if it was started as one; else do nothing. For test programs, which
 /// have no subcommands: call it in a test of its own and name that test as the compiler's argument.
@@ -81,26 +79,4 @@ fn compile() -> Result<(), (u8, String)> {
         (if memory { NO_MEMORY } else { REFUSED }, message)
     })?;
     fs::write(&output, code).map_err(|error| (BROKEN, format!("cannot write the compiled code: {error}")))
-}
-
-/// An environment variable for child processes, in KiB. By default the allocator (mimalloc) reserves 1 GiB of address
-/// space at once, and the child's limit counts it.
-pub const CHILD_ALLOCATOR: (&str, &str) = ("MIMALLOC_ARENA_RESERVE", "32768");
-
-/// Limit the CPU time, the address space and the open files of this process, a child that reads untrusted data.
-///
-/// # Errors
-/// When the system refuses a limit.
-pub fn limit_child(cpu_seconds: u64, memory_bytes: u64, open_files: u64) -> rustix::io::Result<()> {
-    // If the machine still runs out of memory, the kernel kills this process before the host. Only Linux has this file.
-    let _ = fs::write("/proc/self/oom_score_adj", "1000");
-    let both = |value: u64| Rlimit { current: Some(value), maximum: Some(value) };
-    setrlimit(Resource::Core, both(0))?;
-    setrlimit(Resource::Nofile, both(open_files))?;
-    setrlimit(Resource::As, both(memory_bytes))?;
-    // The soft limit sends SIGXCPU, which tells the parent why the child ended; the hard limit kills.
-    setrlimit(Resource::Cpu, Rlimit { current: Some(cpu_seconds), maximum: Some(cpu_seconds + 1) })?;
-    // Only a courtesy to other processes, so a failure does not matter.
-    let _ = rustix::process::nice(NICENESS);
-    Ok(())
 }

@@ -57,7 +57,7 @@ pub(crate) async fn compile(
         .env(child::MEMORY_BYTES, limits.memory_bytes.to_string())
         .env(child::DATA_BYTES, limits.data_bytes.to_string())
         .env("RAYON_NUM_THREADS", threads.to_string())
-        .env(child::CHILD_ALLOCATOR.0, child::CHILD_ALLOCATOR.1)
+        .env(inquisitor_resources::child::CHILD_ALLOCATOR.0, inquisitor_resources::child::CHILD_ALLOCATOR.1)
         .current_dir("/")
         .stdin(Stdio::null())
         .stdout(Stdio::null())

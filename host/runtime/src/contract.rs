@@ -45,7 +45,7 @@ pub(crate) fn check_observation(observation: &Observation, description: &Descrip
 }
 
 fn violation(kind: &str, index: usize, quantity: &str, wrong: &str) -> Failure {
-    let quantity = crate::logs::escape(quantity, 2 * MAX_NAME);
+    let quantity = inquisitor_journal::text::escape(quantity, 2 * MAX_NAME);
     Failure::ContractViolation { message: format!("{kind} {index} (`{quantity}`): {wrong}") }
 }
 
@@ -168,7 +168,7 @@ pub(crate) fn schema(field: &str, text: &str) -> Result<Map<String, serde_json::
 pub(crate) fn check_description(description: &Description) -> Result<(), String> {
     check_name("name", &description.name)?;
     semver::Version::parse(&description.version).map_err(|error| {
-        let version = crate::logs::escape(&description.version, MAX_NAME);
+        let version = inquisitor_journal::text::escape(&description.version, MAX_NAME);
         format!("`version` is `{version}`, not a semantic version such as 1.0.0: {error}")
     })?;
     check_prose("summary", &description.summary)?;
@@ -223,7 +223,7 @@ fn check_name(field: &str, name: &str) -> Result<(), String> {
     if right {
         return Ok(());
     }
-    let name = crate::logs::escape(name, 2 * MAX_NAME);
+    let name = inquisitor_journal::text::escape(name, 2 * MAX_NAME);
     Err(format!(
         "`{field}` has `{name}`; a name is 1 to {MAX_NAME} lower-case letters, digits and hyphens, a letter first"
     ))
@@ -232,7 +232,7 @@ fn check_name(field: &str, name: &str) -> Result<(), String> {
 /// Like a name, but with underscores too: manifests of other systems have them.
 fn check_alias(alias: &str) -> Result<(), String> {
     check_name("aliases", &alias.replace('_', "-")).map_err(|_| {
-        let alias = crate::logs::escape(alias, 2 * MAX_NAME);
+        let alias = inquisitor_journal::text::escape(alias, 2 * MAX_NAME);
         format!(
             "`aliases` has `{alias}`; an alias is 1 to {MAX_NAME} lower-case letters, digits, hyphens and underscores, a letter first"
         )
@@ -247,7 +247,7 @@ fn check_quantity_name(name: &str) -> Result<(), String> {
     if right {
         return Ok(());
     }
-    let name = crate::logs::escape(name, 2 * MAX_NAME);
+    let name = inquisitor_journal::text::escape(name, 2 * MAX_NAME);
     Err(format!(
         "the quantity `{name}` is not named by 1 to {MAX_NAME} lower-case letters, digits and underscores, a letter first"
     ))

@@ -17,9 +17,6 @@
 //! | `guest`, `limiter`, `call` | what a session owns, its memory limits, one call from start to outcome |
 //! | `kept` | what is kept of an instrument between two steps |
 //! | `wasi` | all of WASI 0.2, interface by interface: granted, denied, recorded |
-//! | `client` | the host's own requests, under the same rules as those of plugins |
-//! | `network` | which addresses sessions may connect to |
-//! | `strike` | replaces secrets, in whatever form they are written |
 //! | `world_v1` | everything that depends on `inquisitor:instrument@1`; another world gets its own module |
 //! | `contract` | whether readings and metadata are what the contract allows |
 
@@ -28,7 +25,6 @@ mod budget;
 mod call;
 mod check;
 mod child;
-pub mod client;
 mod compile;
 mod config;
 mod contract;
@@ -41,24 +37,19 @@ mod inspect;
 mod kept;
 mod limiter;
 mod logs;
-pub mod memory;
-pub mod network;
 mod plugin;
 mod recorder;
 pub mod request;
 mod runtime;
 mod session;
-pub mod shares;
 mod shipped;
-pub mod strike;
 mod ticker;
-mod trust;
 mod wasi;
 mod world_v1;
 
 pub use budget::open_files;
 pub use check::{CheckReport, Finding, Severity};
-pub use child::{CHILD_ALLOCATOR, compile_child_if_requested, compile_child_main, limit_child};
+pub use child::{compile_child_if_requested, compile_child_main};
 pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};
 pub use description::{Calibration, Capability, Description, Lifecycle, Quantity};
 pub use error::{LoadError, RuntimeError, UnknownImport};

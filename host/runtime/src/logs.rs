@@ -1,8 +1,10 @@
 //! What a guest says: log lines and its standard streams, cut, escaped, counted and bounded.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use inquisitor_journal::text::escape;
 use inquisitor_journal::{LogLevel, LogLine};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::request::Listener;
 
@@ -85,35 +87,13 @@ impl Logs {
     }
 
     fn book(&self) -> MutexGuard<'_, Book> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 
 /// Name and value of an attribute, cut and escaped.
 pub(crate) fn attribute(name: &str, value: &str) -> (String, String) {
     (escape(name, MAX_ATTRIBUTE), escape(value, MAX_ATTRIBUTE))
-}
-
-/// The text with control characters escaped (a line break in the middle, too: what is logged is one line), cut at a
-/// number of bytes, with a mark where it was cut.
-pub(crate) fn escape(text: &str, bytes: usize) -> String {
-    let mut out = String::with_capacity(text.len().min(bytes));
-    for character in text.trim_end_matches(['\n', '\r']).chars() {
-        // Bidirectional overrides make a terminal show another text than is there.
-        let hidden = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-        let start = out.len();
-        if (character.is_control() && character != '\t') || hidden {
-            out.extend(character.escape_default());
-        } else {
-            out.push(character);
-        }
-        if out.len() > bytes {
-            out.truncate(start);
-            out.push('…');
-            break;
-        }
-    }
-    out
 }
 
 /// Bytes of a standard stream, split into lines.
@@ -204,11 +184,5 @@ mod tests {
         logs.begin(200);
         logs.line(LogLevel::Info, "the next call", Vec::new());
         assert_eq!(logs.take().len(), 1);
-    }
-
-    #[test]
-    fn control_characters_do_not_reach_a_terminal() {
-        assert_eq!(escape("a\u{1b}[31mred\u{202e}x\ty\nz\n", 100), "a\\u{1b}[31mred\\u{202e}x\ty\\nz");
-        assert_eq!(escape("äöü", 4), "äö…");
     }
 }

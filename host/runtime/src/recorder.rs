@@ -1,11 +1,12 @@
 //! Time and randomness as a session sees them, recorded so that a replay of the session comes to the same bytes.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use bytemuck::NoUninit;
 use inquisitor_journal::{Failure, Transcript};
 use inquisitor_substrate::batch::{Batch, ColumnValues};
+use parking_lot::Mutex;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
@@ -47,7 +48,7 @@ impl Recorder {
     pub(crate) fn resume(&mut self) {
         self.record = Transcript { seed: self.record.seed, complete: true, ..Transcript::default() };
         self.batches = None;
-        self.network.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.network.lock().clear();
     }
 
     /// Whether this is a replay of an earlier session. A replay reaches nothing outside.
@@ -129,7 +130,7 @@ impl Recorder {
         if let Some(batches) = &self.batches {
             record.substrate_digest = batches.finalize().to_string();
         }
-        record.network = self.network.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        record.network = self.network.lock().clone();
         record
     }
 }
@@ -154,7 +155,7 @@ fn diverged(what: &str, position: usize) -> Failure {
 
 /// Keep the digest of one answer of the network.
 pub(crate) fn push_answer(answers: &NetworkAnswers, digest: String) {
-    let mut answers = answers.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut answers = answers.lock();
     if answers.len() < MAX_NETWORK_ANSWERS {
         answers.push(digest);
     }

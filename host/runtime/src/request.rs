@@ -3,19 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use http::{HeaderName, HeaderValue};
 use inquisitor_findings::reading::Observation;
-use inquisitor_folder::Folder;
 use inquisitor_journal::{Failure, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use crate::guest::MAX_RESOURCES;
-use crate::network::Networks;
-use crate::strike::Secrets;
-pub use crate::trust::Trust;
 use crate::wasi::FEW_SOCKETS;
 
 /// Everything that a session may use. It has nothing else.
@@ -39,6 +35,13 @@ pub struct SessionRequest {
     pub cancel: CancellationToken,
     /// Gets log lines and progress as they come.
     pub listener: Option<Arc<dyn Listener>>,
+}
+
+impl SessionRequest {
+    /// The most files and connections of the host that the session may have open at once.
+    pub fn files_at_most(&self) -> usize {
+        if self.grants.is_empty() { FEW_SOCKETS } else { MAX_RESOURCES }
+    }
 }
 
 /// Facts of the inquiry that the guest may know.
@@ -91,7 +94,7 @@ pub struct Limits {
     pub result_bytes: u64,
     /// Bytes of kept state and of a checkpoint.
     pub state_bytes: u64,
-    /// Bytes that stay free on the disk of a folder that the guest may write to; see [`Folder::has_room`].
+    /// Bytes that stay free on the disk of a folder that the guest may write to; see [`inquisitor_folder::Folder::has_room`].
     #[serde(default)]
     pub free_disk: Option<u64>,
 }
@@ -142,89 +145,6 @@ impl Default for Limits {
     }
 }
 
-/// Access granted to one session. The default grants nothing.
-#[derive(Debug, Clone, Default)]
-pub struct Grants {
-    /// Authorities (`host:port`) for outgoing HTTP.
-    pub http: Vec<String>,
-    /// Headers that the host adds to requests to some of these authorities.
-    pub headers: Vec<HostHeaders>,
-    /// Which certificates to trust at some of these authorities.
-    pub trust: Vec<Trust>,
-    /// Addresses (`host:port`) for outgoing TCP.
-    pub tcp: Vec<String>,
-    /// Those of `tcp` at which the host speaks TLS for the guest, and which certificates to trust there.
-    pub tls: Vec<Trust>,
-    /// The grants for HTTP and TCP whose host is an address or `localhost`; the port `*` is any. Only through these can
-    /// a session reach addresses of the host itself, of its cluster and of its link. See [`crate::network`].
-    pub named: Vec<String>,
-    /// The host's network rules, the same for all sessions.
-    pub networks: Arc<Networks>,
-    /// Directories.
-    pub files: Vec<FolderGrant>,
-}
-
-impl Grants {
-    /// Whether a session with these grants reaches nothing outside.
-    pub fn is_empty(&self) -> bool {
-        self.http.is_empty() && self.tcp.is_empty() && self.files.is_empty()
-    }
-
-    /// Files and connections of the host that a session with these grants may have open at once.
-    pub fn files_at_most(&self) -> usize {
-        if self.is_empty() { FEW_SOCKETS } else { MAX_RESOURCES }
-    }
-}
-
-/// Headers that the host adds to every request to one authority, and strikes out of the answers. The guest never sees them.
-#[derive(Clone)]
-pub struct HostHeaders {
-    /// The authority.
-    pub(crate) to: String,
-    pub(crate) headers: Vec<(HeaderName, HeaderValue)>,
-    pub(crate) secrets: Secrets,
-}
-
-impl HostHeaders {
-    /// Headers whose values contain `secrets`.
-    ///
-    /// # Errors
-    /// A sentence that names the header which cannot be sent, but not its value.
-    pub fn new(
-        to: String,
-        headers: impl IntoIterator<Item = (String, String)>,
-        secrets: Secrets,
-    ) -> Result<Self, String> {
-        let mut all = Vec::new();
-        for (name, value) in headers {
-            let header = name.parse().ok().zip(value.parse::<HeaderValue>().ok());
-            let (parsed, mut value): (HeaderName, _) = header.ok_or_else(|| {
-                format!("the header `{name}` cannot be sent: its value is not one line of text")
-            })?;
-            value.set_sensitive(true);
-            all.push((parsed, value));
-        }
-        Ok(Self { to, headers: all, secrets })
-    }
-}
-
-impl std::fmt::Debug for HostHeaders {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("HostHeaders").field("to", &self.to).finish_non_exhaustive()
-    }
-}
-
-/// A directory that the guest sees. It is already open, because a path that somebody gave could lead elsewhere later.
-#[derive(Debug, Clone)]
-pub struct FolderGrant {
-    /// What the guest calls it.
-    pub path: String,
-    /// The directory.
-    pub folder: Folder,
-    /// Whether writing is refused.
-    pub read_only: bool,
-}
-
 /// Where time and randomness come from.
 #[derive(Debug, Clone, Default)]
 pub enum Nondeterminism {
@@ -262,4 +182,19 @@ pub struct Report {
     pub denials: Vec<String>,
     /// Whether the guest asked for more memory than it may have; it may have gone on without it.
     pub outgrew_memory: bool,
+}
+
+impl Report {
+    /// The report of a call that never reached the instrument.
+    pub fn failed(failure: Failure) -> Self {
+        Self {
+            result: Err(failure),
+            logs: Vec::new(),
+            usage: Usage::default(),
+            transcript: Transcript::default(),
+            state: None,
+            denials: Vec::new(),
+            outgrew_memory: false,
+        }
+    }
 }

@@ -1,10 +1,14 @@
 //! From a component's bytes to a plugin: inspect it, compile it unless that was done before, link it, call `describe`.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_journal::Failure;
+use inquisitor_net::Grants;
+use inquisitor_resources::memory::Memory;
+use inquisitor_resources::shares::Shares;
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio_util::sync::CancellationToken;
@@ -19,10 +23,8 @@ use crate::engine::{self, MAX_CORE_INSTANCES, PoolSize};
 use crate::error::{LoadError, RuntimeError};
 use crate::guest::{self, Guest};
 use crate::inspect::{Inspection, inspect};
-use crate::memory::Memory;
 use crate::plugin::{Caps, Loaded, Plugin};
-use crate::request::{Facts, Grants, Limits, Nondeterminism, SessionRequest};
-use crate::shares::Shares;
+use crate::request::{Facts, Limits, Nondeterminism, SessionRequest};
 use crate::ticker::Ticker;
 use crate::{budget, compile, shipped, wasi, world_v1};
 
@@ -253,8 +255,8 @@ fn mebibytes(bytes: u64) -> usize {
 }
 
 impl Shared {
-    fn loaded(&self) -> std::sync::MutexGuard<'_, LoadedPlugins> {
-        self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
+    fn loaded(&self) -> parking_lot::MutexGuard<'_, LoadedPlugins> {
+        self.loaded.lock()
     }
 
     fn caps(&self) -> Caps {

@@ -22,7 +22,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use inquisitor_conductor::{Conductor, Gathered};
 use inquisitor_journal::events::{Event, Observer};
-use inquisitor_runtime::shares::{Share, Shares};
+use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 use tokio::sync::{broadcast, watch};
@@ -108,7 +108,7 @@ impl Hub {
     /// # Errors
     /// If there are too many watchers; a sentence for people.
     pub(crate) fn watch(self: &Arc<Self>, inquiry: &str, tenant: Option<&str>) -> Result<Watcher, String> {
-        let place = self.streams.take(tenant, 1, "event streams open")?;
+        let place = self.streams.take(tenant, 1, "event streams open").map_err(|full| full.to_string())?;
         let mut channels = self.channels();
         let channel = channels.entry(inquiry.to_owned()).or_insert_with(|| Channel {
             entries: broadcast::Sender::new(KEPT_ENTRIES),

@@ -32,13 +32,12 @@ mod quota;
 mod ready;
 mod serve;
 mod violation;
-mod worker;
 mod yielding;
 
 pub use config::{ServerConfig, TlsFiles};
 pub use cors::{InvalidOrigin, Origin};
 pub use error::ServerError;
-pub use inquisitor_engine::catalogue::PluginFiles;
+pub use inquisitor_executor::catalogue::PluginFiles;
 pub use problem::Problem;
 pub use serve::{INCOMING, Parts, serve};
 pub use violation::{Cause, Remedy, Violation};

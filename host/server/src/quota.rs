@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_conductor::{Conductor, Usage, Volume};
-use inquisitor_engine::Storage;
-use inquisitor_engine::confine::AllowedBy;
+use inquisitor_executor::{NoRoom, Storage};
+use inquisitor_folder::confine::AllowedBy;
 use inquisitor_journal::policy::Tenant;
 use inquisitor_manifest::show_size as size;
 use parking_lot::RwLock;
@@ -102,16 +102,16 @@ impl Storage for Quotas {
         !self.is_on_disk(0)
     }
 
-    fn admit(&self, tenant: &str, bytes: u64) -> Result<(), String> {
+    fn admit(&self, tenant: &str, bytes: u64) -> Result<(), NoRoom> {
         if !self.is_on_disk(bytes) {
-            return Err("the disk of this host is almost full".to_owned());
+            return Err(NoRoom("the disk of this host is almost full".to_owned()));
         }
         let registry = self.conductor.registry();
         // The inquiry itself is stored already, so only bytes count.
         let stored = Usage { inquiries: 0, ..self.of(tenant) };
         let full = registry.tenant(tenant).map(|known| obstacles(stored, known));
         if let Some(first) = full.unwrap_or_default().into_iter().next() {
-            return Err(first.message);
+            return Err(NoRoom(first.message));
         }
         self.add(tenant, 0, bytes);
         Ok(())

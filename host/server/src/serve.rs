@@ -17,9 +17,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
-use inquisitor_engine::catalogue::{Catalogue, PluginFiles};
+use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::{DispatchConfig, Dispatcher};
-use inquisitor_engine::{Engine, EngineConfig};
+use inquisitor_executor::catalogue::{Catalogue, PluginFiles};
+use inquisitor_executor::{ExecutorConfig, LeaseWorker, LocalExecutor};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::Worker;
 use inquisitor_journal::policy::PluginRecord;
@@ -43,7 +44,6 @@ use crate::metrics::Metrics;
 use crate::plugins::{Plugins, Uploads};
 use crate::quota::{self, Quotas};
 use crate::ready::Readiness;
-use crate::worker::Leased;
 use crate::yielding::Yielding;
 
 type Result<T, E = ServerError> = std::result::Result<T, E>;
@@ -67,8 +67,8 @@ pub struct Parts {
     pub runtime: Runtime,
     /// The plugins that ship with the host. It already listens while they are loaded. Uploaded ones are added.
     pub plugins: PluginFiles,
-    /// Settings of the engine. The folders for reports and substrates are set from [`ServerConfig`].
-    pub engine: EngineConfig,
+    /// Settings of the executor. The server sets its folders, its storage and its threads.
+    pub executor: ExecutorConfig,
     /// The data directory that the conductor was opened on. Incoming uploads are written below it. So are reports that
     /// manifests write to files, unless [`ServerConfig::artifact_dir`] is set.
     pub data_dir: PathBuf,
@@ -114,7 +114,7 @@ async fn run(mut config: ServerConfig, mut parts: Parts, shutdown: impl Future<O
     let on_listening = parts.on_listening.take();
     let plugins = std::mem::take(&mut parts.plugins);
     let yielding = Yielding::start().map_err(ServerError::Threads)?;
-    parts.engine.yielding = yielding.handle();
+    parts.executor.low_priority = yielding.handle();
     let app = build(config, parts)?;
 
     let (stop, stopping) = watch::channel(false);
@@ -144,7 +144,7 @@ async fn run(mut config: ServerConfig, mut parts: Parts, shutdown: impl Future<O
 }
 
 fn build(config: ServerConfig, parts: Parts) -> Result<Arc<App>> {
-    let Parts { conductor, runtime, plugins: _, mut engine, data_dir, on_listening: _ } = parts;
+    let Parts { conductor, runtime, plugins: _, mut executor, data_dir, on_listening: _ } = parts;
     let catalogue = Arc::new(Catalogue::default());
     let incoming = data_dir.join(INCOMING);
     let uploads =
@@ -153,19 +153,19 @@ fn build(config: ServerConfig, parts: Parts) -> Result<Arc<App>> {
     let artifacts = config.artifact_dir.clone().unwrap_or_else(|| data_dir.join("artifacts"));
     std::fs::create_dir_all(&artifacts)
         .map_err(|error| ServerError::Folder { path: artifacts.clone(), error })?;
-    engine.artifact_root = Some(artifacts);
-    engine.running_dir = Some(data_dir.join("running"));
-    engine.substrate_root = config.base_dir().map(Path::to_owned);
+    executor.running_dir = Some(data_dir.join("running"));
+    executor.substrate_root = config.base_dir().map(Path::to_owned);
     let quotas = Arc::new(Quotas::new(conductor.clone(), data_dir.clone()));
-    engine.storage = Some(quotas.clone());
+    executor.storage = Some(quotas.clone());
 
     let metrics = Metrics::new().map_err(ServerError::Metrics)?;
     let budgets = Budgets::new(config.max_requests, runtime.memory().whole());
     let hub = Hub::new(config.max_event_streams, budgets.responses.clone());
-    let networks = engine.networks.clone();
-    let engine = Arc::new(Engine::new(conductor.clone(), runtime.clone(), catalogue.clone(), engine));
+    let executor =
+        Arc::new(LocalExecutor::new(conductor.clone(), runtime.clone(), catalogue.clone(), executor));
+    let engine = Arc::new(Engine::new(conductor.clone(), executor.clone(), Some(artifacts)));
     let observer = Arc::new(Observers { metrics: metrics.clone(), hub: hub.clone() });
-    let leased = Leased::new(engine.clone(), metrics.clone());
+    let leased = LeaseWorker::new(executor.clone(), metrics.clone());
     let worker: Arc<dyn Worker> = leased.clone();
     conductor.run_steps_with(&worker);
     let max_body_bytes = config.max_body_bytes.min(listen::largest_body(&budgets.bodies));
@@ -176,7 +176,7 @@ fn build(config: ServerConfig, parts: Parts) -> Result<Arc<App>> {
     Ok(Arc::new(App {
         gate: Gate::new(config.api_key.as_deref(), conductor.clone(), metrics.clone()),
         plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
-        execution: Execution { engine, dispatcher, leased, networks },
+        execution: Execution { engine, executor, dispatcher, leased },
         caches: Caches::default(),
         declared: Declared::default(),
         backups: Backups::new(&data_dir),
@@ -414,7 +414,12 @@ async fn follow_members(app: Arc<App>) {
                 known.insert(name, found);
             }
         }
-        app.execution.networks.set_members(known.values().flatten().copied().collect());
+        app.execution
+            .executor
+            .host()
+            .egress
+            .networks()
+            .set_members(known.values().flatten().copied().collect());
         tokio::time::sleep(MEMBERS_EVERY).await;
     }
 }

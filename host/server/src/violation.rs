@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use inquisitor_engine::confine::{AllowedBy, FileProblem};
+use inquisitor_engine::FileProblem;
+use inquisitor_folder::confine::AllowedBy;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -37,7 +37,7 @@ fn write_log(path: &Path) -> u64 {
 fn read(path: &Path, columns: &[&str]) -> usize {
     let substrate =
         Substrate::File { path: path.to_str().unwrap().to_owned(), parameters: Parameters::new() };
-    let source = open(&substrate, None, [0; 32]).unwrap();
+    let source = open(&substrate, None).unwrap();
     let selection = Selection {
         columns: columns.iter().map(|column| (*column).to_owned()).collect(),
         ..Selection::default()

@@ -7,13 +7,16 @@ use crate::parameters::rfc3339;
 
 /// The value of one column in one row.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Cell<'a> {
+pub enum Cell<'a> {
     /// There is no value.
     Absent,
     /// A finite number.
     Number(f64),
+    /// A whole number.
     Integer(i64),
+    /// A text.
     Text(Cow<'a, str>),
+    /// True or false.
     Boolean(bool),
     /// Nanoseconds since the Unix epoch.
     Timestamp(i64),
@@ -54,7 +57,7 @@ impl Numeric {
 
 /// A value to select rows by, made ready to be compared with many cells.
 #[derive(Debug, Clone)]
-pub(crate) struct Wanted {
+pub struct Wanted {
     scalar: Scalar,
     /// The value as a number, where it reads as one.
     numeric: Option<Numeric>,
@@ -107,7 +110,7 @@ const TEXT: usize = size_of::<String>();
 
 /// A column of a batch while rows are added.
 #[derive(Debug)]
-pub(crate) struct Gathering {
+pub struct Gathering {
     values: ColumnValues,
     rows: usize,
     /// Presence bitmap, from the first absent value on.

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 /// Names for a message: `a, b or c`.
-pub(crate) fn one_of(names: &[&str]) -> String {
+pub fn one_of(names: &[&str]) -> String {
     match names {
         [] => String::new(),
         [only] => (*only).to_owned(),
@@ -17,7 +17,7 @@ pub(crate) fn one_of(names: &[&str]) -> String {
 }
 
 /// The known name nearest to a wrong one, where it is near enough to be what was meant.
-pub(crate) fn nearest<'a>(wrong: &str, known: &[&'a str]) -> Option<&'a str> {
+pub fn nearest<'a>(wrong: &str, known: &[&'a str]) -> Option<&'a str> {
     known
         .iter()
         .map(|name| (strsim::damerau_levenshtein(wrong, name), *name))
@@ -40,7 +40,7 @@ pub(crate) fn position_of<'a>(name: &str, names: impl Iterator<Item = &'a str> +
 const MAX_SHOWN: usize = 64;
 
 /// A value for a message: quoted, control characters escaped, cut where it is long.
-pub(crate) fn shown(value: &str) -> String {
+pub fn shown(value: &str) -> String {
     if value.chars().count() > MAX_SHOWN {
         let head: String = value.chars().take(MAX_SHOWN).collect();
         format!("{head:?}…")
@@ -50,23 +50,23 @@ pub(crate) fn shown(value: &str) -> String {
 }
 
 /// Those of the parameters that have these names.
-pub(crate) fn only(parameters: &Parameters, names: &[&str]) -> Parameters {
+pub fn only(parameters: &Parameters, names: &[&str]) -> Parameters {
     let mut parameters = parameters.clone();
     parameters.retain(|name, _| names.contains(&name.as_str()));
     parameters
 }
 
 /// Reads the members of one JSON object.
-pub(crate) struct Reader<'a> {
+pub struct Reader<'a> {
     object: &'a Parameters,
     pointer: String,
     /// What is wrong so far.
-    pub(crate) problems: Vec<ParameterProblem>,
+    pub problems: Vec<ParameterProblem>,
 }
 
 impl<'a> Reader<'a> {
     /// A reader of an object at a pointer, of which only these members may exist.
-    pub(crate) fn new(object: &'a Parameters, pointer: &str, known: &[&str]) -> Self {
+    pub fn new(object: &'a Parameters, pointer: &str, known: &[&str]) -> Self {
         let mut reader = Self { object, pointer: pointer.to_owned(), problems: Vec::new() };
         for name in object.keys().filter(|name| !known.contains(&name.as_str())) {
             let message = match nearest(name, known) {
@@ -80,28 +80,29 @@ impl<'a> Reader<'a> {
     }
 
     /// Notes a problem with a member.
-    pub(crate) fn problem(&mut self, name: &str, message: impl Into<String>) {
+    pub fn problem(&mut self, name: &str, message: impl Into<String>) {
         let pointer = self.pointer_to(name);
         self.problems.push(ParameterProblem { pointer, message: message.into() });
     }
 
     /// Notes a problem with an entry of a member that is a list.
-    pub(crate) fn problem_at(&mut self, name: &str, position: usize, message: impl Into<String>) {
+    pub fn problem_at(&mut self, name: &str, position: usize, message: impl Into<String>) {
         let pointer = format!("{}/{position}", self.pointer_to(name));
         self.problems.push(ParameterProblem { pointer, message: message.into() });
     }
 
-    pub(crate) fn pointer_to(&self, name: &str) -> String {
+    /// The JSON Pointer of a parameter.
+    pub fn pointer_to(&self, name: &str) -> String {
         format!("{}/{}", self.pointer, name.replace('~', "~0").replace('/', "~1"))
     }
 
     /// A member as it stands; null counts as not given.
-    pub(crate) fn value(&self, name: &str) -> Option<&'a Value> {
+    pub fn value(&self, name: &str) -> Option<&'a Value> {
         self.object.get(name).filter(|value| !value.is_null())
     }
 
     /// Of two names of the same parameter, the one that is given.
-    pub(crate) fn alias(&mut self, name: &'static str, other: &'static str) -> &'static str {
+    pub fn alias(&mut self, name: &'static str, other: &'static str) -> &'static str {
         match (self.value(name), self.value(other)) {
             (Some(_), Some(_)) => {
                 self.problem(other, format!("`{other}` is another name of `{name}`; give only one of them"));
@@ -112,7 +113,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(crate) fn text(&mut self, name: &str) -> Option<&'a str> {
+    /// A text.
+    pub fn text(&mut self, name: &str) -> Option<&'a str> {
         match self.value(name)? {
             Value::String(text) => Some(text),
             _ => {
@@ -122,7 +124,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(crate) fn flag(&mut self, name: &str) -> Option<bool> {
+    /// `true` or `false`.
+    pub fn flag(&mut self, name: &str) -> Option<bool> {
         match self.value(name)? {
             Value::Bool(flag) => Some(*flag),
             _ => {
@@ -133,7 +136,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A finite number of a range.
-    pub(crate) fn number(&mut self, name: &str, range: RangeInclusive<f64>) -> Option<f64> {
+    pub fn number(&mut self, name: &str, range: RangeInclusive<f64>) -> Option<f64> {
         let number = self.value(name)?.as_f64().filter(|number| number.is_finite());
         match number {
             Some(number) if range.contains(&number) => Some(number),
@@ -145,7 +148,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A whole number of a range.
-    pub(crate) fn whole(&mut self, name: &str, range: RangeInclusive<u64>) -> Option<u64> {
+    pub fn whole(&mut self, name: &str, range: RangeInclusive<u64>) -> Option<u64> {
         match self.value(name)?.as_u64() {
             Some(number) if range.contains(&number) => Some(number),
             _ => {
@@ -156,7 +159,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A length of time in nanoseconds, greater than zero: a number of seconds, or text such as `10s` or `1h30min`.
-    pub(crate) fn duration(&mut self, name: &str) -> Option<i64> {
+    pub fn duration(&mut self, name: &str) -> Option<i64> {
         let value = self.value(name)?;
         let duration = nanoseconds(value).filter(|duration| *duration > 0);
         if duration.is_none() {
@@ -169,7 +172,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A moment, nanoseconds since the Unix epoch: RFC 3339.
-    pub(crate) fn moment(&mut self, name: &str) -> Option<i64> {
+    pub fn moment(&mut self, name: &str) -> Option<i64> {
         let moment = self.value(name)?.as_str().and_then(rfc3339);
         if moment.is_none() {
             self.problem(
@@ -181,7 +184,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A moment given either as RFC 3339 or as a length of time after `start`.
-    pub(crate) fn moment_or_offset(&mut self, name: &str, start: i64) -> Option<i64> {
+    pub fn moment_or_offset(&mut self, name: &str, start: i64) -> Option<i64> {
         let value = self.value(name)?;
         let moment = value
             .as_str()
@@ -197,7 +200,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A list of distinct, non-empty texts, at most `most`.
-    pub(crate) fn names(&mut self, name: &str, most: usize) -> Option<Vec<String>> {
+    pub fn names(&mut self, name: &str, most: usize) -> Option<Vec<String>> {
         let Value::Array(items) = self.value(name)? else {
             self.problem(name, "must be a list of texts");
             return None;
@@ -223,7 +226,8 @@ impl<'a> Reader<'a> {
         (names.len() == items.len()).then_some(names)
     }
 
-    pub(crate) fn unit(&mut self, name: &str) -> Option<String> {
+    /// A UCUM code.
+    pub fn unit(&mut self, name: &str) -> Option<String> {
         let unit = self.text(name)?;
         match check_unit(unit) {
             Ok(()) => Some(unit.to_owned()),

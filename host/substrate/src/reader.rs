@@ -7,7 +7,7 @@ use crate::cell::{Cell, Gathering, Wanted};
 use crate::parameters::position_of;
 
 /// Records one after another, each looked at cell by cell.
-pub(crate) trait Records: Send {
+pub trait Records: Send {
     /// Goes to the next record; false at the end.
     fn advance(&mut self) -> Result<bool, SourceError>;
 
@@ -36,7 +36,7 @@ const FIRST_CAPACITY: usize = 64 << 10;
 const MAX_PASSED_OVER: usize = 16_384;
 
 /// Reads a selection of records as batches.
-pub(crate) struct Reader<R> {
+pub struct Reader<R> {
     records: R,
     /// The source's columns, of which `selected` holds positions.
     columns: Vec<ColumnInfo>,
@@ -75,11 +75,7 @@ impl<R: Records> Reader<R> {
     ///
     /// # Errors
     /// When the selection names a column that does not exist.
-    pub(crate) fn new(
-        columns: Vec<ColumnInfo>,
-        selection: &Selection,
-        records: R,
-    ) -> Result<Self, SourceError> {
+    pub fn new(columns: Vec<ColumnInfo>, selection: &Selection, records: R) -> Result<Self, SourceError> {
         let position = |name: &String| {
             position_of(name, columns.iter().map(|column| column.name.as_str()))
                 .ok_or_else(|| SourceError::NoSuchColumn(name.clone()))

@@ -1,5 +1,5 @@
 //! Tables that are not text: workbooks, Parquet files and SQLite databases. Before they can be read here, the crate
-//! `inquisitor-formats` writes their rows as text: a sheet as CSV below a [`SheetChoice`], the others as JSON lines.
+//! `inquisitor-sources` writes their rows as text: a sheet as CSV below a [`SheetChoice`], the others as JSON lines.
 //! `docs/reference/files.md` has the parameters.
 
 use std::fs::File;
@@ -75,7 +75,10 @@ impl Table {
 
     /// Like [`Self::of`], for an open file. Its first bytes tell a workbook from text, whatever its name or `format` says: loggers
     /// write text into `.xls` files, and people rename workbooks.
-    pub(crate) fn of_content(
+    ///
+    /// # Errors
+    /// All that is wrong with the parameters.
+    pub fn of_content(
         path: &str,
         parameters: &Parameters,
         file: &File,
@@ -166,7 +169,7 @@ pub fn unfinished(path: &str, open: impl Fn(&str) -> Option<File>) -> Option<Str
 }
 
 /// The plain values of the parameter `values`.
-pub(crate) fn values(reader: &mut Reader<'_>) -> Vec<Value> {
+pub fn values(reader: &mut Reader<'_>) -> Vec<Value> {
     match reader.value("values") {
         None => Vec::new(),
         Some(Value::Array(values)) if values.len() <= MAX_VALUES => {
@@ -213,7 +216,7 @@ impl Format {
 }
 
 /// The parameters for reading the rows of a query from a file.
-pub(crate) fn of_rows(parameters: &Parameters) -> Parameters {
+pub fn of_rows(parameters: &Parameters) -> Parameters {
     let mut parameters = parameters.clone();
     for name in ["query", "values"] {
         parameters.remove(name);

@@ -4,9 +4,10 @@
 use std::io::Write as _;
 use std::sync::Arc;
 
-use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::{Batch, Selection, Source};
+use inquisitor_substrate::file::{Opened, Origin};
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {
@@ -20,8 +21,7 @@ fuzz_target!(|bytes: &[u8]| {
 fn open(bytes: &[u8], parameters: Parameters) -> Result<Arc<dyn Source>, OpenError> {
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(bytes).unwrap();
-    let substrate = Substrate::File { path: "export".to_owned(), parameters };
-    inquisitor_substrate::read(file, &substrate, false, Arc::default())
+    inquisitor_substrate::read(Opened::new(file, "export", Origin::Finished), &parameters, None)
 }
 
 /// The batches before the end or the first error, and whether there was an error.

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::secrets::AllowedSecrets;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
+use inquisitor_executor::AllowedSecrets;
 use inquisitor_journal::events::Observer;
 use inquisitor_journal::{
     Abort, AttemptStore as _, Checkpoint, DataFormat, Inquiry, InquiryId, Journal, Status,

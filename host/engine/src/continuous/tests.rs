@@ -4,14 +4,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::{Abort, Inquiry, Status, StepResult};
+use inquisitor_testing::{Heard, MemoryJournal, component, plan};
 use tokio_util::sync::CancellationToken;
 
-use crate::catalogue::Catalogue;
 use crate::drive::Drive;
-use crate::testing::{Heard, MemoryJournal, component, engine, engine_of, plan, runtime};
-use crate::{Engine, outcomes};
+use crate::engine::Engine;
+use crate::outcomes;
+use crate::testing::{engine, engine_of, runtime};
 
 /// Position of the step that is observed again: after the self-test.
 const OBSERVED: usize = 1;
@@ -104,8 +106,8 @@ async fn without_memory_for_its_history_the_findings_are_the_same() {
     for has_memory in [true, false] {
         let cache = tempfile::tempdir().unwrap();
         let (journal, engine) = engine(cache.path());
-        let all = engine.between_rounds.whole();
-        let _taken = (!has_memory).then(|| engine.between_rounds.take(None, all, "").unwrap());
+        let all = engine.executor().retained_memory().whole();
+        let _taken = (!has_memory).then(|| engine.executor().retained_memory().take(None, all, "").unwrap());
         submit(&journal, ", probeInterval: 1s", "execution: { history: 4 }");
         let ended = drive_for(&engine, 20, |drive| drive.end.cancel()).await;
         let Status::Concluded { finding, .. } = ended.status else { panic!("{:?}", ended.status) };
@@ -131,7 +133,12 @@ async fn no_round_is_forgotten_before_a_finding_has_seen_it() {
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 1s", "execution: { history: 8 }");
     // The first finding waits for others, so that it takes long.
-    let others = engine.drawings.take(Some("default"), engine.drawings.whole(), "").unwrap();
+    let others = engine
+        .driver
+        .concluder
+        .slots
+        .take(Some("default"), engine.driver.concluder.slots.whole(), "")
+        .unwrap();
     let release = async {
         tokio::time::sleep(Duration::from_secs(20)).await;
         drop(others);

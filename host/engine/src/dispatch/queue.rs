@@ -10,8 +10,8 @@ pub(super) struct Waiting {
     pub(super) tenant: String,
     /// How often driving it has failed.
     pub(super) failures: u32,
-    /// Places that it takes.
-    pub(super) places: usize,
+    /// Slots that it takes.
+    pub(super) slots: usize,
 }
 
 /// Waiting inquiries by tenant, each tenant's in the order in which they came. Tenants take turns.
@@ -38,7 +38,7 @@ impl Queue {
         self.tenants.contains_key(inquiry)
     }
 
-    /// Add one at the end of its tenant's line. One that waits already keeps its place.
+    /// Add one at the end of its tenant's line. One that waits already keeps its slot.
     pub(super) fn push(&mut self, waiting: Waiting) {
         if self.contains(&waiting.inquiry) {
             return;
@@ -95,7 +95,7 @@ mod tests {
                 inquiry: (*inquiry).to_owned(),
                 tenant: (*tenant).to_owned(),
                 failures: 0,
-                places: 1,
+                slots: 1,
             });
         }
         queue

@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::{Abort, Command, Journal as _, Status};
+use inquisitor_testing::{EPOCH, MemoryJournal, plan};
 
 use super::queue::Waiting;
-use super::{Counts, DispatchConfig, Dispatcher, DispatcherState, MAX_LINE, State};
-use crate::testing::{EPOCH, MemoryJournal, engine, plan};
+use super::state::{DispatcherState, MAX_LINE, State};
+use super::{Counts, DispatchConfig, Dispatcher};
+use crate::testing::engine;
 
 fn dispatcher(config: DispatchConfig) -> (tempfile::TempDir, Arc<MemoryJournal>, Dispatcher) {
     let cache = tempfile::tempdir().unwrap();
@@ -52,7 +54,7 @@ fn a_tenant_with_too_many_waiting_inquiries_keeps_out_nobody_else() {
         inquiry: format!("{tenant}{number}"),
         tenant: tenant.to_owned(),
         failures: 0,
-        places: 1,
+        slots: 1,
     };
     let mut state = State { stage: DispatcherState::Driving, ..State::default() };
     let taken = (0..MAX_LINE + 10).filter(|number| state.line_up(false, waiting("a", *number))).count();

@@ -1,13 +1,13 @@
 //! Turns the journal's records into the rounds of a history, and decides whether that stays in memory.
 
 use inquisitor_findings::reading::Observed;
-use inquisitor_journal::{Failure, Inquiry, StepRecord, StepResult, decode_readings};
+use inquisitor_journal::{Failure, Inquiry, Journal, StepRecord, StepResult, decode_readings};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_resources::shares::Shares;
+use inquisitor_sources::{Sources, UNREADABLE_ROW};
 
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};
-use crate::Engine;
-use crate::data::UNREADABLE_ROW;
 use crate::error::EngineError;
 
 /// See [`Round::broken_at`].
@@ -22,112 +22,115 @@ fn failed_on_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool 
     !failure.is_transient() && rows_came && is_reader
 }
 
-impl Engine {
-    /// Keep a history in memory until the next finding if there is room. Otherwise it is read from the journal again.
-    pub(crate) fn keep_history(&self, tenant: &str, mut history: Box<History>) -> HistoryLocation {
-        // Free the old share first: it was for fewer readings.
-        history._share = None;
-        history.kept_with = history.memory_of_readings;
-        let size = history.memory_of_readings >> 10;
-        if size > self.between_rounds.whole() {
-            return HistoryLocation::Stored;
+/// Keep a history in memory until the next finding if there is room. Otherwise it is read from the journal again.
+pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<History>) -> HistoryLocation {
+    // Free the old share first: it was for fewer readings.
+    history._share = None;
+    history.kept_with = history.memory_of_readings;
+    let size = history.memory_of_readings >> 10;
+    if size > memory.whole() {
+        return HistoryLocation::Stored;
+    }
+    match memory.take(Some(tenant), size, "histories") {
+        Ok(share) => {
+            history._share = Some(share);
+            HistoryLocation::Here(history)
         }
-        match self.between_rounds.take(Some(tenant), size, "histories") {
-            Ok(share) => {
-                history._share = Some(share);
-                HistoryLocation::Here(history)
+        Err(_) => HistoryLocation::Stored,
+    }
+}
+
+/// Positions of the steps that failed to read rows which have reached the host. Messages of a round that is under way look
+/// the same, so they count only once the inquiry `has_ended`.
+pub(crate) async fn behind(
+    journal: &dyn Journal,
+    sources: &Sources,
+    inquiry: &Inquiry,
+    has_ended: bool,
+) -> Result<Vec<usize>, EngineError> {
+    let plan = &inquiry.plan;
+    let source = |position: &usize| plan.source_of_step(plan.steps.get(*position)?);
+    let mut behind = Vec::new();
+    if plan.pushed_source().is_some() {
+        behind = journal.behind(&inquiry.id).await?;
+        // The journal counts pushed rows for every step, also for those with another source.
+        behind.retain(|position| source(position) == plan.pushed_source());
+    }
+    if has_ended {
+        behind.extend(sources.behind(&inquiry.id));
+    }
+    Ok(behind)
+}
+
+/// Read the history of an inquiry from the journal.
+pub(crate) async fn read_history(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    is_continuous: bool,
+) -> Result<History, EngineError> {
+    let mut history = History::new(&inquiry.plan, is_continuous.then_some(inquiry.submitted));
+    for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
+        let Some(state) = inquiry.steps.get(&position) else { continue };
+        let earlier = state.history.iter().map(|(number, record)| (*number, record));
+        let last = state.record.iter().map(|record| (state.round, record));
+        for (number, record) in earlier.chain(last) {
+            if let Some(memory) = &record.memory {
+                history.remember(memory);
             }
-            Err(_) => HistoryLocation::Stored,
+            history.push(round(journal, &inquiry.plan, position, number, record).await?);
         }
     }
+    Ok(history)
+}
 
-    /// Positions of the steps that failed to read rows which have reached the host. Messages of a round that is under way look
-    /// the same, so they count only once the inquiry `has_ended`.
-    pub(crate) async fn behind(&self, inquiry: &Inquiry, has_ended: bool) -> Result<Vec<usize>, EngineError> {
-        let plan = &inquiry.plan;
-        let source = |position: &usize| plan.source_of_step(plan.steps.get(*position)?);
-        let mut behind = Vec::new();
-        if plan.pushed_source().is_some() {
-            behind = self.journal.behind(&inquiry.id).await?;
-            // The journal counts pushed rows for every step, also for those with another source.
-            behind.retain(|position| source(position) == plan.pushed_source());
-        }
-        if has_ended {
-            behind.extend(self.listeners.behind(&inquiry.id));
-        }
-        Ok(behind)
+/// What the record of a round adds to the history of a continuous inquiry.
+pub(crate) async fn added(
+    journal: &dyn Journal,
+    plan: &Plan,
+    position: usize,
+    number: u32,
+    record: &StepRecord,
+) -> Result<Added, EngineError> {
+    if !counts(&plan.steps[position]) {
+        return Ok(Added::Nothing);
     }
+    if record.result.memory() > MAX_HELD {
+        return Ok(Added::InJournal);
+    }
+    Ok(Added::Round(Box::new(round(journal, plan, position, number, record).await?)))
+}
 
-    /// Read the history of an inquiry from the journal.
-    pub(crate) async fn history(
-        &self,
-        inquiry: &Inquiry,
-        is_continuous: bool,
-    ) -> Result<History, EngineError> {
-        let mut history = History::new(&inquiry.plan, is_continuous.then_some(inquiry.submitted));
-        for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
-            let Some(state) = inquiry.steps.get(&position) else { continue };
-            let earlier = state.history.iter().map(|(number, record)| (*number, record));
-            let last = state.record.iter().map(|record| (state.round, record));
-            for (number, record) in earlier.chain(last) {
-                if let Some(memory) = &record.memory {
-                    history.remember(memory);
-                }
-                history.push(self.round(&inquiry.plan, position, number, record).await?);
-            }
+async fn round(
+    journal: &dyn Journal,
+    plan: &Plan,
+    position: usize,
+    number: u32,
+    record: &StepRecord,
+) -> Result<Round, EngineError> {
+    let step = &plan.steps[position];
+    let outcome = match &record.result {
+        StepResult::Failed(failure) => Err(failure.to_string()),
+        StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
+        StepResult::Inline(observation) => Ok(observation.clone()),
+        StepResult::Blob { digest, .. } => {
+            let bytes = journal.blob(digest).await?;
+            Ok(decode_readings(&bytes).map_err(|error| EngineError::Corrupt {
+                digest: digest.clone(),
+                step: step.name.clone(),
+                message: error.to_string(),
+            })?)
         }
-        Ok(history)
-    }
-
-    /// What the record of a round adds to the history of a continuous inquiry.
-    pub(crate) async fn added(
-        &self,
-        plan: &Plan,
-        position: usize,
-        number: u32,
-        record: &StepRecord,
-    ) -> Result<Added, EngineError> {
-        if !counts(&plan.steps[position]) {
-            return Ok(Added::Nothing);
-        }
-        if record.result.memory() > MAX_HELD {
-            return Ok(Added::InJournal);
-        }
-        Ok(Added::Round(Box::new(self.round(plan, position, number, record).await?)))
-    }
-
-    async fn round(
-        &self,
-        plan: &Plan,
-        position: usize,
-        number: u32,
-        record: &StepRecord,
-    ) -> Result<Round, EngineError> {
-        let step = &plan.steps[position];
-        let outcome = match &record.result {
-            StepResult::Failed(failure) => Err(failure.to_string()),
-            StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
-            StepResult::Inline(observation) => Ok(observation.clone()),
-            StepResult::Blob { digest, .. } => {
-                let bytes = self.journal.blob(digest).await?;
-                Ok(decode_readings(&bytes).map_err(|error| EngineError::Corrupt {
-                    digest: digest.clone(),
-                    step: step.name.clone(),
-                    message: error.to_string(),
-                })?)
-            }
-        };
-        let outcome = outcome.map(|observation| Observed {
-            instrument: step.action.instrument().unwrap_or_default().to_owned(),
-            step: step.name.clone(),
-            time: record.data_written.map_or(record.started, |written| written.min(record.started)),
-            observation,
-        });
-        Ok(Round {
-            position,
-            number,
-            outcome,
-            broken_at: failed_on_rows(plan, step, record).then_some(record.started),
-        })
-    }
+    };
+    let outcome = outcome.map(|observation| Observed {
+        instrument: step.action.instrument().unwrap_or_default().to_owned(),
+        step: step.name.clone(),
+        time: record.data_written.map_or(record.started, |written| written.min(record.started)),
+        observation,
+    });
+    Ok(Round {
+        position,
+        number,
+        outcome,
+        broken_at: failed_on_rows(plan, step, record).then_some(record.started),
+    })
 }

@@ -6,7 +6,7 @@ use super::*;
 const READING: usize = 256;
 
 fn history(depth: usize) -> History {
-    History { depth, ..History::new(&crate::testing::plan("", ""), None) }
+    History { depth, ..History::new(&inquisitor_testing::plan("", ""), None) }
 }
 
 fn round(position: usize, number: u32, time: i64, readings: usize) -> Round {
@@ -76,7 +76,7 @@ fn past_the_bound_the_oldest_rounds_of_all_steps_go_first_and_the_last_of_each_s
 fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_comes_back() {
     const SECOND: i64 = 1_000_000_000;
     let more = "execution: { history: 16 }\nrequirements: [{ id: r, quantity: t, unit: K, max: 1 }]";
-    let plan = crate::testing::plan(", probeInterval: 1s", more);
+    let plan = inquisitor_testing::plan(", probeInterval: 1s", more);
     for back in 20..36 {
         let mut history = History::new(&plan, Some(0));
         for number in 0..60 {
@@ -93,7 +93,7 @@ fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_come
 
 #[test]
 fn pushed_rows_that_are_forgotten_before_the_summary_has_them_are_lost_for_every_later_driver() {
-    let mut plan = crate::testing::plan(", probeInterval: 1s", "");
+    let mut plan = inquisitor_testing::plan(", probeInterval: 1s", "");
     let step = plan.steps.iter().position(counts).unwrap();
     let mut history = History::new(&plan, Some(0));
     history.push(round(step, 0, 1, MAX_KEPT / READING));
@@ -109,7 +109,7 @@ fn pushed_rows_that_are_forgotten_before_the_summary_has_them_are_lost_for_every
 
 #[test]
 fn a_file_with_an_unreadable_row_can_be_mended_but_not_begun_anew() {
-    let mut plan = crate::testing::plan(", probeInterval: 1s", "");
+    let mut plan = inquisitor_testing::plan(", probeInterval: 1s", "");
     plan.substrate = Some(Substrate::File { path: "log.csv".into(), parameters: Default::default() });
     let step = plan.steps.iter().position(counts).unwrap();
     for (readings, first, lost) in [(12, 0, 0), (2, 0, 1), (12, 1, 1), (10, 0, 1)] {

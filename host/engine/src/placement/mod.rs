@@ -1,12 +1,10 @@
 //! Chooses the executor of each attempt.
 
-mod hosted;
 mod pool;
-mod subjects;
-
-pub use self::pool::Pool;
-pub(crate) use self::pool::{Own, Place};
-pub(crate) use self::subjects::InquiryCache;
-
+mod suspects;
 #[cfg(test)]
 mod tests;
+
+pub use self::pool::Pool;
+pub(crate) use self::pool::{OwnSlots, Slot};
+pub(crate) use self::suspects::Suspects;

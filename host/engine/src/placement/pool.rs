@@ -1,11 +1,12 @@
-//! Chooses where the next attempt runs: where most places are free, and at this host if it makes no difference.
+//! Chooses where the next attempt runs: where most slots are free, and at this host if it makes no difference.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use inquisitor_journal::execution::{Executor, Executors, Offer};
-use inquisitor_runtime::shares::share;
+use inquisitor_resources::shares::share;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 /// The other executors that attempts can be given to. While there are none, everything runs here.
@@ -16,7 +17,7 @@ use tokio::sync::Notify;
 #[derive(Default)]
 pub struct Pool {
     state: Mutex<State>,
-    /// A place became free, or the offers changed.
+    /// A slot became free, or the offers changed.
     changed: Notify,
 }
 
@@ -32,19 +33,19 @@ struct State {
     tenants: BTreeMap<String, usize>,
 }
 
-/// This host's own places.
+/// This host's own slots.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Own {
-    pub(crate) places: usize,
+pub(crate) struct OwnSlots {
+    pub(crate) slots: usize,
     /// Calls under way.
     pub(crate) in_flight: usize,
 }
 
-/// A place for an attempt, taken until this is dropped.
-pub(crate) struct Place {
+/// A slot for an attempt, taken until this is dropped.
+pub(crate) struct Slot {
     pool: Arc<Pool>,
     tenant: String,
-    /// Name and executor; `None` for a place of this host.
+    /// Name and executor; `None` for a slot of this host.
     pub(crate) elsewhere: Option<(String, Arc<dyn Executor>)>,
 }
 
@@ -61,7 +62,7 @@ impl Executors for Pool {
 
     fn withdraw(&self, name: &str) {
         if self.state().offers.remove(name).is_some() {
-            // Those who waited for one of its places have to choose again.
+            // Those who waited for one of its slots have to choose again.
             self.changed.notify_waiters();
         }
     }
@@ -78,8 +79,8 @@ impl Pool {
         self.state().offers.keys().cloned().collect()
     }
 
-    /// A place of this host, even if none is free.
-    pub(crate) fn here(self: &Arc<Self>, tenant: &str) -> Place {
+    /// A slot of this host, even if none is free.
+    pub(crate) fn here(self: &Arc<Self>, tenant: &str) -> Slot {
         let mut state = self.state();
         state.here += 1;
         self.take(&mut state, tenant, None)
@@ -90,43 +91,43 @@ impl Pool {
         state: &mut State,
         tenant: &str,
         elsewhere: Option<(String, Arc<dyn Executor>)>,
-    ) -> Place {
+    ) -> Slot {
         *state.tenants.entry(tenant.to_owned()).or_default() += 1;
-        Place { pool: self.clone(), tenant: tenant.to_owned(), elsewhere }
+        Slot { pool: self.clone(), tenant: tenant.to_owned(), elsewhere }
     }
 
-    /// Wait for a place: at the executor `before` if it has a free one, else where most are free. No tenant gets the last quarter
-    /// of all places. If there are no other executors, the place is here at once, and the attempt waits for its turn later.
-    pub(crate) async fn place(
+    /// Wait for a slot: at the executor `before` if it has a free one, else where most are free. No tenant gets the last quarter
+    /// of all slots. If there are no other executors, the slot is here at once, and the attempt waits for its turn later.
+    pub(crate) async fn slot(
         self: &Arc<Self>,
         tenant: &str,
-        own: impl Fn() -> Own,
+        own: impl Fn() -> OwnSlots,
         before: Option<&str>,
-    ) -> Place {
+    ) -> Slot {
         loop {
             let mut changed = pin!(self.changed.notified());
             // From here on no change is missed.
             changed.as_mut().enable();
-            if let Some(place) = self.try_place(tenant, own(), before) {
-                return place;
+            if let Some(slot) = self.try_slot(tenant, own(), before) {
+                return slot;
             }
             changed.await;
         }
     }
 
-    /// A place at this executor as soon as it takes attempts, even if none is free.
-    pub(crate) async fn place_at(self: &Arc<Self>, tenant: &str, name: &str) -> Place {
+    /// A slot at this executor as soon as it takes attempts, even if none is free.
+    pub(crate) async fn slot_at(self: &Arc<Self>, tenant: &str, name: &str) -> Slot {
         loop {
             let mut changed = pin!(self.changed.notified());
             changed.as_mut().enable();
-            if let Some(place) = self.try_place_at(tenant, name) {
-                return place;
+            if let Some(slot) = self.try_slot_at(tenant, name) {
+                return slot;
             }
             changed.await;
         }
     }
 
-    fn try_place_at(self: &Arc<Self>, tenant: &str, name: &str) -> Option<Place> {
+    fn try_slot_at(self: &Arc<Self>, tenant: &str, name: &str) -> Option<Slot> {
         let mut state = self.state();
         let (executor, _) = state.offers.get(name)?;
         let elsewhere = Some((name.to_owned(), executor.clone()));
@@ -134,7 +135,7 @@ impl Pool {
         Some(self.take(&mut state, tenant, elsewhere))
     }
 
-    fn try_place(self: &Arc<Self>, tenant: &str, own: Own, before: Option<&str>) -> Option<Place> {
+    fn try_slot(self: &Arc<Self>, tenant: &str, own: OwnSlots, before: Option<&str>) -> Option<Slot> {
         let mut state = self.state();
         match state.choose(tenant, own, before)? {
             Choice::Here => {
@@ -149,22 +150,22 @@ impl Pool {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 
 impl State {
-    /// The executor `before` if it has a free place, else the one with the most. If this host has as many, it wins: running here
-    /// needs no network. `None` if nobody has a place for the tenant.
-    fn choose(&self, tenant: &str, own: Own, before: Option<&str>) -> Option<Choice> {
+    /// The executor `before` if it has a free slot, else the one with the most. If this host has as many, it wins: running here
+    /// needs no network. `None` if nobody has a slot for the tenant.
+    fn choose(&self, tenant: &str, own: OwnSlots, before: Option<&str>) -> Option<Choice> {
         if self.offers.is_empty() {
             return Some(Choice::Here);
         }
-        let places = own.places + self.offers.values().map(|(_, offer)| offer.slots as usize).sum::<usize>();
-        if self.tenants.get(tenant).is_some_and(|has| *has >= share(places)) {
+        let slots = own.slots + self.offers.values().map(|(_, offer)| offer.slots as usize).sum::<usize>();
+        if self.tenants.get(tenant).is_some_and(|has| *has >= share(slots)) {
             return None;
         }
-        let free_here = own.places.saturating_sub(self.here.max(own.in_flight));
+        let free_here = own.slots.saturating_sub(self.here.max(own.in_flight));
         if free_here > 0 && before.is_some_and(|before| !self.offers.contains_key(before)) {
             return Some(Choice::Here);
         }
@@ -187,7 +188,7 @@ impl State {
     }
 }
 
-impl Drop for Place {
+impl Drop for Slot {
     fn drop(&mut self) {
         let mut state = self.pool.state();
         if let Some(has) = state.tenants.get_mut(&self.tenant) {
@@ -231,16 +232,16 @@ mod tests {
         }
     }
 
-    fn offer(pool: &Pool, name: &str, places: u32, busy: u32) {
-        pool.offer(name, Arc::new(Nobody), Offer { slots: places, busy });
+    fn offer(pool: &Pool, name: &str, slots: u32, busy: u32) {
+        pool.offer(name, Arc::new(Nobody), Offer { slots, busy });
     }
 
-    fn own(places: usize) -> Own {
-        Own { places, in_flight: 0 }
+    fn own(slots: usize) -> OwnSlots {
+        OwnSlots { slots, in_flight: 0 }
     }
 
-    fn name(place: &Place) -> &str {
-        place.elsewhere.as_ref().map_or("here", |(name, _)| name)
+    fn name(slot: &Slot) -> &str {
+        slot.elsewhere.as_ref().map_or("here", |(name, _)| name)
     }
 
     #[test]
@@ -248,10 +249,10 @@ mod tests {
         let pool = Arc::new(Pool::default());
         offer(&pool, "b", 2, 0);
         offer(&pool, "c", 3, 1);
-        let taken: Vec<Place> = (0..6).map(|_| pool.try_place("a", own(2), None).unwrap()).collect();
+        let taken: Vec<Slot> = (0..6).map(|_| pool.try_slot("a", own(2), None).unwrap()).collect();
         let names: Vec<&str> = taken.iter().map(name).collect();
         assert_eq!(names, ["here", "b", "c", "here", "b", "c"]);
-        assert!(pool.try_place("a", own(2), None).is_none(), "every place is taken");
+        assert!(pool.try_slot("a", own(2), None).is_none(), "every slot is taken");
         drop(taken);
         assert!(pool.state().given.is_empty() && pool.state().here == 0);
     }
@@ -261,7 +262,7 @@ mod tests {
         let pool = Arc::new(Pool::default());
         offer(&pool, "b", 2, 0);
         offer(&pool, "c", 9, 0);
-        let at = |before| pool.try_place("a", own(1), Some(before)).unwrap();
+        let at = |before| pool.try_slot("a", own(1), Some(before)).unwrap();
         let taken = [at("b"), at("b"), at("b"), at("here"), at("here")];
         assert_eq!(taken.each_ref().map(name), ["b", "b", "c", "here", "c"]);
     }
@@ -269,24 +270,24 @@ mod tests {
     #[test]
     fn a_host_that_is_alone_runs_everything_itself() {
         let pool = Arc::new(Pool::default());
-        let taken: Vec<Place> = (0..10).map(|_| pool.try_place("a", own(1), None).unwrap()).collect();
-        assert!(taken.iter().all(|place| name(place) == "here"));
+        let taken: Vec<Slot> = (0..10).map(|_| pool.try_slot("a", own(1), None).unwrap()).collect();
+        assert!(taken.iter().all(|slot| name(slot) == "here"));
     }
 
     #[test]
     fn calls_that_nobody_placed_take_places_too() {
         let pool = Arc::new(Pool::default());
         offer(&pool, "b", 1, 0);
-        let place = pool.try_place("a", Own { places: 4, in_flight: 4 }, None).unwrap();
-        assert_eq!(name(&place), "b");
+        let slot = pool.try_slot("a", OwnSlots { slots: 4, in_flight: 4 }, None).unwrap();
+        assert_eq!(name(&slot), "b");
     }
 
     #[tokio::test]
     async fn who_waits_gets_the_place_that_becomes_free() {
         let pool = Arc::new(Pool::default());
         offer(&pool, "b", 1, 0);
-        let taken = pool.place("a", || own(0), None).await;
-        let mut waiting = Box::pin(pool.place("a", || own(0), None));
+        let taken = pool.slot("a", || own(0), None).await;
+        let mut waiting = Box::pin(pool.slot("a", || own(0), None));
         assert!(waiting.as_mut().now_or_never().is_none());
         drop(taken);
         assert_eq!(name(&waiting.await), "b");
@@ -296,7 +297,7 @@ mod tests {
     async fn who_waits_for_executors_that_go_runs_here() {
         let pool = Arc::new(Pool::default());
         offer(&pool, "b", 1, 1);
-        let mut waiting = Box::pin(pool.place("a", || own(0), None));
+        let mut waiting = Box::pin(pool.slot("a", || own(0), None));
         assert!(waiting.as_mut().now_or_never().is_none());
         pool.withdraw("b");
         assert_eq!(name(&waiting.await), "here");
@@ -306,9 +307,9 @@ mod tests {
     async fn one_that_no_longer_waits_keeps_the_place_from_nobody() {
         let pool = Arc::new(Pool::default());
         offer(&pool, "b", 1, 0);
-        let taken = pool.place("a", || own(0), None).await;
-        let mut first = Box::pin(pool.place("a", || own(0), None));
-        let mut second = Box::pin(pool.place("a", || own(0), None));
+        let taken = pool.slot("a", || own(0), None).await;
+        let mut first = Box::pin(pool.slot("a", || own(0), None));
+        let mut second = Box::pin(pool.slot("a", || own(0), None));
         assert!(first.as_mut().now_or_never().is_none() && second.as_mut().now_or_never().is_none());
         drop(taken);
         drop(first);

@@ -5,19 +5,21 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use inquisitor_executor::LeaseWorker;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::execution::{
     Assignment, Executor, Executors as _, InstrumentMessage, Lost, Offer, OnMessage,
 };
 use inquisitor_journal::{
-    Abort, Applied, Command, Failure, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult, Token,
+    Abort, Applied, Command, Failure, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult,
 };
+use inquisitor_testing::{EPOCH, Heard, MemoryJournal, plan};
 use tokio::sync::Notify;
 
-use crate::Engine;
 use crate::drive::Drive;
-use crate::testing::{EPOCH, Heard, MemoryJournal, engine, plan};
+use crate::engine::Engine;
+use crate::testing::engine;
 
 /// What an executor makes of an attempt.
 enum Does {
@@ -80,8 +82,8 @@ fn well() -> Does {
     Does::Record(StepResult::Inline(Observation::default()))
 }
 
-fn offer(engine: &Engine, name: &str, executor: &Arc<impl Executor + 'static>, places: u32) {
-    engine.pool().offer(name, executor.clone(), Offer { slots: places, busy: 0 });
+fn offer(engine: &Engine, name: &str, executor: &Arc<impl Executor + 'static>, slots: u32) {
+    engine.pool().offer(name, executor.clone(), Offer { slots, busy: 0 });
 }
 
 async fn driven(engine: &Engine, observer: Arc<dyn Observer>) -> Inquiry {
@@ -286,7 +288,7 @@ async fn a_step_that_waits_for_a_place_is_handed_back_at_once() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     journal.submit("it", "default", plan("", ""));
-    let _all = engine.calls.wait(None, usize::MAX).await;
+    let _all = engine.executor().call_slots().wait(None, usize::MAX).await;
     engine.pool().offer("b", Remote::that(well()), Offer { slots: 1, busy: 1 });
     let drive = Drive::once();
     let hand_back = async {
@@ -300,49 +302,19 @@ async fn a_step_that_waits_for_a_place_is_handed_back_at_once() {
 
 #[tokio::test(start_paused = true)]
 async fn calls_are_told_where_they_were_made() {
-    /// Another host on the same journal.
-    struct Host {
-        engine: Engine,
-        heard: Arc<Heard>,
-    }
-
-    #[async_trait]
-    impl Executor for Host {
-        async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
-            self.engine.run_leased(assignment, self.heard.clone()).await
-        }
-    }
-
     let caches = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (journal, engine) = engine(caches.0.path());
     journal.submit("it", "default", plan("", "execution: { retry_policy: { max_attempts: 1 } }"));
     let runtime = crate::testing::runtime(caches.1.path());
     let (_, other) = crate::testing::engine_of(runtime, journal.clone(), Default::default());
     let (there, here) = (Arc::new(Heard::default()), Arc::new(Heard::default()));
-    offer(&engine, "c", &Arc::new(Host { engine: other, heard: there.clone() }), 200);
+    let worker = LeaseWorker::new(other.executor().clone(), there.clone());
+    worker.open();
+    offer(&engine, "c", &worker, 200);
     let ended = driven(&engine, here.clone()).await;
     assert_eq!(last(&ended, FIRST), ("c", 1));
     let calls = |heard: &Heard| {
         heard.0.lock().unwrap().iter().filter(|event| matches!(event, Event::Called { .. })).count()
     };
     assert_eq!((calls(&there), calls(&here)), (2, 0));
-
-    // An assignment that cannot be run brings no record.
-    let (_, other) = crate::testing::engine(caches.1.path());
-    let mut assignment = Assignment {
-        inquiry: "unknown".into(),
-        step: FIRST,
-        round: 0,
-        token: Token { term: 1, attempt: 1 },
-        crashes: 0,
-        state: None,
-        trace: None,
-    };
-    let lost = other.run_leased(&assignment, Arc::new(Silent)).await.unwrap_err();
-    assert!(lost.reason.contains("unknown is not known there"), "{lost}");
-    let (memory, other) = crate::testing::engine(caches.1.path());
-    memory.submit("it", "default", plan("", ""));
-    (assignment.inquiry, assignment.step) = ("it".into(), ANALYSIS);
-    let lost = other.run_leased(&assignment, Arc::new(Silent)).await.unwrap_err();
-    assert!(lost.reason.contains("no step 2 for an instrument"), "{lost}");
 }

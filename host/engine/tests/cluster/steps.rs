@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex, Weak};
 
 use async_trait::async_trait;
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::catalogue::Catalogue;
-use inquisitor_engine::{Drive, Engine, EngineConfig};
+use inquisitor_engine::{Drive, Engine};
+use inquisitor_executor::catalogue::Catalogue;
+use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{
@@ -144,8 +145,9 @@ impl Driver {
         let cache = tempfile::tempdir().unwrap();
         let member = cluster.members[name].clone();
         let runtime = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
-        let config = EngineConfig { max_calls: 1, ..EngineConfig::new(name) };
-        let engine = Engine::new(member.clone(), runtime, Arc::new(Catalogue::default()), config);
+        let config = ExecutorConfig { max_calls: 1, ..ExecutorConfig::new(name) };
+        let executor = LocalExecutor::new(member.clone(), runtime, Arc::new(Catalogue::default()), config);
+        let engine = Engine::new(member.clone(), Arc::new(executor), None);
         Self { member, engine: Arc::new(engine), heard: Arc::default(), _cache: cache }
     }
 

@@ -168,12 +168,20 @@ impl Substrate {
         parameters
     }
 
+    /// The address of the server that has the data, as the manifest has it. `None` if the data are on the host.
+    pub fn url(&self) -> Option<&str> {
+        match self {
+            Self::Api { url, .. } | Self::Database { url, .. } | Self::Stream { url, .. } => Some(url),
+            _ => None,
+        }
+    }
+
     /// `host:port` that the host itself has to reach for the data.
     pub fn authority(&self) -> Option<String> {
         match self {
             Self::Api { url, .. } => authority(url, HTTP),
-            Self::Database { url, .. } => authority(url, DATABASES),
-            Self::Stream { url, .. } => authority(url, BROKERS),
+            Self::Database { url, .. } => server(url, DATABASES),
+            Self::Stream { url, .. } => server(url, BROKERS),
             _ => None,
         }
     }
@@ -219,6 +227,16 @@ pub(crate) const BROKERS: Schemes = &[("mqtts", 8883), ("mqtt", 1883), ("nats", 
 pub(crate) fn authority(url: &str, schemes: Schemes) -> Option<String> {
     let (scheme, rest) = url.split_once("://")?;
     let (_, port) = schemes.iter().find(|(known, _)| *known == scheme)?;
+    host_and_port(rest, Some(*port))
+}
+
+/// Like [`authority`], but any other scheme is accepted with an explicit port. The host decides which schemes it reads.
+pub(crate) fn server(url: &str, schemes: Schemes) -> Option<String> {
+    authority(url, schemes).or_else(|| host_and_port(url.split_once("://")?.1, None))
+}
+
+/// `host:port` at the beginning of an address without its scheme.
+fn host_and_port(rest: &str, default_port: Option<u16>) -> Option<String> {
     let authority = rest.split(['/', '?', '#']).next()?;
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte);
     if authority.is_empty() || !authority.bytes().all(is_plain) {
@@ -226,7 +244,7 @@ pub(crate) fn authority(url: &str, schemes: Schemes) -> Option<String> {
     }
     // An IPv6 address stands in brackets and has colons of its own.
     match authority.rsplit(']').next()?.split_once(':') {
-        None => Some(format!("{authority}:{port}")),
+        None => Some(format!("{authority}:{}", default_port?)),
         Some((_, port)) => port.parse::<u16>().is_ok().then(|| authority.to_owned()),
     }
 }

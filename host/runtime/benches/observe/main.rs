@@ -17,7 +17,8 @@ use std::time::{Duration, Instant};
 
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_runtime::request::{Facts, Grants, Limits, Nondeterminism, SessionRequest};
+use inquisitor_net::Grants;
+use inquisitor_runtime::request::{Facts, Limits, Nondeterminism, SessionRequest};
 use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, compile_child_if_requested};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,

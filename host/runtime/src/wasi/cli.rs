@@ -2,6 +2,7 @@
 //! ends the call.
 
 use bytes::Bytes;
+use inquisitor_folder::confine::FolderGrant;
 use inquisitor_journal::LogLevel;
 use wasmtime::component::Resource;
 use wasmtime_wasi::filesystem::{Descriptor, Dir, OpenMode};
@@ -13,7 +14,6 @@ use wasmtime_wasi::{FsPerms, I32Exit};
 
 use crate::guest::Guest;
 use crate::logs::Lines;
-use crate::request::FolderGrant;
 
 /// Bytes that a standard stream takes at once.
 const PERMIT: usize = 64 << 10;

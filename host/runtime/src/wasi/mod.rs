@@ -6,18 +6,18 @@
 
 mod cli;
 mod clocks;
-pub(crate) mod gate;
 pub(crate) mod http;
 mod random;
 mod readable;
-pub(crate) mod send;
 mod sockets;
-mod struck;
 mod tls;
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use http::HttpGate;
+use inquisitor_folder::confine::FolderGrant;
+use inquisitor_net::{Gate, Grants};
 use wasmtime::component::{HasData, HasSelf, Linker, ResourceTable};
 use wasmtime_wasi::cli::{WasiCli, WasiCliView};
 use wasmtime_wasi::filesystem::{WasiFilesystem, WasiFilesystemView};
@@ -30,9 +30,6 @@ use wasmtime_wasi_http::{WasiHttp, WasiHttpCtx, WasiHttpView};
 use crate::guest::Guest;
 use crate::inspect::serves;
 use crate::recorder::Recorder;
-use crate::request::{FolderGrant, Grants};
-use gate::Gate;
-use http::HttpGate;
 pub(crate) use sockets::FEW_SOCKETS;
 
 /// Bytes of random data in one call. Programs ask for seeds and keys; for more they can call again.

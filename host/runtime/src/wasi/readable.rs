@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use inquisitor_net::Secured;
 use tokio::time::timeout;
 use wasmtime::component::{Linker, Resource};
 use wasmtime_wasi::p2::bindings::sockets::network::ErrorCode;
@@ -20,7 +21,6 @@ use wasmtime_wasi::p2::{
 };
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
-use super::gate::Secured;
 use super::tls;
 use crate::guest::Guest;
 
@@ -55,7 +55,8 @@ async fn finish_connect(guest: &mut Guest, socket: Resource<TcpSocket>) -> Socke
     let (input, output) = guest.sockets().finish_connect(socket)?;
     let address = guest.sockets().remote_address(same)?.into();
     let mut inner = std::mem::replace(guest.table.get_mut(&input)?, Box::new(ClosedInputStream));
-    let secured = guest.wasi.gate.secured(address).map_err(|why| {
+    let secured = guest.wasi.gate.secured(address).map_err(|error| {
+        let why = error.to_string();
         guest.wasi.gate.fail_tls(&why);
         ErrorCode::ConnectionAborted
     })?;

@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use inquisitor_net::Gate;
 use wasmtime::component::Resource;
 use wasmtime_wasi::WasiCtxBuilder;
 use wasmtime_wasi::p2::bindings::sockets::ip_name_lookup::{self, ResolveAddressStream};
@@ -12,7 +13,6 @@ use wasmtime_wasi::p2::bindings::sockets::{tcp_create_socket, udp_create_socket}
 use wasmtime_wasi::p2::{DynPollable, SocketError, SocketResult, TcpSocket, UdpSocket};
 use wasmtime_wasi::sockets::{SocketAddrUse, WasiSocketsView};
 
-use super::gate::Gate;
 use crate::guest::Guest;
 
 /// Sockets that a session may hold at once. Each is a file descriptor of the host.
@@ -38,7 +38,10 @@ fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
                 gate.reach_out();
                 true
             }
-            Some(why) => refuse_reserved(gate, "tcp", &address.to_string(), why),
+            Some(why) => {
+                gate.deny_reserved("tcp", &address.to_string(), why);
+                false
+            }
         },
         // The system binds to any address and port before it connects. Nobody can reach the guest through that.
         SocketAddrUse::TcpBind | SocketAddrUse::UdpBind
@@ -52,12 +55,6 @@ fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
         SocketAddrUse::TcpBind | SocketAddrUse::TcpListen => refuse(gate, "tcp-listen", address),
         SocketAddrUse::UdpBind | SocketAddrUse::UdpSend => refuse(gate, "udp", address),
     }
-}
-
-/// Refuse an address that a grant allows and the host does not.
-pub(super) fn refuse_reserved(gate: &Gate, protocol: &str, address: &str, why: &str) -> bool {
-    gate.deny(&format!("{protocol} {address}, {why}: it has to be granted by its address"));
-    false
 }
 
 fn refuse(gate: &Gate, protocol: &str, address: SocketAddr) -> bool {

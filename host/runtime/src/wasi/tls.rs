@@ -2,14 +2,17 @@
 //! network. So an instrument needs neither certificates nor a TLS library, whatever language it is written in.
 
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::{Bytes, BytesMut};
+use inquisitor_net::explain_tls_error;
+use parking_lot::{Mutex, MutexGuard};
 use rustls::pki_types::ServerName;
-use rustls::{AlertDescription, CertificateError, ClientConfig, ClientConnection, Error};
-use wasmtime_wasi::p2::{DynInputStream, DynOutputStream, InputStream, OutputStream, Pollable};
-use wasmtime_wasi::p2::{StreamError, StreamResult};
+use rustls::{ClientConfig, ClientConnection};
+use wasmtime_wasi::p2::{
+    DynInputStream, DynOutputStream, InputStream, OutputStream, Pollable, StreamError, StreamResult,
+};
 
 /// Bytes that are read from the wire at once.
 const WIRE: usize = 16 << 10;
@@ -24,7 +27,7 @@ struct Shared(Arc<Mutex<ClientConnection>>);
 
 impl Shared {
     fn lock(&self) -> MutexGuard<'_, ClientConnection> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Encrypted bytes that are to be sent.
@@ -47,7 +50,7 @@ pub(super) async fn connect(
     input: DynInputStream,
     mut output: DynOutputStream,
 ) -> Result<(DynInputStream, DynOutputStream), String> {
-    let connection = ClientConnection::new(config, name).map_err(|error| explained(&error))?;
+    let connection = ClientConnection::new(config, name).map_err(|error| explain_tls_error(&error))?;
     let shared = Shared(Arc::new(Mutex::new(connection)));
     let mut reader = Reader { shared: shared.clone(), wire: input, plain: BytesMut::new(), is_over: false };
     loop {
@@ -68,27 +71,6 @@ pub(super) async fn connect(
         }
     }
     Ok((Box::new(reader), Box::new(Writer { shared, wire: output })))
-}
-
-/// What went wrong, and what helps.
-pub(super) fn explained(error: &Error) -> String {
-    let hint = match error {
-        Error::InvalidCertificate(CertificateError::UnknownIssuer) => {
-            "nobody whom this host trusts signed it; name the device's certificate or its authority's with `trust:`"
-        }
-        Error::InvalidCertificate(CertificateError::Other(_) | CertificateError::BadSignature) => {
-            "it is not the one that `trust:` names, nor signed with it; a key of 1024 bits is too short"
-        }
-        Error::InvalidCertificate(CertificateError::ExpiredContext { .. } | CertificateError::Expired) => {
-            "the certificate has expired"
-        }
-        Error::InvalidMessage(_) => "the device does not speak TLS at this port",
-        Error::AlertReceived(AlertDescription::CertificateRequired) => {
-            "the server asks for the host's certificate; name the secret that holds it and its private key with `identity:`"
-        }
-        _ => return error.to_string(),
-    };
-    format!("{error}: {hint}")
 }
 
 fn told(error: StreamError) -> String {
@@ -112,7 +94,7 @@ impl Reader {
         let mut connection = self.shared.lock();
         while !bytes.is_empty() && !self.is_over {
             connection.read_tls(&mut bytes).map_err(|error| error.to_string())?;
-            let state = connection.process_new_packets().map_err(|error| explained(&error))?;
+            let state = connection.process_new_packets().map_err(|error| explain_tls_error(&error))?;
             let mut plain = vec![0; state.plaintext_bytes_to_read()];
             match connection.reader().read_exact(&mut plain) {
                 Err(error) if error.kind() != ErrorKind::WouldBlock => return Err(error.to_string()),

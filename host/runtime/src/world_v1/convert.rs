@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
 use inquisitor_journal::Failure;
+use inquisitor_journal::text::escape;
 
 use super::bindings::exports::inquisitor::instrument::metadata;
 use super::own::types;
 use crate::contract;
 use crate::description::{Capability, Description, Lifecycle, Quantity};
 use crate::inspect::Inspection;
-use crate::logs::escape;
 
 /// Bytes of all texts of a description. The host keeps those of all plugins in memory.
 const MAX_DESCRIPTION: usize = 256 << 10;

@@ -4,8 +4,10 @@
 use std::sync::Arc;
 
 use inquisitor_folder::Folder;
+use inquisitor_folder::confine::FolderGrant;
 use inquisitor_journal::{Failure, LogLevel};
-use inquisitor_runtime::request::{FolderGrant, Grants, Nondeterminism, SessionRequest};
+use inquisitor_net::Grants;
+use inquisitor_runtime::request::{Nondeterminism, SessionRequest};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;

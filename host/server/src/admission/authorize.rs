@@ -1,7 +1,7 @@
 //! Checks a plan against the tenant's policy and quota, and against the configuration of the host.
 
 use inquisitor_conductor::Usage;
-use inquisitor_engine::catalogue::{Installed, Source};
+use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_journal::policy::{Bounds, Origin, Tenant};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 
@@ -82,8 +82,8 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64) -> Obstacles {
     let engine = &app.execution.engine;
     found.extend(policy::beyond_the_host(
         plan,
-        |secret| engine.allows_secret(secret),
-        |host| engine.allows_host(host),
+        |secret| engine.executor().host().egress.allows_secret(secret),
+        |host| engine.executor().host().egress.networks().allow(host),
     ));
     // With this origin, the engine takes `base_dir` as it is. It is the right folder for every plan.
     let origin = Origin::Declared { file: String::new() };

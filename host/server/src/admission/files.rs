@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use inquisitor_engine::data;
 use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{SentContent, Substrate};
+use inquisitor_sources::blob_of_tenant;
 use sha2::{Digest as _, Sha256};
 
 use crate::problem::{Problem, Result, shortened};
@@ -43,7 +43,7 @@ impl SentFiles {
         }
         let (mut sent, mut brought) = (BTreeMap::new(), Vec::new());
         for (path, content) in self.0 {
-            let kept = data::of_tenant(tenant, &content);
+            let kept = blob_of_tenant(tenant, &content);
             let sha256 = hex::encode(Sha256::digest(&content));
             let blob = inquisitor_manifest::digest(&kept);
             sent.insert(path.clone(), SentContent { sha256: sha256.clone(), blob });

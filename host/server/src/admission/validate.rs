@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use inquisitor_engine::confine::readable_files;
+use inquisitor_folder::confine::readable_files;
 use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
 
 use super::files::SentFiles;

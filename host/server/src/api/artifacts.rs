@@ -8,7 +8,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
-use inquisitor_engine::media_type;
+use inquisitor_report::media_type;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 

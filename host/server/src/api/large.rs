@@ -3,7 +3,7 @@
 use axum::body::Body;
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};
-use inquisitor_runtime::shares::Share;
+use inquisitor_resources::shares::Share;
 
 /// A body that keeps its turn until all bytes are sent.
 pub(crate) fn body(turn: Share, bytes: Bytes) -> Body {
@@ -17,7 +17,7 @@ pub(crate) fn body(turn: Share, bytes: Bytes) -> Body {
 #[cfg(test)]
 mod tests {
     use http_body_util::BodyExt as _;
-    use inquisitor_runtime::shares::Shares;
+    use inquisitor_resources::shares::Shares;
 
     use super::*;
 

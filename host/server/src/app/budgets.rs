@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use inquisitor_runtime::shares::{Share, Shares};
+use inquisitor_resources::shares::{Share, Shares};
 
 use crate::problem::{Kind, Problem, Result};
 

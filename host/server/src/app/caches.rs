@@ -5,11 +5,12 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use lru::LruCache;
 use parking_lot::Mutex;
 
 use crate::problem::Result;
 
-/// All cached answers together have at most this many bytes. Beyond that, the whole cache is emptied.
+/// All cached answers together have at most this many bytes.
 const MAX_KEPT: usize = 8 << 20;
 /// A larger answer, in bytes, is not cached. Sending it takes long anyway.
 const MAX_ANSWER: usize = 64 << 10;
@@ -27,10 +28,15 @@ pub(crate) struct Caches {
 #[derive(Default)]
 pub(crate) struct EndedInquiries(Mutex<Kept>);
 
-#[derive(Default)]
 struct Kept {
-    answers: HashMap<String, Bytes>,
+    answers: LruCache<String, Bytes>,
     bytes: usize,
+}
+
+impl Default for Kept {
+    fn default() -> Self {
+        Self { answers: LruCache::unbounded(), bytes: 0 }
+    }
 }
 
 impl EndedInquiries {
@@ -43,12 +49,13 @@ impl EndedInquiries {
             return;
         }
         let mut kept = self.0.lock();
-        let added = id.len() + answer.len();
-        if kept.bytes + added > MAX_KEPT {
-            *kept = Kept::default();
+        if kept.answers.put(id.to_owned(), answer.clone()).is_none() {
+            kept.bytes += id.len() + answer.len();
         }
-        if kept.answers.insert(id.to_owned(), answer.clone()).is_none() {
-            kept.bytes += added;
+        while kept.bytes > MAX_KEPT
+            && let Some((id, answer)) = kept.answers.pop_lru()
+        {
+            kept.bytes -= id.len() + answer.len();
         }
     }
 }

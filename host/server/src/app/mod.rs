@@ -10,10 +10,12 @@ pub(crate) mod declared;
 
 use std::sync::Arc;
 
+use caches::Caches;
+use declared::Declared;
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::Dispatcher;
-use inquisitor_runtime::network::Networks;
+use inquisitor_executor::{LeaseWorker, LocalExecutor};
 
 use crate::config::ServerConfig;
 use crate::gate::{Gate, Principal};
@@ -23,9 +25,6 @@ use crate::plugins::Plugins;
 use crate::problem::{Problem, Result};
 use crate::quota::Quotas;
 use crate::ready::Readiness;
-use crate::worker::Leased;
-use caches::Caches;
-use declared::Declared;
 
 pub(crate) use backups::Backups;
 pub(crate) use budgets::Budgets;
@@ -50,11 +49,10 @@ pub(crate) struct App {
 /// The parts that run inquiries.
 pub(crate) struct Execution {
     pub(crate) engine: Arc<Engine>,
+    pub(crate) executor: Arc<LocalExecutor>,
     pub(crate) dispatcher: Dispatcher,
     /// Attempts that run here for the leader.
-    pub(crate) leased: Arc<Leased>,
-    /// The networks that instruments may reach.
-    pub(crate) networks: Arc<Networks>,
+    pub(crate) leased: Arc<LeaseWorker>,
 }
 
 impl App {
@@ -70,7 +68,13 @@ impl App {
             let _held = slot;
             work()
         };
-        self.execution.engine.spawn_blocking(work).await.map_err(|error| Problem::internal(&error))
+        self.execution
+            .executor
+            .host()
+            .threads
+            .spawn_blocking(work)
+            .await
+            .map_err(|error| Problem::internal(&error))
     }
 }
 

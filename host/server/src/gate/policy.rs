@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::{Component, Path};
 
-use inquisitor_engine::confine::AllowedBy;
+use inquisitor_folder::confine::AllowedBy;
 use inquisitor_journal::policy::{Bounds, Policy};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Substrate};
 use inquisitor_manifest::{secret, show_duration as duration, show_size as size};
-use inquisitor_runtime::network::{is_reserved, named};
+use inquisitor_net::networks::{is_reserved, named};
 use serde_json::Value;
 
 use crate::violation::Obstacle;

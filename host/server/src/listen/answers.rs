@@ -54,7 +54,7 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
     let _place =
         match is_strange.then(|| app.budgets.anonymous_responses.take(source, EACH, WHAT)).transpose() {
             Ok(place) => place,
-            Err(why) => return thrown_away(source, &why, stranger.as_deref()),
+            Err(why) => return thrown_away(source, &why.to_string(), stranger.as_deref()),
         };
     let mut response = next.run(request).await;
     let size = response.body().size_hint();
@@ -73,7 +73,7 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
             response
         }
         Err(_) if is_probe => response.status().into_response(),
-        Err(why) => thrown_away(whose, &why, stranger.as_deref()),
+        Err(why) => thrown_away(whose, &why.to_string(), stranger.as_deref()),
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::body::Body;
 use bytes::Bytes;
 use hyper::body::{Body as HttpBody, Frame, SizeHint};
-use inquisitor_runtime::shares::{Share, Shares, share};
+use inquisitor_resources::shares::{Share, Shares, share};
 use parking_lot::Mutex;
 use tokio::time::{Instant, Sleep, sleep_until};
 
@@ -46,7 +46,7 @@ impl BodyMemory {
 
 fn take(memory: &Shares, tenant: Option<&str>, kibibytes: usize) -> Result<Share> {
     let share = memory.take(tenant, kibibytes, "KiB for bodies of requests");
-    share.map_err(|detail| Problem::new(Kind::Unavailable, detail).retry_after(1))
+    share.map_err(|full| Problem::new(Kind::Unavailable, full.to_string()).retry_after(1))
 }
 
 /// Memory for what a body becomes when it is unpacked.

@@ -129,7 +129,7 @@ pub(crate) async fn bounded(State(app): State<Arc<App>>, request: Request, next:
     let _place = match app.budgets.requests.take(tenant, 1, "requests under way") {
         Ok(place) => place,
         Err(detail) => {
-            return Problem::new(Kind::TooManyRequests, detail).retry_after(1).into_response();
+            return Problem::new(Kind::TooManyRequests, detail.to_string()).retry_after(1).into_response();
         }
     };
     let is_upload = *request.method() == Method::POST

@@ -16,7 +16,7 @@ use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderValue, Version, header};
-use inquisitor_runtime::shares::{Share, Shares};
+use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

@@ -16,7 +16,7 @@ use std::task::{Context, Poll, ready};
 
 use futures::FutureExt as _;
 use futures::future::{Fuse, FusedFuture as _};
-use inquisitor_runtime::shares::{Share, Shares};
+use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::tcp::OwnedReadHalf;

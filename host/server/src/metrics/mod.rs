@@ -19,7 +19,7 @@ use std::time::Duration;
 use families::Families;
 use gauges::Gauges;
 use http::Http;
-use inquisitor_engine::catalogue::{Installed, Source};
+use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_journal::Usage;
 use inquisitor_journal::events::{Event, Observer};
 use labels::PluginLabels;

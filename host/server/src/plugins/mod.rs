@@ -6,7 +6,7 @@ mod uploads;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_engine::catalogue::Catalogue;
+use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_runtime::Runtime;
 use tokio::sync::watch;
 

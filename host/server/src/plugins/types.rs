@@ -1,6 +1,6 @@
 //! Plugins as clients see them.
 
-use inquisitor_engine::catalogue::{Installed, Source};
+use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_runtime::Capability;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

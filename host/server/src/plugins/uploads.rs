@@ -8,7 +8,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
-use inquisitor_runtime::shares::{Share, Shares};
+use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::OwnedMutexGuard;
@@ -87,7 +87,7 @@ impl Uploads {
     /// 429 if too many uploads are under way.
     pub(crate) fn slot(&self, tenant: Option<&str>) -> Result<Share> {
         let slot = self.slots.take(tenant, 1, "uploads under way");
-        slot.map_err(|detail| Problem::new(Kind::TooManyRequests, detail).retry_after(RETRY_AFTER))
+        slot.map_err(|full| Problem::new(Kind::TooManyRequests, full.to_string()).retry_after(RETRY_AFTER))
     }
 
     /// Wait until no other upload installs these bytes.

@@ -2,7 +2,7 @@
 
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_runtime::shares::Share;
+use inquisitor_resources::shares::Share;
 
 use crate::app::App;
 use crate::problem::Result;

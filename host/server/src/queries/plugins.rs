@@ -1,6 +1,6 @@
 //! Lists the plugins that a principal sees, and finds one by name or digest.
 
-use inquisitor_engine::catalogue::{Installed, Source};
+use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_manifest::{Catalogue as _, PluginReference};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_conductor::{Conductor, ConductorConfig};
-use inquisitor_engine::EngineConfig;
+use inquisitor_executor::ExecutorConfig;
 use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, compile_child_if_requested};
 use inquisitor_server::{Parts, PluginFiles, ServerConfig, ServerError, serve};
 use reqwest::{Method, RequestBuilder, StatusCode};
@@ -141,7 +141,7 @@ impl Setup {
             conductor: Arc::new(conductor),
             runtime,
             plugins: PluginFiles { files, built_in: &[], folders: self.folders.clone() },
-            engine: EngineConfig::new("test"),
+            executor: ExecutorConfig::new("test"),
             data_dir,
             on_listening: None,
         }

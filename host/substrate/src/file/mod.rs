@@ -46,13 +46,14 @@ pub const MAX_COLUMNS: usize = 1024;
 /// Lines that `skip_rows` may skip: a preamble, not a position in the data.
 pub const MAX_SKIPPED_ROWS: u64 = 1_000_000;
 /// The column that says where a message of a broker was published.
-pub(crate) const TOPIC: &str = "topic";
+pub const TOPIC: &str = "topic";
 /// Bytes read from the operating system at a time; larger brings no speed.
 const BUFFER_BYTES: usize = 64 << 10;
 
 /// Where rows come from. Only a finished file has its times taken as written: the others are compared with the clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub enum Origin {
+    /// A file that nobody writes to any more.
     Finished,
     /// A file to which somebody still appends.
     Growing,
@@ -61,7 +62,7 @@ pub(crate) enum Origin {
 }
 
 /// An open file and how it came to be.
-pub(crate) struct Opened<'a> {
+pub struct Opened<'a> {
     pub(crate) file: File,
     /// The name for messages.
     pub(crate) path: &'a str,
@@ -72,11 +73,24 @@ pub(crate) struct Opened<'a> {
     pub(crate) stop: Arc<AtomicBool>,
 }
 
-pub(crate) fn check(
-    path: &str,
-    parameters: &Parameters,
-    origin: Origin,
-) -> Result<(), Vec<ParameterProblem>> {
+impl<'a> Opened<'a> {
+    /// `name` is what messages call the file. Its extension may choose the format.
+    pub fn new(file: File, name: &'a str, origin: Origin) -> Self {
+        Self { file, path: name, start: 0, origin, stop: Arc::default() }
+    }
+
+    /// All reading ends soon after `stop` is set, so it may run on a thread that cannot be interrupted.
+    #[must_use]
+    pub fn until(self, stop: Arc<AtomicBool>) -> Self {
+        Self { stop, ..self }
+    }
+}
+
+/// Checks the parameters for reading text.
+///
+/// # Errors
+/// All problems of the parameters.
+pub fn check(path: &str, parameters: &Parameters, origin: Origin) -> Result<(), Vec<ParameterProblem>> {
     options::read(path, parameters, origin).map(|_| ())
 }
 

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::Path;
 
-use crate::common::{SEED, batches, file, open_text, rows, table};
+use crate::common::{batches, file, open_text, rows, table};
 use inquisitor_substrate::batch::{Scalar, Selection, SourceError};
 use inquisitor_substrate::{OpenError, open};
 use serde_json::{Value, json};
@@ -223,7 +223,7 @@ fn paths() {
     let path = folder.path().join("a.csv");
     std::fs::write(&path, "a\n1\n").unwrap();
     let no_parameters = json!({});
-    let open_at = |path: &Path, base: Option<&Path>| open(&file(path, &no_parameters), base, SEED).err();
+    let open_at = |path: &Path, base: Option<&Path>| open(&file(path, &no_parameters), base).err();
     assert_eq!(open_at(&path, None), None, "an absolute path needs no folder");
     assert_eq!(open_at(Path::new("a.csv"), Some(folder.path())), None);
     assert_eq!(open_at(Path::new("a.csv"), None), Some(OpenError::NoBaseDirectory { path: "a.csv".into() }));
@@ -323,8 +323,7 @@ fn a_line_that_is_skipped_is_no_longer_than_others() {
     // Too large to be read to its end, but sparse: it takes no room on the disk.
     endless.set_len(1 << 40).unwrap();
     for parameters in [json!({ "skip_rows": 1 }), json!({ "skip_rows": 1, "format": "jsonl" })] {
-        let error =
-            open(&file(Path::new("endless.csv"), &parameters), Some(folder.path()), SEED).err().unwrap();
+        let error = open(&file(Path::new("endless.csv"), &parameters), Some(folder.path())).err().unwrap();
         assert!(error.to_string().contains("longer than"), "{error}");
     }
 }

@@ -1,4 +1,4 @@
-//! Rows from files and from generators.
+//! Rows from files.
 
 #![allow(
     missing_docs,
@@ -13,5 +13,4 @@ mod dialects;
 mod exports;
 mod files;
 mod properties;
-mod synthetic;
 mod times;

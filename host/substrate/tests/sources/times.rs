@@ -2,14 +2,14 @@
 
 use std::fmt::Write as _;
 use std::io::Write as _;
-use std::path::Path;
-use std::sync::Arc;
 
-use crate::common::{export, file, open_text, rows};
 use inquisitor_substrate::batch::{Scalar, Selection};
 use inquisitor_substrate::description::{Description, Zone, ZoneOrigin};
+use inquisitor_substrate::file::{Opened, Origin};
 use inquisitor_substrate::{OpenError, read};
 use serde_json::{Value, json};
+
+use crate::common::{export, open_text, rows};
 
 /// A file with a column of this name and these cells, and a column `v`.
 fn text(name: &str, times: &[&str]) -> String {
@@ -149,7 +149,8 @@ fn a_file_that_still_grows_needs_its_zone() {
     let open = |text: &str, parameters: Value| {
         let mut content = tempfile::tempfile().unwrap();
         content.write_all(text.as_bytes()).unwrap();
-        let source = read(content, &file(Path::new("a.csv"), &parameters), true, Arc::default());
+        let source =
+            read(Opened::new(content, "a.csv", Origin::Growing), parameters.as_object().unwrap(), None);
         source.map(|source| source.description().unwrap().time_column).map_err(|error| error.to_string())
     };
     let record = "Date/Time,Temp\n2026-10-20 22:00:00,7.3\n2026-10-20 22:05:00,7.1\n";

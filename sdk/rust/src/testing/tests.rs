@@ -190,8 +190,7 @@ fn csv_columns_have_the_types_that_a_host_gives_them() {
             path: "table.csv".to_owned(),
             parameters: serde_json::Map::default(),
         };
-        let host =
-            inquisitor_substrate::open(&file, Some(folder.path()), [0; 32]).unwrap().columns().unwrap();
+        let host = inquisitor_substrate::open(&file, Some(folder.path())).unwrap().columns().unwrap();
         let kind = format!("{:?}", host[0].kind).to_lowercase();
         assert_eq!(Columns::from_csv(&text).infos()[0].kind.name(), kind, "{fields:?}");
     }

@@ -4,11 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_manifest::spec::Parameters;
 use inquisitor_report::printable;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
 use inquisitor_substrate::description::{Description, Zone};
+use inquisitor_substrate::table::Table;
 use serde_json::Value;
 
 use super::columns::{self, Wanted};
@@ -125,19 +126,15 @@ impl Export {
 }
 
 fn is_workbook(file: &Path) -> bool {
-    let substrate =
-        Substrate::File { path: file.to_string_lossy().into_owned(), parameters: Parameters::new() };
-    let opened = inquisitor_substrate::find(&file.to_string_lossy(), Some(Path::new("")));
-    opened
-        .and_then(|(file, _)| inquisitor_substrate::table_in(&substrate, &file))
-        .is_ok_and(|table| table.is_some())
+    let path = file.to_string_lossy();
+    inquisitor_substrate::find(&path, Some(Path::new("")))
+        .is_ok_and(|(file, _)| matches!(Table::of_content(&path, &Parameters::new(), &file), Ok(Some(_))))
 }
 
 async fn open(file: &Path, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {
     let path = file.to_string_lossy().into_owned();
     let (opened, _) = inquisitor_substrate::find(&path, Some(Path::new("")))?;
-    inquisitor_formats::open(opened, &Substrate::File { path, parameters: parameters.clone() }, WORKBOOK_TIME)
-        .await
+    inquisitor_sources::open_file(opened, &path, parameters, WORKBOOK_TIME).await
 }
 
 /// The reader's refusal, with options of this command in place of the manifest's parameters.

@@ -6,15 +6,16 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use inquisitor_engine::catalogue::Catalogue;
-use inquisitor_engine::confine::open_grant;
+use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
+use inquisitor_folder::confine::open_grant;
 use inquisitor_journal::{Failure, LogLine, Usage};
 use inquisitor_manifest::Severity;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{self, Parameters};
-use inquisitor_runtime::network::named;
-use inquisitor_runtime::request::{Facts, Grants, Limits, Nondeterminism, Report, SessionRequest, Trust};
+use inquisitor_net::networks::named;
+use inquisitor_net::{Grants, Trust};
+use inquisitor_runtime::request::{Facts, Limits, Nondeterminism, Report, SessionRequest};
 use serde::Serialize;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
@@ -59,7 +60,10 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
         None => None,
         Some(source) => {
             let current = std::env::current_dir().context("the current folder is gone")?;
-            Some(inquisitor_substrate::open(source, Some(&current), seed(args.seed)).context("--substrate")?)
+            Some(
+                inquisitor_sources::open_local(source, Some(&current), seed(args.seed))
+                    .context("--substrate")?,
+            )
         }
     };
     let folders = &plan.capabilities.files;

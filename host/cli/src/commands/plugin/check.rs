@@ -1,10 +1,9 @@
 //! `inquisitor plugin check`: whether a file is a component that this host runs, and if not, what is missing.
 
+use std::fmt::Write as _;
 use std::process::ExitCode;
 
-use std::fmt::Write as _;
-
-use inquisitor_engine::catalogue::read_component;
+use inquisitor_executor::catalogue::read_component;
 use inquisitor_runtime::{CheckReport, Severity};
 
 use crate::args::Global;

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::{Context as _, anyhow};
-use inquisitor_engine::catalogue::read_component;
+use inquisitor_executor::catalogue::read_component;
 
 use crate::args::plugin::PluginCompile;
 use crate::print;

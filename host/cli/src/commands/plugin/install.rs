@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_component_build::{PYTHON_PLUGIN, Python, write_if_changed};
-use inquisitor_engine::catalogue::read_component;
+use inquisitor_executor::catalogue::read_component;
 use serde_json::json;
 
 use crate::args::Global;

@@ -11,10 +11,9 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use inquisitor_engine::EngineConfig;
-use inquisitor_engine::secrets::AllowedSecrets;
+use inquisitor_executor::{AllowedSecrets, ExecutorConfig};
+use inquisitor_net::networks::Networks;
 use inquisitor_runtime::Runtime;
-use inquisitor_runtime::network::Networks;
 use inquisitor_server::{INCOMING, Parts, PluginFiles, ServerError};
 use tokio::sync::watch;
 
@@ -108,14 +107,14 @@ async fn parts(
         plugins: plugins(&args.sources, effective)?,
         conductor: host::member_of(config::conductor(effective).await?).await?,
         runtime,
-        engine: EngineConfig {
+        executor: ExecutorConfig {
             secrets: Arc::new(secrets),
             traces: Arc::new(Across::default()),
             grantable_folders: folders::grantable(effective)?,
             networks: Arc::new(Networks::only(
                 effective.allow_network.iter().map(|network| network.0).collect(),
             )),
-            ..EngineConfig::new(effective.raft_node_id.as_deref().unwrap_or_default())
+            ..ExecutorConfig::new(effective.raft_node_id.as_deref().unwrap_or_default())
         },
         data_dir,
         on_listening: Some(Box::new(move |address| {

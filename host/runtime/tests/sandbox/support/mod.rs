@@ -9,7 +9,8 @@ use std::time::Duration;
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{Failure, LogLine};
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_runtime::request::{Facts, Grants, Limits, Listener, Nondeterminism, Report, SessionRequest};
+use inquisitor_net::Grants;
+use inquisitor_runtime::request::{Facts, Limits, Listener, Nondeterminism, Report, SessionRequest};
 use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, compile_child_if_requested};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,

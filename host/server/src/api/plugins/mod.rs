@@ -8,7 +8,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
-use inquisitor_engine::catalogue::{Source, read_component};
+use inquisitor_executor::catalogue::{Source, read_component};
 use inquisitor_journal::AttemptStore as _;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
@@ -105,7 +105,7 @@ async fn component(
         Source::File(path) => {
             let expected = digest.clone();
             let read = off_thread(move || {
-                let bytes = read_component(&path)?;
+                let bytes = read_component(&path).map_err(|error| error.to_string())?;
                 let is_same = inquisitor_manifest::digest(&bytes) == expected;
                 if is_same {
                     Ok(bytes)

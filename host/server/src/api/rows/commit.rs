@@ -1,7 +1,6 @@
 //! Checks pushed rows and commits them.
 
 use std::io::{Seek as _, Write as _};
-use std::sync::Arc;
 
 use bytes::Bytes;
 use inquisitor_journal::Command;
@@ -74,9 +73,7 @@ fn check(lines: &Lines, parameters: &Parameters) -> Result<()> {
     let mut file = tempfile::tempfile().map_err(failed)?;
     file.write_all(lines.text.as_bytes()).map_err(failed)?;
     file.rewind().map_err(failed)?;
-    let substrate = Substrate::Push { parameters: parameters.clone() };
-    let source =
-        inquisitor_substrate::read(file, &substrate, false, Arc::default()).map_err(|error| wrong(&error))?;
+    let source = inquisitor_sources::open_pushed(file, parameters).map_err(|error| wrong(&error))?;
     let mut rows = source.open(&Selection::default()).map_err(|error| wrong(&error))?;
     while rows.next(AT_ONCE).map_err(|error| wrong(&error))?.is_some() {}
     Ok(())

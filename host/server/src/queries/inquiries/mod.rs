@@ -4,10 +4,10 @@ mod types;
 mod view;
 
 use inquisitor_conductor::{Attempted, InquiryFilter, Removed, Summary, SummaryStage};
-use inquisitor_engine::media_type;
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::{Attached, AttemptStore as _, LogLine};
 use inquisitor_ledger::{Hash, rfc3339};
+use inquisitor_report::media_type;
 use serde::Deserialize;
 use utoipa::IntoParams;
 

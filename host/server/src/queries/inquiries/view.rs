@@ -77,7 +77,7 @@ pub(super) fn details(
     removed: Option<&Removed>,
     queued_before: Option<usize>,
 ) -> InquiryDetails {
-    let is_blocked = inquiry.status == Status::Running && engine.has_full_disk();
+    let is_blocked = inquiry.status == Status::Running && engine.executor().disk().is_full();
     let full_disk = is_blocked.then_some(FULL_DISK);
     let step_details = steps(engine, &inquiry, full_disk, now());
     let instruments = instruments(&inquiry.plan);
@@ -220,7 +220,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, full_disk: Option<&str>, now: i64) 
         // An attempt that runs has begun and not ended; one that waits shows the attempt before.
         let runs_since = current.filter(|_| next_attempt.is_none()).map(|state| state.leased);
         let instrument = current.and_then(|_| inquiry.plan.steps[position].action.instrument());
-        let open_breaker = || engine.open_breaker(inquiry, instrument?);
+        let open_breaker = || engine.executor().open_breaker(inquiry, instrument?);
         let obstacle = current.and(full_disk).map(str::to_owned).or_else(open_breaker);
         let last_failure = current.and_then(|state| failure(state.earlier.last()?));
         Some(StepDetails {

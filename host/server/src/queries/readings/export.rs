@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::{Stream, stream};
-use inquisitor_runtime::shares::Share;
+use inquisitor_resources::shares::Share;
 
 use super::reader::{Exclusions, Parts, Reader, Selection};
 use super::types::ReadingItem;

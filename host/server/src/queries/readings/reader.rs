@@ -9,7 +9,7 @@ use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{AttemptStore as _, BlobDigest, MAX_JSON_READINGS, StepResult, decode_readings};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_runtime::shares::Share;
+use inquisitor_resources::shares::Share;
 
 use super::types::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
 use crate::app::{App, off_thread};

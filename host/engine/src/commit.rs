@@ -1,0 +1,21 @@
+//! Reads and commits for callers to whom a missing inquiry or a refusal is an error.
+
+use inquisitor_journal::{Applied, Command, Inquiry, Journal};
+
+use crate::error::EngineError;
+
+pub(crate) async fn load(journal: &dyn Journal, id: &str) -> Result<Inquiry, EngineError> {
+    journal.inquiry(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_owned()))
+}
+
+/// `doing` describes the command in the message of a refusal.
+pub(crate) async fn commit(
+    journal: &dyn Journal,
+    doing: &'static str,
+    command: Command,
+) -> Result<Applied, EngineError> {
+    match journal.propose(command).await? {
+        Applied::Refused(refusal) => Err(EngineError::Refused { doing, refusal }),
+        applied => Ok(applied),
+    }
+}

@@ -1,0 +1,257 @@
+//! Draws the findings of inquiries and commits them: the interim findings of continuous inquiries, and the final one.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use inquisitor_executor::{Guarded, LocalExecutor};
+use inquisitor_findings::finding::Verdict;
+use inquisitor_findings::numbers::Numbers;
+use inquisitor_journal::{Command, Failure, Inquiry, Journal, JournalError, now};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_report::ReportInput;
+use inquisitor_resources::shares::Shares;
+use inquisitor_resources::threads::StopOnDrop;
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use super::deliver::Destinations;
+use super::outcomes::outcomes;
+use super::reports::{self, KeptReports, Report, render};
+use crate::clock::Clock;
+use crate::commit::{commit, load};
+use crate::error::EngineError;
+use crate::history::load::{behind, read_history};
+use crate::history::{History, HistoryLocation, Occasion};
+use crate::signals::{Signals, Stop};
+
+/// The longest that drawing a finding may take. There is no partial finding, because its content must not depend on speed.
+const DEADLINE: Duration = Duration::from_secs(600);
+
+/// The result of an update: the history if it is in memory, and the verdict with its time unless the finding was given up.
+pub(crate) type Drawn = (Option<Box<History>>, Option<(Verdict, i64)>);
+
+/// Draws the findings of all inquiries that this host drives.
+pub(crate) struct Concluder {
+    journal: Arc<dyn Journal>,
+    executor: Arc<LocalExecutor>,
+    destinations: Destinations,
+    /// Slots for drawing findings. That work cannot be interrupted to let other work run.
+    pub(crate) slots: Shares,
+    clock: Clock,
+}
+
+impl Concluder {
+    pub(crate) fn new(
+        journal: Arc<dyn Journal>,
+        executor: Arc<LocalExecutor>,
+        artifact_root: Option<PathBuf>,
+        clock: Clock,
+    ) -> Self {
+        // A finding may take minutes, so each tenant can always draw one.
+        let slots = Shares::with_least((2 * executor.host().threads.processors()).max(4), 1);
+        let destinations = Destinations::new(executor.host(), artifact_root);
+        Self { journal, executor, destinations, slots, clock }
+    }
+
+    /// Draw the finding from the records, write the reports, and conclude. `history` is what the driver kept of them; it is read
+    /// from the journal where there is none. Returns what came between, where the inquiry did not conclude.
+    pub(crate) async fn conclude(
+        &self,
+        (id, tenant): (&str, &str),
+        history: HistoryLocation,
+        is_continuous: bool,
+        signals: &Signals,
+    ) -> Result<Option<Stop>, EngineError> {
+        // Before the readings are loaded: many inquiries may end at once.
+        let slot = tokio::select! {
+            biased;
+            stop = signals.stopped() => return Ok(Some(stop)),
+            slot = self.slots.wait(Some(tenant), 1) => slot,
+        };
+        let inquiry = load(self.journal.as_ref(), id).await?;
+        let weight = readings_memory(&inquiry) >> 20;
+        let there_is = self.executor.host().memory.whole();
+        if weight > there_is {
+            let message = format!(
+                "to weigh its readings takes {weight} MiB of memory, and this host has {there_is}; observe for a shorter time or \
+                 at a longer interval"
+            );
+            return Ok(Some(Stop::NoFinding { message }));
+        }
+        let room = tokio::select! {
+            biased;
+            stop = signals.stopped() => return Ok(Some(stop)),
+            room = self.executor.host().memory.wait(Some(tenant), weight) => [slot, room],
+        };
+        let guarded = tokio::select! {
+            biased;
+            stop = signals.stopped() => return Ok(Some(stop)),
+            guarded = self.begin_drawing(tenant, id) => guarded,
+        };
+        let guarded = match guarded {
+            Ok(guarded) => Arc::new(guarded),
+            Err(stop) => return Ok(Some(stop)),
+        };
+        let mut history = match history {
+            HistoryLocation::Here(history) => history,
+            HistoryLocation::Drawing(_) | HistoryLocation::Stored => {
+                Box::new(read_history(self.journal.as_ref(), &inquiry, is_continuous).await?)
+            }
+        };
+        let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
+        let occasion = Occasion { now: self.clock.now(), has_ended: true, behind };
+        let checkpoint = self.journal.checkpoint().await?;
+        let outcomes = outcomes(&inquiry);
+        let (id, submitted, plan) = (inquiry.id.clone(), inquiry.submitted, inquiry.plan.clone());
+        let (rendered, reports) = mpsc::channel::<Report>(1);
+        let held = (room, guarded.clone());
+        let draw = move |stop: &AtomicBool| {
+            // Held until the thread is done, also where nobody waits for it any more: its memory is taken so long.
+            let _held = held;
+            let finding = history.conclude(&plan, occasion, stop)?;
+            let input = ReportInput {
+                inquiry: &id,
+                plan: &plan,
+                finding: &finding,
+                submitted,
+                checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),
+                steps: &outcomes,
+            };
+            let done = render(&input, &Numbers::new(&plan, history.observed(), stop), &rendered);
+            (!stop.load(Ordering::Relaxed)).then(|| done.map(|()| finding))
+        };
+        let keep = reports::store(self.journal.as_ref(), reports);
+        // Nobody waits until the thread has noticed: it has nothing that is needed.
+        let (drawn, kept) = tokio::select! {
+            biased;
+            stop = signals.stopped() => return Ok(Some(stop)),
+            both = async { tokio::join!(self.draw(draw, std::future::pending()), keep) } => both,
+        };
+        let kept = kept?;
+        let Some(finding) = drawn? else { return Ok(Some(Stop::TimedOut)) };
+        let finding = finding?;
+        // Written first, so that a host that is killed in between writes them next time. A folder that cannot be written
+        // holds back no finding: the reports are in the journal too, and the inquiry would never end.
+        let written = tokio::select! {
+            biased;
+            stop = signals.stopped() => return Ok(Some(stop)),
+            written = self.destinations.deliver(&inquiry, &kept) => written,
+        };
+        let KeptReports { artifacts, inline } = kept;
+        let command = Command::Conclude {
+            inquiry: inquiry.id.clone(),
+            finding: Box::new(finding),
+            artifacts,
+            inline,
+            at: now(),
+        };
+        match commit(self.journal.as_ref(), "concluding the inquiry", command).await {
+            Err(EngineError::Journal(JournalError::Invalid(message))) => {
+                Ok(Some(Stop::NoFinding { message }))
+            }
+            committed => committed.and(written).map(|()| None),
+        }
+    }
+
+    /// Tells the crash guard that a finding is drawn from now on. An error ends the inquiry.
+    async fn begin_drawing(&self, tenant: &str, id: &str) -> Result<Guarded, Stop> {
+        self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
+            tracing::error!(times, "the host died while this finding was drawn");
+            Stop::NoFinding { message: Failure::HostDied { times }.to_string() }
+        })
+    }
+
+    /// Draw the finding over the history, which is read where there is none, and keep it. Gives the history back, or says why
+    /// the inquiry has to end.
+    pub(crate) async fn update(
+        &self,
+        inquiry: &Inquiry,
+        plan: Arc<Plan>,
+        history: Option<Box<History>>,
+        stop: CancellationToken,
+    ) -> Result<Result<Drawn, Stop>, EngineError> {
+        let tenant = &inquiry.bounds.tenant;
+        // Before the wait: a step may catch up meanwhile, and this history would lack that round.
+        let behind = behind(self.journal.as_ref(), self.executor.sources(), inquiry, false).await?;
+        let waits = async {
+            // Before the readings are loaded, where they are not here.
+            let slot = self.slots.wait(Some(tenant), 1).await;
+            // The driver's own copy is without the rounds.
+            let stored =
+                if history.is_none() { Some(load(self.journal.as_ref(), &inquiry.id).await?) } else { None };
+            let of_stored = || stored.as_ref().map_or(0, readings_memory) >> 20;
+            let weight = history.as_ref().map_or_else(of_stored, |history| history.weight());
+            let memory = self.executor.host().memory.wait(Some(tenant), weight).await;
+            let guarded = self.begin_drawing(tenant, &inquiry.id).await;
+            Ok::<_, EngineError>((stored, guarded.map(|guarded| ([slot, memory], guarded))))
+        };
+        let (stored, held) = tokio::select! {
+            ready = waits => ready?,
+            () = stop.cancelled() => return Ok(Ok((history, None))),
+        };
+        let held = match held {
+            Ok(held) => held,
+            Err(stop) => return Ok(Err(stop)),
+        };
+        let mut history = match history {
+            Some(history) => history,
+            None => {
+                Box::new(read_history(self.journal.as_ref(), stored.as_ref().unwrap_or(inquiry), true).await?)
+            }
+        };
+        let occasion = Occasion { now: self.clock.now(), has_ended: false, behind };
+        let draw = move |stop: &AtomicBool| {
+            // Held until the thread is done, also if nobody waits for it any more: its memory is taken so long.
+            let _held = held;
+            let finding = history.conclude(&plan, occasion, stop);
+            (history, finding)
+        };
+        let (history, finding) = self.draw(draw, stop.cancelled()).await?;
+        let Some(finding) = finding else { return Ok(Ok((Some(history), None))) };
+        let verdict = finding.verdict;
+        let at = now();
+        let command = Command::Update { inquiry: inquiry.id.clone(), finding: Box::new(finding), at };
+        match commit(self.journal.as_ref(), "keeping a finding", command).await {
+            Err(EngineError::Journal(JournalError::Invalid(message))) => {
+                return Ok(Err(Stop::NoFinding { message }));
+            }
+            accepted => accepted?,
+        };
+        Ok(Ok((Some(history), Some((verdict, at)))))
+    }
+
+    /// Runs blocking work. Its flag tells it to give up: at `stop`, after [`DEADLINE`], or when this future is dropped.
+    async fn draw<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&AtomicBool) -> T + Send + 'static,
+        stop: impl Future<Output = ()>,
+    ) -> Result<T, EngineError> {
+        let stops = StopOnDrop::default();
+        let flag = stops.flag();
+        let mut drawn = self.executor.host().threads.spawn_blocking(move || work(&flag));
+        let ended = tokio::select! {
+            ended = &mut drawn => ended,
+            () = stop => {
+                drop(stops);
+                drawn.await
+            }
+            () = tokio::time::sleep(DEADLINE) => {
+                tracing::warn!(limit_s = DEADLINE.as_secs(), "a finding takes too long and is given up");
+                drop(stops);
+                drawn.await
+            }
+        };
+        ended.map_err(|error| EngineError::Defect { message: error.to_string() })
+    }
+}
+
+/// Memory in bytes that the recorded readings of all steps take while a finding is drawn from them.
+fn readings_memory(inquiry: &Inquiry) -> usize {
+    let records = inquiry
+        .steps
+        .values()
+        .flat_map(|state| state.history.iter().map(|(_, record)| record).chain(&state.record));
+    records.map(|record| record.result.memory()).sum()
+}

@@ -1,0 +1,189 @@
+//! Writes reports to the folders and object stores that the manifest names. The journal has copies of its own.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use futures::future::join_all;
+use http::Request;
+use inquisitor_folder::Folder;
+use inquisitor_folder::confine::{Refusal, destination_folder};
+use inquisitor_journal::{AttemptStore, Inquiry};
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::{Destination, Parameters};
+use inquisitor_net::Egress;
+use inquisitor_resources::memory::Memory;
+use inquisitor_sources::Host;
+use inquisitor_sources::s3::{Keys, signed_put};
+use url::Url;
+
+use super::reports::KeptReports;
+use crate::error::EngineError;
+
+/// How long all reports together may take to their destinations.
+const DELIVERY: Duration = Duration::from_secs(120);
+/// Attempts to upload a report, and the timeout of each part of an attempt.
+const ATTEMPTS: u64 = 4;
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Delivers the reports of all inquiries.
+pub(super) struct Destinations {
+    store: Arc<dyn AttemptStore>,
+    egress: Egress,
+    memory: Memory,
+    artifact_root: Option<PathBuf>,
+}
+
+impl Destinations {
+    pub(super) fn new(host: &Host, artifact_root: Option<PathBuf>) -> Self {
+        Self {
+            store: host.store.clone(),
+            egress: host.egress.clone(),
+            memory: host.memory.clone(),
+            artifact_root,
+        }
+    }
+
+    /// Write the reports to every destination. One that fails keeps them from no other.
+    ///
+    /// # Errors
+    /// The first destination that cannot be written to. Its path is as in the manifest: the resolved one may hold a secret.
+    pub(super) async fn deliver(&self, inquiry: &Inquiry, reports: &KeptReports) -> Result<(), EngineError> {
+        let of_all =
+            |message| EngineError::Destination { path: "reporting.destinations".to_owned(), message };
+        let mut destinations: Vec<(usize, &Destination)> =
+            inquiry.plan.reporting.destinations.iter().enumerate().collect();
+        let mut all = Ok(());
+        let mut left = DELIVERY;
+        for (name, digest) in &reports.artifacts {
+            if destinations.is_empty() {
+                break;
+            }
+            let bytes = match reports.inline.get(digest) {
+                Some(text) => text.clone().into_bytes(),
+                None => self.store.blob(digest).await.map_err(|error| of_all(error.to_string()))?,
+            };
+            let bytes = Bytes::from(bytes);
+            // Each connection may hold a copy.
+            let weight = (bytes.len() * destinations.len()) >> 20;
+            let memory = &self.memory;
+            let _room = memory.wait(Some(&inquiry.bounds.tenant), weight.min(memory.whole() / 2)).await;
+            let sent = destinations.iter().map(|to| self.deliver_to(inquiry, *to, name, &bytes));
+            let began = Instant::now();
+            let sent = tokio::time::timeout(left, join_all(sent))
+                .await
+                .map_err(|_| of_all(format!("not all reports were taken within {} s", DELIVERY.as_secs())))?;
+            left = left.saturating_sub(began.elapsed());
+            let mut sent = sent.into_iter();
+            destinations.retain(|_| match sent.next() {
+                Some(Err(error)) => {
+                    all = std::mem::replace(&mut all, Ok(())).and(Err(error));
+                    false
+                }
+                _ => true,
+            });
+        }
+        all
+    }
+
+    async fn deliver_to(
+        &self,
+        inquiry: &Inquiry,
+        (number, destination): (usize, &Destination),
+        name: &str,
+        report: &Bytes,
+    ) -> Result<(), EngineError> {
+        let mut resolver = self.egress.resolver(&inquiry.bounds);
+        let (Destination::File { path, .. } | Destination::S3 { path, .. }) = destination;
+        let written = async {
+            match destination {
+                Destination::File { .. } => {
+                    // Two destinations may be the same folder.
+                    let partial = format!(".{name}.{}.{number}.partial", inquiry.id);
+                    self.write(
+                        inquiry,
+                        resolver.text(path).map_err(|error| error.to_string())?,
+                        (name.to_owned(), partial),
+                        report.clone(),
+                    )
+                    .await
+                }
+                Destination::S3 { parameters, .. } => {
+                    let keys = resolver.parameters(parameters).map_err(|error| error.to_string())?;
+                    self.upload(inquiry, destination, &keys, name, report).await
+                }
+            }
+        };
+        written.await.map_err(|mut message| {
+            resolver.redactor().redact(&mut message);
+            EngineError::Destination { path: path.clone(), message }
+        })
+    }
+
+    /// Put a report into an object store. An upload is retried if the store fails.
+    async fn upload(
+        &self,
+        inquiry: &Inquiry,
+        store: &Destination,
+        keys: &Parameters,
+        name: &str,
+        report: &Bytes,
+    ) -> Result<(), String> {
+        let keys = Keys::new(keys, "/parameters").map_err(|problems| ParameterProblem::list(&problems))?;
+        let folder = store.url().unwrap_or_default();
+        let folder =
+            Url::parse(&format!("{}/", folder.trim_end_matches('/'))).map_err(|error| error.to_string())?;
+        let grants = self
+            .egress
+            .grants(inquiry, store.authority().unwrap_or_default())
+            .map_err(|error| error.to_string())?;
+        let place = folder.join(name).map_err(|error| error.to_string())?;
+        let mut attempts = 0;
+        loop {
+            attempts += 1;
+            let request = Request::put(signed_put(place.clone(), &keys).as_str())
+                .header(http::header::CONTENT_TYPE, inquisitor_report::media_type(name))
+                .body(report.clone())
+                .map_err(|error| error.to_string())?;
+            let why = match self.egress.send(grants.clone(), request, TIMEOUT).await {
+                Ok(answer) if answer.head.status().is_success() => return Ok(()),
+                Ok(answer) if answer.head.status().is_server_error() => answer.head.status().to_string(),
+                Ok(answer) => return Err(format!("{name}: the store answered {}", answer.head.status())),
+                Err(failure) if failure.is_transient() => failure.to_string(),
+                Err(failure) => return Err(format!("{name}: {failure}")),
+            };
+            if attempts == ATTEMPTS {
+                return Err(format!("{name}: {why}"));
+            }
+            tokio::time::sleep(Duration::from_secs(attempts)).await;
+        }
+    }
+
+    async fn write(
+        &self,
+        inquiry: &Inquiry,
+        path: String,
+        (name, partial): (String, String),
+        report: Bytes,
+    ) -> Result<(), String> {
+        let base = inquiry.base_dir.as_ref().map(Path::new);
+        let folder = self.folder(&path, &inquiry.bounds.tenant, base).map_err(|error| error.to_string())?;
+        tokio::task::spawn_blocking(move || {
+            folder.replace(&name, &partial, &report).map_err(|error| format!("{name} {error}"))
+        })
+        .await
+        .map_err(|error| error.to_string())?
+    }
+
+    /// The folder of a destination, created if it is missing. `path` has its secrets resolved.
+    fn folder(&self, path: &str, tenant: &str, base_dir: Option<&Path>) -> Result<Folder, Refusal> {
+        if let Some(root) = &self.artifact_root {
+            return destination_folder(root, tenant, path, Folder::make);
+        }
+        let folder = base_dir.map_or_else(|| path.into(), |base| base.join(path));
+        std::fs::create_dir_all(&folder)
+            .map_err(|error| Refusal::Unavailable(format!("cannot make the folder: {error}")))?;
+        Folder::open(&folder).map_err(|error| Refusal::of(path, &error))
+    }
+}

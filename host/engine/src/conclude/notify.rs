@@ -1,0 +1,233 @@
+//! Notices of verdicts: a signed POST to the addresses that the manifest names, in the form of Standard Webhooks
+//! (<https://github.com/standard-webhooks/standard-webhooks>).
+//!
+//! A notice is sent after the verdict is committed, and retried for an hour until the receiver accepts it. The next driver of
+//! a continuous inquiry sends the last verdict again under the same id. A notice of an inquiry that has ended is lost if the
+//! host stops before it is accepted.
+
+use std::error::Error;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use bytes::Bytes;
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use http::header::{CONTENT_TYPE, USER_AGENT};
+use http::{Request, StatusCode};
+use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::{Failure, Inquiry};
+use inquisitor_manifest::spec::Notice;
+use inquisitor_net::{Egress, Grants};
+use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_resources::threads::Threads;
+use inquisitor_sources::Host;
+use parking_lot::Mutex;
+use serde_json::json;
+use sha2::Sha256;
+use tokio::task::JoinSet;
+
+/// Timeout of each part of an attempt.
+pub(crate) const NOTICE_TIMEOUT: Duration = Duration::from_secs(15);
+const WAITS: [Duration; 6] = [
+    Duration::from_secs(2),
+    Duration::from_secs(10),
+    Duration::from_secs(60),
+    Duration::from_secs(300),
+    Duration::from_secs(900),
+    Duration::from_secs(2400),
+];
+/// Most notices under way of all tenants together, and how many each tenant may always have.
+const MAX_NOTICES: usize = 1000;
+const MIN_NOTICES: usize = 50;
+
+/// Sends the notices of all inquiries.
+pub(crate) struct Notifier {
+    egress: Egress,
+    threads: Threads,
+    slots: Shares,
+}
+
+/// The notices of one inquiry.
+pub(crate) struct Notices<'a> {
+    notifier: &'a Notifier,
+    inquiry: &'a Inquiry,
+    /// The last verdict for which notices were sent.
+    last: Mutex<Option<Verdict>>,
+}
+
+/// A verdict to tell.
+pub(crate) struct News {
+    pub(crate) verdict: Verdict,
+    /// When it was drawn, nanoseconds since the Unix epoch.
+    pub(crate) at: i64,
+    /// Whether the inquiry has ended with it.
+    pub(crate) is_last: bool,
+}
+
+impl Notifier {
+    pub(crate) fn new(host: &Host) -> Self {
+        let slots = Shares::with_least(MAX_NOTICES.min(host.descriptors.whole() / 4), MIN_NOTICES);
+        Self { egress: host.egress.clone(), threads: host.threads.clone(), slots }
+    }
+
+    pub(crate) fn of<'a>(&'a self, inquiry: &'a Inquiry) -> Notices<'a> {
+        Notices { notifier: self, inquiry, last: Mutex::default() }
+    }
+}
+
+impl Notices<'_> {
+    /// Send notices of a verdict to all receivers that want it, if it has changed or the inquiry has ended. Returns at once, with
+    /// the tasks that send them.
+    pub(crate) fn send(&self, news: &News) -> JoinSet<()> {
+        let (inquiry, mut sent) = (self.inquiry, JoinSet::new());
+        let before = self.last.lock().replace(news.verdict);
+        if before == Some(news.verdict) && !news.is_last {
+            return sent;
+        }
+        let verdict = json!(news.verdict);
+        let is_wanted = |wanted: &String| verdict == wanted.as_str();
+        for notice in &inquiry.plan.notify {
+            if !notice.verdicts.is_empty() && !notice.verdicts.iter().any(is_wanted) {
+                continue;
+            }
+            match self.prepare(notice, news, before) {
+                Ok(notice) => drop(sent.spawn_on(notice.deliver(), &self.notifier.threads.handle())),
+                Err(why) => {
+                    tracing::warn!(
+                        inquiry = inquiry.id,
+                        why = why.to_string(),
+                        "a notice of the verdict cannot be sent"
+                    );
+                }
+            }
+        }
+        sent
+    }
+
+    fn prepare(
+        &self,
+        notice: &Notice,
+        news: &News,
+        before: Option<Verdict>,
+    ) -> Result<Prepared, Box<dyn Error>> {
+        let (inquiry, Notifier { egress, slots, .. }) = (self.inquiry, self.notifier);
+        let slot = slots.take(Some(&inquiry.bounds.tenant), 1, "notices under way")?;
+        let mut secrets = egress.resolver(&inquiry.bounds);
+        let url = secrets.text(&notice.url)?;
+        let key = notice.secret.as_deref().map(|secret| secrets.text(secret)).transpose()?;
+        let body = json!({
+            "type": if news.is_last { "inquiry.ended" } else { "inquiry.verdict" },
+            "timestamp": inquisitor_ledger::rfc3339(news.at),
+            "data": {
+                "inquiry": inquiry.id,
+                "manifest": inquiry.plan.manifest_id,
+                "name": inquiry.plan.name,
+                "tenant": inquiry.bounds.tenant,
+                "verdict": news.verdict,
+                "before": before,
+            },
+        });
+        Ok(Prepared {
+            id: format!("{}.{}", inquiry.id, news.at),
+            inquiry: inquiry.id.clone(),
+            shown: notice.url.clone(),
+            url,
+            key,
+            body: body.to_string().into(),
+            grants: egress.grants(inquiry, notice.authority().unwrap_or_default())?,
+            egress: egress.clone(),
+            _slot: slot,
+        })
+    }
+}
+
+struct Prepared {
+    id: String,
+    inquiry: String,
+    /// As in the manifest, without secrets.
+    shown: String,
+    url: String,
+    key: Option<String>,
+    body: Bytes,
+    grants: Grants,
+    egress: Egress,
+    _slot: Share,
+}
+
+impl Prepared {
+    async fn deliver(self) {
+        let mut waits = WAITS.iter();
+        loop {
+            let why = match self.send().await {
+                Ok(status) if status.is_success() => return,
+                // The receiver wants no more notices.
+                Ok(StatusCode::GONE) => return,
+                Ok(status) => {
+                    Failure::Unavailable { message: format!("it answered {status}"), retry_after: None }
+                }
+                Err(why) => why,
+            };
+            let (inquiry, to) = (&self.inquiry, &self.shown);
+            let wait = waits.next().filter(|_| why.is_transient());
+            let why = why.to_string();
+            let Some(wait) = wait else {
+                tracing::warn!(inquiry, to, why, "a notice of the verdict was not taken; giving it up");
+                return;
+            };
+            tracing::info!(
+                inquiry,
+                to,
+                why,
+                wait_s = wait.as_secs(),
+                "a notice of the verdict was not taken"
+            );
+            tokio::time::sleep(*wait).await;
+        }
+    }
+
+    async fn send(&self) -> Result<StatusCode, Failure> {
+        let invalid = |message| Failure::Failed { message };
+        let now = jiff::Timestamp::now().as_second();
+        let mut request = Request::post(&self.url)
+            .header(CONTENT_TYPE, "application/json")
+            .header(USER_AGENT, concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
+            .header("webhook-id", &self.id)
+            .header("webhook-timestamp", now);
+        if let Some(key) = &self.key {
+            request = request
+                .header("webhook-signature", signature(key, &self.id, now, &self.body).map_err(invalid)?);
+        }
+        let request = request.body(self.body.clone()).map_err(|error| invalid(error.to_string()))?;
+        let answer = self.egress.send(self.grants.clone(), request, NOTICE_TIMEOUT).await?;
+        Ok(answer.head.status())
+    }
+}
+
+/// The signature of a notice. After the prefix `whsec_`, a key is in Base64.
+fn signature(key: &str, id: &str, at: i64, body: &[u8]) -> Result<String, String> {
+    let key = match key.strip_prefix("whsec_") {
+        Some(key) => BASE64_STANDARD.decode(key).map_err(|_| "the key behind `whsec_` is no Base64")?,
+        None => key.as_bytes().to_vec(),
+    };
+    let mut mac = Hmac::<Sha256>::new_from_slice(&key).map_err(|error| error.to_string())?;
+    mac.update(format!("{id}.{at}.").as_bytes());
+    mac.update(body);
+    Ok(format!("v1,{}", BASE64_STANDARD.encode(mac.finalize().into_bytes())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The example of the specification's reference libraries.
+    #[test]
+    fn a_signature_is_that_of_the_standard() {
+        let signed = signature(
+            "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
+            "msg_p5jXN8AQM9LWM0D4loKWxJek",
+            1_614_265_330,
+            br#"{"test": 2432232314}"#,
+        );
+        assert_eq!(signed.unwrap(), "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
+    }
+}

@@ -1,0 +1,67 @@
+//! Summarizes how each step of an inquiry ended.
+
+use inquisitor_findings::files::FileRead;
+use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
+use inquisitor_report::StepOutcome;
+
+/// How each step ended, for reports and for whoever shows the inquiry. Of a step that was observed again and again, the
+/// outcome is that of its last round, the attempts are those of all rounds, and the readings those of the rounds that are
+/// kept; the message says how many rounds failed or were missed.
+pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
+    let steps = inquiry.plan.steps.iter().enumerate();
+    steps
+        .map(|(position, step)| {
+            let state = inquiry.steps.get(&position);
+            let (outcome, message, readings) = state.map_or(("not run", None, 0), outcome);
+            StepOutcome {
+                step: step.name.clone(),
+                phase: step.phase.clone(),
+                instrument: step.action.instrument().map(str::to_owned),
+                attempts: state.map_or(0, |state| state.token.attempt),
+                outcome: outcome.to_owned(),
+                message,
+                readings,
+                files: state.map(files_read).unwrap_or_default(),
+            }
+        })
+        .collect()
+}
+
+fn outcome(state: &StepState) -> (&'static str, Option<String>, usize) {
+    let rounds: Vec<&StepRecord> =
+        state.history.iter().map(|(_, record)| record).chain(&state.record).collect();
+    let Some(last) = rounds.last() else { return ("not run", None, 0) };
+    let readings = rounds.iter().map(|record| record.result.readings()).sum();
+    let (outcome, message) = match &last.result {
+        StepResult::Inline(_) | StepResult::Blob { .. } => ("completed", None),
+        StepResult::Failed(failure) => (failure.name(), Some(failure.to_string())),
+        StepResult::Skipped { reason } => ("skipped", Some(reason.clone())),
+    };
+    if state.round == 0 && state.missed == 0 {
+        return (outcome, message, readings);
+    }
+    let failed = rounds.iter().filter(|record| !is_completed(record)).count();
+    let mut notes = Vec::new();
+    if failed > 0 {
+        notes.push(format!("{failed} of the last {} rounds brought no readings", rounds.len()));
+    }
+    if state.missed > 0 {
+        notes.push(match state.missed {
+            1 => "1 round was missed".to_owned(),
+            missed => format!("{missed} rounds were missed"),
+        });
+    }
+    notes.extend(message.map(|message| format!("the last: {message}")));
+    let message = if notes.is_empty() { None } else { Some(notes.join("; ")) };
+    (outcome, message, readings)
+}
+
+/// How the latest round of a step read its files.
+fn files_read(state: &StepState) -> Vec<FileRead> {
+    let latest = state.record.as_ref().or(state.history.last().map(|(_, record)| record));
+    latest.map(|record| record.files.clone()).unwrap_or_default()
+}
+
+fn is_completed(record: &StepRecord) -> bool {
+    matches!(record.result, StepResult::Inline(_) | StepResult::Blob { .. })
+}

@@ -1,0 +1,126 @@
+//! Ends a continuous inquiry: it reads the rows that arrived after the last round, and then runs the final phases.
+
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use inquisitor_journal::{Command, now};
+use inquisitor_manifest::plan::{Action, PlannedStep};
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_sources::keeps_listening;
+
+use crate::commit::{commit, load};
+use crate::error::EngineError;
+use crate::history::HistoryLocation;
+use crate::history::load::behind;
+use crate::run::{Progress, Run};
+use crate::signals::Stop;
+
+/// The longest time for the last rounds over pushed rows or messages. Nothing else stops those rounds.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
+/// The same for rows that the host must ask for. Without them, the end of the record is a gap like any other.
+const LAST_FETCH_TIMEOUT: Duration = Duration::from_secs(10);
+/// Most last rounds of a step. It needs more than one if the rows that wait are too many for one.
+const MAX_DRAIN_ROUNDS: usize = 5;
+
+/// Why a step is skipped at the end.
+const STOPPED: &str = "the inquiry was stopped before it ended";
+
+/// `None` means that every step has its record, and the inquiry can conclude.
+pub(super) async fn end(run: &mut Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
+    // Nobody needs the results of calls under way.
+    std::mem::take(&mut run.calls).cancel();
+    let _ends_calls = run.calls.clone().drop_guard();
+    run.signals = run.signals.while_ending();
+    let is_read_once = run.inquiry.plan.sources().any(Substrate::is_read_once);
+    let read = tokio::select! {
+        read = read_last_rows(run, progress) => Some(read),
+        () = drain_deadline(run), if is_read_once => None,
+        () = tokio::time::sleep(LAST_FETCH_TIMEOUT), if !is_read_once => Some(Ok(None)),
+    };
+    match read {
+        Some(Ok(None)) => wind_up(run, progress).await,
+        Some(stopped) => stopped,
+        // A finding that has not seen all rows could confirm what they refute.
+        None => Ok(Some(Stop::NoFinding {
+            message: format!(
+                "the instruments did not read the last rows within {} s",
+                DRAIN_TIMEOUT.as_secs()
+            ),
+        })),
+    }
+}
+
+/// Returns after [`DRAIN_TIMEOUT`] with room on the disk. Without room, the host itself holds the instruments back.
+async fn drain_deadline(run: &Run<'_>) {
+    while tokio::time::timeout(DRAIN_TIMEOUT, run.executor.disk().filled()).await.is_ok() {
+        run.executor.disk().wait_for_room().await;
+    }
+}
+
+/// Read the rows that came after the last round. The finding must see them.
+async fn read_last_rows(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
+    let plan = &run.inquiry.plan;
+    let has_rows = |step: &PlannedStep| match plan.source_of_step(step) {
+        Some(Substrate::Stream { .. }) => keeps_listening(plan, step),
+        Some(source) if source.is_read_again() || source.is_read_once() => {
+            plan.probe_interval(step).is_some()
+        }
+        _ => false,
+    };
+    let mut readers: Vec<usize> = (0..plan.steps.len()).filter(|step| has_rows(&plan.steps[*step])).collect();
+    if readers.is_empty() {
+        return Ok(None);
+    }
+    if plan.pushed_source().is_some() {
+        // From here on the journal refuses rows, also if the inquiry ends because its time is over.
+        let end = Command::Cancel { inquiry: run.inquiry.id.clone(), at: now() };
+        commit(run.journal, "refusing further rows", end).await?;
+    }
+    // From the journal: rounds that were under way may have been leased or recorded.
+    *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
+    // A step that lacks a result which is never tried again has read nothing so far.
+    let is_blocked = |step| {
+        progress.missing_need(step).is_some_and(|need| plan.probe_interval(&plan.steps[need]).is_none())
+    };
+    readers.retain(|position| !is_blocked(&plan.steps[*position]));
+    for _ in 0..MAX_DRAIN_ROUNDS {
+        let mut rounds = Vec::new();
+        for &position in &readers {
+            let step = &plan.steps[position];
+            if !progress.done.contains_key(&position) {
+                // A first round could wait for a whole window.
+                let mut recorded = run.skip(position, 0, progress.turn(position), STOPPED.to_owned()).await?;
+                progress.note(step, &mut recorded);
+            }
+            let turn = progress.turn(position);
+            rounds.push(run.step(position, turn.round + 1, turn, progress.state(step), Some(i64::MIN)));
+        }
+        let mut rounds = futures::stream::iter(rounds).buffer_unordered(run.workers());
+        while let Some(recorded) = rounds.next().await {
+            let Some(mut recorded) = recorded? else { return Ok(Some(Stop::HandedBack)) };
+            progress.note(&plan.steps[recorded.position], &mut recorded);
+        }
+        let behind = behind(run.journal, run.executor.sources(), run.inquiry, true).await?;
+        readers.retain(|position| behind.contains(position));
+    }
+    Ok(None)
+}
+
+/// End a continuous inquiry: record the steps that never ran as skipped, then run the final phases.
+async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
+    // From the journal: an attempt that was under way has already taken the next number.
+    let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
+    for (position, step) in run.inquiry.plan.steps.iter().enumerate() {
+        if !is_final_step(step) && !progress.done.contains_key(&position) {
+            let turn = stored.turn(position);
+            let mut recorded = run.skip(position, 0, turn, STOPPED.to_owned()).await?;
+            progress.note(step, &mut recorded);
+        }
+    }
+    run.schedule(progress, is_final_step).await
+}
+
+/// Whether the step belongs to the end of an inquiry: to its analysis, its reports and its cleanup.
+pub(super) fn is_final_step(step: &PlannedStep) -> bool {
+    matches!(step.action, Action::Analyze | Action::Report | Action::Close)
+}

@@ -1,0 +1,169 @@
+//! Starts each round of a continuous inquiry when it is due.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use inquisitor_journal::Command;
+use inquisitor_journal::events::Event;
+use inquisitor_journal::rounds::{Due, Rounds, missed};
+
+use super::updates::Updates;
+use crate::commit::commit;
+use crate::error::EngineError;
+use crate::history::Added;
+use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
+use crate::signals::{Stop, past};
+
+/// How long the ledger waits for what the rounds of an inquiry bring, so that it has one entry for all of it.
+const LEDGER_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The longest sleep. The system's clock may be set while a timer runs, and then the next round is due at another time.
+const MAX_SLEEP: Duration = Duration::from_secs(30);
+
+/// Observe round after round until something stops it. Later rounds do not wait for the `first_rounds` of other steps: an
+/// instrument that does not answer must not silence the others.
+pub(super) async fn observe(
+    run: &Run<'_>,
+    progress: &mut Progress,
+    mut first_rounds: ReadySteps,
+    mut updates: Updates<'_>,
+) -> Result<Stop, EngineError> {
+    let mut running = RunningSteps::new();
+    let plan = &run.inquiry.plan;
+    let (mut waiting, mut busy): (BTreeMap<usize, Rounds>, BTreeMap<usize, Rounds>) =
+        repeated(run).into_iter().partition(|(position, _)| progress.done.contains_key(position));
+    // Whoever drove it before may have left something.
+    let mut closes = Some(tokio::time::Instant::now());
+    let stop = loop {
+        let skipped = run.start_ready(&mut first_rounds, progress, &mut running).await?;
+        waiting.extend(skipped.iter().filter_map(|position| busy.remove_entry(position)));
+        updates.is_early &= !first_rounds.has_started_all();
+        let mut wake = MAX_SLEEP;
+        let now = run.clock.now();
+        for (position, due) in in_turn(&waiting, progress, now) {
+            let round = match due {
+                Due::At(at) => {
+                    wake = wake.min(Duration::from_nanos(u64::try_from(at.saturating_sub(now)).unwrap_or(0)));
+                    continue;
+                }
+                Due::Now(_) if running.len() >= run.workers() || updates.must_precede(position) => {
+                    continue;
+                }
+                Due::Now(round) => round,
+            };
+            let Some(rounds) = waiting.remove(&position) else { continue };
+            let step = &plan.steps[position];
+            let turn = progress.turn(position);
+            let (leased, _) = turn.leased;
+            if leased > turn.round && round > leased {
+                // No round begins before the one before it has its record.
+                let reason = "the host was interrupted while this round ran, and its time is over";
+                let mut recorded = run.skip(position, leased, turn, reason.to_owned()).await?;
+                progress.note(step, &mut recorded);
+                updates.note(position);
+                waiting.insert(position, rounds);
+                wake = Duration::ZERO;
+                continue;
+            }
+            if let Some(missing) = progress.missing_need(step) {
+                if plan.probe_interval(&plan.steps[missing]).is_none() {
+                    // What it needs will never have a result.
+                    continue;
+                }
+                emit_missed(run, position, turn.round, round);
+                let mut recorded = run.skip(position, round, turn, skip_reason(&plan.steps, missing)).await?;
+                progress.note(step, &mut recorded);
+                updates.note(position);
+                waiting.insert(position, rounds);
+                wake = Duration::ZERO;
+                continue;
+            }
+            emit_missed(run, position, turn.round, round);
+            busy.insert(position, rounds);
+            let until = rounds.start(round.saturating_add(1));
+            running.push(Box::pin(run.step(position, round, turn, progress.state(step), Some(until))));
+        }
+        if updates.is_due() {
+            closes.get_or_insert_with(|| tokio::time::Instant::now() + LEDGER_INTERVAL);
+        }
+        updates.begin(progress);
+        let possible = updates.possible();
+        tokio::select! {
+            biased;
+            stop = run.signals.stopped() => break stop,
+            Some(recorded) = running.next() => {
+                // None: handed back while it waited for another attempt.
+                let Some(mut recorded) = recorded? else { continue };
+                let step = &plan.steps[recorded.position];
+                if let Some(rounds) = busy.remove(&recorded.position) {
+                    waiting.insert(recorded.position, rounds);
+                }
+                first_rounds.finish(recorded.position);
+                updates.is_early &= recorded.round == 0;
+                if !matches!(recorded.added, Added::Nothing) {
+                    updates.note(recorded.position);
+                }
+                progress.note(step, &mut recorded);
+                if let Some(broken) = broken(step, &recorded.record) {
+                    break broken;
+                }
+            }
+            drawn = updates.drawn(progress) => {
+                if let Some(stop) = drawn? {
+                    break stop;
+                }
+            }
+            () = tokio::time::sleep(wake) => {}
+            () = past(possible) => {}
+            () = past(closes) => {
+                closes = None;
+                let (inquiry, at) = (run.inquiry.id.clone(), inquisitor_journal::now());
+                commit(run.journal, "closing rounds", Command::CloseRounds { inquiry, at }).await?;
+            }
+        }
+    };
+    if stop == Stop::HandedBack {
+        while let Some(recorded) = running.next().await {
+            if let Some(mut recorded) = recorded? {
+                progress.note(&plan.steps[recorded.position], &mut recorded);
+            }
+        }
+    }
+    drop(running);
+    updates.finish(progress, stop != Stop::HandedBack).await?;
+    Ok(stop)
+}
+
+/// The rounds of every step that is observed again.
+fn repeated(run: &Run<'_>) -> BTreeMap<usize, Rounds> {
+    let plan = &run.inquiry.plan;
+    let anchor = run.inquiry.submitted;
+    let steps = plan.steps.iter().enumerate();
+    steps
+        .filter_map(|(position, step)| {
+            Some((position, Rounds { anchor, interval: plan.probe_interval(step)? }))
+        })
+        .collect()
+}
+
+/// What is due of the steps that do not run, the one first that has waited longest: where there are too few workers, all
+/// have their turn.
+fn in_turn(waiting: &BTreeMap<usize, Rounds>, progress: &Progress, now: i64) -> Vec<(usize, Due)> {
+    let mut due: Vec<(i64, usize, Due)> = waiting
+        .iter()
+        .map(|(position, rounds)| {
+            let turn = progress.turn(*position);
+            (turn.ended, *position, rounds.due(turn.round, turn.ended, now))
+        })
+        .collect();
+    due.sort_unstable_by_key(|(ended, position, _)| (*ended, *position));
+    due.into_iter().map(|(_, position, due)| (position, due)).collect()
+}
+
+fn emit_missed(run: &Run<'_>, position: usize, last: u32, round: u32) {
+    let rounds = missed(last, round);
+    if rounds > 0 {
+        run.emit(Event::Missed { step: run.inquiry.plan.steps[position].name.clone(), rounds });
+    }
+}

@@ -1,0 +1,153 @@
+//! Decides when the finding of a continuous inquiry is drawn again, and runs one update at a time.
+
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_journal::events::Event;
+use inquisitor_manifest::plan::Plan;
+use tokio_util::sync::CancellationToken;
+
+use crate::conclude::{Concluder, Drawn, News, Notices};
+use crate::error::EngineError;
+use crate::history::HistoryLocation;
+use crate::history::load::keep_history;
+use crate::run::{Progress, Run};
+use crate::signals::Stop;
+
+/// The shortest time between two findings of one inquiry.
+const MIN_UPDATE: Duration = Duration::from_secs(1);
+
+/// A finding is drawn no sooner than this many times as long as the last one took, so that a long history does not keep a
+/// processor and the log busy.
+const UPDATE_SHARE: u32 = 20;
+
+type Drawing<'a> = Pin<Box<dyn Future<Output = Result<Result<Drawn, Stop>, EngineError>> + Send + 'a>>;
+
+/// When the finding is drawn again.
+pub(super) struct Updates<'a> {
+    run: &'a Run<'a>,
+    concluder: &'a Concluder,
+    notices: &'a Notices<'a>,
+    plan: Arc<Plan>,
+    /// Rounds of each step that no finding has seen.
+    unseen: BTreeMap<usize, u32>,
+    /// Rounds of a step that may wait for a finding: half of what the history keeps, so that each is weighed, and enters the
+    /// summary of what is forgotten, before it is forgotten.
+    max_unseen: u32,
+    /// Whether a finding would only say that instruments are silent which nobody has asked yet.
+    pub(super) is_early: bool,
+    drawing: Option<Drawing<'a>>,
+    /// Cancelled when a finding that is being drawn is worth nothing more.
+    stop: CancellationToken,
+    begun: tokio::time::Instant,
+    next: tokio::time::Instant,
+}
+
+impl<'a> Updates<'a> {
+    pub(super) fn new(run: &'a Run<'a>, concluder: &'a Concluder, notices: &'a Notices<'a>) -> Self {
+        let plan = Arc::new(run.inquiry.plan.clone());
+        let now = tokio::time::Instant::now();
+        Self {
+            unseen: BTreeMap::new(),
+            max_unseen: (plan.execution.history / 2).max(1),
+            is_early: true,
+            drawing: None,
+            stop: CancellationToken::new(),
+            begun: now,
+            next: now + MIN_UPDATE,
+            run,
+            concluder,
+            notices,
+            plan,
+        }
+    }
+
+    /// A round of this step was recorded.
+    pub(super) fn note(&mut self, position: usize) {
+        *self.unseen.entry(position).or_default() += 1;
+    }
+
+    /// Whether something was recorded since the last finding.
+    pub(super) fn is_due(&self) -> bool {
+        !self.unseen.is_empty()
+    }
+
+    /// Whether a finding must be drawn before this step is observed again.
+    pub(super) fn must_precede(&self, position: usize) -> bool {
+        self.unseen.get(&position).is_some_and(|unseen| *unseen >= self.max_unseen)
+    }
+
+    /// Draw the finding, where it is time for it.
+    pub(super) fn begin(&mut self, progress: &mut Progress) {
+        let now = tokio::time::Instant::now();
+        if self.possible().is_none_or(|possible| now < possible) {
+            return;
+        }
+        let history = match std::mem::replace(&mut progress.history, HistoryLocation::Drawing(Vec::new())) {
+            HistoryLocation::Here(history) => Some(history),
+            HistoryLocation::Drawing(_) | HistoryLocation::Stored => None,
+        };
+        self.unseen.clear();
+        self.begun = now;
+        self.drawing = Some(Box::pin(self.concluder.update(
+            self.run.inquiry,
+            self.plan.clone(),
+            history,
+            self.stop.clone(),
+        )));
+    }
+
+    /// Waits until the finding that is being drawn is committed or given up, says so, and takes the history back. `Some` says why
+    /// the inquiry has to end.
+    pub(super) async fn drawn(&mut self, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
+        let run = self.run;
+        let Some(drawing) = &mut self.drawing else { return std::future::pending().await };
+        let drawn = drawing.await;
+        self.drawing = None;
+        self.next = self.begun + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(UPDATE_SHARE));
+        let (history, verdict) = match drawn? {
+            Ok(drawn) => drawn,
+            Err(stop) => return Ok(Some(stop)),
+        };
+        if let Some((verdict, at)) = verdict {
+            run.emit(Event::Updated { verdict });
+            self.notices.send(&News { verdict, at, is_last: false }).detach_all();
+        }
+        let meanwhile = std::mem::replace(&mut progress.history, HistoryLocation::Stored);
+        let Some(mut history) = history else { return Ok(None) };
+        if let Some(memory) = history.news() {
+            run.remember(memory);
+        }
+        if let HistoryLocation::Drawing(meanwhile) = meanwhile {
+            history.catch_up(meanwhile);
+            progress.history =
+                keep_history(run.executor.retained_memory(), &run.inquiry.bounds.tenant, history);
+        }
+        Ok(None)
+    }
+
+    /// Stops a finding that is being drawn. The history is with that finding, so `progress` gets it back if `needs_history`.
+    pub(super) async fn finish(
+        mut self,
+        progress: &mut Progress,
+        needs_history: bool,
+    ) -> Result<(), EngineError> {
+        self.stop.cancel();
+        if needs_history && self.drawing.is_some() {
+            self.drawn(progress).await?;
+        }
+        Ok(())
+    }
+
+    /// When the finding may be drawn that is due: at once where so many rounds wait for it that the next ones soon could not.
+    pub(super) fn possible(&self) -> Option<tokio::time::Instant> {
+        let is_urgent = self.unseen.values().any(|unseen| *unseen >= self.max_unseen.div_ceil(2));
+        (self.is_due() && !self.is_early && self.drawing.is_none()).then_some(if is_urgent {
+            self.begun
+        } else {
+            self.next
+        })
+    }
+}

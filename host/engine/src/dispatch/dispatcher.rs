@@ -1,0 +1,394 @@
+//! The loop that finds unfinished inquiries in the journal, starts them, and retries them after errors.
+
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::FutureExt as _;
+use inquisitor_journal::events::Observer;
+use inquisitor_journal::{Abort, Command, InquiryId, Outline};
+use inquisitor_resources::shares::Shares;
+use parking_lot::{Mutex, MutexGuard};
+use serde::Serialize;
+use tokio::sync::Notify;
+
+use super::queue::Waiting;
+use super::state::{Active, Activity, DispatcherState, State};
+use crate::commit::commit;
+use crate::drive::Drive;
+use crate::engine::Engine;
+use crate::error::EngineError;
+
+/// An inquiry takes one more slot for every this many bytes of memory that its plan takes while it is driven.
+const BYTES_PER_SLOT: usize = 100 << 10;
+
+/// The longest wait before an inquiry is driven again after the journal failed.
+const MAX_BACKOFF: Duration = Duration::from_secs(60);
+
+/// An inquiry is given up after so many failures in a row if driving it panics.
+const MAX_PANICS: u32 = 5;
+
+/// How much runs at once.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct DispatchConfig {
+    /// Inquiries that run once, driven at the same time; at least 1.
+    pub max_running: usize,
+    /// Continuous inquiries at the same time; at least 1. More wait until one of them ends.
+    pub max_continuous: usize,
+}
+
+impl Default for DispatchConfig {
+    fn default() -> Self {
+        Self { max_running: 64, max_continuous: 1000 }
+    }
+}
+
+/// How many inquiries there are that have not ended, as far as this dispatcher knows of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
+pub struct Counts {
+    /// Waiting for a slot, or for another try after the journal failed.
+    pub queued: usize,
+    /// Running once, and being driven.
+    pub running: usize,
+    /// Continuous, and being driven.
+    pub continuous: usize,
+}
+
+/// Drives everything that has not ended. Clones are the same dispatcher.
+#[derive(Clone)]
+pub struct Dispatcher(Arc<Shared>);
+
+struct Shared {
+    engine: Arc<Engine>,
+    observer: Arc<dyn Observer>,
+    config: DispatchConfig,
+    state: Mutex<State>,
+    /// Slots for large inquiries that were cancelled while they waited. Ending one reads its plan.
+    ending: Shares,
+    /// There is something to do for the loop.
+    changed: Notify,
+    /// A drive has ended.
+    ended: Notify,
+}
+
+impl Dispatcher {
+    /// A dispatcher that drives nothing yet.
+    pub fn new(engine: Arc<Engine>, observer: Arc<dyn Observer>, config: DispatchConfig) -> Self {
+        Self(Arc::new(Shared {
+            engine,
+            observer,
+            config,
+            state: Mutex::default(),
+            ending: Shares::new(config.max_running),
+            changed: Notify::new(),
+            ended: Notify::new(),
+        }))
+    }
+
+    /// Begin to drive everything that has not ended. Must be called within a Tokio runtime. A second call changes nothing.
+    pub fn start(&self) {
+        let mut state = self.0.state();
+        if state.stage == DispatcherState::New {
+            state.stage = DispatcherState::Driving;
+            state.reload = true;
+            state.task = Some(tokio::spawn(Arc::clone(&self.0).serve()).abort_handle());
+        }
+    }
+
+    /// Drive an inquiry that was submitted. One that is known already changes nothing.
+    pub fn wake(&self, inquiry: &str) {
+        let mut state = self.0.state();
+        if state.stage == DispatcherState::Driving && !state.knows(inquiry) {
+            // If the journal is to be read anyway, this inquiry is found there, in its turn.
+            if !state.reload {
+                state.arrived.push_back((inquiry.to_owned(), 0));
+            }
+            self.0.changed.notify_one();
+        }
+    }
+
+    /// End an inquiry whose cancellation was committed: at once if it is being driven, else ahead of those that wait.
+    pub fn cancel(&self, inquiry: &str) {
+        let mut state = self.0.state();
+        if state.stage != DispatcherState::Driving {
+            return;
+        }
+        match state.active.get(inquiry) {
+            Some(active) => active.drive.end.cancel(),
+            None => {
+                state.arrived.push_front((inquiry.to_owned(), 0));
+                self.0.changed.notify_one();
+            }
+        }
+    }
+
+    /// How many inquiries wait and run.
+    pub fn counts(&self) -> Counts {
+        let state = self.0.state();
+        let resting = state.active.values().filter(|active| active.resting).count();
+        Counts {
+            queued: state.queued() + resting,
+            running: state.driven(false),
+            continuous: state.driven(true),
+        }
+    }
+
+    /// The longest time in which one of the inquiries that run once got no further.
+    pub fn longest_stall(&self) -> Duration {
+        let state = self.0.state();
+        let once = state.active.values().filter(|active| !active.continuous);
+        let stalls = once.map(|active| active.activity.last.lock().elapsed());
+        stalls.max().unwrap_or_default()
+    }
+
+    /// Stop driving at once: another member does it now. Calls under way are dropped, as their results could not be recorded.
+    pub fn pause(&self) {
+        let mut state = self.0.state();
+        if state.stage == DispatcherState::Driving {
+            state.stage = DispatcherState::Paused;
+            state.forget_waiting();
+            for (_, active) in state.active.drain() {
+                active.task.abort();
+            }
+        }
+    }
+
+    /// Drive again what has not ended.
+    pub fn resume(&self) {
+        let mut state = self.0.state();
+        if state.stage == DispatcherState::Paused {
+            state.stage = DispatcherState::Driving;
+            state.reload = true;
+            self.0.changed.notify_one();
+        }
+    }
+
+    /// Stop for good: nothing new is started, and steps that run may be finished and recorded for as long as `deadline`; then
+    /// they are dropped. Everything is driven again after the next start.
+    pub async fn stop(&self, deadline: Duration) {
+        {
+            let mut state = self.0.state();
+            state.stage = DispatcherState::Stopped;
+            state.forget_waiting();
+            if let Some(task) = state.task.take() {
+                task.abort();
+            }
+            state.active.retain(|_, active| {
+                active.drive.hand_back.cancel();
+                if active.resting {
+                    active.task.abort();
+                }
+                !active.resting
+            });
+        }
+        let all_ended = async {
+            loop {
+                let ended = self.0.ended.notified();
+                if self.0.state().active.is_empty() {
+                    return;
+                }
+                ended.await;
+            }
+        };
+        if tokio::time::timeout(deadline, all_ended).await.is_err() {
+            for (inquiry, active) in self.0.state().active.drain() {
+                tracing::warn!(
+                    inquiry,
+                    "dropped while steps were running; they are run again after the next start"
+                );
+                active.task.abort();
+            }
+        }
+    }
+}
+
+impl Shared {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock()
+    }
+
+    /// The loop: learn of inquiries, and start them while there are slots.
+    async fn serve(self: Arc<Self>) {
+        let mut failures = 0;
+        loop {
+            match self.take_in().await {
+                Ok(()) => {
+                    failures = 0;
+                    self.admit();
+                    self.changed.notified().await;
+                }
+                Err(error) => {
+                    tracing::warn!(%error, "cannot read which inquiries have not ended; trying again");
+                    tokio::time::sleep(backoff(failures)).await;
+                    failures += 1;
+                }
+            }
+        }
+    }
+
+    /// Look up everything that arrived, and put it into its queue.
+    async fn take_in(self: &Arc<Self>) -> Result<(), EngineError> {
+        if self.state().take_refill() {
+            let unfinished = self.engine.journal().unfinished().await.inspect_err(|_| {
+                self.state().reload = true;
+            })?;
+            let mut state = self.state();
+            for inquiry in unfinished {
+                if !state.knows(&inquiry) {
+                    state.arrived.push_back((inquiry, 0));
+                }
+            }
+        }
+        loop {
+            let Some((id, failures)) = self.state().arrived.front().cloned() else { return Ok(()) };
+            let inquiry = self.engine.journal().outline(&id).await?;
+            let mut state = self.state();
+            // Unless the queue was cleared meanwhile.
+            let is_next = state.arrived.front().is_some_and(|(front, _)| *front == id);
+            if is_next {
+                state.arrived.pop_front();
+            }
+            let is_new = is_next && self.sort_in(&mut state, id, failures, inquiry);
+            drop(state);
+            if is_new {
+                self.admit();
+            }
+        }
+    }
+
+    /// Start an inquiry that only has to be ended, and put any other into its line. True if one more waits now.
+    fn sort_in(
+        self: &Arc<Self>,
+        state: &mut State,
+        id: InquiryId,
+        failures: u32,
+        inquiry: Option<Outline>,
+    ) -> bool {
+        let Some(Outline { tenant, continuous, running, cancel_requested, plan_memory }) = inquiry else {
+            return false;
+        };
+        if !running || state.stage != DispatcherState::Driving {
+            return false;
+        }
+        let mut waiting = Waiting { inquiry: id, tenant, failures, slots: 1 + plan_memory / BYTES_PER_SLOT };
+        if cancel_requested {
+            // Started without a slot: ending it takes no time, and whoever asked for it waits.
+            if let Some(active) = state.active.get(&waiting.inquiry) {
+                active.drive.end.cancel();
+                return false;
+            }
+            let taken = state.once.take(&waiting.inquiry).or_else(|| state.continuous.take(&waiting.inquiry));
+            waiting.failures = taken.map_or(failures, |taken| taken.failures);
+            let drive = Drive::continuous();
+            drive.end.cancel();
+            self.start_one(state, waiting, continuous, drive);
+            return false;
+        }
+        !state.knows(&waiting.inquiry) && state.line_up(continuous, waiting)
+    }
+
+    /// Start inquiries that wait, as long as there are slots.
+    fn admit(self: &Arc<Self>) {
+        let mut state = self.state();
+        if state.stage != DispatcherState::Driving {
+            return;
+        }
+        while let Some(waiting) = state.next(false, self.config.max_running) {
+            self.start_one(&mut state, waiting, false, Drive::continuous());
+        }
+        while let Some(waiting) = state.next(true, self.config.max_continuous) {
+            self.start_one(&mut state, waiting, true, Drive::continuous());
+        }
+    }
+
+    fn start_one(self: &Arc<Self>, state: &mut State, waiting: Waiting, continuous: bool, drive: Drive) {
+        let (inquiry, tenant, slots) = (waiting.inquiry.clone(), waiting.tenant.clone(), waiting.slots);
+        state.drives += 1;
+        let number = state.drives;
+        // The task cannot remove its entry before it is inserted: removing takes the lock that is held here.
+        let activity =
+            Arc::new(Activity { observer: self.observer.clone(), last: Mutex::new(Instant::now()) });
+        let run = Arc::clone(self).run(number, waiting, drive.clone(), activity.clone());
+        let task = tokio::spawn(run).abort_handle();
+        let active = Active { number, tenant, slots, continuous, resting: false, drive, activity, task };
+        state.active.insert(inquiry, active);
+    }
+
+    async fn give_up(&self, inquiry: &str) -> Result<(), EngineError> {
+        let message = "a defect of the host ends it again and again; the host's log says more".to_owned();
+        let reason = Abort::NoFinding { message };
+        let command = Command::Abort { inquiry: inquiry.to_owned(), reason, at: inquisitor_journal::now() };
+        commit(self.engine.journal().as_ref(), "giving an inquiry up", command).await.map(drop)
+    }
+
+    async fn run(self: Arc<Self>, number: u64, waiting: Waiting, drive: Drive, observer: Arc<Activity>) {
+        let Waiting { inquiry, tenant, failures, slots } = waiting;
+        let ending = match drive.end.is_cancelled() && slots > 1 {
+            true => Some(self.ending.wait(Some(&tenant), slots).await),
+            false => None,
+        };
+        let began = tokio::time::Instant::now();
+        let driven = AssertUnwindSafe(self.engine.drive(&inquiry, observer, drive)).catch_unwind().await;
+        drop(ending);
+        // One that went well for so long has recovered from earlier failures.
+        let failures = if began.elapsed() >= MAX_BACKOFF { 0 } else { failures };
+        let again = match driven {
+            Ok(Ok(_)) => false,
+            Ok(Err(error @ (EngineError::Destination { .. } | EngineError::NoSuchInquiry(_)))) => {
+                tracing::warn!(inquiry, tenant, %error, "the inquiry has ended");
+                false
+            }
+            Err(_) | Ok(Err(EngineError::Defect { .. })) => {
+                let is_last = failures >= MAX_PANICS;
+                tracing::error!(inquiry, tenant, failures, is_last, "driving the inquiry panicked");
+                !is_last || self.give_up(&inquiry).await.is_err()
+            }
+            Ok(Err(error)) => {
+                tracing::warn!(inquiry, tenant, failures, %error, "the inquiry cannot go on now; trying again");
+                true
+            }
+        };
+        if again {
+            if self.rest(&inquiry, number) {
+                tokio::time::sleep(backoff(failures)).await;
+            }
+            self.remove(&inquiry, number, Some(failures.saturating_add(1)));
+        } else {
+            self.remove(&inquiry, number, None);
+        }
+    }
+
+    /// Free the slot while this inquiry waits for its next try. False if it is not to be driven any more.
+    fn rest(&self, inquiry: &str, number: u64) -> bool {
+        let mut state = self.state();
+        let driving = state.stage == DispatcherState::Driving;
+        match state.active.get_mut(inquiry).filter(|active| active.number == number) {
+            Some(active) if driving => {
+                active.resting = true;
+                self.changed.notify_one();
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// Take note that a drive has ended. If it is to be tried again, `again` says how often it has failed.
+    fn remove(&self, inquiry: &str, number: u64, again: Option<u32>) {
+        let mut state = self.state();
+        if state.active.get(inquiry).is_none_or(|active| active.number != number) {
+            return;
+        }
+        state.active.remove(inquiry);
+        if state.stage == DispatcherState::Driving {
+            if let Some(failures) = again {
+                state.arrived.push_back((inquiry.to_owned(), failures));
+            }
+            self.changed.notify_one();
+        }
+        self.ended.notify_waiters();
+    }
+}
+
+fn backoff(failures: u32) -> Duration {
+    Duration::from_millis(500).saturating_mul(2_u32.saturating_pow(failures)).min(MAX_BACKOFF)
+}

@@ -1,0 +1,279 @@
+//! The stages of driving an inquiry: preflight checks, steps, the finding, and notices.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_executor::LocalExecutor;
+use inquisitor_journal::events::{Ending, Event, Observer};
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{Abort, Command, Inquiry, Journal, Status, now};
+use parking_lot::Mutex;
+use tokio_util::sync::CancellationToken;
+use tracing::Instrument as _;
+
+use super::preflight::preflight;
+use crate::clock::Clock;
+use crate::commit::{commit, load};
+use crate::conclude::{Concluder, NOTICE_TIMEOUT, News, Notices, Notifier};
+use crate::continuous;
+use crate::error::EngineError;
+use crate::history::HistoryLocation;
+use crate::placement::{Pool, Suspects};
+use crate::run::{LogLines, Progress, Run};
+use crate::signals::{Signals, Stop};
+
+/// How an inquiry is driven, and the tokens that stop it.
+#[derive(Debug, Clone, Default)]
+pub struct Drive {
+    /// Whether instruments with a probe interval are observed again and again, until the inquiry is stopped. Otherwise every
+    /// step runs once.
+    pub continuous: bool,
+    /// Cancelled when the inquiry is to end: one that runs once is aborted as cancelled, a continuous one concludes with
+    /// what it has.
+    pub end: CancellationToken,
+    /// Cancelled when this host is to hand the inquiry back: steps that run are finished and recorded, no other is started,
+    /// and the inquiry goes on when it is driven again.
+    pub hand_back: CancellationToken,
+}
+
+impl Drive {
+    /// Every step once.
+    pub fn once() -> Self {
+        Self::default()
+    }
+
+    /// As the manifest says: continuous where an instrument has a probe interval.
+    pub fn continuous() -> Self {
+        Self { continuous: true, ..Self::default() }
+    }
+}
+
+/// What all inquiries that this host drives have in common.
+pub(crate) struct Driver {
+    pub(crate) journal: Arc<dyn Journal>,
+    pub(crate) executor: Arc<LocalExecutor>,
+    pub(crate) pool: Arc<Pool>,
+    pub(crate) concluder: Concluder,
+    notifier: Notifier,
+    log_lines: LogLines,
+    clock: Clock,
+}
+
+impl Driver {
+    pub(crate) fn new(
+        journal: Arc<dyn Journal>,
+        executor: Arc<LocalExecutor>,
+        artifact_root: Option<PathBuf>,
+        clock: Clock,
+    ) -> Self {
+        Self {
+            pool: Arc::default(),
+            concluder: Concluder::new(journal.clone(), executor.clone(), artifact_root, clock),
+            notifier: Notifier::new(executor.host()),
+            log_lines: LogLines::default(),
+            journal,
+            executor,
+            clock,
+        }
+    }
+
+    pub(crate) async fn drive(
+        &self,
+        id: &str,
+        observer: Arc<dyn Observer>,
+        drive: Drive,
+    ) -> Result<Inquiry, EngineError> {
+        let inquiry = load(self.journal.as_ref(), id).await?;
+        if !matches!(inquiry.status, Status::Running) {
+            return Ok(inquiry);
+        }
+        let span = tracing::info_span!(
+            "inquiry",
+            inquiry = id,
+            tenant = inquiry.bounds.tenant,
+            manifest = inquiry.plan.manifest_id
+        );
+        self.drive_from(inquiry, observer, drive).instrument(span).await
+    }
+
+    async fn drive_from(
+        &self,
+        mut inquiry: Inquiry,
+        observer: Arc<dyn Observer>,
+        drive: Drive,
+    ) -> Result<Inquiry, EngineError> {
+        let id = inquiry.id.clone();
+        let recorded = inquiry.steps.values().filter(|step| step.record.is_some()).count();
+        observer.event(&id, Event::Started { steps: inquiry.plan.steps.len(), recorded });
+
+        let continuous = drive.continuous && inquiry.plan.is_continuous();
+        // The history is read when the first finding is drawn, which waits for memory.
+        let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
+        for step in inquiry.steps.values_mut() {
+            step.history = Vec::new();
+        }
+        let end = drive.end.child_token();
+        if inquiry.cancel_requested.is_some() {
+            end.cancel();
+        }
+        let deadline = inquiry.plan.execution.timeout.map(|seconds| {
+            // Time in the queue does not count, so the limit runs from the first attempt. A continuous inquiry forgets its first
+            // attempts and hardly waits: for it the limit runs from the submission.
+            let now = self.clock.now();
+            let begun = if continuous { inquiry.submitted } else { first_attempt(&inquiry).unwrap_or(now) };
+            let elapsed = u64::try_from(now.saturating_sub(begun)).unwrap_or(0);
+            let left = Duration::from_secs(seconds).saturating_sub(Duration::from_nanos(elapsed));
+            tokio::time::Instant::now() + left
+        });
+        // Cancels the calls under way when the work ends, also if this future is dropped.
+        let calls = CancellationToken::new();
+        let _ends_calls = calls.clone().drop_guard();
+        let _forgets = ForgetsAtEnd { executor: &self.executor, inquiry: &id };
+        let notices = self.notifier.of(&inquiry);
+        let mut run = Run {
+            journal: self.journal.as_ref(),
+            executor: &self.executor,
+            pool: &self.pool,
+            log_lines: &self.log_lines,
+            clock: self.clock,
+            inquiry: &inquiry,
+            observer: observer.clone(),
+            continuous,
+            signals: Signals { end, hand_back: drive.hand_back, deadline },
+            calls,
+            memory: Mutex::default(),
+            suspects: Suspects::new(&inquiry),
+            connected: Mutex::default(),
+        };
+        if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
+            let news = News { verdict: interim.finding.verdict, at: interim.at, is_last: false };
+            notices.send(&news).detach_all();
+        }
+        let (outcome, delivered) = match self.run(&mut run, &mut progress, &notices).await? {
+            None => match self
+                .concluder
+                .conclude((&id, &inquiry.bounds.tenant), progress.history, continuous, &run.signals)
+                .await
+            {
+                Ok(stop) => (stop.map(Outcome::from), Ok(())),
+                Err(error) => (None, Err(error)),
+            },
+            outcome => (outcome, Ok(())),
+        };
+        let delivered = match outcome {
+            Some(Outcome::HandedBack) => return load(self.journal.as_ref(), &id).await,
+            Some(Outcome::Aborted(reason)) => self.abort(&id, reason).await,
+            None => delivered,
+        };
+        if let Err(error) = &delivered
+            && !matches!(error, EngineError::Destination { .. })
+        {
+            return delivered.map(|()| inquiry);
+        }
+        let ended = load(self.journal.as_ref(), &id).await?;
+        if let Status::Concluded { finding, at, .. } = &ended.status {
+            let news = News { verdict: finding.verdict, at: *at, is_last: true };
+            let mut sending = notices.send(&news);
+            if ended.origin == Origin::Local {
+                // The process ends with a local inquiry, so it must wait for the notices.
+                let _ = tokio::time::timeout(NOTICE_TIMEOUT, async {
+                    while sending.join_next().await.is_some() {}
+                })
+                .await;
+            }
+            sending.detach_all();
+        }
+        if let Some(event) = ended_event(&ended) {
+            if let Event::Ended { ending, took_ms } = &event {
+                self.log_lines.ended(&ended, ending, *took_ms);
+            }
+            observer.event(&id, event);
+        }
+        delivered.map(|()| ended)
+    }
+
+    /// `None`: the inquiry can conclude.
+    async fn run(
+        &self,
+        run: &mut Run<'_>,
+        progress: &mut Progress,
+        notices: &Notices<'_>,
+    ) -> Result<Option<Outcome>, EngineError> {
+        // An inquiry that has begun passed its checks; after an interruption they would only repeat.
+        if run.inquiry.steps.is_empty() {
+            let checked = tokio::select! {
+                biased;
+                stop = run.signals.stopped() => Err(stop),
+                checked = preflight(run.executor, run.inquiry, &run.calls) => Ok(checked),
+            };
+            match checked {
+                Ok(Ok(())) => {}
+                Ok(Err(message)) => {
+                    return Ok(Some(Outcome::Aborted(Abort::Preflight {
+                        message: inquisitor_journal::text::bounded(message),
+                    })));
+                }
+                // The steps see the same signal. They know whether an inquiry of this kind aborts or concludes.
+                Err(Stop::HandedBack) => return Ok(Some(Outcome::HandedBack)),
+                Err(_) => {}
+            }
+        }
+        let stop = match run.continuous {
+            true => continuous::work(run, progress, &self.concluder, notices).await?,
+            false => run.schedule(progress, |_| true).await?,
+        };
+        Ok(stop.map(Outcome::from))
+    }
+
+    async fn abort(&self, id: &str, reason: Abort) -> Result<(), EngineError> {
+        let command = Command::Abort { inquiry: id.to_owned(), reason, at: now() };
+        commit(self.journal.as_ref(), "ending the inquiry", command).await.map(|_| ())
+    }
+}
+
+/// When the first recorded attempt at a step began.
+fn first_attempt(inquiry: &Inquiry) -> Option<i64> {
+    let records = inquiry.steps.values().flat_map(|step| step.earlier.iter().chain(&step.record));
+    records.map(|record| record.started).min()
+}
+
+/// Drops what is kept for the next rounds when the drive ends, however it ends.
+struct ForgetsAtEnd<'a> {
+    executor: &'a LocalExecutor,
+    inquiry: &'a str,
+}
+
+impl Drop for ForgetsAtEnd<'_> {
+    fn drop(&mut self) {
+        self.executor.forget(self.inquiry);
+    }
+}
+
+/// How the work on an inquiry ends if it does not conclude.
+enum Outcome {
+    HandedBack,
+    Aborted(Abort),
+}
+
+impl From<Stop> for Outcome {
+    fn from(stop: Stop) -> Self {
+        match stop {
+            Stop::Asked => Self::Aborted(Abort::Cancelled),
+            Stop::TimedOut => Self::Aborted(Abort::TimedOut),
+            Stop::Broken { step, message } => Self::Aborted(Abort::Broken { step, message }),
+            Stop::NoFinding { message } => Self::Aborted(Abort::NoFinding { message }),
+            Stop::HandedBack => Self::HandedBack,
+        }
+    }
+}
+
+fn ended_event(inquiry: &Inquiry) -> Option<Event> {
+    let (ending, at) = match &inquiry.status {
+        Status::Running => return None,
+        Status::Concluded { finding, at, .. } => (Ending::Concluded { verdict: finding.verdict }, *at),
+        Status::Aborted { reason, at } => (Ending::Aborted { reason: reason.clone() }, *at),
+    };
+    let took_ms = u64::try_from(at.saturating_sub(inquiry.submitted) / 1_000_000).unwrap_or(0);
+    Some(Event::Ended { ending, took_ms })
+}

@@ -1,0 +1,7 @@
+//! Takes one inquiry from its current state to its end.
+
+mod driver;
+mod preflight;
+
+pub use self::driver::Drive;
+pub(crate) use self::driver::Driver;

@@ -1,0 +1,99 @@
+//! Puts the parts of the engine together.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use inquisitor_executor::LocalExecutor;
+use inquisitor_journal::events::Observer;
+use inquisitor_journal::policy::{Bounds, Origin};
+use inquisitor_journal::{Inquiry, Journal};
+use inquisitor_manifest::plan::Plan;
+
+use crate::clock::Clock;
+use crate::drive::{Drive, Driver};
+use crate::error::EngineError;
+use crate::files::{FileProblem, check_files};
+use crate::placement::Pool;
+use crate::submit::{Intake, Submission, Submitted};
+
+/// Accepts inquiries and runs them.
+pub struct Engine {
+    intake: Intake,
+    pub(crate) driver: Driver,
+    artifact_root: Option<PathBuf>,
+}
+
+impl Engine {
+    /// An engine that records in `journal`. Reports that manifests write to files go beneath `artifact_root`, into a folder for each
+    /// tenant. Without it, manifests write where they say, which is only for a host with one user.
+    pub fn new(
+        journal: Arc<dyn Journal>,
+        executor: Arc<LocalExecutor>,
+        artifact_root: Option<PathBuf>,
+    ) -> Self {
+        Self::with_clock(journal, executor, artifact_root, Clock::Wall)
+    }
+
+    pub(crate) fn with_clock(
+        journal: Arc<dyn Journal>,
+        executor: Arc<LocalExecutor>,
+        artifact_root: Option<PathBuf>,
+        clock: Clock,
+    ) -> Self {
+        Self {
+            intake: Intake::new(journal.clone(), executor.catalogue().clone()),
+            driver: Driver::new(journal, executor, artifact_root.clone(), clock),
+            artifact_root,
+        }
+    }
+
+    /// The journal that this engine records in.
+    pub fn journal(&self) -> &Arc<dyn Journal> {
+        &self.driver.journal
+    }
+
+    /// The executor of this host.
+    pub fn executor(&self) -> &Arc<LocalExecutor> {
+        &self.driver.executor
+    }
+
+    /// The other executors. While there are none, every attempt runs on this host.
+    pub fn pool(&self) -> &Arc<Pool> {
+        &self.driver.pool
+    }
+
+    /// The problems with the files that a plan names, so that its author learns of them at submission. A file that does not exist
+    /// yet is no problem. A path with a secret is checked only when it is used.
+    pub fn check_files(
+        &self,
+        plan: &Plan,
+        origin: &Origin,
+        bounds: &Bounds,
+        base_dir: Option<&Path>,
+    ) -> Vec<FileProblem> {
+        check_files(self.executor(), self.artifact_root.as_deref(), plan, origin, bounds, base_dir)
+    }
+
+    /// Accepts an inquiry. When this returns, its plan, its manifest and its components are durable.
+    ///
+    /// # Errors
+    /// If the journal cannot store the inquiry, or a component is no longer installed.
+    pub async fn submit(&self, submission: Submission) -> Result<Submitted, EngineError> {
+        self.intake.submit(submission).await
+    }
+
+    /// Runs an inquiry from its current state to its end, and returns it. An inquiry that is handed back or has already ended is
+    /// returned as it is. If this future is dropped, the inquiry can be driven again.
+    ///
+    /// # Errors
+    /// If the journal cannot be reached or refuses a command. The inquiry can then be driven again. Only
+    /// [`EngineError::Destination`] is different: the inquiry has concluded, but a destination did not get its reports.
+    pub async fn drive(
+        &self,
+        id: &str,
+        observer: Arc<dyn Observer>,
+        drive: Drive,
+    ) -> Result<Inquiry, EngineError> {
+        self.driver.drive(id, observer, drive).await
+    }
+}

@@ -1,0 +1,66 @@
+//! Checks at submission that an inquiry may use the files which it names. Each file is checked again when it is opened.
+
+use std::path::Path;
+
+use inquisitor_executor::LocalExecutor;
+use inquisitor_folder::Folder;
+use inquisitor_folder::confine::{AllowedBy, Refusal, destination_folder, substrate_file};
+use inquisitor_journal::policy::{Bounds, Origin};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::secret;
+use inquisitor_manifest::spec::{Destination, Substrate};
+
+/// A file of a manifest that the inquiry may not use.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{field}: {message}")]
+pub struct FileProblem {
+    /// Where the manifest names it, as `substrate.source.path` or `reporting.destinations[0].path`.
+    pub field: String,
+    /// What is wrong, and what would be right.
+    pub message: String,
+    /// Who can allow it.
+    pub allowed_by: AllowedBy,
+}
+
+pub(crate) fn check_files(
+    executor: &LocalExecutor,
+    artifact_root: Option<&Path>,
+    plan: &Plan,
+    origin: &Origin,
+    bounds: &Bounds,
+    base_dir: Option<&Path>,
+) -> Vec<FileProblem> {
+    let mut problems = Vec::new();
+    let mut add = |field: String, refused: Option<Refusal>| {
+        // A file that is only unavailable may still come.
+        if let Some(Refusal::Denied(message, allowed_by)) = refused {
+            problems.push(FileProblem { field, message, allowed_by });
+        }
+    };
+    let own = plan.instruments.iter().map(|(id, one)| (format!("instruments[{id}]"), one.source.as_ref()));
+    let sources = [("substrate".to_owned(), plan.substrate.as_ref())].into_iter().chain(own);
+    for (owner, source) in sources.filter(|_| *origin != Origin::Local) {
+        let of_host = source.into_iter().flat_map(Substrate::files).filter(|file| file.sent.is_none());
+        for path in of_host.filter_map(|file| literal(&file.path)) {
+            let base_dir = executor.host().base_dir(origin, base_dir);
+            let opened = substrate_file(&path, base_dir, bounds.substrate_files.as_ref());
+            add(format!("{owner}.source.path"), opened.err());
+        }
+    }
+    for (index, destination) in plan.reporting.destinations.iter().enumerate() {
+        let Destination::File { path, .. } = destination else { continue };
+        let (Some(root), Some(path)) = (artifact_root, literal(path)) else { continue };
+        let opened = destination_folder(root, &bounds.tenant, &path, Folder::within);
+        add(format!("reporting.destinations[{index}].path"), opened.err());
+    }
+    for (index, grant) in plan.capabilities.files.iter().enumerate() {
+        let opened = executor.open_grant(grant, origin, plan);
+        add(format!("capabilities.files[{index}].path"), opened.err());
+    }
+    problems
+}
+
+/// The text; `None` if it refers to a secret.
+fn literal(text: &str) -> Option<String> {
+    secret::resolve_text(text, &mut |_| None).ok().map(|resolved| resolved.value)
+}

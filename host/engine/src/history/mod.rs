@@ -1,0 +1,390 @@
+//! Holds the readings that a finding is drawn from, for as many rounds as the inquiry keeps.
+
+pub(crate) mod load;
+mod reread;
+#[cfg(test)]
+mod tests;
+
+use std::collections::hash_map::Entry;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::{Clock, Memory, StepFailure};
+use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_resources::shares::Share;
+use reread::{Beginning, is_read_again};
+
+/// Most memory, in bytes, of the readings that a finding is drawn from: a million readings. Beyond that the oldest rounds are
+/// forgotten, but never the last one of a step. So an inquiry that runs once keeps all its readings.
+const MAX_KEPT: usize = 256_000_000;
+
+/// Rounds whose readings together take more memory, in bytes, are not held until the next finding. They are read from the
+/// journal for it, which waits for memory first.
+const MAX_HELD: usize = 1 << 20;
+
+/// The outcome of one round of a step whose readings enter the finding.
+pub(crate) struct Round {
+    position: usize,
+    number: u32,
+    /// The readings, or why there are none.
+    outcome: Result<Observed, String>,
+    /// When it failed on rows that had reached the host, if it would do so again.
+    broken_at: Option<i64>,
+}
+
+impl Round {
+    fn memory(&self) -> usize {
+        self.outcome.as_ref().map_or(0, |observed| observed.observation.memory())
+    }
+}
+
+/// What a recorded round adds to the history of a continuous inquiry.
+pub(crate) enum Added {
+    /// Nothing: the step does not count.
+    Nothing,
+    Round(Box<Round>),
+    /// A round with more readings than are held in memory.
+    InJournal,
+}
+
+/// The moment for which a finding is drawn.
+#[derive(Default)]
+pub(crate) struct Occasion {
+    /// Nanoseconds since the Unix epoch.
+    pub(crate) now: i64,
+    /// Whether it is the last finding.
+    pub(crate) has_ended: bool,
+    /// From [`load::behind`].
+    pub(crate) behind: Vec<usize>,
+}
+
+/// Rounds that are kept, each step's oldest first.
+pub(crate) struct History {
+    /// Step and number of each round in `observed`.
+    rounds: Vec<(usize, u32)>,
+    /// Their readings. A list of its own, because the finding is drawn from a slice.
+    observed: Vec<Observed>,
+    failed: Vec<(usize, u32, String)>,
+    /// Steps that had a broken round, each with the time of the first, and what the round before read.
+    broken: BTreeMap<usize, (i64, Beginning)>,
+    /// For those with a good round since: whether the file was mended, and not begun anew.
+    mended: BTreeMap<usize, bool>,
+    /// For each step, the time of the latest forgotten round that had readings.
+    forgotten: BTreeMap<usize, i64>,
+    /// How many of the rounds in `observed` have each time.
+    times: HashMap<i64, usize>,
+    /// How many rounds of each step are kept.
+    kept: BTreeMap<usize, usize>,
+    /// For each step, whether each of its rounds reads the whole source.
+    rereads: Vec<bool>,
+    /// Most rounds that are kept of one step.
+    depth: usize,
+    /// Memory in bytes that the readings take.
+    memory_of_readings: usize,
+    /// The same, when the history was kept for the next finding.
+    kept_with: usize,
+    /// When a continuous inquiry began; `None` if every step runs once.
+    since: Option<i64>,
+    /// A summary of the forgotten rounds.
+    memory: Memory,
+    /// Whether the journal lacks the current `memory`.
+    is_news: bool,
+    /// The host's memory that the history occupies between two findings.
+    _share: Option<Share>,
+}
+
+impl History {
+    /// An empty history. `since` is when a continuous inquiry began; `None` if every step runs once.
+    pub(crate) fn new(plan: &Plan, since: Option<i64>) -> Self {
+        let depth = usize::try_from(plan.execution.history).unwrap_or(usize::MAX).max(1);
+        Self {
+            rounds: Vec::new(),
+            observed: Vec::new(),
+            failed: Vec::new(),
+            broken: BTreeMap::new(),
+            mended: BTreeMap::new(),
+            forgotten: BTreeMap::new(),
+            times: HashMap::new(),
+            kept: BTreeMap::new(),
+            rereads: plan
+                .steps
+                .iter()
+                .map(|step| plan.source_of_step(step).is_some_and(Substrate::is_read_again))
+                .collect(),
+            depth,
+            memory_of_readings: 0,
+            kept_with: 0,
+            since,
+            memory: Memory::default(),
+            is_news: false,
+            _share: None,
+        }
+    }
+
+    /// Take over the summary of an earlier driver if it covers more time.
+    fn remember(&mut self, memory: &Memory) {
+        let lost = &self.memory.lost | &memory.lost;
+        if memory.settled() > self.memory.settled() {
+            self.memory = memory.clone();
+        }
+        self.memory.lost = lost;
+    }
+
+    /// The summary for the next record; `None` if the journal already has it.
+    pub(crate) fn news(&mut self) -> Option<Box<Memory>> {
+        std::mem::take(&mut self.is_news).then(|| Box::new(self.memory.clone()))
+    }
+
+    pub(crate) fn push(&mut self, round: Round) {
+        let Round { position, number, outcome, broken_at } = round;
+        let rereads = self.rereads.get(position) == Some(&true);
+        let before = rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
+        let before = before.flatten().map(|index| &self.observed[index]);
+        if let Some(time) = broken_at {
+            let (_, beginning) = self.broken.entry(position).or_insert((time, Beginning::default()));
+            if let Some(before) = before {
+                *beginning = Beginning::of(&before.observation);
+            }
+            self.mended.retain(|step, is_mended| *step != position || !*is_mended);
+        } else if let (Some((time, beginning)), Ok(observed)) = (self.broken.get(&position), &outcome) {
+            self.mended.entry(position).or_insert(beginning.goes_on_in(&observed.observation, *time));
+        }
+        match outcome {
+            Ok(mut observed) => {
+                if let Some(before) =
+                    before.filter(|before| is_read_again(&before.observation, &observed.observation))
+                {
+                    observed.time = before.time;
+                }
+                // A file that did not change is read again and again: that is one observation.
+                let is_same = |known: &Observed| {
+                    known.time == observed.time
+                        && known.instrument == observed.instrument
+                        && known.observation == observed.observation
+                };
+                if self.times.contains_key(&observed.time)
+                    && let Some(index) = self.observed.iter().rposition(is_same)
+                {
+                    if let Some(kept) = self.kept.get_mut(&self.rounds[index].0) {
+                        *kept -= 1;
+                    }
+                    self.forget(index);
+                }
+                self.memory_of_readings += observed.observation.memory();
+                *self.times.entry(observed.time).or_default() += 1;
+                self.rounds.push((position, number));
+                self.observed.push(observed);
+            }
+            Err(message) => self.failed.push((position, number, message)),
+        }
+        let kept = self.kept.entry(position).or_default();
+        if *kept < self.depth {
+            *kept += 1;
+        } else {
+            self.forget_first(position);
+        }
+        while self.memory_of_readings > MAX_KEPT && self.forget_oldest() {}
+    }
+
+    /// Add rounds that were recorded while the history was away, unless it has them already.
+    pub(crate) fn catch_up(&mut self, rounds: Vec<Round>) {
+        for round in rounds {
+            let is_later =
+                |position: usize, number: u32| position == round.position && number >= round.number;
+            let has = self.rounds.iter().any(|(position, number)| is_later(*position, *number))
+                || self.failed.iter().any(|(position, number, _)| is_later(*position, *number));
+            if !has {
+                self.push(round);
+            }
+        }
+    }
+
+    /// Forget the oldest round of a step.
+    fn forget_first(&mut self, position: usize) {
+        let observed = self.rounds.iter().position(|(step, _)| *step == position);
+        let failed = self.failed.iter().position(|(step, ..)| *step == position);
+        match (observed, failed) {
+            (Some(index), Some(failed)) if self.failed[failed].1 < self.rounds[index].1 => {
+                self.failed.remove(failed);
+            }
+            (Some(index), _) => self.forget(index),
+            (None, Some(failed)) => {
+                self.failed.remove(failed);
+            }
+            (None, None) => {}
+        }
+    }
+
+    /// Forget the oldest round that is not the last of its step; false if there is none.
+    fn forget_oldest(&mut self) -> bool {
+        let last: BTreeMap<usize, u32> = self.rounds.iter().copied().collect();
+        let oldest = (0..self.rounds.len())
+            .filter(|index| {
+                let (position, number) = self.rounds[*index];
+                last.get(&position) != Some(&number)
+            })
+            .min_by_key(|index| self.observed[*index].time);
+        let Some(index) = oldest else { return false };
+        if let Some(kept) = self.kept.get_mut(&self.rounds[index].0) {
+            *kept -= 1;
+        }
+        self.forget(index);
+        true
+    }
+
+    fn forget(&mut self, index: usize) {
+        let (position, _) = self.rounds.remove(index);
+        let forgotten = self.observed.remove(index);
+        if !forgotten.observation.is_empty() {
+            self.forgotten.insert(position, forgotten.time);
+        }
+        self.memory_of_readings -= forgotten.observation.memory();
+        if let Entry::Occupied(mut of_time) = self.times.entry(forgotten.time) {
+            *of_time.get_mut() -= 1;
+            if *of_time.get() == 0 {
+                of_time.remove();
+            }
+        }
+    }
+
+    /// MiB of memory that drawing the finding takes.
+    pub(crate) fn weight(&self) -> usize {
+        self.memory_of_readings >> 20
+    }
+
+    pub(crate) fn observed(&self) -> &[Observed] {
+        &self.observed
+    }
+
+    /// The finding; `None` if `stop` was set. Takes seconds for a million readings, so do not call it on an async thread.
+    pub(crate) fn conclude(
+        &mut self,
+        plan: &Plan,
+        Occasion { now, has_ended, behind }: Occasion,
+        stop: &AtomicBool,
+    ) -> Option<Finding> {
+        self.note_unjudged(plan, &behind);
+        let failures = self.failures(plan);
+        let running = self.since.map(|since| (Clock { since, now, has_ended }, &self.memory));
+        let (finding, next) =
+            inquisitor_findings::conclude_unless(stop, plan, &self.observed, &failures, running)?;
+        let Some(since) = self.since else { return Some(finding) };
+        // Replace the summary when the next one covers a third more of the time that the kept rounds span. That is seldom enough
+        // for the journal, and early enough that no round is forgotten first. More than a third may never settle in a short
+        // history. Of steps with different intervals, the one that forgets first decides.
+        let mut oldest: BTreeMap<usize, i64> = BTreeMap::new();
+        for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
+            oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
+        }
+        let oldest = oldest.into_values().max().unwrap_or(since);
+        // Counted from the summary, not from the oldest round: that jumps to now when a silent instrument comes back.
+        let told = self.memory.settled().unwrap_or(since);
+        let more = next.settled().unwrap_or(since).saturating_sub(told);
+        let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
+        if is_judged && more > now.saturating_sub(oldest) / 3 {
+            self.memory = next;
+            self.is_news = true;
+        }
+        Some(finding)
+    }
+
+    /// Tell the summary about data that reached the host and that no finding can see.
+    fn note_unjudged(&mut self, plan: &Plan, behind: &[usize]) {
+        let instrument = |position: &usize| {
+            let step = plan.steps.get(*position).filter(|step| counts(step))?;
+            step.action.instrument().map(str::to_owned)
+        };
+        if self.since.is_none() {
+            return;
+        }
+        let settled = self.memory.settled();
+        let (mut lost, mut unread) = (Vec::new(), Vec::new());
+        for step in self.forgotten.keys().chain(self.broken.keys()) {
+            let Some(source) = plan.steps.get(*step).and_then(|step| plan.source_of_step(step)) else {
+                continue;
+            };
+            let is_too_early = self.forgotten.get(step).is_some_and(|time| Some(*time) > settled);
+            let is_broken = self.broken.contains_key(step);
+            match source {
+                Substrate::Push { .. } if is_too_early => lost.push(step),
+                Substrate::Stream { .. } if is_too_early || is_broken => lost.push(step),
+                // The next answer may no longer have the row that could not be read.
+                Substrate::Api { .. } | Substrate::Database { .. } if is_broken => lost.push(step),
+                _ if is_broken && source.reads_host_files() => match self.mended.get(step) {
+                    Some(true) => {}
+                    Some(false) => lost.push(step),
+                    None => unread.push(step),
+                },
+                _ => {}
+            }
+        }
+        for instrument in lost.into_iter().filter_map(instrument) {
+            self.is_news |= self.memory.lost.insert(instrument);
+        }
+        self.memory.behind = behind.iter().chain(unread).filter_map(instrument).collect();
+    }
+
+    /// One failure for each step with failed rounds. If the step has several rounds, the message says how many failed.
+    fn failures(&self, plan: &Plan) -> Vec<StepFailure> {
+        let mut by_step: BTreeMap<usize, Vec<&str>> = BTreeMap::new();
+        for (position, _, message) in &self.failed {
+            by_step.entry(*position).or_default().push(message);
+        }
+        let failure = |(position, messages): (usize, Vec<&str>)| {
+            let step = plan.steps.get(position)?;
+            let last = *messages.last()?;
+            let well = self.rounds.iter().filter(|(step, _)| *step == position).count();
+            let message = match (messages.len(), well) {
+                (1, 0) => last.to_owned(),
+                (failed, well) => {
+                    format!(
+                        "{failed} of {} rounds brought no readings; of the last of them: {last}",
+                        failed + well
+                    )
+                }
+            };
+            let instrument = step.action.instrument()?.to_owned();
+            Some(StepFailure { instrument, step: step.name.clone(), message })
+        };
+        by_step.into_iter().filter_map(failure).collect()
+    }
+}
+
+/// Where the history of a continuous inquiry is.
+pub(crate) enum HistoryLocation {
+    /// In memory, until the next finding.
+    Here(Box<History>),
+    /// With the finding that is being drawn. These rounds were recorded in the meantime.
+    Drawing(Vec<Round>),
+    /// Only in the journal, from which it is read when it is needed.
+    Stored,
+}
+
+impl HistoryLocation {
+    /// Take note of a round that was recorded. Too many readings at once are left to the journal.
+    pub(crate) fn add(&mut self, added: Added) {
+        let held = match (&mut *self, added) {
+            (_, Added::Nothing) | (Self::Stored, _) => return,
+            (_, Added::InJournal) => usize::MAX,
+            (Self::Here(history), Added::Round(round)) => {
+                history.push(*round);
+                history.memory_of_readings.saturating_sub(history.kept_with)
+            }
+            (Self::Drawing(meanwhile), Added::Round(round)) => {
+                meanwhile.push(*round);
+                meanwhile.iter().map(Round::memory).sum()
+            }
+        };
+        if held > MAX_HELD {
+            *self = Self::Stored;
+        }
+    }
+}
+
+/// Whether the readings of a step enter the finding.
+pub(crate) fn counts(step: &PlannedStep) -> bool {
+    matches!(step.action, Action::Observe { counts: true, .. })
+}

@@ -1,0 +1,85 @@
+//! Tracks the steps whose executor fell silent, and which may therefore have crashed it.
+//!
+//! Only that executor's crash guard knows whether the step was running during a crash. So the step waits for its executor to restart,
+//! rather than crashing one host after another. If the executor does not return, that counts as a crash of the step, and the next executor
+//! is told the count.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use inquisitor_journal::{Failure, Inquiry, StepRecord, StepResult, StepState};
+use parking_lot::{Mutex, MutexGuard};
+use tokio::time::Instant;
+
+/// How long a step waits for its executor to come back: a container that died twice is started again after ten seconds.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The suspects among the steps of an inquiry, by position.
+pub(crate) struct Suspects(Mutex<BTreeMap<usize, Suspect>>);
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Suspect {
+    /// The executor that may have crashed, and until when the step waits for it.
+    pub(crate) executor: Option<(String, Instant)>,
+    /// The hosts that crashed on the step or did not return.
+    pub(crate) crashes: u32,
+}
+
+impl Suspects {
+    /// For a new driver, each step whose last attempt left no record is a suspect.
+    pub(crate) fn new(inquiry: &Inquiry) -> Self {
+        let until = Instant::now() + RESTART_TIMEOUT;
+        let steps = inquiry.steps.iter();
+        Self(Mutex::new(
+            steps.filter_map(|(position, step)| Some((*position, suspect(step, until)?))).collect(),
+        ))
+    }
+
+    pub(crate) fn get(&self, position: usize) -> Suspect {
+        self.all().get(&position).cloned().unwrap_or_default()
+    }
+
+    /// The executor of the step fell silent.
+    pub(crate) fn lost(&self, position: usize, executor: &str) {
+        self.all().entry(position).or_default().executor =
+            Some((executor.to_owned(), Instant::now() + RESTART_TIMEOUT));
+    }
+
+    /// The executor of the step did not return in time.
+    pub(crate) fn did_not_return(&self, position: usize) {
+        let mut all = self.all();
+        let suspect = all.entry(position).or_default();
+        suspect.crashes += u32::from(suspect.executor.take().is_some());
+    }
+
+    /// Its executor brought a record.
+    pub(crate) fn recorded(&self, position: usize, record: &StepRecord) {
+        match crashes(record) {
+            Some(crashes) => self.all().insert(position, Suspect { executor: None, crashes }),
+            None => self.all().remove(&position),
+        };
+    }
+
+    fn all(&self) -> MutexGuard<'_, BTreeMap<usize, Suspect>> {
+        self.0.lock()
+    }
+}
+
+fn suspect(step: &StepState, until: Instant) -> Option<Suspect> {
+    let is_open = step.record.as_ref().is_none_or(|record| {
+        // The driver's own records, where nobody else brought one.
+        matches!(record.result, StepResult::Skipped { .. } | StepResult::Failed(Failure::Host { .. }))
+    });
+    match step.record.as_ref().and_then(crashes) {
+        Some(crashes) => Some(Suspect { executor: None, crashes }),
+        None => is_open.then(|| Suspect { executor: Some((step.executor.clone(), until)), crashes: 0 }),
+    }
+}
+
+/// The number of crashes, if the step was given up because of them.
+fn crashes(record: &StepRecord) -> Option<u32> {
+    match &record.result {
+        StepResult::Failed(Failure::HostDied { times }) => Some(*times),
+        _ => None,
+    }
+}

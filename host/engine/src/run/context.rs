@@ -1,0 +1,57 @@
+//! The state that all steps of one inquiry share while it is driven.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use inquisitor_executor::LocalExecutor;
+use inquisitor_findings::Memory;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::{Inquiry, Journal};
+use parking_lot::{Mutex, MutexGuard};
+use tokio_util::sync::CancellationToken;
+
+use super::log_lines::LogLines;
+use crate::clock::Clock;
+use crate::placement::{Pool, Suspects};
+use crate::signals::Signals;
+
+pub(crate) struct Run<'a> {
+    pub(crate) journal: &'a dyn Journal,
+    pub(crate) executor: &'a LocalExecutor,
+    pub(crate) pool: &'a Arc<Pool>,
+    pub(crate) log_lines: &'a LogLines,
+    pub(crate) clock: Clock,
+    /// As it stood when the drive began, without the histories of its steps.
+    pub(crate) inquiry: &'a Inquiry,
+    pub(crate) observer: Arc<dyn Observer>,
+    /// Whether it observes again and again.
+    pub(crate) continuous: bool,
+    pub(crate) signals: Signals,
+    /// Ends the calls that are under way.
+    pub(crate) calls: CancellationToken,
+    /// A summary of forgotten rounds, which goes into the next final record.
+    pub(crate) memory: Mutex<Option<Box<Memory>>>,
+    pub(crate) suspects: Suspects,
+    /// The executor that ran each step last, by position, for steps whose instrument may still be connected there.
+    pub(crate) connected: Mutex<BTreeMap<usize, String>>,
+}
+
+impl Run<'_> {
+    pub(crate) fn emit(&self, event: Event) {
+        self.observer.event(&self.inquiry.id, event);
+    }
+
+    /// Put this summary into the next final record.
+    pub(crate) fn remember(&self, memory: Box<Memory>) {
+        *self.memory.lock() = Some(memory);
+    }
+
+    pub(crate) fn connected(&self) -> MutexGuard<'_, BTreeMap<usize, String>> {
+        self.connected.lock()
+    }
+
+    /// Steps that run at once.
+    pub(crate) fn workers(&self) -> usize {
+        usize::try_from(self.inquiry.plan.execution.max_workers).unwrap_or(1).max(1)
+    }
+}

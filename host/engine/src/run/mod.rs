@@ -1,0 +1,13 @@
+//! Runs the steps of one inquiry: their order, their leases, their retries and their records.
+
+mod context;
+mod log_lines;
+mod progress;
+mod schedule;
+mod step;
+
+pub(crate) use self::context::Run;
+pub(crate) use self::log_lines::LogLines;
+pub(crate) use self::progress::Progress;
+pub(crate) use self::schedule::{ReadySteps, RunningSteps, broken, skip_reason};
+pub use self::step::next_attempt;

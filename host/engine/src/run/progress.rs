@@ -1,0 +1,151 @@
+//! How far each step of an inquiry is. The driver reads this from the journal once, and then keeps it up to date.
+
+use std::collections::BTreeMap;
+
+use inquisitor_journal::{Inquiry, StepRecord, StepResult};
+use inquisitor_manifest::plan::{Action, PlannedStep};
+
+use crate::history::{Added, HistoryLocation};
+
+/// How far a step is.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct StepPosition {
+    /// Its last recorded round; 0 also before the first.
+    pub(crate) round: u32,
+    /// Attempts made, over all rounds.
+    pub(crate) attempts: u32,
+    /// The round that was leased last, and how many of its attempts failed without a final record.
+    pub(crate) leased: (u32, u32),
+    /// When its last record ended, in nanoseconds since the Unix epoch.
+    pub(crate) ended: i64,
+}
+
+/// A round of a step that has its final record.
+pub(crate) struct Recorded {
+    pub(crate) position: usize,
+    pub(crate) round: u32,
+    /// The attempt that was recorded last.
+    pub(crate) attempt: u32,
+    pub(crate) record: StepRecord,
+    /// What it adds to the history of a continuous inquiry.
+    pub(crate) added: Added,
+}
+
+/// How the last round of a step ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Done {
+    /// It has readings, or had nothing to read.
+    Well,
+    /// It failed or was skipped.
+    Badly,
+}
+
+impl Done {
+    fn of(result: &StepResult) -> Self {
+        match result {
+            StepResult::Inline(_) | StepResult::Blob { .. } => Self::Well,
+            StepResult::Failed(_) | StepResult::Skipped { .. } => Self::Badly,
+        }
+    }
+}
+
+pub(crate) struct Progress {
+    pub(crate) done: BTreeMap<usize, Done>,
+    states: LastStates,
+    turns: BTreeMap<usize, StepPosition>,
+    pub(crate) history: HistoryLocation,
+}
+
+impl Progress {
+    pub(crate) fn new(inquiry: &Inquiry, history: HistoryLocation) -> Self {
+        let mut progress =
+            Self { done: BTreeMap::new(), states: LastStates::new(inquiry), turns: BTreeMap::new(), history };
+        for (position, state) in &inquiry.steps {
+            // A round that was leased and not recorded is taken up again while its time lasts.
+            let last = match &state.record {
+                Some(_) => state.round,
+                None => state.round.saturating_sub(1),
+            };
+            let turn = StepPosition {
+                round: last,
+                attempts: state.token.attempt,
+                leased: (state.round, u32::try_from(state.earlier.len()).unwrap_or(u32::MAX)),
+                ended: state.record.as_ref().map_or(0, |record| record.ended),
+            };
+            progress.turns.insert(*position, turn);
+            let result = state.record.as_ref().or_else(|| state.history.last().map(|(_, record)| record));
+            match result {
+                Some(record) => progress.done.insert(*position, Done::of(&record.result)),
+                // A later round was leased, so an earlier one was recorded, though its record is no longer kept.
+                None if state.round > 0 => progress.done.insert(*position, Done::Well),
+                None => None,
+            };
+        }
+        progress
+    }
+
+    pub(crate) fn turn(&self, position: usize) -> StepPosition {
+        self.turns.get(&position).copied().unwrap_or_default()
+    }
+
+    /// The state that the step's instrument kept last, as a blob.
+    pub(crate) fn state(&self, step: &PlannedStep) -> Option<String> {
+        self.states.of(step)
+    }
+
+    pub(crate) fn note(&mut self, step: &PlannedStep, recorded: &mut Recorded) {
+        let done = Done::of(&recorded.record.result);
+        if done == Done::Well {
+            self.states.note(step, &recorded.record);
+        }
+        self.done.insert(recorded.position, done);
+        let turn = StepPosition {
+            round: recorded.round,
+            attempts: recorded.attempt,
+            leased: (recorded.round, 0),
+            ended: recorded.record.ended,
+        };
+        self.turns.insert(recorded.position, turn);
+        self.history.add(std::mem::replace(&mut recorded.added, Added::Nothing));
+    }
+
+    /// The first step that this one needs and that has failed or was skipped.
+    pub(crate) fn missing_need(&self, step: &PlannedStep) -> Option<usize> {
+        step.needs.iter().copied().find(|needed| self.done.get(needed) == Some(&Done::Badly))
+    }
+}
+
+/// The state that each instrument kept last, as blob digests.
+struct LastStates(BTreeMap<String, String>);
+
+impl LastStates {
+    fn new(inquiry: &Inquiry) -> Self {
+        let mut states = Self(BTreeMap::new());
+        let mut records: Vec<(&PlannedStep, &StepRecord)> = inquiry
+            .steps
+            .iter()
+            .filter_map(|(position, state)| {
+                let step = inquiry.plan.steps.get(*position)?;
+                let earlier = state.history.iter().map(|(_, record)| record);
+                Some(earlier.chain(&state.record).map(move |record| (step, record)))
+            })
+            .flatten()
+            .collect();
+        records.sort_by_key(|(_, record)| record.ended);
+        for (step, record) in records {
+            states.note(step, record);
+        }
+        states
+    }
+
+    fn note(&mut self, step: &PlannedStep, record: &StepRecord) {
+        // The state that a self-test leaves must not influence measurements.
+        if let (Action::Observe { instrument, .. }, Some(state)) = (&step.action, &record.state) {
+            self.0.insert(instrument.clone(), state.clone());
+        }
+    }
+
+    fn of(&self, step: &PlannedStep) -> Option<String> {
+        self.0.get(step.action.instrument()?).cloned()
+    }
+}

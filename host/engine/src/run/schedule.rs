@@ -1,0 +1,213 @@
+//! Starts the steps that are ready, in the order of the plan, and skips those whose inputs have failed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::pin::Pin;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use inquisitor_journal::{StepRecord, StepResult};
+use inquisitor_manifest::plan::PlannedStep;
+
+use super::context::Run;
+use super::progress::{Progress, Recorded};
+use crate::error::EngineError;
+use crate::signals::Stop;
+
+/// Why a step is skipped when a step that it needs has no result.
+pub(crate) fn skip_reason(steps: &[PlannedStep], missing: usize) -> String {
+    format!("it depends on `{}`, which has no result", steps[missing].name)
+}
+
+/// Steps that run at once.
+pub(crate) type RunningSteps<'a> =
+    FuturesUnordered<Pin<Box<dyn Future<Output = Result<Option<Recorded>, EngineError>> + Send + 'a>>>;
+
+impl Run<'_> {
+    /// Run the first round of the steps that are `wanted` and not done, in the plan's order. Nothing waits for the other steps.
+    /// `Some` says why the inquiry goes no further.
+    pub(crate) async fn schedule(
+        &self,
+        progress: &mut Progress,
+        wanted: impl Fn(&PlannedStep) -> bool,
+    ) -> Result<Option<Stop>, EngineError> {
+        let steps = &self.inquiry.plan.steps;
+        let (mut ready_steps, mut running) = (self.ready_steps(progress, wanted), RunningSteps::new());
+        let mut stopped = None;
+        loop {
+            if stopped.is_none() {
+                self.start_ready(&mut ready_steps, progress, &mut running).await?;
+                if ready_steps.is_finished() {
+                    return Ok(None);
+                }
+            }
+            let finished = tokio::select! {
+                biased;
+                stop = self.signals.stopped(), if stopped.is_none() => match stop {
+                    // Running steps finish; no other step is started.
+                    Stop::HandedBack => {
+                        stopped = Some(Stop::HandedBack);
+                        continue;
+                    }
+                    stop => return Ok(Some(stop)),
+                },
+                finished = running.next() => finished,
+            };
+            let Some(finished) = finished else { return Ok(stopped) };
+            let Some(mut recorded) = finished? else { continue };
+            let step = &steps[recorded.position];
+            progress.note(step, &mut recorded);
+            ready_steps.finish(recorded.position);
+            if let Some(broken) = broken(step, &recorded.record) {
+                return Ok(Some(broken));
+            }
+        }
+    }
+
+    /// The ready steps of the steps that are `wanted` and not done.
+    pub(crate) fn ready_steps(
+        &self,
+        progress: &Progress,
+        wanted: impl Fn(&PlannedStep) -> bool,
+    ) -> ReadySteps {
+        ReadySteps::new(&self.inquiry.plan.steps, |position, step| {
+            wanted(step) && !progress.done.contains_key(&position)
+        })
+    }
+
+    /// Start the first round of the steps that are ready, as far as there are workers. Returns the steps that were skipped.
+    pub(crate) async fn start_ready<'s>(
+        &'s self,
+        ready_steps: &mut ReadySteps,
+        progress: &mut Progress,
+        running: &mut RunningSteps<'s>,
+    ) -> Result<Vec<usize>, EngineError> {
+        let steps = &self.inquiry.plan.steps;
+        let mut skipped = Vec::new();
+        while running.len() < self.workers()
+            && let Some(position) = ready_steps.take_ready()
+        {
+            let step = &steps[position];
+            let turn = progress.turn(position);
+            if let Some(missing) = progress.missing_need(step) {
+                let mut recorded = self.skip(position, 0, turn, skip_reason(steps, missing)).await?;
+                progress.note(step, &mut recorded);
+                ready_steps.finish(position);
+                skipped.push(position);
+            } else {
+                running.push(Box::pin(self.step(position, 0, turn, progress.state(step), None)));
+            }
+        }
+        Ok(skipped)
+    }
+}
+
+/// Why this record of a step ends the inquiry; `None` if it does not.
+pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
+    match &record.result {
+        StepResult::Failed(failure) if step.break_on_failure => {
+            Some(Stop::Broken { step: step.name.clone(), message: failure.to_string() })
+        }
+        _ => None,
+    }
+}
+
+/// Which steps are ready, which wait for what.
+pub(crate) struct ReadySteps {
+    /// For each step that waits: how many of its predecessors are not done.
+    waiting: BTreeMap<usize, usize>,
+    /// For each step: those that come after it.
+    followers: Vec<Vec<usize>>,
+    ready: BTreeSet<usize>,
+    unfinished: BTreeSet<usize>,
+}
+
+impl ReadySteps {
+    /// A ready steps of the steps that are to run; the others hold nothing back.
+    fn new(steps: &[PlannedStep], runs: impl Fn(usize, &PlannedStep) -> bool) -> Self {
+        let runs: Vec<bool> = steps.iter().enumerate().map(|(position, step)| runs(position, step)).collect();
+        let mut ready_steps = Self {
+            waiting: BTreeMap::new(),
+            followers: vec![Vec::new(); steps.len()],
+            ready: BTreeSet::new(),
+            unfinished: (0..steps.len()).filter(|position| runs[*position]).collect(),
+        };
+        for (position, step) in steps.iter().enumerate().filter(|(position, _)| runs[*position]) {
+            let open: Vec<usize> = step.after.iter().copied().filter(|before| runs[*before]).collect();
+            if open.is_empty() {
+                ready_steps.ready.insert(position);
+            } else {
+                ready_steps.waiting.insert(position, open.len());
+                for before in open {
+                    ready_steps.followers[before].push(position);
+                }
+            }
+        }
+        ready_steps
+    }
+
+    fn take_ready(&mut self) -> Option<usize> {
+        self.ready.pop_first()
+    }
+
+    fn is_finished(&self) -> bool {
+        self.unfinished.is_empty()
+    }
+
+    pub(crate) fn has_started_all(&self) -> bool {
+        self.ready.is_empty() && self.waiting.is_empty()
+    }
+
+    pub(crate) fn finish(&mut self, position: usize) {
+        for follower in std::mem::take(&mut self.followers[position]) {
+            if let Some(open) = self.waiting.get_mut(&follower) {
+                *open -= 1;
+                if *open == 0 {
+                    self.waiting.remove(&follower);
+                    self.ready.insert(follower);
+                }
+            }
+        }
+        self.unfinished.remove(&position);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_manifest::plan::Action;
+
+    use super::*;
+
+    fn step(name: &str, after: &[usize], needs: &[usize]) -> PlannedStep {
+        PlannedStep {
+            name: name.into(),
+            phase: "execution".into(),
+            action: Action::Close,
+            after: after.to_vec(),
+            needs: needs.to_vec(),
+            break_on_failure: false,
+        }
+    }
+
+    #[test]
+    fn a_step_becomes_ready_when_all_before_it_are_done() {
+        let steps = [step("a", &[], &[]), step("b", &[], &[]), step("c", &[0, 1], &[])];
+        let mut ready_steps = ReadySteps::new(&steps, |_, _| true);
+        assert_eq!(
+            (ready_steps.take_ready(), ready_steps.take_ready(), ready_steps.take_ready()),
+            (Some(0), Some(1), None)
+        );
+        ready_steps.finish(1);
+        assert_eq!(ready_steps.take_ready(), None);
+        ready_steps.finish(0);
+        assert_eq!(ready_steps.take_ready(), Some(2));
+    }
+
+    #[test]
+    fn steps_that_do_not_run_hold_nothing_back() {
+        let steps = [step("a", &[], &[]), step("b", &[0], &[]), step("c", &[0, 1], &[])];
+        let mut ready_steps = ReadySteps::new(&steps, |position, _| position != 0);
+        assert_eq!(ready_steps.take_ready(), Some(1));
+        ready_steps.finish(1);
+        assert_eq!(ready_steps.take_ready(), Some(2));
+    }
+}

@@ -1,0 +1,56 @@
+//! The reasons why work on an inquiry stops, and the signals that stop it from outside.
+
+use tokio_util::sync::CancellationToken;
+
+/// Why no further step is started.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Stop {
+    /// Somebody asked for the inquiry to end.
+    Asked,
+    /// The time of the whole inquiry is over.
+    TimedOut,
+    /// This host hands the inquiry back: somebody drives it on later.
+    HandedBack,
+    /// A step with `break_on_failure` failed.
+    Broken { step: String, message: String },
+    /// No finding can be drawn.
+    NoFinding { message: String },
+}
+
+/// What may stop a drive from outside.
+pub(crate) struct Signals {
+    pub(crate) end: CancellationToken,
+    pub(crate) hand_back: CancellationToken,
+    /// When the time of the whole inquiry is over.
+    pub(crate) deadline: Option<tokio::time::Instant>,
+}
+
+impl Signals {
+    /// Waits for the first signal.
+    pub(crate) async fn stopped(&self) -> Stop {
+        tokio::select! {
+            biased;
+            () = self.end.cancelled() => Stop::Asked,
+            () = past(self.deadline) => Stop::TimedOut,
+            () = self.hand_back.cancelled() => Stop::HandedBack,
+        }
+    }
+
+    /// Waits until this host is to hand the inquiry back.
+    pub(crate) async fn handed_back(&self) {
+        self.hand_back.cancelled().await;
+    }
+
+    /// The signals that count while the inquiry is being ended: only the one to hand it back.
+    pub(crate) fn while_ending(&self) -> Self {
+        Self { end: CancellationToken::new(), hand_back: self.hand_back.clone(), deadline: None }
+    }
+}
+
+/// Waits until the deadline; for ever if it is `None`.
+pub(crate) async fn past(deadline: Option<tokio::time::Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline).await,
+        None => std::future::pending().await,
+    }
+}

@@ -1,0 +1,44 @@
+//! The input of one attempt, and the errors that keep an attempt from having a record.
+
+use std::sync::Arc;
+
+use inquisitor_journal::events::Observer;
+use inquisitor_journal::{BlobDigest, Inquiry, JournalError};
+use inquisitor_manifest::plan::PlannedStep;
+use tokio_util::sync::CancellationToken;
+
+/// One attempt at a step.
+pub struct Attempt<'a> {
+    /// The inquiry. The executor does not read the states of its steps.
+    pub inquiry: &'a Inquiry,
+    /// The step.
+    pub step: &'a PlannedStep,
+    /// The number of the attempt, from 1, counted over all rounds.
+    pub number: u32,
+    /// The round, from 0.
+    pub round: u32,
+    /// How many other hosts crashed while they ran the step.
+    pub crashes: u32,
+    /// The state that the instrument stored in an earlier step.
+    pub state: Option<BlobDigest>,
+    /// Ends the call early.
+    pub cancel: CancellationToken,
+    /// Gets the instrument's log lines and progress.
+    pub observer: Arc<dyn Observer>,
+}
+
+/// Why an attempt has no record. A failure of the instrument is not an error here, because it is recorded.
+#[derive(Debug, thiserror::Error)]
+pub enum AttemptError {
+    /// A blob could not be read or stored.
+    #[error(transparent)]
+    Journal(#[from] JournalError),
+    /// A part of the record could not be written as JSON.
+    #[error("cannot encode {what}: {source}")]
+    Encode {
+        /// The part.
+        what: &'static str,
+        /// The cause.
+        source: serde_json::Error,
+    },
+}

@@ -1,0 +1,263 @@
+//! Circuit breakers. If a plugin keeps trapping or hitting limits, the host stops calling it for a while.
+
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+
+use inquisitor_journal::Failure;
+use inquisitor_manifest::plan::PlannedInstrument;
+use inquisitor_manifest::spec::Limits;
+use parking_lot::Mutex;
+use serde_json::Value;
+
+/// When a plugin is left alone.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BreakerPolicy {
+    /// Failures in a row that open the breaker.
+    pub failures: u32,
+    /// How long it stays open before one call is let through to try. Twice as long each time that this fails too.
+    pub cool_down: Duration,
+    /// The longest that it stays open.
+    pub longest: Duration,
+}
+
+impl Default for BreakerPolicy {
+    fn default() -> Self {
+        Self { failures: 5, cool_down: Duration::from_secs(1), longest: Duration::from_secs(30) }
+    }
+}
+
+/// A plugin as one tenant uses it: what a tenant makes of a plugin is no other tenant's matter.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(crate) struct PluginUse {
+    /// The tenant.
+    pub(crate) tenant: String,
+    /// The plugin's digest; where it runs a script of the manifest, that of its parameters behind it.
+    pub(crate) digest: String,
+}
+
+impl PluginUse {
+    /// A script that fails says nothing of another one that the same plugin runs.
+    pub(crate) fn new(tenant: &str, instrument: &PlannedInstrument) -> Self {
+        let mut digest = instrument.digest.clone();
+        if instrument.script_line.is_some() {
+            let parameters = Value::Object(instrument.parameters.clone()).to_string();
+            digest.push_str(&inquisitor_manifest::digest(parameters.as_bytes()));
+        }
+        Self { tenant: tenant.to_owned(), digest }
+    }
+}
+
+/// One breaker for each use of a plugin. A breaker is a matter of this process: it protects the host and is not recorded.
+#[derive(Debug)]
+pub(crate) struct Breakers {
+    policy: BreakerPolicy,
+    states: Mutex<HashMap<PluginUse, State>>,
+}
+
+/// Uses that are remembered before those are forgotten whose breaker is not open.
+const MAX_REMEMBERED: usize = 4096;
+
+#[derive(Debug, Clone, Copy)]
+enum State {
+    Closed { failures: u32 },
+    Open { until: Instant, cool_down: Duration },
+}
+
+impl State {
+    /// How long it stays open; `None` if it is not.
+    fn open_for(&self, now: Instant) -> Option<Duration> {
+        match self {
+            Self::Open { until, .. } if *until > now => Some(*until - now),
+            _ => None,
+        }
+    }
+}
+
+impl Breakers {
+    /// Breakers that are all closed.
+    pub(crate) fn new(policy: BreakerPolicy) -> Self {
+        Self { policy, states: Mutex::default() }
+    }
+
+    /// Whether the plugin may be called at `now`.
+    ///
+    /// # Errors
+    /// How long to wait, where it may not.
+    pub(crate) fn admit(&self, of: &PluginUse, now: Instant) -> Result<(), Duration> {
+        let mut states = self.states.lock();
+        match states.get(of).copied() {
+            None | Some(State::Closed { .. }) => Ok(()),
+            Some(State::Open { until, cool_down }) if until <= now => {
+                // One call goes through to see whether the plugin is well again. The others wait for one more cool-down. If
+                // the call never reports, the next one tries then.
+                states.insert(of.clone(), State::Open { until: now + cool_down, cool_down });
+                Ok(())
+            }
+            Some(State::Open { until, .. }) => Err(until - now),
+        }
+    }
+
+    /// Take note of how a call ended. `own` are the limits that the manifest set itself: to reach them says nothing of the plugin. Returns
+    /// for how long the plugin is left alone now, if this opened its breaker.
+    pub(crate) fn record(
+        &self,
+        of: &PluginUse,
+        failure: Option<&Failure>,
+        own: &Limits,
+        now: Instant,
+    ) -> Option<Duration> {
+        let says_nothing = match failure {
+            Some(Failure::Host { .. } | Failure::HostDied { .. } | Failure::Cancelled) => true,
+            Some(Failure::MemoryLimit { .. }) => own.memory.is_some(),
+            Some(Failure::FuelLimit { .. }) => own.fuel.is_some(),
+            Some(Failure::WallLimit { .. }) => own.wall.is_some(),
+            _ => false,
+        };
+        if says_nothing {
+            return None;
+        }
+        let mut states = self.states.lock();
+        if !failure.is_some_and(costs_the_host) {
+            states.remove(of);
+            return None;
+        }
+        let open = |cool_down| State::Open { until: now + cool_down, cool_down };
+        let state = match states.get(of) {
+            Some(State::Open { cool_down, .. }) => open((2 * *cool_down).min(self.policy.longest)),
+            Some(State::Closed { failures }) if failures + 1 >= self.policy.failures => {
+                open(self.policy.cool_down)
+            }
+            Some(State::Closed { failures }) => State::Closed { failures: failures + 1 },
+            None if self.policy.failures <= 1 => open(self.policy.cool_down),
+            None => State::Closed { failures: 1 },
+        };
+        if states.len() >= MAX_REMEMBERED {
+            // A tenant may fail with a new script each time.
+            states.retain(|_, state| state.open_for(now).is_some());
+        }
+        states.insert(of.clone(), state);
+        match state {
+            State::Open { cool_down, .. } => Some(cool_down),
+            State::Closed { .. } => None,
+        }
+    }
+
+    /// How many are open at `now`.
+    pub(crate) fn count_open(&self, now: Instant) -> usize {
+        let states = self.states.lock();
+        states.values().filter(|state| state.open_for(now).is_some()).count()
+    }
+
+    /// How long the plugin's breaker stays open from `now`; `None` if it is not open.
+    pub(crate) fn open_for(&self, of: &PluginUse, now: Instant) -> Option<Duration> {
+        let states = self.states.lock();
+        states.get(of)?.open_for(now)
+    }
+}
+
+/// Why an instrument is not called for as long as `wait`.
+pub(crate) fn open_message(instrument: &PlannedInstrument, wait: Duration) -> String {
+    let PlannedInstrument { plugin, version, .. } = instrument;
+    let seconds = wait.as_secs() + 1;
+    format!(
+        "plugin {plugin} {version} failed too often in a row for this tenant, and is left alone for another {seconds} s"
+    )
+}
+
+/// Failures that an instrument reports in good order say nothing against the plugin: wrong parameters, a refusal, an
+/// unreachable peer. Traps and limits do.
+fn costs_the_host(failure: &Failure) -> bool {
+    !matches!(
+        failure,
+        Failure::InvalidParameters { .. }
+            | Failure::Unavailable { .. }
+            | Failure::Failed { .. }
+            | Failure::CapabilityDenied { .. }
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plugin(tenant: &str) -> PluginUse {
+        PluginUse { tenant: tenant.to_owned(), digest: "digest".to_owned() }
+    }
+
+    const NONE: Limits = Limits { memory: None, fuel: None, wall: None };
+
+    fn trap() -> Failure {
+        Failure::Trap { message: "unreachable".into() }
+    }
+
+    fn breakers() -> Breakers {
+        Breakers::new(BreakerPolicy {
+            failures: 2,
+            cool_down: Duration::from_secs(10),
+            longest: Duration::from_secs(15),
+        })
+    }
+
+    #[test]
+    fn opens_after_failures_in_a_row_and_tries_once_after_the_cool_down() {
+        let breakers = breakers();
+        let start = Instant::now();
+        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
+        assert_eq!(breakers.admit(&plugin("a"), start), Ok(()));
+        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
+        assert_eq!(breakers.admit(&plugin("a"), start), Err(Duration::from_secs(10)));
+        let later = start + Duration::from_secs(10);
+        assert_eq!(breakers.admit(&plugin("a"), later), Ok(()));
+        assert_eq!(breakers.admit(&plugin("a"), later), Err(Duration::from_secs(10)), "only one call tries");
+        breakers.record(&plugin("a"), None, &NONE, later);
+        assert_eq!(breakers.admit(&plugin("a"), later), Ok(()));
+    }
+
+    #[test]
+    fn opens_again_when_the_trial_fails() {
+        let breakers = breakers();
+        let start = Instant::now();
+        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
+        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
+        let later = start + Duration::from_secs(11);
+        assert_eq!(breakers.admit(&plugin("a"), later), Ok(()));
+        breakers.record(&plugin("a"), Some(&trap()), &NONE, later);
+        assert_eq!(breakers.admit(&plugin("a"), later), Err(Duration::from_secs(15)), "for longer");
+    }
+
+    #[test]
+    fn a_success_between_failures_starts_the_count_anew() {
+        let breakers = breakers();
+        let start = Instant::now();
+        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
+        breakers.record(&plugin("a"), None, &NONE, start);
+        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
+        assert_eq!(breakers.admit(&plugin("a"), start), Ok(()));
+    }
+
+    #[test]
+    fn failures_in_good_order_do_not_count() {
+        let breakers = breakers();
+        let start = Instant::now();
+        for _ in 0..10 {
+            breakers.record(&plugin("a"), Some(&Failure::Failed { message: String::new() }), &NONE, start);
+        }
+        assert_eq!(breakers.open_for(&plugin("a"), start), None);
+    }
+
+    #[test]
+    fn a_tenants_failures_and_its_own_limits_are_no_other_tenants_matter() {
+        let breakers = breakers();
+        let start = Instant::now();
+        let own = Limits { fuel: Some(1), ..NONE };
+        for _ in 0..10 {
+            breakers.record(&plugin("a"), Some(&Failure::FuelLimit { limit: 1 }), &own, start);
+        }
+        assert_eq!(breakers.open_for(&plugin("a"), start), None);
+        for _ in 0..10 {
+            breakers.record(&plugin("a"), Some(&trap()), &own, start);
+        }
+        assert!(breakers.open_for(&plugin("a"), start).is_some());
+        assert_eq!(breakers.open_for(&plugin("b"), start), None);
+    }
+}

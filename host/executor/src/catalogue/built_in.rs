@@ -1,0 +1,42 @@
+//! Plugins whose components are part of the program.
+
+use std::fmt;
+use std::path::Path;
+
+/// A component inside the program. Its names are known without compiling it.
+#[derive(PartialEq, Eq)]
+pub struct BuiltIn {
+    /// The plugin's name.
+    pub name: &'static str,
+    /// Its other names.
+    pub aliases: &'static [&'static str],
+    /// The component.
+    pub bytes: &'static [u8],
+}
+
+impl BuiltIn {
+    /// The name and the aliases.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        std::iter::once(self.name).chain(self.aliases.iter().copied())
+    }
+
+    /// Whether this plugin takes the place of a file in a plugin folder. Packages and earlier installations have a copy of
+    /// each built-in plugin there, named after the plugin, and the copy may be outdated.
+    pub(super) fn replaces(&self, file: &Path) -> bool {
+        let replaces = file.file_stem().is_some_and(|stem| stem == self.name);
+        if replaces && super::files::read_component(file).is_ok_and(|bytes| bytes != self.bytes) {
+            tracing::info!(
+                file = %file.display(),
+                "the built-in plugin `{}` is used in place of this file; --plugin selects the file",
+                self.name
+            );
+        }
+        replaces
+    }
+}
+
+impl fmt::Debug for BuiltIn {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("BuiltIn").field("name", &self.name).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,111 @@
+//! The entries of the catalogue: installed plugins, where they came from, and files that failed to load.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use inquisitor_journal::policy::PluginRecord;
+use inquisitor_manifest::PluginInfo;
+use inquisitor_runtime::Plugin;
+
+use super::built_in::BuiltIn;
+
+/// An installed plugin.
+#[derive(Clone)]
+pub struct Installed {
+    /// The plugin, ready to run.
+    pub plugin: Plugin,
+    /// Where it came from.
+    pub source: Source,
+    /// What the plan compiler is told of it.
+    pub info: Arc<PluginInfo>,
+}
+
+/// Where a plugin came from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Source {
+    /// It is part of the program.
+    BuiltIn(&'static BuiltIn),
+    /// A file of this host.
+    File(PathBuf),
+    /// Somebody uploaded it; its component is a blob.
+    Uploaded {
+        /// The tenant that has it; `None` if everybody has it.
+        tenant: Option<String>,
+        /// When, in nanoseconds since the Unix epoch.
+        uploaded: i64,
+        /// Id of the key that uploaded it.
+        uploaded_by: String,
+        /// Bytes of the component.
+        size: u64,
+    },
+}
+
+impl Source {
+    pub(super) fn of(record: &PluginRecord) -> Self {
+        Self::Uploaded {
+            tenant: record.tenant.clone(),
+            uploaded: record.uploaded,
+            uploaded_by: record.uploaded_by.clone(),
+            size: record.size,
+        }
+    }
+
+    /// If two components have the same name and version, the one with the greater nearness is meant.
+    pub(super) fn nearness(&self) -> u8 {
+        match self {
+            Self::File(_) => 0,
+            Self::BuiltIn(_) => 1,
+            Self::Uploaded { tenant: None, .. } => 2,
+            Self::Uploaded { tenant: Some(_), .. } => 3,
+        }
+    }
+
+    /// Whether it comes with the host, as opposed to an upload.
+    pub fn is_shipped(&self) -> bool {
+        !matches!(self, Self::Uploaded { .. })
+    }
+
+    /// The file that it came from, if any.
+    pub fn path(&self) -> Option<&Path> {
+        match self {
+            Self::File(path) => Some(path),
+            Self::BuiltIn(_) | Self::Uploaded { .. } => None,
+        }
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::BuiltIn(_) => write!(formatter, "built in"),
+            Self::File(path) => write!(formatter, "{}", path.display()),
+            Self::Uploaded { tenant: None, .. } => write!(formatter, "uploaded for everybody"),
+            Self::Uploaded { tenant: Some(tenant), .. } => write!(formatter, "uploaded by {tenant}"),
+        }
+    }
+}
+
+/// Something that should be a plugin and is none.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Broken {
+    /// What it is: the path of a file, the name of a built-in plugin, or name, version and digest of an upload.
+    pub name: String,
+    /// Where it came from.
+    pub source: Source,
+    /// What is wrong with it.
+    pub message: String,
+    /// Whether it may be a good plugin that this host could not load.
+    pub of_host: bool,
+}
+
+impl Broken {
+    pub(super) fn file(path: PathBuf, message: String) -> Self {
+        Self { name: path.display().to_string(), source: Source::File(path), message, of_host: false }
+    }
+
+    pub(super) fn upload(record: &PluginRecord, message: String) -> Self {
+        let name = format!("{} {} (sha256:{})", record.name, record.version, record.digest);
+        Self { name, source: Source::of(record), message, of_host: false }
+    }
+}

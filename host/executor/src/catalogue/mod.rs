@@ -1,0 +1,312 @@
+//! The plugins that manifests may name, and those that running inquiries were planned with.
+//!
+//! A file that is no good plugin is kept as its error and reported to whoever asks for it, so that it never stops the host.
+//! Uploaded plugins come and go while the host runs. Running inquiries do not notice: they use the digests that they were
+//! planned with, whose components are blobs.
+//!
+//! `plugins.rs` is the set at one moment, `view.rs` what one tenant sees of it, `files.rs` reads components, `built_in.rs`
+//! describes those inside the program, `shipped.rs` loads both kinds, and `scripts.rs` checks scripts before they run.
+
+mod built_in;
+mod entry;
+mod files;
+mod plugins;
+mod scripts;
+mod shipped;
+mod view;
+
+use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures::{StreamExt as _, stream};
+use inquisitor_journal::AttemptStore;
+use inquisitor_journal::policy::{DEFAULT_TENANT, PluginRecord};
+use inquisitor_journal::text::bounded;
+use inquisitor_manifest::spec::Manifest;
+use inquisitor_manifest::{
+    ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Validated,
+};
+use inquisitor_runtime::{Plugin, Runtime};
+use lru::LruCache;
+use parking_lot::{Mutex, RwLock};
+
+use self::plugins::{Plugins, UploadKey};
+use self::shipped::{BuiltIns, load_built_in, load_file};
+
+pub use self::built_in::BuiltIn;
+pub use self::entry::{Broken, Installed, Source};
+pub use self::files::{ComponentError, MAX_COMPONENT_BYTES, read_component};
+pub use self::shipped::PluginFiles;
+pub use self::view::View;
+
+/// The most plugins of running inquiries that are kept beside the installed ones. Others are loaded again from compiled code.
+const MAX_PLANNED: NonZeroUsize = NonZeroUsize::new(64).unwrap();
+
+/// Uploaded plugins that are loaded at once. What takes time is reading compiled code; compiling has a bound of its own in
+/// the runtime.
+const LOADED_AT_ONCE: usize = 4;
+
+/// The plugins of this host.
+///
+/// As a [`inquisitor_manifest::Catalogue`] it is what the default tenant sees.
+pub struct Catalogue {
+    /// Replaced as a whole, so that readers hold the lock only to clone the pointer.
+    plugins: RwLock<Arc<Plugins>>,
+    /// Plugins of running inquiries that are no longer installed, loaded from the journal's blobs.
+    planned: Mutex<LruCache<String, Plugin>>,
+    /// Held while large components are loaded.
+    loading_large: tokio::sync::Mutex<()>,
+}
+
+impl Catalogue {
+    /// A catalogue for one command. It is like [`Catalogue::load_files`], but a built-in plugin is not compiled until
+    /// [`Catalogue::load_built_in`] asks for it.
+    pub async fn load(runtime: &Runtime, sources: &PluginFiles) -> Self {
+        Self::from(shipped::load(runtime, sources, BuiltIns::Later, |_, _| {}).await)
+    }
+
+    /// Load the named files, the built-in plugins, then every `*.wasm` of the folders in order of name, except large ones (see
+    /// [`Catalogue::load_large`]). Never fails: plugins that cannot be loaded are in [`Catalogue::broken`]. The plugins appear
+    /// all at once, at the end.
+    ///
+    /// `tell` is called before each one with how many are done, and how many there are: compiling may take long.
+    pub async fn load_files(&self, runtime: &Runtime, sources: &PluginFiles, tell: impl Fn(usize, usize)) {
+        let plugins = shipped::load(runtime, sources, BuiltIns::Now, tell).await;
+        self.change(|current| current.replace_files(plugins));
+    }
+
+    /// Load the built-in plugins that are not loaded yet and have a name or alias that is `wanted`. Returns those that failed.
+    pub async fn load_built_in(&self, runtime: &Runtime, wanted: impl Fn(&str) -> bool) -> Vec<Broken> {
+        let now = self.now();
+        let needed = now.deferred.iter().filter(|built_in| built_in.names().any(&wanted));
+        let loading =
+            needed.map(|&built_in| async move { (built_in, load_built_in(runtime, built_in).await) });
+        let mut failed = Vec::new();
+        for (built_in, loaded) in futures::future::join_all(loading).await {
+            self.change(|plugins| {
+                plugins.deferred.retain(|deferred| deferred.name != built_in.name);
+                match loaded {
+                    Ok(plugin) => plugins.add_file(plugin, Source::BuiltIn(built_in)),
+                    Err(broken) => failed.push(broken),
+                }
+            });
+        }
+        failed
+    }
+
+    /// Load the large components of the folders, unless that is done. A plugin is left out if a file has already brought one of
+    /// that name. Concurrent callers wait.
+    pub async fn load_large(&self, runtime: &Runtime) {
+        let _alone = self.loading_large.lock().await;
+        for path in &self.now().unloaded {
+            let loaded = load_file(runtime, path).await;
+            if let Err(broken) = &loaded {
+                tracing::error!(plugin = broken.name, "a plugin is left out: {}", broken.message);
+            }
+            self.change(|plugins| {
+                plugins.unloaded.retain(|unloaded| unloaded != path);
+                match loaded {
+                    Ok(plugin) if plugins.has_file_named(&plugin.description().name) => {}
+                    Ok(plugin) => plugins.add_file(plugin, Source::File(path.clone())),
+                    Err(broken) => plugins.broken.push(broken),
+                }
+            });
+        }
+    }
+
+    /// Names of the large components that are not loaded.
+    pub fn unloaded(&self) -> Vec<String> {
+        self.now().unloaded_names().map(str::to_owned).collect()
+    }
+
+    /// A catalogue of one plugin.
+    pub fn of(plugin: Plugin, path: PathBuf) -> Self {
+        let mut plugins = Plugins::default();
+        plugins.add_file(plugin, Source::File(path));
+        Self::from(plugins)
+    }
+
+    fn now(&self) -> Arc<Plugins> {
+        self.plugins.read().clone()
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Plugins)) {
+        let mut current = self.plugins.write();
+        let mut next = Plugins::clone(&current);
+        change(&mut next);
+        *current = Arc::new(next.indexed());
+    }
+
+    /// The installed plugins: those of files in order of precedence, then every upload by digest.
+    pub fn installed(&self) -> Vec<Installed> {
+        self.now().all().cloned().collect()
+    }
+
+    /// Files that are no good plugins. [`Catalogue::sync`] returns the uploads that are none.
+    pub fn broken(&self) -> Vec<Broken> {
+        self.now().broken.clone()
+    }
+
+    /// What the inquiries of a tenant may name: the files of the host, what was uploaded for everybody, and its own.
+    pub fn visible_to(&self, tenant: &str) -> View {
+        View::of_tenant(self.now(), tenant)
+    }
+
+    /// Everything that is installed, whoever has it.
+    pub fn everything(&self) -> View {
+        View::of_everything(self.now())
+    }
+
+    /// Add what the plugins say of the scripts in the manifest. They take memory on the account of the tenant, and nothing is
+    /// granted to them. A script that takes too long is no error, but a diagnostic says that it was not checked.
+    pub async fn check_scripts(&self, runtime: &Runtime, tenant: &str, validated: Validated) -> Validated {
+        scripts::check(&self.visible_to(tenant), runtime, tenant, validated).await
+    }
+
+    /// Add a plugin that was uploaded and recorded. The same record again changes nothing.
+    pub fn add_uploaded(&self, plugin: Plugin, record: &PluginRecord) {
+        self.change(|plugins| plugins.add_upload(plugin, record));
+    }
+
+    /// Remove an uploaded plugin; `tenant` is the one that has it, `None` if everybody has it. Running inquiries are not
+    /// disturbed. Removing a plugin that is not there is no error.
+    pub fn remove_uploaded(&self, digest: &str, tenant: Option<&str>) {
+        let key: UploadKey = (digest.to_owned(), tenant.map(str::to_owned));
+        self.change(|plugins| plugins.remove_upload(&key));
+    }
+
+    /// Make the uploaded plugins those of `records`: load what is new from its blob, drop what is gone. Returns those that
+    /// could not be loaded; they are tried again the next time.
+    pub async fn sync(
+        &self,
+        runtime: &Runtime,
+        journal: &dyn AttemptStore,
+        records: &[PluginRecord],
+    ) -> Vec<Broken> {
+        let there = self.now();
+        // Cloned, because the caller's future would not be `Send` with a borrow across an await.
+        let mut new = Vec::new();
+        for record in records {
+            if !there.has_upload(&plugins::key(record)) {
+                new.push(record.clone());
+            }
+        }
+        let mut loading = stream::iter(new)
+            .map(|record| async move {
+                let loaded = load_blob(runtime, journal, &record.digest).await;
+                (record, loaded)
+            })
+            .buffer_unordered(LOADED_AT_ONCE);
+        let mut loaded = Vec::new();
+        let mut broken = Vec::new();
+        while let Some((record, result)) = loading.next().await {
+            match result {
+                Ok(plugin) => loaded.push((plugin, record)),
+                Err(message) => broken.push(Broken::upload(&record, message)),
+            }
+        }
+        let wanted: BTreeSet<UploadKey> = records.iter().map(plugins::key).collect();
+        self.change(|plugins| {
+            for (plugin, record) in loaded {
+                plugins.add_upload(plugin, &record);
+            }
+            // One that was uploaded here meanwhile is newer than `records`.
+            plugins.retain_uploads(|key| wanted.contains(key) || !there.has_upload(key));
+        });
+        broken.sort_by(|a, b| a.name.cmp(&b.name));
+        broken
+    }
+
+    /// The bytes of a shipped component. A file is checked against the digest, because it may have been replaced since.
+    /// `None` for other components: they are already blobs.
+    ///
+    /// # Errors
+    /// If the file cannot be read or has changed.
+    pub fn component(&self, digest: &str) -> Result<Option<Vec<u8>>, ComponentError> {
+        let plugins = self.now();
+        let path = match plugins.by_digest(digest).map(|installed| &installed.source) {
+            Some(Source::File(path)) => path,
+            Some(Source::BuiltIn(built_in)) => return Ok(Some(built_in.bytes.to_vec())),
+            Some(Source::Uploaded { .. }) | None => return Ok(None),
+        };
+        let bytes = read_component(path)?;
+        if inquisitor_manifest::digest(&bytes) != digest {
+            return Err(ComponentError::Replaced(path.clone()));
+        }
+        Ok(Some(bytes))
+    }
+
+    /// The plugin of this digest: installed, or from the blob that the inquiry was submitted with.
+    ///
+    /// # Errors
+    /// A sentence that says why it cannot be had.
+    pub(crate) async fn plugin(
+        &self,
+        runtime: &Runtime,
+        journal: &dyn AttemptStore,
+        digest: &str,
+    ) -> Result<Plugin, String> {
+        if let Some(installed) = self.now().by_digest(digest) {
+            return Ok(installed.plugin.clone());
+        }
+        let planned = self.planned.lock().get(digest).cloned();
+        if let Some(plugin) = planned {
+            return Ok(plugin);
+        }
+        let plugin = load_blob(runtime, journal, digest).await?;
+        self.planned.lock().put(digest.to_owned(), plugin.clone());
+        Ok(plugin)
+    }
+}
+
+impl From<Plugins> for Catalogue {
+    fn from(plugins: Plugins) -> Self {
+        Self {
+            plugins: RwLock::new(Arc::new(plugins.indexed())),
+            planned: Mutex::new(LruCache::sparse(MAX_PLANNED)),
+            loading_large: tokio::sync::Mutex::default(),
+        }
+    }
+}
+
+impl Default for Catalogue {
+    fn default() -> Self {
+        Self::from(Plugins::default())
+    }
+}
+
+impl inquisitor_manifest::Catalogue for Catalogue {
+    fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
+        self.visible_to(DEFAULT_TENANT).resolve(reference)
+    }
+
+    fn check_unit(&self, code: &str) -> Result<(), String> {
+        self.visible_to(DEFAULT_TENANT).check_unit(code)
+    }
+
+    fn check_conversion(&self, from: &str, to: &str) -> Result<(), String> {
+        self.visible_to(DEFAULT_TENANT).check_conversion(from, to)
+    }
+
+    fn check_formula(&self, text: &str) -> Result<Vec<String>, String> {
+        self.visible_to(DEFAULT_TENANT).check_formula(text)
+    }
+
+    fn check_expression(&self, text: &str) -> Result<(), String> {
+        self.visible_to(DEFAULT_TENANT).check_expression(text)
+    }
+
+    fn check_parameters(&self, manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
+        self.visible_to(DEFAULT_TENANT).check_parameters(manifest)
+    }
+}
+
+async fn load_blob(runtime: &Runtime, journal: &dyn AttemptStore, digest: &str) -> Result<Plugin, String> {
+    let bytes = journal.blob(digest).await.map_err(|error| error.to_string())?;
+    runtime.load(&bytes).await.map_err(|error| bounded(error.to_string()))
+}
+
+#[cfg(test)]
+mod tests;

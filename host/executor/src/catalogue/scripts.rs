@@ -1,0 +1,81 @@
+//! Checks the scripts in manifests before anything runs: opening their plugin compiles them without running them.
+
+use std::time::Duration;
+
+use inquisitor_journal::Failure;
+use inquisitor_manifest::spec::Parameters;
+use inquisitor_manifest::{Diagnostic, Validated};
+use inquisitor_net::Grants;
+use inquisitor_runtime::request::{Facts, Limits, Nondeterminism, SessionRequest};
+use inquisitor_runtime::{Plugin, Runtime};
+use tokio_util::sync::CancellationToken;
+
+use super::view::View;
+
+/// Time that all scripts of a manifest may take together, waiting for memory included: somebody waits for the answer.
+const TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Bytes of memory that a script may take to be compiled, beside what its plugin starts with.
+const MEMORY: u64 = 64 << 20;
+
+pub(super) async fn check(
+    plugins: &View,
+    runtime: &Runtime,
+    tenant: &str,
+    mut validated: Validated,
+) -> Validated {
+    let end = tokio::time::Instant::now() + TIMEOUT;
+    let mut found: Vec<Diagnostic> = Vec::new();
+    let parsed = &validated.parsed;
+    let scripts = parsed.scripts(plugins);
+    for script in scripts {
+        let Some(plugin) = plugins
+            .installed()
+            .find(|one| one.info.digest == script.plugin.digest)
+            .map(|one| one.plugin.clone())
+        else {
+            continue;
+        };
+        let opening = open(runtime, tenant, &plugin, script.instrument.parameters.clone());
+        found.extend(match tokio::time::timeout_at(end, opening).await {
+            Ok(None) => None,
+            Ok(Some(Failure::InvalidParameters { pointer, message })) => {
+                Some(parsed.script_mistake(&script, &pointer, &message))
+            }
+            Ok(Some(failure)) => Some(parsed.script_not_checked(&script, &failure.to_string())),
+            Err(_) => Some(parsed.script_not_checked(&script, "that took longer than a second")),
+        });
+    }
+    for diagnostic in found {
+        validated.diagnostics = validated.diagnostics.with(diagnostic);
+    }
+    if validated.diagnostics.has_errors() {
+        validated.plan = None;
+    }
+    validated
+}
+
+/// Open the plugin and close it again. Returns why it did not open.
+async fn open(runtime: &Runtime, tenant: &str, plugin: &Plugin, parameters: Parameters) -> Option<Failure> {
+    let memory = plugin.description().minimum_memory + MEMORY;
+    let _memory =
+        runtime.memory().wait(Some(tenant), usize::try_from(memory >> 20).unwrap_or(usize::MAX)).await;
+    let request = SessionRequest {
+        parameters,
+        facts: Facts::default(),
+        limits: Limits { memory, wall: TIMEOUT, ..Limits::default() },
+        grants: Grants::default(),
+        substrate: None,
+        state: None,
+        nondeterminism: Nondeterminism::Live,
+        cancel: CancellationToken::new(),
+        listener: None,
+    };
+    match plugin.open(request).await {
+        Ok(session) => {
+            session.finish().await;
+            None
+        }
+        Err(report) => report.result.err(),
+    }
+}

@@ -1,0 +1,157 @@
+//! What one tenant sees of the catalogue, as the plan compiler asks for it.
+
+use std::sync::Arc;
+
+use inquisitor_manifest::spec::{Destination, Manifest};
+use inquisitor_manifest::{
+    ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Selector, resolve_among,
+};
+use inquisitor_sources::s3::Keys;
+
+use super::entry::{Installed, Source};
+use super::plugins::Plugins;
+
+/// A snapshot of the plugins that somebody may name in a manifest. Cheap to clone.
+///
+/// Of components with the same name and version, the nearest hides the others: the tenant's own upload comes first, then one
+/// that everybody has, then a built-in plugin, then a file of the host. A hidden one can still be named by its digest. If a manifest names no version,
+/// the newest wins, however near it is.
+///
+/// There is one exception: if a plugin ships with the host, a manifest must name the version or digest to get an upload that
+/// everybody has. So only the operator decides what such a plugin means without a version.
+#[derive(Clone)]
+pub struct View {
+    plugins: Arc<Plugins>,
+    viewer: Viewer,
+}
+
+/// Who looks.
+#[derive(Clone)]
+enum Viewer {
+    /// Sees the uploads of every tenant.
+    Everybody,
+    /// Sees its own uploads and those that everybody has.
+    Tenant(String),
+}
+
+impl View {
+    pub(super) fn of_tenant(plugins: Arc<Plugins>, tenant: &str) -> Self {
+        Self { plugins, viewer: Viewer::Tenant(tenant.to_owned()) }
+    }
+
+    pub(super) fn of_everything(plugins: Arc<Plugins>) -> Self {
+        Self { plugins, viewer: Viewer::Everybody }
+    }
+
+    /// The plugins in it, files first, uploads by digest.
+    pub fn installed(&self) -> impl Iterator<Item = &Installed> {
+        self.plugins.all().filter(|installed| self.sees(&installed.source))
+    }
+
+    fn sees(&self, source: &Source) -> bool {
+        match (source, &self.viewer) {
+            (Source::BuiltIn(_) | Source::File(_) | Source::Uploaded { tenant: None, .. }, _)
+            | (_, Viewer::Everybody) => true,
+            (Source::Uploaded { tenant: Some(owner), .. }, Viewer::Tenant(tenant)) => owner == tenant,
+        }
+    }
+
+    /// The plugins that the reference may mean, by their name or an alias.
+    fn candidates(&self, reference: &PluginReference) -> Vec<Arc<PluginInfo>> {
+        let mut found: Vec<&Installed> =
+            self.plugins.called(&reference.name).filter(|installed| self.sees(&installed.source)).collect();
+        let is_shipped = found.iter().any(|one| one.source.is_shipped());
+        if is_shipped && reference.selector == Selector::Newest {
+            found.retain(|one| !matches!(one.source, Source::Uploaded { tenant: None, .. }));
+        }
+        // Whoever names a digest means that component and no other.
+        let by_digest = matches!(reference.selector, Selector::Digest(_));
+        let is_hidden = |one: &Installed| {
+            found.iter().any(|other| {
+                other.info.name == one.info.name
+                    && other.info.version == one.info.version
+                    && other.source.nearness() > one.source.nearness()
+            })
+        };
+        found.iter().filter(|one| by_digest || !is_hidden(one)).map(|one| one.info.clone()).collect()
+    }
+}
+
+impl inquisitor_manifest::Catalogue for View {
+    fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
+        let candidates = self.candidates(reference);
+        let name = &reference.name;
+        if self.plugins.deferred_names().any(|deferred| deferred == name) {
+            Err(ResolveError::NotLoaded { name: name.clone() })
+        } else if !candidates.is_empty() {
+            resolve_among(&candidates, reference)
+        } else if self.plugins.unloaded_names().any(|unloaded| unloaded == name) {
+            Err(ResolveError::NotLoaded { name: name.clone() })
+        } else {
+            let installed = self.installed().map(|installed| &*installed.info);
+            let others = self.plugins.unloaded_names().chain(self.plugins.deferred_names());
+            Err(ResolveError::not_installed(name, installed, others))
+        }
+    }
+
+    fn check_unit(&self, code: &str) -> Result<(), String> {
+        inquisitor_findings::check_unit(code)
+    }
+
+    fn check_conversion(&self, from: &str, to: &str) -> Result<(), String> {
+        inquisitor_findings::check_conversion(from, to)
+    }
+
+    fn check_formula(&self, text: &str) -> Result<Vec<String>, String> {
+        inquisitor_findings::check_formula(text)
+    }
+
+    fn check_expression(&self, text: &str) -> Result<(), String> {
+        inquisitor_findings::check_expression(text)
+    }
+
+    fn check_parameters(&self, manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
+        let own = manifest.instruments.iter().enumerate();
+        let own = own.filter_map(|(index, one)| Some((ParameterOwner::Source(index), one.source.as_ref()?)));
+        let sources = manifest.substrate.iter().map(|source| (ParameterOwner::Substrate, source)).chain(own);
+        let substrate = sources.flat_map(|(owner, source)| {
+            inquisitor_sources::check_parameters(source).into_iter().map(move |problem| (owner, problem))
+        });
+        let tests = manifest.analysis.statistical.iter().enumerate().flat_map(|(index, test)| {
+            let problems = inquisitor_findings::analysis::check_parameters(test);
+            problems.into_iter().map(move |problem| (ParameterOwner::Test(index), problem))
+        });
+        let charts = manifest.analysis.visualizations.iter().enumerate().flat_map(|(index, chart)| {
+            let problems = inquisitor_report::check_chart(chart);
+            problems
+                .into_iter()
+                .map(move |problem| (ParameterOwner::Visualization(index), in_parameters(problem)))
+        });
+        let artifacts = manifest.reporting.artifacts.iter().enumerate().flat_map(|(index, artifact)| {
+            let problems = inquisitor_report::check_artifact(artifact);
+            problems.into_iter().map(move |problem| (ParameterOwner::Artifact(index), in_parameters(problem)))
+        });
+        let destinations =
+            manifest.reporting.destinations.iter().enumerate().flat_map(|(index, destination)| {
+                let problems = match destination {
+                    Destination::File { parameters, .. } => parameters.keys().map(no_parameter).collect(),
+                    Destination::S3 { parameters, .. } => {
+                        Keys::new(parameters, "/parameters").err().unwrap_or_default()
+                    }
+                };
+                problems.into_iter().map(move |problem| (ParameterOwner::Destination(index), problem))
+            });
+        substrate.chain(tests).chain(charts).chain(artifacts).chain(destinations).collect()
+    }
+}
+
+fn no_parameter(name: &String) -> ParameterProblem {
+    let pointer = format!("/parameters/{}", name.replace('~', "~0").replace('/', "~1"));
+    let message = format!("a destination of the type file has no parameter `{name}`; it takes none");
+    ParameterProblem { pointer, message }
+}
+
+/// Makes a pointer into the parameters one into the object that holds them.
+fn in_parameters(problem: ParameterProblem) -> ParameterProblem {
+    ParameterProblem { pointer: format!("/parameters{}", problem.pointer), ..problem }
+}

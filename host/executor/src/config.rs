@@ -1,0 +1,63 @@
+//! The settings of an executor.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use inquisitor_journal::execution::{Propagation, Untraced};
+use inquisitor_manifest::spec::FileGrant;
+use inquisitor_net::networks::Networks;
+use inquisitor_net::secrets::Secrets;
+use inquisitor_runtime::request::Limits;
+
+use crate::breaker::BreakerPolicy;
+use crate::disk::Storage;
+use crate::secrets::AllowedSecrets;
+
+/// The settings of an executor. They do not change while it runs.
+pub struct ExecutorConfig {
+    /// The executor's name in leases.
+    pub name: String,
+    /// The limits of a call. A manifest can lower them. It can raise only the time, up to ten minutes.
+    pub limits: Limits,
+    /// The most calls that run at once, over all inquiries.
+    pub max_calls: usize,
+    /// When the circuit breaker of a plugin opens.
+    pub breaker: BreakerPolicy,
+    /// Where secrets are looked up.
+    pub secrets: Arc<dyn Secrets>,
+    /// The folder for the files of inquiries that were submitted with a key. `None` means the folder that was recorded with the
+    /// inquiry.
+    pub substrate_root: Option<PathBuf>,
+    /// The only folders that may be granted to instruments, with their contents. This does not limit the user's own inquiries.
+    pub grantable_folders: Vec<FileGrant>,
+    /// The networks that may be reached at all.
+    pub networks: Arc<Networks>,
+    /// Carries traces between hosts.
+    pub traces: Arc<dyn Propagation>,
+    /// The folder of the [`CrashGuard`](crate::CrashGuard). `None` if nothing restarts this host after a crash.
+    pub running_dir: Option<PathBuf>,
+    /// Decides whether results may be stored. `None` means no limit.
+    pub storage: Option<Arc<dyn Storage>>,
+    /// The runtime for instruments, sources and findings. `None` means the caller's runtime.
+    pub low_priority: Option<tokio::runtime::Handle>,
+}
+
+impl ExecutorConfig {
+    /// The defaults: the sandbox's limits, 100 calls at once, no secrets and no grantable folders.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            limits: Limits::default(),
+            max_calls: 100,
+            breaker: BreakerPolicy::default(),
+            secrets: Arc::new(AllowedSecrets::default()),
+            substrate_root: None,
+            grantable_folders: Vec::new(),
+            networks: Arc::default(),
+            traces: Arc::new(Untraced),
+            running_dir: None,
+            storage: None,
+            low_priority: None,
+        }
+    }
+}

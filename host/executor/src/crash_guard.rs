@@ -1,0 +1,226 @@
+//! Recognizes work that crashes the host, and gives it up after the second crash.
+//!
+//! Work leaves a marker file while it runs. If the file already exists when the work begins, the host crashed during an earlier run, and
+//! the work is a suspect. Other work may have run beside it, so only a crash while a suspect ran alone proves anything. Suspects therefore
+//! run one at a time, taking turns by tenant.
+//!
+//! No suspect waits for ever: after two seconds the next one begins too. That time doubles after each crash, so slow work is found as
+//! well. The files are not synced, because a power failure says nothing about a step.
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_resources::shares::Shares;
+use sha2::{Digest as _, Sha256};
+use tokio_util::task::AbortOnDropHandle;
+
+/// Work is given up after this many crashes.
+const MAX_CRASHES: u32 = 2;
+/// How long a suspect runs alone after the first crash.
+const ALONE: Duration = Duration::from_secs(2);
+/// The time alone doubles so many times at most.
+const MAX_DOUBLINGS: u32 = 10;
+/// Older markers are of work that nobody runs any more.
+const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 3600);
+
+/// Guards the work of one host.
+pub struct CrashGuard {
+    /// `None` if nobody restarts this host by itself.
+    folder: Option<PathBuf>,
+    /// One slot, for the suspect that runs alone.
+    alone: Shares,
+    /// Each suspect that runs has a clone.
+    suspects: Arc<()>,
+}
+
+/// Work that runs, until this is dropped.
+pub struct Guarded {
+    file: Option<PathBuf>,
+    /// For a suspect: what ends its time alone.
+    _suspect: Option<(AbortOnDropHandle<()>, Arc<()>)>,
+}
+
+/// The content of a marker file.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Marker {
+    /// Hosts that crashed while the work ran, including this one if it crashes.
+    crashes: u32,
+    /// Whether no other suspect ran.
+    was_alone: bool,
+}
+
+impl CrashGuard {
+    pub(crate) fn new(folder: Option<PathBuf>) -> Self {
+        if let Some(folder) = &folder
+            && let Err(error) = std::fs::create_dir_all(folder).and_then(|()| remove_old(folder))
+        {
+            tracing::warn!(folder = %folder.display(), %error, "steps that end this host will not be recognised");
+        }
+        Self { folder, alone: Shares::new(1), suspects: Arc::default() }
+    }
+
+    /// Notes that a tenant's work of this name begins. `elsewhere` counts the other hosts that crashed on it. A suspect waits until it may run
+    /// alone.
+    ///
+    /// # Errors
+    /// The number of hosts that crashed on it, if that is too many.
+    pub async fn begin(&self, tenant: &str, name: &[&str], elsewhere: u32) -> Result<Guarded, u32> {
+        let Some(folder) = &self.folder else { return Ok(Guarded { file: None, _suspect: None }) };
+        let mut hash = Sha256::new();
+        for part in name {
+            hash.update((part.len() as u64).to_le_bytes());
+            hash.update(part);
+        }
+        let file = folder.join(hex::encode(&hash.finalize()[..16]));
+        let here = Marker::read(&file);
+        // This host may be one of those that others count.
+        let crashes = here.crashes.max(elsewhere);
+        if elsewhere >= MAX_CRASHES || (here.was_alone && crashes >= MAX_CRASHES) {
+            return Err(crashes);
+        }
+        let slot = if crashes > 0 { Some(self.alone.wait(Some(tenant), 1).await) } else { None };
+        let mut note = Marker {
+            crashes: crashes + 1,
+            was_alone: slot.is_some() && Arc::strong_count(&self.suspects) == 1,
+        };
+        if let Err(error) = std::fs::write(&file, note.to_string()) {
+            tracing::warn!(%error, "cannot note that a step runs");
+        }
+        let suspect = slot.map(|slot| {
+            let file = file.clone();
+            let others_begin = async move {
+                tokio::time::sleep(ALONE * 2u32.pow((crashes - 1).min(MAX_DOUBLINGS))).await;
+                note.was_alone = false;
+                // Not created anew: the work may end at this moment.
+                let opened = std::fs::OpenOptions::new().write(true).truncate(true).open(file);
+                if let Err(error) = opened.and_then(|mut file| file.write_all(note.to_string().as_bytes())) {
+                    tracing::debug!(%error, "cannot note that a step runs beside others");
+                }
+                drop(slot);
+            };
+            (AbortOnDropHandle::new(tokio::spawn(others_begin)), self.suspects.clone())
+        });
+        Ok(Guarded { file: Some(file), _suspect: suspect })
+    }
+}
+
+fn remove_old(folder: &Path) -> std::io::Result<()> {
+    for note in std::fs::read_dir(folder)? {
+        let note = note?;
+        if note.metadata()?.modified()?.elapsed().is_ok_and(|age| age > MAX_AGE) {
+            std::fs::remove_file(note.path())?;
+        }
+    }
+    Ok(())
+}
+
+impl Marker {
+    fn read(file: &Path) -> Self {
+        let text = std::fs::read_to_string(file).unwrap_or_default();
+        let (crashes, was_alone) = match text.strip_suffix(" alone") {
+            Some(crashes) => (crashes, true),
+            None => (text.as_str(), false),
+        };
+        crashes.parse().map_or_else(|_| Self::default(), |crashes| Self { crashes, was_alone })
+    }
+}
+
+impl std::fmt::Display for Marker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}{}", self.crashes, if self.was_alone { " alone" } else { "" })
+    }
+}
+
+impl Drop for Guarded {
+    fn drop(&mut self) {
+        if let Some(file) = &self.file {
+            // A file that stays would count a crash that did not happen.
+            if let Err(error) = std::fs::remove_file(file) {
+                tracing::warn!(%error, "cannot note that a step has ended");
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    fn crash(mut running: Guarded) {
+        running._suspect = None;
+        std::mem::forget(running);
+    }
+
+    #[tokio::test]
+    async fn work_that_crashed_the_host_twice_is_given_up_and_work_beside_it_is_not() {
+        let folder = tempfile::tempdir().unwrap();
+        let started = || CrashGuard::new(Some(folder.path().to_owned()));
+        let host = started();
+        crash(host.begin("a", &["bomb"], 0).await.unwrap());
+        crash(host.begin("b", &["innocent"], 0).await.unwrap());
+        let host = started();
+        let bomb = host.begin("a", &["bomb"], 0).await.unwrap();
+        assert!(host.begin("b", &["innocent"], 0).now_or_never().is_none(), "both are suspected");
+        drop(host.begin("b", &["new"], 0).await.unwrap());
+        crash(bomb);
+        let host = started();
+        for _ in 0..3 {
+            assert_eq!(host.begin("a", &["bomb"], 0).await.err(), Some(2));
+            drop(host.begin("b", &["innocent"], 0).await.unwrap());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn long_steps_of_one_tenant_hold_up_no_other_and_a_slow_killer_is_found() {
+        let folder = tempfile::tempdir().unwrap();
+        let started = || CrashGuard::new(Some(folder.path().to_owned()));
+        let host = started();
+        let steps = ["slow", "asleep", "asleep too"];
+        for step in steps {
+            crash(host.begin("a", &[step], 0).await.unwrap());
+        }
+        crash(host.begin("b", &["innocent"], 0).await.unwrap());
+        // `slow` ends the host after 7 seconds, and `innocent` takes as long.
+        let mut restarts = 0;
+        let died = loop {
+            restarts += 1;
+            let host = started();
+            let slow = match host.begin("a", &["slow"], 0).await {
+                Ok(slow) => slow,
+                Err(died) => break died,
+            };
+            let began = tokio::time::Instant::now();
+            let begin = async |step: &str| host.begin("a", &[step], 0).await;
+            let others = futures::future::join(begin(steps[1]), begin(steps[2]));
+            let innocent = async {
+                let running = host.begin("b", &["innocent"], 0).await.unwrap();
+                (running, began.elapsed())
+            };
+            let both = async { futures::join!(others, innocent) };
+            if let Ok((others, (innocent, waited))) = tokio::time::timeout(Duration::from_secs(7), both).await
+            {
+                assert!(waited <= ALONE * 2, "it waits for one of them and not for all: {waited:?}");
+                crash(others.0.unwrap());
+                crash(others.1.unwrap());
+                crash(innocent);
+            }
+            crash(slow);
+        };
+        assert_eq!((restarts, died), (4, 4));
+        drop(started().begin("b", &["innocent"], 0).await.unwrap());
+    }
+
+    #[tokio::test]
+    async fn crashes_of_other_hosts_count() {
+        let folder = tempfile::tempdir().unwrap();
+        let started = || CrashGuard::new(Some(folder.path().to_owned()));
+        crash(started().begin("a", &["bomb"], 1).await.unwrap());
+        let host = started();
+        assert_eq!(host.begin("a", &["bomb"], 1).await.err(), Some(2));
+        assert_eq!(host.begin("a", &["another"], 2).await.err(), Some(2));
+    }
+}

@@ -1,0 +1,56 @@
+//! Holds instruments back while there is no room for their results.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How often the disk is checked while somebody waits for a change.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Decides whether there is room for the results of instruments.
+pub trait Storage: Send + Sync {
+    /// Whether the disk is so full that instruments must wait. The rest is reserved for ending and removing inquiries.
+    fn is_full(&self) -> bool;
+
+    /// Lets a tenant store this many more bytes.
+    ///
+    /// # Errors
+    /// If a quota does not allow them.
+    fn admit(&self, tenant: &str, bytes: u64) -> Result<(), NoRoom>;
+}
+
+/// A result may not be stored. The text names the limit.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct NoRoom(pub String);
+
+/// The disk of this host.
+pub struct Disk(pub(crate) Option<Arc<dyn Storage>>);
+
+impl Disk {
+    /// Whether the disk is almost full. This asks the file system.
+    pub fn is_full(&self) -> bool {
+        self.0.as_ref().is_some_and(|storage| storage.is_full())
+    }
+
+    /// Waits while the disk is full. No readings could be stored, and recording each failure would fill the disk further.
+    pub async fn wait_for_room(&self) {
+        if !self.is_full() {
+            return;
+        }
+        tracing::warn!("instruments wait, as the disk of this host is full; enlarge it, or remove inquiries");
+        while self.is_full() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Returns once the disk is full.
+    pub async fn filled(&self) {
+        while !self.is_full() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    pub(crate) fn admit(&self, tenant: &str, bytes: u64) -> Result<(), NoRoom> {
+        self.0.as_ref().map_or(Ok(()), |storage| storage.admit(tenant, bytes))
+    }
+}

@@ -1,0 +1,378 @@
+//! The stages of an attempt: wait for the circuit breaker, fetch the data, take a slot, call the instrument, and store the result.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use inquisitor_findings::files::FileRead;
+use inquisitor_findings::reading::Observation;
+use inquisitor_folder::confine::{FolderGrant, Refusal};
+use inquisitor_journal::events::Event;
+use inquisitor_journal::execution::Propagation;
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{AttemptStore, Failure, Inquiry, StepRecord, StepResult, now};
+use inquisitor_manifest::line_and_rest;
+use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
+use inquisitor_manifest::spec::{FileGrant, Substrate};
+use inquisitor_net::Egress;
+use inquisitor_resources::shares::Shares;
+use inquisitor_resources::threads::Threads;
+use inquisitor_runtime::Runtime;
+use inquisitor_runtime::request::Report;
+use inquisitor_sources::{Host, Opening, Request, Sources, Wanted};
+
+use crate::attempt::{Attempt, AttemptError};
+use crate::breaker::{Breakers, PluginUse, open_message};
+use crate::catalogue::Catalogue;
+use crate::config::ExecutorConfig;
+use crate::crash_guard::CrashGuard;
+use crate::disk::Disk;
+use crate::limits::{self, HostLimits, attempt_timeout, nanoseconds, timed_out};
+use crate::record::record;
+use crate::request::{Call, RequestBuilder};
+use crate::sandbox::{Running, Sandbox};
+
+/// Continuous inquiries get this fraction of the instruments' memory for what they keep between two rounds, and brokers' messages get
+/// as much again. It comes on top: that memory is held for months, and instruments would have to wait for it.
+const RETAINED_DIVISOR: usize = 8;
+
+/// The calls that each tenant can always have at once. Other tenants may hold all slots for minutes.
+const MIN_CALLS: usize = 1;
+
+/// Runs attempts in this process.
+pub struct LocalExecutor {
+    name: String,
+    catalogue: Arc<Catalogue>,
+    sources: Sources,
+    requests: RequestBuilder,
+    sandbox: Sandbox,
+    breakers: Breakers,
+    call_slots: Shares,
+    disk: Disk,
+    traces: Arc<dyn Propagation>,
+}
+
+/// What an attempt learns beside the instrument's report.
+#[derive(Default)]
+struct Progress {
+    running: Running,
+    /// As in [`StepRecord::data_written`], whether the instrument reads the data or not.
+    data_written: Option<i64>,
+    files: Vec<FileRead>,
+}
+
+impl LocalExecutor {
+    /// An executor that takes its plugins from `catalogue`, and its other inputs from `store`.
+    pub fn new(
+        store: Arc<dyn AttemptStore>,
+        runtime: Runtime,
+        catalogue: Arc<Catalogue>,
+        config: ExecutorConfig,
+    ) -> Self {
+        let threads = Threads::new(config.low_priority);
+        let egress = Egress::new(config.secrets, config.networks, threads.clone());
+        // There are fewer calls than the sandbox has instances, so no call waits for one. A quarter is left for idle sessions.
+        let instances = runtime.max_sessions();
+        let calls = config.max_calls.min(instances - instances / 4);
+        let memory_mib = runtime.memory().whole();
+        let retained_kib = (memory_mib << 10) / RETAINED_DIVISOR;
+        let host = Host {
+            store,
+            egress: egress.clone(),
+            threads: threads.clone(),
+            memory: runtime.memory().clone(),
+            descriptors: runtime.files().clone(),
+            substrate_root: config.substrate_root,
+        };
+        let limits = HostLimits { call: config.limits, memory_mib };
+        Self {
+            name: config.name,
+            catalogue,
+            sources: Sources::new(host, retained_kib),
+            requests: RequestBuilder { egress, limits, grantable_folders: config.grantable_folders },
+            sandbox: Sandbox::new(
+                runtime,
+                threads,
+                CrashGuard::new(config.running_dir),
+                retained_kib,
+                instances - calls,
+            ),
+            breakers: Breakers::new(config.breaker),
+            call_slots: Shares::with_least(calls, MIN_CALLS),
+            disk: Disk(config.storage),
+            traces: config.traces,
+        }
+    }
+
+    /// The executor's name in leases.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The plugins that it runs.
+    pub fn catalogue(&self) -> &Arc<Catalogue> {
+        &self.catalogue
+    }
+
+    /// The sources that it reads.
+    pub fn sources(&self) -> &Sources {
+        &self.sources
+    }
+
+    /// The threads, memory and network access that other work on this host shares with attempts.
+    pub fn host(&self) -> &Host {
+        self.sources.host()
+    }
+
+    /// The slots for calls of instruments, over all inquiries.
+    pub fn call_slots(&self) -> &Shares {
+        &self.call_slots
+    }
+
+    /// KiB for what continuous inquiries keep between two rounds.
+    pub fn retained_memory(&self) -> &Shares {
+        &self.sandbox.retained_memory
+    }
+
+    /// The guard for any work that may crash this host.
+    pub fn crash_guard(&self) -> &CrashGuard {
+        &self.sandbox.crash_guard
+    }
+
+    /// The disk on which results are stored.
+    pub fn disk(&self) -> &Disk {
+        &self.disk
+    }
+
+    /// Carries traces between hosts.
+    pub fn traces(&self) -> &dyn Propagation {
+        self.traces.as_ref()
+    }
+
+    /// The number of open circuit breakers. There is one breaker for each plugin and tenant.
+    pub fn open_breakers(&self) -> usize {
+        self.breakers.count_open(Instant::now())
+    }
+
+    /// A message for the user if an instrument's circuit breaker is open.
+    pub fn open_breaker(&self, inquiry: &Inquiry, instrument: &str) -> Option<String> {
+        let instrument = inquiry.plan.instruments.get(instrument)?;
+        let wait =
+            self.breakers.open_for(&PluginUse::new(&inquiry.bounds.tenant, instrument), Instant::now())?;
+        Some(open_message(instrument, wait))
+    }
+
+    /// Opens a folder that a plan grants to its instruments.
+    ///
+    /// # Errors
+    /// If this host does not let the folder be granted, or cannot open it.
+    pub fn open_grant(
+        &self,
+        grant: &FileGrant,
+        origin: &Origin,
+        plan: &Plan,
+    ) -> Result<FolderGrant, Refusal> {
+        self.requests.open_grant(grant, origin, plan)
+    }
+
+    /// Drops what is kept for the next rounds of an inquiry: open sessions, subscriptions and cached answers.
+    pub fn forget(&self, inquiry: &str) {
+        self.sandbox.forget(inquiry);
+        self.sources.forget(inquiry);
+    }
+
+    /// Checks that a source can be opened, without reading its rows.
+    ///
+    /// # Errors
+    /// The failure that a step would have. It is [`Failure::WallLimit`] if opening takes too long.
+    pub async fn check_source(&self, inquiry: &Inquiry, source: &Substrate) -> Result<(), Failure> {
+        let timeout = self.requests.limits.of_call(inquiry, 0).wall;
+        let request = Request {
+            inquiry,
+            source,
+            step: "preflight",
+            wanted: Wanted::Access,
+            timeout,
+            convert_timeout: timeout,
+        };
+        let opening = self.fetch(request, 0).await?;
+        let mut secrets = self.requests.egress.resolver(&inquiry.bounds);
+        let opened = tokio::time::timeout(timeout, opening.open(&mut secrets)).await;
+        opened.map_err(|_| timed_out(timeout))?.map(drop)
+    }
+
+    /// Runs one attempt. All blobs that the record names are stored when this returns. Dropping the future ends the attempt.
+    ///
+    /// # Errors
+    /// If there is no record. A failure of the instrument is part of the record.
+    pub async fn run(&self, attempt: &Attempt<'_>) -> Result<StepRecord, AttemptError> {
+        let store = self.host().store.as_ref();
+        let state = match &attempt.state {
+            None => None,
+            Some(digest) => Some(store.blob(digest).await?),
+        };
+        let started = now();
+        let (id, parameters) = match &attempt.step.action {
+            Action::SelfTest { instrument } => (instrument, None),
+            Action::Observe { instrument, parameters, .. } => (instrument, Some(parameters)),
+            // These steps only mark in the ledger that their phase was reached. The finding is drawn after the last step.
+            Action::Analyze | Action::Report | Action::Close => {
+                return Ok(StepRecord::without_call(
+                    StepResult::Inline(Observation::default()),
+                    started,
+                    now(),
+                ));
+            }
+        };
+        let mut progress = Progress::default();
+        let report = match attempt.inquiry.plan.instruments.get(id) {
+            None => Report::failed(Failure::Host { message: format!("the plan has no instrument `{id}`") }),
+            Some(instrument) => {
+                let call = Call { attempt, id, instrument, parameters, state, started };
+                let report = self.call(&call, &mut progress).await.unwrap_or_else(Report::failed);
+                attempt.observer.event(&attempt.inquiry.id, called(&call, &report, progress.running.since));
+                report
+            }
+        };
+        let data_written = progress.data_written.filter(|_| report.usage.rows > 0);
+        let record = record(store, &self.disk, attempt.inquiry, report, started).await?;
+        Ok(StepRecord { data_written, files: progress.files, ..record })
+    }
+
+    /// An error means that the instrument was never called, so the circuit breaker does not count it.
+    async fn call(&self, call: &Call<'_>, progress: &mut Progress) -> Result<Report, Failure> {
+        let Call { attempt, instrument, .. } = *call;
+        let inquiry = attempt.inquiry;
+        let of = PluginUse::new(&inquiry.bounds.tenant, instrument);
+        let limits = self.requests.limits.of_call(inquiry, 0);
+        let timeout = attempt_timeout(inquiry, &limits);
+        self.wait_for_breaker(instrument, &of, timeout).await?;
+
+        // Fetch before taking a slot, because a server may be slow.
+        let mut opening = None;
+        if let Some(source) = inquiry.plan.source_of(instrument) {
+            let wanted = if call.parameters.is_some() { Wanted::Rows(attempt.round) } else { Wanted::Access };
+            let request = Request {
+                inquiry,
+                source,
+                step: &attempt.step.name,
+                wanted,
+                timeout,
+                convert_timeout: limits.wall,
+            };
+            opening = Some(self.fetch(request, attempt.crashes).await?);
+        }
+        let _slot = self.call_slots.wait(Some(&of.tenant), 1).await;
+        let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, opening)).await;
+        let prepared = prepared.map_err(|_| timed_out(timeout))??;
+        progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
+
+        // Load the plugin before taking memory for the call, because compiling takes memory too.
+        let plugin = self
+            .catalogue
+            .plugin(&self.sandbox.runtime, self.host().store.as_ref(), &instrument.digest)
+            .await;
+        let mut report = match plugin {
+            Ok(plugin) => self.sandbox.call(call, &plugin, &prepared, &mut progress.running).await,
+            Err(message) => Report::failed(Failure::Host { message }),
+        };
+        if let (Ok(observation), Some(data)) = (&report.result, &prepared.data) {
+            progress.files = self.sources.files_read(inquiry, data, observation).await;
+        }
+        if let (Err(failure), Some(first)) = (&mut report.result, instrument.script_line) {
+            in_manifest(failure, first);
+        }
+        let opened = self.breakers.record(
+            &of,
+            report.result.as_ref().err(),
+            &limits::declared(inquiry),
+            Instant::now(),
+        );
+        if let Some(cool_down) = opened {
+            tracing::warn!(
+                plugin = instrument.plugin,
+                tenant = of.tenant,
+                inquiry = inquiry.id,
+                seconds = cool_down.as_secs(),
+                "a plugin failed too often in a row, and is left alone for a while"
+            );
+        }
+        Ok(report)
+    }
+
+    /// Begins a request, and gets its rows if they come from a server. `crashes` is as in [`Attempt::crashes`].
+    async fn fetch<'a>(&'a self, request: Request<'a>, crashes: u32) -> Result<Opening<'a>, Failure> {
+        let mut opening = self.sources.begin(request).await?;
+        if request.source.url().is_some() {
+            let name = [&request.inquiry.id, request.step, "substrate"];
+            let guarded = self.crash_guard().begin(&request.inquiry.bounds.tenant, &name, crashes).await;
+            let _guarded = guarded.map_err(|times| Failure::HostDied { times })?;
+            opening.fetch().await?;
+        }
+        Ok(opening)
+    }
+
+    /// Waits until the circuit breaker lets the plugin be called, but no longer than an attempt may take.
+    async fn wait_for_breaker(
+        &self,
+        instrument: &PlannedInstrument,
+        of: &PluginUse,
+        timeout: Duration,
+    ) -> Result<(), Failure> {
+        let began = tokio::time::Instant::now();
+        while let Err(wait) = self.breakers.admit(of, Instant::now()) {
+            if began.elapsed() + wait > timeout {
+                return Err(Failure::Unavailable {
+                    message: open_message(instrument, wait),
+                    retry_after: Some(nanoseconds(wait)),
+                });
+            }
+            tokio::time::sleep(wait).await;
+        }
+        Ok(())
+    }
+}
+
+/// The event for a call. `since` is when the plugin was called, if it was.
+fn called(call: &Call<'_>, report: &Report, since: Option<Instant>) -> Event {
+    Event::Called {
+        step: call.attempt.step.name.clone(),
+        instrument: call.id.to_owned(),
+        plugin: call.instrument.plugin.clone(),
+        version: call.instrument.version.clone(),
+        outcome: report.result.as_ref().map_or_else(Failure::name, |_| "completed"),
+        took_ns: since.map_or(0, |since| nanoseconds(since.elapsed())),
+        usage: report.usage,
+        round: call.attempt.round,
+        attempt: call.attempt.number,
+    }
+}
+
+/// Turn the line number of a script that begins at line `first` into that of the manifest.
+fn in_manifest(failure: &mut Failure, first: usize) {
+    let (Failure::Failed { message }
+    | Failure::Unavailable { message, .. }
+    | Failure::InvalidParameters { message, .. }) = failure
+    else {
+        return;
+    };
+    if let Some((line, rest)) = line_and_rest(message) {
+        *message = format!("line {}: {rest}", first.saturating_add(line - 1));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_of_a_script_is_told_as_that_of_the_manifest() {
+        let told = |message: &str| {
+            let mut failure = Failure::Failed { message: message.to_owned() };
+            in_manifest(&mut failure, 12);
+            failure.to_string()
+        };
+        assert_eq!(told("line 3: ValueError: line 1: x"), "failed: line 14: ValueError: line 1: x");
+        assert_eq!(told("line 0: x"), "failed: line 0: x");
+        assert_eq!(told("no line"), "failed: no line");
+    }
+}

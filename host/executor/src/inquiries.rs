@@ -1,0 +1,104 @@
+//! Caches the inquiries whose steps run here for another driver, so that ten thousand steps of one plan do not read it ten thousand times.
+
+use std::sync::Arc;
+
+use inquisitor_journal::execution::Lost;
+use inquisitor_journal::{AttemptStore, Inquiry};
+use lru::LruCache;
+use parking_lot::Mutex;
+use tokio::sync::OnceCell;
+
+/// Most inquiries that are kept.
+const MAX_INQUIRIES: usize = 256;
+/// Most bytes of memory of all kept plans together. The plan that was used last is always kept.
+const MAX_MEMORY: usize = 64 << 20;
+
+/// An inquiry, with the memory that its plan takes.
+type Entry = OnceCell<(Arc<Inquiry>, usize)>;
+
+/// Inquiries by id, without the states of their steps, because those change.
+pub(crate) struct InquiryCache(Mutex<LruCache<String, Arc<Entry>>>);
+
+impl Default for InquiryCache {
+    fn default() -> Self {
+        Self(Mutex::new(LruCache::unbounded()))
+    }
+}
+
+impl InquiryCache {
+    /// The inquiry. Callers that ask for the same one at the same time share one read.
+    pub(crate) async fn get(&self, store: &dyn AttemptStore, id: &str) -> Result<Arc<Inquiry>, Lost> {
+        let entry = self.0.lock().get_or_insert(id.to_owned(), Arc::default).clone();
+        let read = entry.get_or_try_init(|| read(store, id)).await;
+        let mut known = self.0.lock();
+        if read.is_err() && known.peek(id).is_some_and(|entry| !entry.initialized()) {
+            known.pop(id);
+        }
+        let memory = |entry: &Entry| entry.get().map_or(0, |(_, memory)| *memory);
+        let mut kept: usize = known.iter().map(|(_, entry)| memory(entry)).sum();
+        while known.len() > 1 && (known.len() > MAX_INQUIRIES || kept > MAX_MEMORY) {
+            kept = kept.saturating_sub(known.pop_lru().map_or(0, |(_, entry)| memory(&entry)));
+        }
+        read.map(|(inquiry, _)| inquiry.clone())
+    }
+}
+
+async fn read(store: &dyn AttemptStore, id: &str) -> Result<(Arc<Inquiry>, usize), Lost> {
+    match tokio::try_join!(store.inquiry(id), store.outline(id)) {
+        Ok((Some(mut inquiry), Some(outline))) => {
+            inquiry.steps.clear();
+            Ok((Arc::new(inquiry), outline.plan_memory))
+        }
+        Ok(_) => Err(Lost::new(format!("the inquiry {id} is not known there"))),
+        Err(error) => Err(Lost::new(error.to_string())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_manifest::plan::memory_of;
+    use inquisitor_testing::{MemoryJournal, plan};
+
+    use super::*;
+
+    fn kept(cache: &InquiryCache) -> usize {
+        cache.0.lock().len()
+    }
+
+    #[tokio::test]
+    async fn an_inquiry_is_read_once_and_the_oldest_go_first() {
+        let (journal, cache) = (MemoryJournal::default(), InquiryCache::default());
+        for number in 0..=MAX_INQUIRIES {
+            journal.submit(&number.to_string(), "default", plan("", ""));
+        }
+        let first = cache.get(&journal, "0").await.unwrap();
+        assert!(Arc::ptr_eq(&first, &cache.get(&journal, "0").await.unwrap()));
+        for number in 1..=MAX_INQUIRIES {
+            cache.get(&journal, &number.to_string()).await.unwrap();
+        }
+        assert_eq!(kept(&cache), MAX_INQUIRIES);
+        assert!(!Arc::ptr_eq(&first, &cache.get(&journal, "0").await.unwrap()), "it went and came back");
+    }
+
+    #[tokio::test]
+    async fn one_that_is_not_there_is_asked_for_again() {
+        let (journal, cache) = (MemoryJournal::default(), InquiryCache::default());
+        let lost = cache.get(&journal, "q").await.unwrap_err();
+        assert!(lost.reason.contains("the inquiry q is not known there"), "{lost}");
+        assert_eq!(kept(&cache), 0);
+        journal.submit("q", "default", plan("", ""));
+        assert_eq!(cache.get(&journal, "q").await.unwrap().id, "q");
+    }
+
+    #[tokio::test]
+    async fn long_plans_leave_room_for_themselves_alone() {
+        let (journal, cache) = (MemoryJournal::default(), InquiryCache::default());
+        for id in ["a", "b", "c"] {
+            let mut plan = plan("", "");
+            plan.name = "[".repeat(MAX_MEMORY / 2 / memory_of(b"[["));
+            journal.submit(id, "default", plan);
+            cache.get(&journal, id).await.unwrap();
+            assert_eq!(kept(&cache), 1, "{id}");
+        }
+    }
+}

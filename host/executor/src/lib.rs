@@ -1,0 +1,34 @@
+//! Runs one attempt at a step: it reads the source, calls the instrument in the sandbox, and builds the record.
+//!
+//! The executor commits nothing and schedules nothing. It needs only an [`AttemptStore`](inquisitor_journal::AttemptStore), so it can
+//! run where there is no Raft.
+//!
+//! Start at [`LocalExecutor::run`]. [`LeaseWorker`] runs the attempts that the driver of another host leases to this one.
+
+mod attempt;
+mod breaker;
+pub mod catalogue;
+mod config;
+mod crash_guard;
+mod disk;
+mod executor;
+mod inquiries;
+mod limits;
+mod record;
+mod request;
+mod sandbox;
+mod secrets;
+#[cfg(test)]
+mod testing;
+#[cfg(test)]
+mod tests;
+mod worker;
+
+pub use self::attempt::{Attempt, AttemptError};
+pub use self::breaker::BreakerPolicy;
+pub use self::config::ExecutorConfig;
+pub use self::crash_guard::{CrashGuard, Guarded};
+pub use self::disk::{Disk, NoRoom, Storage};
+pub use self::executor::LocalExecutor;
+pub use self::secrets::AllowedSecrets;
+pub use self::worker::LeaseWorker;

@@ -1,0 +1,133 @@
+//! Turns the report of a call into the record of an attempt. Small data lie in the record, and large data in blobs.
+
+use inquisitor_findings::reading::Observation;
+use inquisitor_journal::text::bounded;
+use inquisitor_journal::{
+    Attached, AttemptStore, DataFormat, Encoding, Failure, Inquiry, JournalError, MAX_ATTACHED_BYTES,
+    MAX_BLOB_BYTES, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult, encode_readings,
+    now,
+};
+use inquisitor_runtime::request::Report;
+
+use crate::attempt::AttemptError;
+use crate::disk::Disk;
+
+/// Stores the blobs of a report and returns its record. The attempt has failed if the tenant has no room left, or if a member could
+/// not read the readings.
+pub(crate) async fn record(
+    store: &dyn AttemptStore,
+    disk: &Disk,
+    inquiry: &Inquiry,
+    report: Report,
+    started: i64,
+) -> Result<StepRecord, AttemptError> {
+    let Report { result, usage, logs, transcript, state, denials, .. } = report;
+    // Nothing is stored then: log lines and transcript are of no use without the readings.
+    let not_kept = |failure| {
+        let record = StepRecord::without_call(StepResult::Failed(failure), started, now());
+        Ok(StepRecord { usage, denials: denials.clone(), ..record })
+    };
+    let count = result.as_ref().map_or(0, Observation::len);
+    let encoding = Encoding::of(count, store.format());
+    let readings = match &result {
+        Ok(observation) => encode_readings(observation, encoding),
+        Err(_) => Some(Vec::new()),
+    };
+    let Some(readings) = readings else {
+        let (what, limit) = ("bytes of stored readings".to_owned(), MAX_BLOB_BYTES as u64);
+        return not_kept(Failure::ResultLimit { what, limit, asked: limit + 1 });
+    };
+    let (log_lines, transcribed) = (encode("log lines", &logs)?, encode("transcript", &transcript)?);
+    let bytes = readings.len() + log_lines.len() + transcribed.len() + state.as_ref().map_or(0, Vec::len);
+    disk.wait_for_room().await;
+    if let Err(no_room) = disk.admit(&inquiry.bounds.tenant, bytes as u64) {
+        return not_kept(Failure::Unavailable { message: no_room.to_string(), retry_after: None });
+    }
+    if encoding == Encoding::Columns {
+        match store.use_format(DataFormat::V3).await {
+            Err(JournalError::TooEarly(why)) => {
+                let message = format!("more than {MAX_JSON_READINGS} readings cannot be stored yet: {why}");
+                return not_kept(Failure::Failed { message });
+            }
+            switched => switched?,
+        }
+    }
+    let result = match result {
+        Err(mut failure) => {
+            // The text may be a server's answer, of any length.
+            for text in failure.texts() {
+                *text = bounded(std::mem::take(text));
+            }
+            StepResult::Failed(failure)
+        }
+        Ok(observation) if readings.len() <= MAX_INLINE_READINGS_BYTES => StepResult::Inline(observation),
+        Ok(observation) => {
+            // A finding from JSON may be drawn by an earlier version, which needs more memory.
+            let memory = match encoding {
+                Encoding::Columns => observation.memory_under(&inquiry.plan),
+                Encoding::Json => observation.memory(),
+            };
+            drop(observation);
+            StepResult::Blob { digest: store.put_blob(readings).await?, readings: count, memory }
+        }
+    };
+    Ok(StepRecord {
+        result,
+        usage,
+        logs: if logs.is_empty() { None } else { Some(attach(store, logs, log_lines).await?) },
+        transcript: Some(attach(store, transcript, transcribed).await?),
+        state: match state {
+            None => None,
+            Some(state) => Some(store.put_blob(state).await?),
+        },
+        memory: None,
+        data_written: None,
+        files: Vec::new(),
+        denials,
+        started,
+        ended: now(),
+    })
+}
+
+async fn attach<T>(store: &dyn AttemptStore, value: T, json: Vec<u8>) -> Result<Attached<T>, AttemptError> {
+    if json.len() <= MAX_ATTACHED_BYTES {
+        return Ok(Attached::Inline(value));
+    }
+    Ok(Attached::Blob(store.put_blob(json).await?))
+}
+
+fn encode<T: serde::Serialize>(what: &'static str, value: &T) -> Result<Vec<u8>, AttemptError> {
+    serde_json::to_vec(value).map_err(|source| AttemptError::Encode { what, source })
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_journal::decode_readings;
+    use inquisitor_testing::{MemoryJournal, plan};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn readings_in_columns_are_stored_only_when_all_members_read_them() {
+        let journal = MemoryJournal::default();
+        journal.submit("it", "default", plan("", ""));
+        let inquiry = journal.inquiry("it").await.unwrap().unwrap();
+        let mut observation =
+            decode_readings(br#"{"series":[{"quantity":"t","unit":"K","values":[],"confidence":1}]}"#)
+                .unwrap();
+        observation.series[0].values = vec![4.5; MAX_JSON_READINGS + 1];
+        let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
+
+        *journal.old_member.lock().unwrap() = Some("east".to_owned());
+        let refused = record(&journal, &Disk(None), &inquiry, report.clone(), 0).await.unwrap().result;
+        assert!(
+            matches!(&refused, StepResult::Failed(why) if why.to_string().contains("`east`")),
+            "{refused:?}"
+        );
+
+        *journal.old_member.lock().unwrap() = None;
+        let kept = record(&journal, &Disk(None), &inquiry, report, 0).await.unwrap().result;
+        let StepResult::Blob { digest, .. } = kept else { panic!("{kept:?}") };
+        assert!(decode_readings(&journal.blob(&digest).await.unwrap()).unwrap() == observation);
+    }
+}

@@ -1,0 +1,177 @@
+//! Builds what the sandbox needs for one call: parameters with their secrets, limits, grants and data.
+
+use std::sync::Arc;
+
+use inquisitor_folder::confine::{FolderGrant, Refusal, open_grant};
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::text::bounded;
+use inquisitor_journal::{Failure, LogLine};
+use inquisitor_manifest::plan::{Plan, PlannedInstrument};
+use inquisitor_manifest::spec::{self, FileGrant, Parameters};
+use inquisitor_net::networks::named;
+use inquisitor_net::redact::Redactor;
+use inquisitor_net::secrets::ResolveError;
+use inquisitor_net::{Egress, Grants};
+use inquisitor_runtime::request::{Facts, Listener, Nondeterminism, SessionRequest};
+use inquisitor_sources::{Data, Opening, file_failure, seed};
+
+use crate::attempt::Attempt;
+use crate::limits::HostLimits;
+
+/// The call of an instrument that an attempt makes.
+pub(crate) struct Call<'a> {
+    pub(crate) attempt: &'a Attempt<'a>,
+    /// The instrument's id in the manifest.
+    pub(crate) id: &'a str,
+    pub(crate) instrument: &'a PlannedInstrument,
+    /// The step's parameters, or `None` for a self-test.
+    pub(crate) parameters: Option<&'a Parameters>,
+    /// The state that the instrument stored in an earlier step.
+    pub(crate) state: Option<Vec<u8>>,
+    /// Nanoseconds since the Unix epoch.
+    pub(crate) started: i64,
+}
+
+/// A call that is ready to be made.
+pub(crate) struct Prepared {
+    pub(crate) request: SessionRequest,
+    pub(crate) step_parameters: Option<Parameters>,
+    /// Has the secrets of the parameters and of the source.
+    pub(crate) redactor: Redactor,
+    pub(crate) data: Option<Data>,
+}
+
+/// What the host allows a call.
+pub(crate) struct RequestBuilder {
+    pub(crate) egress: Egress,
+    pub(crate) limits: HostLimits,
+    pub(crate) grantable_folders: Vec<FileGrant>,
+}
+
+impl RequestBuilder {
+    pub(crate) async fn prepare(
+        &self,
+        call: &Call<'_>,
+        source: Option<Opening<'_>>,
+    ) -> Result<Prepared, Failure> {
+        let Call { attempt, instrument, .. } = *call;
+        let (inquiry, plan) = (attempt.inquiry, &attempt.inquiry.plan);
+        let mut resolver = self.egress.resolver(&inquiry.bounds);
+        let invalid = |pointer: &'static str| {
+            move |error: ResolveError| Failure::InvalidParameters {
+                pointer: pointer.to_owned(),
+                message: error.to_string(),
+            }
+        };
+        let parameters = resolver.parameters(&instrument.parameters).map_err(invalid("/parameters"))?;
+        let step_parameters = call.parameters.map(|parameters| resolver.parameters(parameters)).transpose();
+        let step_parameters = step_parameters.map_err(invalid("/parameters"))?;
+        let data = match source {
+            None => None,
+            Some(source) => Some(source.open(&mut resolver).await?),
+        };
+        let capabilities = plan.capabilities.and(&instrument.capabilities);
+        let headers = capabilities.headers.iter().map(|added| resolver.headers(added));
+        let headers = headers.collect::<Result<Vec<_>, _>>().map_err(invalid("/capabilities/http"))?;
+        let mut trust = |named: &[spec::Trust]| {
+            named.iter().map(|trust| resolver.trust(trust)).collect::<Result<Vec<_>, _>>()
+        };
+        let tls = trust(&capabilities.tls).map_err(invalid("/capabilities/tcp"))?;
+        let trust = trust(&capabilities.trust).map_err(invalid("/capabilities/http"))?;
+        let redactor = resolver.redactor();
+        let files = plan.capabilities.files.iter().map(|grant| self.open_grant(grant, &inquiry.origin, plan));
+        let files =
+            files.collect::<Result<_, _>>().map_err(|refusal| file_failure("capabilities.files", refusal))?;
+        let seed = seed(&plan.manifest_digest, call.id, &attempt.step.name, attempt.round);
+        Ok(Prepared {
+            request: SessionRequest {
+                parameters,
+                facts: Facts {
+                    inquiry: inquiry.id.clone(),
+                    step: attempt.step.name.clone(),
+                    instrument: call.id.to_owned(),
+                    attempt: attempt.number,
+                    started: call.started,
+                },
+                limits: self.limits.of_call(inquiry, data.as_ref().map_or(0, |data| data.bytes)),
+                grants: Grants {
+                    named: match &inquiry.bounds.addresses {
+                        Some(addresses) => addresses.clone(),
+                        None => named(capabilities.http.iter().chain(&capabilities.tcp)),
+                    },
+                    http: capabilities.http,
+                    headers,
+                    trust,
+                    tcp: capabilities.tcp,
+                    tls,
+                    networks: self.egress.networks().clone(),
+                    files,
+                },
+                substrate: data.as_ref().map(|data| data.rows.clone()),
+                state: call.state.clone(),
+                nondeterminism: Nondeterminism::Seeded(seed),
+                cancel: attempt.cancel.clone(),
+                listener: Some(Arc::new(Forward {
+                    observer: attempt.observer.clone(),
+                    inquiry: inquiry.id.clone(),
+                    step: attempt.step.name.clone(),
+                    redactor: redactor.clone(),
+                })),
+            },
+            step_parameters,
+            redactor,
+            data,
+        })
+    }
+
+    /// Opens a folder that a manifest grants to its instruments. The user's own inquiries may grant any folder.
+    pub(crate) fn open_grant(
+        &self,
+        grant: &FileGrant,
+        origin: &Origin,
+        plan: &Plan,
+    ) -> Result<FolderGrant, Refusal> {
+        match origin {
+            Origin::Local => open_grant(grant, &plan.capabilities.files),
+            Origin::Key { .. } | Origin::Declared { .. } => open_grant(grant, &self.grantable_folders),
+        }
+    }
+}
+
+/// Passes log lines and progress of a guest on to the observer of its inquiry.
+struct Forward {
+    observer: Arc<dyn Observer>,
+    inquiry: String,
+    step: String,
+    redactor: Redactor,
+}
+
+impl Forward {
+    fn redacted(&self, text: &str) -> String {
+        let mut text = text.to_owned();
+        self.redactor.redact(&mut text);
+        text
+    }
+}
+
+impl Listener for Forward {
+    fn log(&self, line: &LogLine) {
+        let line = LogLine {
+            level: line.level,
+            message: self.redacted(&line.message),
+            attributes: line
+                .attributes
+                .iter()
+                .map(|(name, value)| (name.clone(), self.redacted(value)))
+                .collect(),
+        };
+        self.observer.event(&self.inquiry, Event::StepLog { step: self.step.clone(), line });
+    }
+
+    fn progress(&self, fraction: f64, message: &str) {
+        let message = bounded(self.redacted(message));
+        self.observer
+            .event(&self.inquiry, Event::StepProgress { step: self.step.clone(), fraction, message });
+    }
+}

@@ -1,0 +1,175 @@
+//! Calls an instrument once the host has the memory and the open files for it.
+
+mod idle;
+mod small_first;
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use inquisitor_journal::rounds::Rounds;
+use inquisitor_journal::{Failure, Usage, now};
+use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_resources::threads::Threads;
+use inquisitor_runtime::request::{Limits, Report, SessionRequest};
+use inquisitor_runtime::{Plugin, Runtime, Session};
+
+use self::idle::{IdleSessions, Owner};
+use self::small_first::SmallFirst;
+use crate::attempt::Attempt;
+use crate::breaker::PluginUse;
+use crate::crash_guard::CrashGuard;
+use crate::limits::{attempt_timeout, timed_out};
+use crate::request::{Call, Prepared};
+use crate::secrets::redact_report;
+
+/// Longest interval between two rounds, in nanoseconds, for which an instrument stays connected. Many devices serve one client
+/// at a time; one that is observed seldom should be free for others meanwhile.
+const LONGEST_IDLE: u64 = 60_000_000_000;
+
+/// The runtime, with what the host remembers from one call to the next.
+pub(crate) struct Sandbox {
+    pub(crate) runtime: Runtime,
+    pub(crate) crash_guard: CrashGuard,
+    /// KiB for what continuous inquiries keep between two rounds.
+    pub(crate) retained_memory: Shares,
+    threads: Threads,
+    small_first: SmallFirst,
+    idle: Arc<IdleSessions>,
+}
+
+/// What a call leaves with its attempt, beside the report.
+#[derive(Default)]
+pub(crate) struct Running {
+    /// The call's memory. It is held until the readings are stored, because they occupy memory too.
+    memory: Option<Share>,
+    /// When the plugin was called. The wait before does not count as the plugin's time.
+    pub(crate) since: Option<Instant>,
+}
+
+impl Sandbox {
+    pub(crate) fn new(
+        runtime: Runtime,
+        threads: Threads,
+        crash_guard: CrashGuard,
+        retained_kib: usize,
+        idle_sessions: usize,
+    ) -> Self {
+        Self {
+            runtime,
+            crash_guard,
+            retained_memory: Shares::new(retained_kib),
+            threads,
+            small_first: SmallFirst::default(),
+            idle: IdleSessions::new(idle_sessions),
+        }
+    }
+
+    pub(crate) async fn call(
+        &self,
+        call: &Call<'_>,
+        plugin: &Plugin,
+        prepared: &Prepared,
+        running: &mut Running,
+    ) -> Report {
+        let (attempt, tenant) = (call.attempt, &call.attempt.inquiry.bounds.tenant);
+        let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
+        let limits = &prepared.request.limits;
+        // The call may run twice here, so this is only for instruments that reach nothing outside the sandbox.
+        if prepared.request.grants.is_empty()
+            && !self.runtime.memory().has_plenty(tenant, reserved_mib(limits))
+        {
+            let of = PluginUse::new(tenant, call.instrument);
+            if let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits) {
+                let report = self.call_within(small, attempt, plugin, prepared, running).await;
+                if !self.small_first.wants_more(&of, &report) {
+                    return report;
+                }
+                // Free the small share before waiting for the large one.
+                running.memory = None;
+            }
+        }
+        self.call_within(limits.clone(), attempt, plugin, prepared, running).await
+    }
+
+    /// Closes the sessions that an inquiry keeps open between its rounds.
+    pub(crate) fn forget(&self, inquiry: &str) {
+        self.idle.close(inquiry);
+    }
+
+    async fn call_within(
+        &self,
+        limits: Limits,
+        attempt: &Attempt<'_>,
+        plugin: &Plugin,
+        prepared: &Prepared,
+        running: &mut Running,
+    ) -> Report {
+        let tenant = &attempt.inquiry.bounds.tenant;
+        running.memory = Some(self.runtime.memory().wait(Some(tenant), reserved_mib(&limits)).await);
+        // All rounds of a step have one name: if one round crashes a host, so will the next.
+        let name = [attempt.inquiry.id.as_str(), attempt.step.name.as_str()];
+        let _guarded = match self.crash_guard.begin(tenant, &name, attempt.crashes).await {
+            Ok(guarded) => guarded,
+            Err(times) => {
+                let plugin = &plugin.description().name;
+                tracing::error!(step = attempt.step.name, plugin, times, "the host died while this step ran");
+                return Report::failed(Failure::HostDied { times });
+            }
+        };
+        running.since.get_or_insert_with(Instant::now);
+        let timeout = attempt_timeout(attempt.inquiry, &limits);
+        let request = SessionRequest { limits, ..prepared.request.clone() };
+        let (plugin, parameters) = (plugin.clone(), prepared.step_parameters.clone());
+        let next_round = next_round_begun(attempt);
+        let owner = (attempt.inquiry.id.clone(), attempt.step.name.clone());
+        let open = self.idle.take(&owner);
+        let call = async move {
+            match (&parameters, next_round) {
+                (Some(parameters), Some(_)) => plugin.run_again(open, request, parameters).await,
+                (Some(parameters), None) => (plugin.run(request, parameters).await, None),
+                (None, _) => (plugin.self_test(request).await, None),
+            }
+        };
+        let call = self.threads.run(self.threads.in_turns(tenant, call));
+        let (mut report, open) = match tokio::time::timeout(timeout, call).await {
+            Ok(Ok(done)) => done,
+            Ok(Err(error)) => (Report::failed(Failure::Host { message: error.to_string() }), None),
+            Err(_) => (Report::failed(timed_out(timeout)), None),
+        };
+        if let (Some(open), Some(until)) = (open, next_round) {
+            self.keep_open(tenant, owner, open, &report.usage, until);
+        }
+        redact_report(&mut report, &prepared.redactor);
+        report
+    }
+
+    /// Keep a session for the next round, if there is room for it.
+    fn keep_open(&self, tenant: &str, owner: Owner, mut open: Session, used: &Usage, until: i64) {
+        let memory = usize::try_from(used.peak_memory >> 10).unwrap_or(usize::MAX).saturating_add(idle::HELD);
+        let memory = self.retained_memory.take(Some(tenant), memory, "KiB");
+        let files = self.runtime.files().take(Some(tenant), open.connections(), "connections");
+        if let (Ok(memory), Ok(files)) = (memory, files) {
+            let wait = u64::try_from(until.saturating_sub(now())).unwrap_or(0);
+            let until = tokio::time::Instant::now() + Duration::from_nanos(wait);
+            self.idle.keep(owner, open, [memory, files], until);
+        }
+    }
+}
+
+/// MiB that are reserved for a call: its limits for memory and results, and what the host itself holds for it.
+fn reserved_mib(limits: &Limits) -> usize {
+    const HELD: u64 = 2 << 20;
+    let bytes = limits.memory.saturating_add(limits.result_bytes).saturating_add(HELD);
+    usize::try_from(bytes >> 20).unwrap_or(usize::MAX)
+}
+
+/// When the next round of the step has either begun or is missed, in nanoseconds since the Unix epoch. `None` if there is no
+/// next round, or the interval is longer than [`LONGEST_IDLE`].
+fn next_round_begun(attempt: &Attempt<'_>) -> Option<i64> {
+    let interval = attempt.inquiry.plan.probe_interval(attempt.step)?;
+    if interval > LONGEST_IDLE {
+        return None;
+    }
+    let rounds = Rounds { anchor: attempt.inquiry.submitted, interval };
+    Some(rounds.start(attempt.round.saturating_add(2)))
+}

@@ -1,0 +1,69 @@
+//! Runs a call with little memory first, when memory is scarce.
+//!
+//! Most instruments need little memory, but most manifests set no limit. If the full limit were reserved for each call, a small host could
+//! run only a few calls at once. A call that needs more runs again with its full limit, and later calls of that plugin get it at once.
+
+use std::num::NonZeroUsize;
+
+use inquisitor_journal::Failure;
+use inquisitor_runtime::request::{Limits, Report};
+use lru::LruCache;
+use parking_lot::Mutex;
+
+use crate::breaker::PluginUse;
+
+/// Bytes of memory that a call gets first. Instruments in Rust take 1 to 2 MiB.
+const MEMORY: u64 = 8 << 20;
+/// The most uses of plugins that are remembered as needing more.
+const MAX_KNOWN: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
+
+/// Remembers which uses of plugins need more memory.
+pub(super) struct SmallFirst(Mutex<LruCache<PluginUse, ()>>);
+
+impl Default for SmallFirst {
+    fn default() -> Self {
+        Self(Mutex::new(LruCache::sparse(MAX_KNOWN)))
+    }
+}
+
+impl SmallFirst {
+    /// The limits of a first run with little memory. `None` if it would fail anyway, or if the call may not have more.
+    pub(super) fn limits(&self, of: &PluginUse, minimum: u64, limits: &Limits) -> Option<Limits> {
+        let is_possible = limits.memory > MEMORY && minimum <= MEMORY / 2 && self.0.lock().get(of).is_none();
+        is_possible.then(|| limits.clone().within(MEMORY))
+    }
+
+    /// Whether the call hit the limits of its first run, and may succeed with its own.
+    pub(super) fn wants_more(&self, of: &PluginUse, report: &Report) -> bool {
+        let wants = report.outgrew_memory || matches!(report.result, Err(Failure::ResultLimit { .. }));
+        if wants {
+            self.0.lock().put(of.clone(), ());
+        }
+        wants
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plugin_that_needs_more_is_remembered_for_one_tenant() {
+        let small_first = SmallFirst::default();
+        let of = |tenant: &str| PluginUse { tenant: tenant.to_owned(), digest: "d".to_owned() };
+        let usual = Limits::default();
+        assert_eq!(small_first.limits(&of("a"), 1 << 20, &usual).unwrap().memory, MEMORY);
+        assert!(
+            small_first.limits(&of("a"), 40 << 20, &usual).is_none(),
+            "an interpreter takes more at once"
+        );
+        assert!(small_first.limits(&of("a"), 0, &usual.clone().within(1 << 20)).is_none());
+
+        let mut report = Report::failed(Failure::Failed { message: String::new() });
+        assert!(!small_first.wants_more(&of("a"), &report));
+        report.outgrew_memory = true;
+        assert!(small_first.wants_more(&of("a"), &report));
+        assert!(small_first.limits(&of("a"), 0, &usual).is_none());
+        assert!(small_first.limits(&of("b"), 0, &usual).is_some());
+    }
+}

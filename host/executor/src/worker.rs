@@ -1,0 +1,249 @@
+//! Runs the attempts that the driver of another host leases to this one, from the time that the plugins are loaded until shutdown.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use inquisitor_journal::StepRecord;
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::execution::{
+    Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
+};
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+use crate::attempt::Attempt;
+use crate::executor::LocalExecutor;
+use crate::inquiries::InquiryCache;
+
+/// Runs leased attempts with the host's engine.
+pub struct LeaseWorker {
+    executor: Arc<LocalExecutor>,
+    inquiries: InquiryCache,
+    /// Gets the events that are this member's own, because calls are counted where they are made.
+    observer: Arc<dyn Observer>,
+    stage: Mutex<WorkerState>,
+    running: AtomicUsize,
+    /// Notified when an attempt has ended.
+    ended: Notify,
+    /// Cancelled to end running attempts without a record.
+    broken_off: CancellationToken,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum WorkerState {
+    /// The plugins are loading.
+    Starting,
+    Open,
+    Stopping,
+}
+
+impl LeaseWorker {
+    /// Takes nothing until [`LeaseWorker::open`] is called.
+    pub fn new(executor: Arc<LocalExecutor>, observer: Arc<dyn Observer>) -> Arc<Self> {
+        Arc::new(Self {
+            executor,
+            inquiries: InquiryCache::default(),
+            observer,
+            stage: Mutex::new(WorkerState::Starting),
+            running: AtomicUsize::new(0),
+            ended: Notify::new(),
+            broken_off: CancellationToken::new(),
+        })
+    }
+
+    /// Take attempts from now on.
+    pub fn open(&self) {
+        let mut stage = self.stage.lock();
+        if *stage == WorkerState::Starting {
+            *stage = WorkerState::Open;
+        }
+    }
+
+    /// The number of attempts that are running.
+    pub fn running(&self) -> usize {
+        self.running.load(Ordering::SeqCst)
+    }
+
+    /// Take nothing more, and let running attempts finish until `deadline` has passed. The others are handed back and run
+    /// elsewhere.
+    pub async fn stop(&self, deadline: Duration) {
+        *self.stage.lock() = WorkerState::Stopping;
+        let all_ended = async {
+            loop {
+                let mut ended = std::pin::pin!(self.ended.notified());
+                ended.as_mut().enable();
+                if self.running() == 0 {
+                    return;
+                }
+                ended.await;
+            }
+        };
+        if tokio::time::timeout(deadline, all_ended).await.is_err() {
+            tracing::warn!(steps = self.running(), "steps that ran here for the leader are handed back");
+        }
+        // This also ends an attempt that was let in while the state changed.
+        self.broken_off.cancel();
+    }
+
+    /// # Errors
+    /// Why nothing is taken.
+    async fn run_leased(
+        &self,
+        assignment: &Assignment,
+        observer: Arc<dyn Observer>,
+    ) -> Result<StepRecord, Lost> {
+        let inquiry = self.inquiries.get(self.executor.host().store.as_ref(), &assignment.inquiry).await?;
+        let missing = || Lost::new(format!("the plan has no step {} for an instrument", assignment.step));
+        let step = inquiry.plan.steps.get(assignment.step).ok_or_else(missing)?;
+        let instrument = step.action.instrument().ok_or_else(missing)?;
+        let plugin = inquiry.plan.instruments.get(instrument).ok_or_else(missing)?;
+        let span = tracing::info_span!(
+            "attempt",
+            inquiry = inquiry.id,
+            tenant = inquiry.bounds.tenant,
+            step = step.name,
+            instrument,
+            plugin = format!("{}@{}", plugin.plugin, plugin.version),
+            attempt = assignment.token.attempt,
+            round = assignment.round
+        );
+        if let Some(parent) = &assignment.trace {
+            self.executor.traces().adopt(&span, parent);
+        }
+        // Cancels the call when this future ends or is dropped.
+        let cancel = CancellationToken::new();
+        let _ends_call = cancel.clone().drop_guard();
+        let attempt = Attempt {
+            inquiry: &inquiry,
+            step,
+            number: assignment.token.attempt,
+            round: assignment.round,
+            crashes: assignment.crashes,
+            state: assignment.state.clone(),
+            cancel,
+            observer,
+        };
+        // Written out: importing the trait would hide the method `instrument` of the step's action.
+        let record = tracing::Instrument::instrument(self.executor.run(&attempt), span).await;
+        record.map_err(|error| Lost::new(error.to_string()))
+    }
+
+    fn is_open(&self) -> Result<(), Declined> {
+        match *self.stage.lock() {
+            WorkerState::Starting => Err(Declined::Starting),
+            WorkerState::Open => Ok(()),
+            WorkerState::Stopping => Err(Declined::Stopping),
+        }
+    }
+}
+
+#[async_trait]
+impl Executor for LeaseWorker {
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
+        let _counted = Counted::new(self);
+        self.is_open().map_err(|declined| Lost::new(declined.to_string()))?;
+        let observer = Arc::new(Split { own: self.observer.clone(), on_message });
+        tokio::select! {
+            done = self.run_leased(assignment, observer) => done,
+            // Others may have room.
+            () = self.executor.disk().filled() => Err(Lost::new(Declined::DiskFull.to_string())),
+            () = self.broken_off.cancelled() => Err(Lost::new("it stops, and the attempt was not done in time")),
+        }
+    }
+}
+
+impl Worker for LeaseWorker {
+    fn offer(&self) -> Result<Offer, Declined> {
+        self.is_open()?;
+        if self.executor.disk().is_full() {
+            return Err(Declined::DiskFull);
+        }
+        let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
+        // Leave out what the leader leased: it knows that best, and our number is old when it arrives.
+        let busy = self.executor.call_slots().taken().saturating_sub(self.running());
+        Ok(Offer { slots: count(self.executor.call_slots().whole()), busy: count(busy) })
+    }
+}
+
+struct Counted<'a>(&'a LeaseWorker);
+
+impl<'a> Counted<'a> {
+    fn new(worker: &'a LeaseWorker) -> Self {
+        worker.running.fetch_add(1, Ordering::SeqCst);
+        Self(worker)
+    }
+}
+
+impl Drop for Counted<'_> {
+    fn drop(&mut self) {
+        self.0.running.fetch_sub(1, Ordering::SeqCst);
+        self.0.ended.notify_waiters();
+    }
+}
+
+/// Sends what the instrument says to the leader, and all other events to this member's observer.
+struct Split {
+    own: Arc<dyn Observer>,
+    on_message: OnMessage,
+}
+
+impl Observer for Split {
+    fn event(&self, inquiry: &str, event: Event) {
+        match InstrumentMessage::of(&event) {
+            Some(said) => (self.on_message)(said),
+            None => self.own.event(inquiry, event),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_journal::Token;
+    use inquisitor_journal::events::Silent;
+    use inquisitor_testing::{MemoryJournal, plan};
+
+    use super::*;
+    use crate::config::ExecutorConfig;
+    use crate::testing::runtime;
+
+    #[tokio::test]
+    async fn it_takes_steps_between_its_start_and_its_end() {
+        let folder = tempfile::tempdir().unwrap();
+        let journal = Arc::new(MemoryJournal::default());
+        let executor = LocalExecutor::new(
+            journal.clone(),
+            runtime(folder.path()),
+            Arc::default(),
+            ExecutorConfig::new("a"),
+        );
+        let worker = LeaseWorker::new(Arc::new(executor), Arc::new(Silent));
+        let assignment = Assignment {
+            inquiry: "q".into(),
+            step: 0,
+            round: 0,
+            token: Token { term: 1, attempt: 1 },
+            crashes: 0,
+            state: None,
+            trace: None,
+        };
+        let lost =
+            async || worker.run(&assignment, Arc::new(|_: InstrumentMessage| {})).await.unwrap_err().reason;
+        assert_eq!(worker.offer(), Err(Declined::Starting));
+        assert_eq!(lost().await, "its plugins are loading");
+        worker.open();
+        assert_eq!(worker.offer(), Ok(Offer { slots: 100, busy: 0 }));
+        assert_eq!(lost().await, "the inquiry q is not known there");
+        journal.submit("q", "default", plan("", ""));
+        let analysis = Assignment { step: 2, ..assignment.clone() };
+        let refused = worker.run(&analysis, Arc::new(|_: InstrumentMessage| {})).await.unwrap_err();
+        assert_eq!(refused.reason, "the plan has no step 2 for an instrument");
+        worker.stop(Duration::from_secs(60)).await;
+        worker.open();
+        assert_eq!(worker.offer(), Err(Declined::Stopping));
+        assert_eq!(lost().await, "it is stopping");
+        assert_eq!(worker.running(), 0);
+    }
+}

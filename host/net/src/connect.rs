@@ -1,0 +1,147 @@
+//! TCP connections of the host itself, to databases and brokers. They obey the same address rules as those of plugins.
+
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use inquisitor_journal::Failure;
+use rustls::pki_types::ServerName;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+
+use crate::gate::Gate;
+use crate::grants::Grants;
+use crate::trust::public;
+
+/// A connection, encrypted or not.
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// Why a host has no address to connect to.
+#[derive(Debug, thiserror::Error)]
+pub enum LookupError {
+    /// Resolving the name took too long.
+    #[error("DNS lookup timed out")]
+    Timeout,
+    /// The name could not be resolved.
+    #[error("DNS error: rcode {0}")]
+    Dns(io::Error),
+    /// The host's rules refuse all its addresses.
+    #[error("destination IP address is prohibited")]
+    Prohibited,
+}
+
+/// Resolves a host, and returns the addresses that the host's rules allow.
+pub(crate) async fn reachable(
+    gate: &Gate,
+    protocol: &str,
+    host: &str,
+    port: u16,
+    timeout: Duration,
+) -> Result<Vec<SocketAddr>, LookupError> {
+    let lookup = tokio::net::lookup_host((host.trim_matches(['[', ']']), port));
+    let found = tokio::time::timeout(timeout, lookup).await.map_err(|_| LookupError::Timeout)?;
+    let mut addresses: Vec<SocketAddr> = found.map_err(LookupError::Dns)?.collect();
+    let mut refused = None;
+    addresses.retain(|address| {
+        let why = gate.refusal(*address);
+        refused = refused.or(why.map(|why| (*address, why)));
+        why.is_none()
+    });
+    if let (true, Some((address, why))) = (addresses.is_empty(), refused) {
+        gate.deny_reserved(protocol, &format!("{host}:{port} at {}", address.ip()), why);
+        return Err(LookupError::Prohibited);
+    }
+    Ok(addresses)
+}
+
+/// Bytes of a server's first line.
+const MAX_GREETING: usize = 64 << 10;
+
+/// When a connection is encrypted.
+#[derive(Clone, Copy)]
+pub enum Encryption {
+    /// Never.
+    None,
+    /// From its first byte.
+    AtOnce,
+    /// As soon as the server has sent its first line.
+    AfterGreeting,
+    /// As soon as the server has agreed to a request for it.
+    Asked(&'static TlsRequest),
+}
+
+/// How a protocol switches to TLS in a connection that began unencrypted.
+pub struct TlsRequest {
+    /// What the client sends to ask for TLS.
+    pub request: &'static [u8],
+    /// The byte with which the server agrees.
+    pub agreed: u8,
+    /// Advice for the user if the server does not agree.
+    pub hint: &'static str,
+}
+
+/// Connect to `authority`. If the connection is encrypted, the server's certificate was checked.
+///
+/// # Errors
+/// Why there is none: `capability-denied`, `unavailable` or `failed`.
+pub(crate) async fn connect(
+    grants: Grants,
+    authority: &str,
+    encryption: Encryption,
+    timeout: Duration,
+) -> Result<Box<dyn Stream>, Failure> {
+    let unavailable =
+        |error: String| Failure::Unavailable { message: format!("{authority}: {error}"), retry_after: None };
+    let (host, port) = authority.rsplit_once(':').unwrap_or((authority, ""));
+    let port = port.parse().map_err(|_| unavailable("the port is missing".to_owned()))?;
+    let gate = Gate::new(grants);
+    let connecting = async {
+        let addresses =
+            reachable(&gate, "tcp", host, port, timeout).await.map_err(|error| match gate.last_denied() {
+                Some(asked) => Failure::CapabilityDenied { asked },
+                None => unavailable(error.to_string()),
+            })?;
+        let connected = TcpStream::connect(addresses.as_slice()).await;
+        let mut stream = connected.map_err(|error| unavailable(error.to_string()))?;
+        match encryption {
+            Encryption::None => return Ok::<Box<dyn Stream>, Failure>(Box::new(stream)),
+            Encryption::AtOnce => {}
+            Encryption::AfterGreeting => {
+                let greeting = skip_line(&mut stream);
+                greeting.await.map_err(|error| unavailable(error.to_string()))?;
+            }
+            Encryption::Asked(asks) => {
+                let mut answer = [0];
+                let asked = async {
+                    stream.write_all(asks.request).await?;
+                    stream.read_exact(&mut answer).await
+                };
+                asked.await.map_err(|error| unavailable(error.to_string()))?;
+                if answer[0] != asks.agreed {
+                    return Err(Failure::Failed { message: format!("{authority}: {}", asks.hint) });
+                }
+            }
+        }
+        let trust = gate.trust(host, port).unwrap_or_else(public);
+        let name = host.trim_matches(['[', ']']).to_owned();
+        let name = ServerName::try_from(name).map_err(|error| unavailable(error.to_string()))?;
+        let encrypted = TlsConnector::from(trust).connect(name, stream).await;
+        Ok(Box::new(encrypted.map_err(|error| unavailable(error.to_string()))?))
+    };
+    tokio::time::timeout(timeout, connecting)
+        .await
+        .map_err(|_| unavailable(format!("no connection within {} s", timeout.as_secs())))?
+}
+
+/// Read the first line of a server, byte by byte: the next ones are not for us.
+async fn skip_line(stream: &mut TcpStream) -> io::Result<()> {
+    for _ in 0..MAX_GREETING {
+        if stream.read_u8().await? == b'\n' {
+            return Ok(());
+        }
+    }
+    Err(io::Error::other("its greeting has no end"))
+}

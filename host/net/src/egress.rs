@@ -1,0 +1,128 @@
+//! The host's own requests and connections on behalf of an inquiry: reading sources, delivering reports, and sending notices.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::{Request, Response};
+use http_body_util::{BodyExt as _, Full};
+use inquisitor_journal::policy::Bounds;
+use inquisitor_journal::{Failure, Inquiry};
+use inquisitor_resources::threads::Threads;
+
+use crate::connect::{Encryption, Stream, connect};
+use crate::gate::Gate;
+use crate::grants::Grants;
+use crate::http::{Body, Connection, HttpError, Timeouts, send};
+use crate::networks::{Networks, named};
+use crate::secrets::{ResolveError, Resolver, Secrets};
+
+/// The host's way out to the network. Clones share the same rules and secrets.
+#[derive(Clone)]
+pub struct Egress {
+    secrets: Arc<dyn Secrets>,
+    networks: Arc<Networks>,
+    threads: Threads,
+}
+
+/// An answer whose body is read piece by piece.
+pub struct Answer {
+    /// Status and headers.
+    pub head: Response<()>,
+    body: Body,
+    _connection: Connection,
+}
+
+impl Egress {
+    /// Requests run on `threads`, because an answer may keep a thread busy for long.
+    pub fn new(secrets: Arc<dyn Secrets>, networks: Arc<Networks>, threads: Threads) -> Self {
+        Self { secrets, networks, threads }
+    }
+
+    /// The host's address rules.
+    pub fn networks(&self) -> &Arc<Networks> {
+        &self.networks
+    }
+
+    /// Whether the operator lets manifests refer to this secret.
+    pub fn allows_secret(&self, name: &str) -> bool {
+        self.secrets.allows(name)
+    }
+
+    /// A resolver for the secrets that these bounds allow.
+    pub fn resolver<'a>(&'a self, bounds: &'a Bounds) -> Resolver<'a> {
+        Resolver::new(self.secrets.as_ref(), bounds)
+    }
+
+    /// Grants for one authority (`host:port`), with the certificates that the inquiry trusts.
+    ///
+    /// # Errors
+    /// If certificates, or the secret of an identity, cannot be read.
+    pub fn grants(&self, inquiry: &Inquiry, authority: String) -> Result<Grants, ResolveError> {
+        let mut secrets = self.resolver(&inquiry.bounds);
+        let trust = inquiry.plan.capabilities.trust.iter().map(|trust| secrets.trust(trust));
+        Ok(Grants {
+            trust: trust.collect::<Result<_, _>>()?,
+            named: inquiry.bounds.addresses.clone().unwrap_or_else(|| named([&authority])),
+            networks: self.networks.clone(),
+            http: vec![authority],
+            ..Grants::default()
+        })
+    }
+
+    /// Opens a TCP connection. If it is encrypted, the server's certificate was checked.
+    ///
+    /// # Errors
+    /// If the address is denied, or the server cannot be reached or refuses TLS.
+    pub async fn connect(
+        &self,
+        grants: Grants,
+        authority: &str,
+        encryption: Encryption,
+        timeout: Duration,
+    ) -> Result<Box<dyn Stream>, Failure> {
+        connect(grants, authority, encryption, timeout).await
+    }
+
+    /// Sends an HTTP request. `timeout` applies to connecting, to the first byte, and between two bytes.
+    ///
+    /// # Errors
+    /// If the address is denied, or the server does not answer.
+    pub async fn send(
+        &self,
+        grants: Grants,
+        request: Request<Bytes>,
+        timeout: Duration,
+    ) -> Result<Answer, Failure> {
+        let authority = request.uri().authority().map(ToString::to_string).unwrap_or_default();
+        let gate = Arc::new(Gate::new(grants));
+        let failure = |error: HttpError| match gate.last_denied() {
+            Some(asked) => Failure::CapabilityDenied { asked },
+            None => Failure::Unavailable { message: format!("{authority}: {error}"), retry_after: None },
+        };
+        let each = Some(timeout);
+        let timeouts = Timeouts { connect: each, first_byte: each, between_bytes: each };
+        let sending = send(gate.clone(), request.map(Full::new), timeouts).map_err(failure)?;
+        let sent = self.threads.run(sending).await;
+        let (answer, connection) =
+            sent.map_err(|error| Failure::Host { message: error.to_string() })?.map_err(failure)?;
+        let (head, body) = answer.into_parts();
+        Ok(Answer { head: Response::from_parts(head, ()), body, _connection: connection })
+    }
+}
+
+impl Answer {
+    /// The next bytes of the body, or `None` at its end.
+    ///
+    /// # Errors
+    /// If the rest cannot be read.
+    pub async fn next(&mut self) -> Result<Option<Bytes>, HttpError> {
+        while let Some(frame) = self.body.frame().await {
+            // Trailers are not used.
+            if let Ok(data) = frame?.into_data() {
+                return Ok(Some(data));
+            }
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,321 @@
+//! Checks the connections of one session against its grants, and remembers what was denied.
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use inquisitor_journal::text::escape;
+use parking_lot::{Mutex, MutexGuard};
+use rustls::ClientConfig;
+use rustls::pki_types::ServerName;
+
+use crate::grants::{Grants, HostHeaders};
+use crate::trust::{Trust, TrustError};
+
+/// Different refusals that are remembered in one session.
+const MAX_DENIALS: usize = 64;
+/// Bytes of one refusal that are kept; what was asked for comes from the guest.
+const MAX_DENIAL_BYTES: usize = 300;
+/// Addresses that names may resolve to in one session.
+const MAX_RESOLVED: usize = 256;
+
+/// Decides, and remembers refusals. Shared with tasks beside the guest.
+pub struct Gate {
+    grants: Grants,
+    tcp: Vec<Authority>,
+    http: Vec<Authority>,
+    reached_out: AtomicBool,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    denials: Vec<String>,
+    last_denied: Option<String>,
+    /// Granted names, with addresses that they resolved to.
+    resolved: Vec<(String, SocketAddr)>,
+    tls_failure: Option<String>,
+}
+
+/// An address at which the host speaks TLS for the guest.
+pub struct Secured {
+    /// As it was granted.
+    pub to: String,
+    /// Who the server has to be.
+    pub name: ServerName<'static>,
+    /// The certificates to trust.
+    pub config: Arc<ClientConfig>,
+}
+
+/// A host (name or address, lower case, without brackets) and a port; `None` means the default port of the scheme.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Authority {
+    host: String,
+    port: Option<u16>,
+}
+
+impl Authority {
+    fn parse(text: &str) -> Self {
+        let text = text.trim();
+        let (host, port) = match text.rsplit_once(':') {
+            // `::1` without brackets is an address, not a host and a port.
+            Some((host, port)) if !host.contains(':') || host.ends_with(']') => match port.parse() {
+                Ok(port) => (host, Some(port)),
+                Err(_) => (text, None),
+            },
+            _ => (text, None),
+        };
+        Self { host: normal(bare(host)), port }
+    }
+}
+
+/// An address of IPv6 without its brackets.
+fn bare(host: &str) -> &str {
+    host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
+}
+
+/// Lower case, and without the dot that ends an absolute name.
+fn normal(host: &str) -> String {
+    host.trim_end_matches('.').to_ascii_lowercase()
+}
+
+impl Gate {
+    /// A gate that has denied nothing yet.
+    pub fn new(grants: Grants) -> Self {
+        let tcp = grants.tcp.iter().map(|text| Authority::parse(text)).collect();
+        let http = grants.http.iter().map(|text| Authority::parse(text)).collect();
+        Self { grants, tcp, http, reached_out: AtomicBool::new(false), state: Mutex::default() }
+    }
+
+    /// The grants that the gate enforces.
+    pub fn grants(&self) -> &Grants {
+        &self.grants
+    }
+
+    /// Whether TCP to this address is granted: by the address itself, or by a name that resolved to it.
+    pub fn allows_tcp(&self, address: SocketAddr) -> bool {
+        let granted = self.tcp.iter().any(|authority| {
+            authority.port == Some(address.port())
+                && authority
+                    .host
+                    .parse::<IpAddr>()
+                    .is_ok_and(|ip| ip.to_canonical() == address.ip().to_canonical())
+        });
+        granted || self.state().resolved.iter().any(|(_, known)| *known == canonical(address))
+    }
+
+    /// How the host speaks TLS at an address that a guest is connected to; `None` if it does not.
+    ///
+    /// # Errors
+    /// If it should, but no certificate can be for the granted name. Then nothing may be sent there.
+    pub fn secured(&self, address: SocketAddr) -> Result<Option<Secured>, TrustError> {
+        let address = canonical(address);
+        let state = self.state();
+        let is_it = |trust: &&Trust| {
+            let Authority { host, port } = Authority::parse(&trust.to);
+            let is_host = match host.parse::<IpAddr>() {
+                Ok(ip) => ip.to_canonical() == address.ip(),
+                Err(_) => state.resolved.iter().any(|(name, known)| *name == host && *known == address),
+            };
+            port == Some(address.port()) && is_host
+        };
+        let Some(trust) = self.grants.tls.iter().find(is_it) else { return Ok(None) };
+        let to = trust.to.clone();
+        match ServerName::try_from(Authority::parse(&to).host) {
+            Ok(name) => Ok(Some(Secured { to, name, config: Arc::clone(&trust.config) })),
+            Err(_) => Err(TrustError::Name(to)),
+        }
+    }
+
+    /// Remember why the host could not speak TLS for the guest.
+    pub fn fail_tls(&self, why: &str) {
+        self.state().tls_failure = Some(escape(why, MAX_DENIAL_BYTES));
+    }
+
+    /// Why TLS last failed in the current call.
+    pub fn tls_failure(&self) -> Option<String> {
+        self.state().tls_failure.clone()
+    }
+
+    /// Why the host does not let a session connect to an address that its grants allow; `None` if it does.
+    pub fn refusal(&self, address: SocketAddr) -> Option<&'static str> {
+        self.grants.networks.refusal(address, &self.grants.named)
+    }
+
+    /// Whether this name may be looked up: it is the host of a granted address.
+    pub fn allows_lookup(&self, name: &str) -> bool {
+        let name = normal(name);
+        self.tcp.iter().any(|authority| authority.host == name)
+    }
+
+    /// Remember that a granted name resolved to an address.
+    pub fn resolved(&self, name: &str, ip: IpAddr) {
+        let name = normal(name);
+        let mut state = self.state();
+        for authority in self.tcp.iter().filter(|authority| authority.host == name) {
+            let Some(port) = authority.port else { continue };
+            let known = (name.clone(), canonical(SocketAddr::new(ip, port)));
+            if state.resolved.len() < MAX_RESOLVED && !state.resolved.contains(&known) {
+                state.resolved.push(known);
+            }
+        }
+    }
+
+    /// Whether HTTP to this host is granted. `default` is the port of the scheme.
+    pub(crate) fn allows_http(&self, host: &str, port: u16, default: u16) -> bool {
+        let host = normal(host);
+        let host = bare(&host);
+        self.http.iter().any(|authority| authority.host == host && authority.port.unwrap_or(default) == port)
+    }
+
+    /// Headers that the host adds to requests to this host and port.
+    pub(crate) fn headers(&self, host: &str, port: u16) -> Vec<HostHeaders> {
+        let asked = Authority { host: bare(&normal(host)).to_owned(), port: Some(port) };
+        self.grants.headers.iter().filter(|added| Authority::parse(&added.to) == asked).cloned().collect()
+    }
+
+    /// Which certificates to trust at this host and port, if the manifest says it.
+    pub(crate) fn trust(&self, host: &str, port: u16) -> Option<Arc<ClientConfig>> {
+        let asked = Authority { host: bare(&normal(host)).to_owned(), port: Some(port) };
+        let trust = self.grants.trust.iter().find(|trust| Authority::parse(&trust.to) == asked);
+        trust.map(|trust| Arc::clone(&trust.config))
+    }
+
+    /// Records a denial, such as `tcp 10.0.0.5:502`.
+    pub fn deny(&self, what: &str) {
+        let what = escape(what, MAX_DENIAL_BYTES);
+        let mut state = self.state();
+        if state.denials.len() < MAX_DENIALS && !state.denials.contains(&what) {
+            state.denials.push(what.clone());
+        }
+        state.last_denied = Some(what);
+    }
+
+    /// Records that the host's rules refused an address which a grant allows.
+    pub fn deny_reserved(&self, protocol: &str, address: &str, why: &str) {
+        self.deny(&format!("{protocol} {address}, {why}: it has to be granted by its address"));
+    }
+
+    /// The guest reached something that no record holds.
+    pub fn reach_out(&self) {
+        self.reached_out.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether the guest has reached anything outside the sandbox.
+    pub fn reached_out(&self) -> bool {
+        self.reached_out.load(Ordering::Relaxed)
+    }
+
+    /// Notes that a new call begins.
+    pub fn begin(&self) {
+        self.state().tls_failure = None;
+    }
+
+    /// The latest denial.
+    pub fn last_denied(&self) -> Option<String> {
+        self.state().last_denied.clone()
+    }
+
+    /// The distinct denials, in order.
+    pub fn denials(&self) -> Vec<String> {
+        self.state().denials.clone()
+    }
+
+    /// Clears the denials, for the next round of the session.
+    pub fn forget_denials(&self) {
+        let mut state = self.state();
+        state.denials.clear();
+        state.last_denied = None;
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock()
+    }
+}
+
+fn canonical(address: SocketAddr) -> SocketAddr {
+    SocketAddr::new(address.ip().to_canonical(), address.port())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn gate(http: &[&str], tcp: &[&str]) -> Gate {
+        let own = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
+        Gate::new(Grants { http: own(http), tcp: own(tcp), ..Grants::default() })
+    }
+
+    fn address(text: &str) -> SocketAddr {
+        text.parse().unwrap()
+    }
+
+    #[test]
+    fn tcp_is_granted_by_address_and_port() {
+        let gate = gate(&[], &["10.0.0.5:502", "[2001:db8::1]:502"]);
+        assert!(gate.allows_tcp(address("10.0.0.5:502")));
+        assert!(gate.allows_tcp(address("[2001:db8::1]:502")));
+        assert!(gate.allows_tcp(address("[::ffff:10.0.0.5]:502")), "the same address in its other spelling");
+        assert!(!gate.allows_tcp(address("10.0.0.5:503")));
+        assert!(!gate.allows_tcp(address("10.0.0.6:502")));
+    }
+
+    #[test]
+    fn a_name_grants_what_it_resolved_to() {
+        let gate = gate(&[], &["plc.example:502"]);
+        assert!(gate.allows_lookup("PLC.example."));
+        assert!(!gate.allows_lookup("other.example"));
+        assert!(!gate.allows_tcp(address("192.0.2.7:502")));
+        gate.resolved("plc.example", "192.0.2.7".parse().unwrap());
+        assert!(gate.allows_tcp(address("192.0.2.7:502")));
+        assert!(!gate.allows_tcp(address("192.0.2.7:80")), "only the granted port");
+        gate.resolved("other.example", "192.0.2.8".parse().unwrap());
+        assert!(!gate.allows_tcp(address("192.0.2.8:502")));
+    }
+
+    #[test]
+    fn http_is_granted_by_authority() {
+        let gate = gate(&["api.example:443", "plain.example", "[::1]:8080"], &[]);
+        assert!(gate.allows_http("API.example", 443, 443));
+        assert!(!gate.allows_http("api.example", 80, 80));
+        assert!(gate.allows_http("plain.example", 80, 80));
+        assert!(gate.allows_http("plain.example", 443, 443));
+        assert!(!gate.allows_http("plain.example", 8443, 443));
+        assert!(gate.allows_http("[::1]", 8080, 80));
+        assert!(!gate.allows_http("api.example.evil", 443, 443));
+    }
+
+    #[test]
+    fn tls_is_spoken_where_it_was_asked_for_and_nowhere_else() {
+        let tls = ["broker.example:8883", "10.0.0.9:502", "odd-.example:1"];
+        let gate = Gate::new(Grants {
+            tcp: tls.iter().chain(&["broker.example:1883"]).map(|to| (*to).to_owned()).collect(),
+            tls: tls.iter().map(|to| Trust::new((*to).to_owned(), "", None).unwrap()).collect(),
+            ..Grants::default()
+        });
+        for name in ["broker.example", "odd-.example"] {
+            gate.resolved(name, "192.0.2.7".parse().unwrap());
+        }
+        let secured = |text| gate.secured(address(text)).map(|secured| secured.map(|secured| secured.to));
+        assert_eq!(secured("192.0.2.7:8883"), Ok(Some("broker.example:8883".to_owned())));
+        assert_eq!(secured("192.0.2.7:1883"), Ok(None));
+        assert_eq!(secured("[::ffff:10.0.0.9]:502"), Ok(Some("10.0.0.9:502".to_owned())));
+        assert!(
+            secured("192.0.2.7:1").unwrap_err().to_string().contains("no certificate can be for this name")
+        );
+    }
+
+    #[test]
+    fn refusals_are_remembered_once_and_in_bounds() {
+        let gate = gate(&[], &[]);
+        for port in 0..1000 {
+            gate.deny(&format!("tcp 10.0.0.1:{}", port % 100));
+        }
+        assert_eq!(gate.denials().len(), MAX_DENIALS);
+        assert_eq!(gate.last_denied().unwrap(), "tcp 10.0.0.1:99");
+        gate.begin();
+        assert!(gate.last_denied().is_some(), "the instrument may fail in the call after");
+        gate.forget_denials();
+        assert_eq!(gate.last_denied(), None);
+    }
+}

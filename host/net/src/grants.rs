@@ -1,0 +1,80 @@
+//! What a session, or one request of the host, may reach.
+
+use std::sync::Arc;
+
+use http::{HeaderName, HeaderValue};
+use inquisitor_folder::confine::FolderGrant;
+
+use crate::networks::Networks;
+use crate::redact::Redactor;
+use crate::trust::Trust;
+
+/// Access granted to one session. The default grants nothing.
+#[derive(Debug, Clone, Default)]
+pub struct Grants {
+    /// Authorities (`host:port`) for outgoing HTTP.
+    pub http: Vec<String>,
+    /// Headers that the host adds to requests to some of these authorities.
+    pub headers: Vec<HostHeaders>,
+    /// Which certificates to trust at some of these authorities.
+    pub trust: Vec<Trust>,
+    /// Addresses (`host:port`) for outgoing TCP.
+    pub tcp: Vec<String>,
+    /// Those of `tcp` at which the host speaks TLS for the guest, and which certificates to trust there.
+    pub tls: Vec<Trust>,
+    /// The grants for HTTP and TCP whose host is an address or `localhost`; the port `*` is any. Only through these can
+    /// a session reach addresses of the host itself, of its cluster and of its link. See [`crate::networks`].
+    pub named: Vec<String>,
+    /// The host's network rules, the same for all sessions.
+    pub networks: Arc<Networks>,
+    /// Directories.
+    pub files: Vec<FolderGrant>,
+}
+
+impl Grants {
+    /// Whether a session with these grants reaches nothing outside.
+    pub fn is_empty(&self) -> bool {
+        self.http.is_empty() && self.tcp.is_empty() && self.files.is_empty()
+    }
+}
+
+/// Headers that the host adds to every request to one authority, and redacts from the answers. The guest never sees them.
+#[derive(Clone)]
+pub struct HostHeaders {
+    /// The authority.
+    pub(crate) to: String,
+    pub(crate) headers: Vec<(HeaderName, HeaderValue)>,
+    pub(crate) secrets: Redactor,
+}
+
+/// A header that cannot be sent. The message has its name but not its value.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("the header `{0}` cannot be sent: its value is not one line of text")]
+pub struct InvalidHeader(String);
+
+impl HostHeaders {
+    /// Headers whose values contain `secrets`.
+    ///
+    /// # Errors
+    /// If a name or a value is not valid in HTTP.
+    pub fn new(
+        to: String,
+        headers: impl IntoIterator<Item = (String, String)>,
+        secrets: Redactor,
+    ) -> Result<Self, InvalidHeader> {
+        let mut all = Vec::new();
+        for (name, value) in headers {
+            let header = name.parse().ok().zip(value.parse::<HeaderValue>().ok());
+            let (parsed, mut value): (HeaderName, _) = header.ok_or(InvalidHeader(name))?;
+            value.set_sensitive(true);
+            all.push((parsed, value));
+        }
+        Ok(Self { to, headers: all, secrets })
+    }
+}
+
+impl std::fmt::Debug for HostHeaders {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("HostHeaders").field("to", &self.to).finish_non_exhaustive()
+    }
+}

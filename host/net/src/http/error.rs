@@ -1,0 +1,50 @@
+//! Why an HTTP request failed. The variants are error codes of `wasi:http`, so the sandbox can pass them on to a plugin.
+
+use std::io;
+
+use bytes::Bytes;
+use http_body_util::combinators::UnsyncBoxBody;
+use rustls::pki_types::InvalidDnsNameError;
+
+use crate::connect::LookupError;
+
+/// The body of an answer.
+pub type Body = UnsyncBoxBody<Bytes, HttpError>;
+
+/// Why there is no answer, or no more of it.
+#[derive(Debug, thiserror::Error)]
+pub enum HttpError {
+    /// The URI has no valid host.
+    #[error("invalid HTTP request URI")]
+    InvalidUri,
+    /// No grant allows the request.
+    #[error("HTTP request denied")]
+    Denied,
+    /// The host has no address that may be reached.
+    #[error(transparent)]
+    Lookup(#[from] LookupError),
+    /// No address accepted the connection.
+    #[error("connection error: {0}")]
+    Connect(io::Error),
+    /// Connecting took too long.
+    #[error("connection timeout")]
+    ConnectTimeout,
+    /// No certificate can be valid for the host.
+    #[error("invalid DNS name: {0}")]
+    InvalidName(InvalidDnsNameError),
+    /// The connection broke during the TLS handshake.
+    #[error("TLS error: {0}")]
+    Tls(io::Error),
+    /// The TLS handshake was refused. The text has advice.
+    #[error("internal error: no TLS: {0}")]
+    Untrusted(String),
+    /// The server was silent for too long.
+    #[error("connection read timeout")]
+    ReadTimeout,
+    /// The answer is compressed in a way that hides secrets from redaction.
+    #[error("unsupported HTTP response content coding: {0:?}")]
+    ContentCoding(String),
+    /// The exchange broke the protocol, or was cut off.
+    #[error("hyper error: {0}")]
+    Protocol(#[from] hyper::Error),
+}

@@ -1,0 +1,8 @@
+//! HTTP requests through a [`Gate`](crate::Gate). No redirect is followed.
+
+mod error;
+mod redact;
+mod send;
+
+pub use self::error::{Body, HttpError};
+pub use self::send::{Connection, Timeouts, send};

@@ -1,0 +1,186 @@
+//! Adds secret headers to a request, and removes the secrets from the answer before anybody reads it.
+
+use std::io::Write as _;
+
+use bytes::Bytes;
+use flate2::write::MultiGzDecoder;
+use futures::stream;
+use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_LENGTH, IF_RANGE, RANGE};
+use http::{HeaderValue, Request, Response};
+use http_body_util::{BodyExt as _, StreamBody};
+use hyper::body::Frame;
+
+use super::error::{Body, HttpError};
+use crate::grants::HostHeaders;
+use crate::redact::{REDACTED, Redactor};
+
+/// Add headers. They replace those of the same name that the guest gave.
+pub(super) fn add<B>(request: &mut Request<B>, added: &HostHeaders) {
+    let headers = request.headers_mut();
+    for (name, value) in &added.headers {
+        headers.insert(name, value.clone());
+    }
+    // Secrets can be found only in a whole answer that is not compressed.
+    headers.remove(RANGE);
+    headers.remove(IF_RANGE);
+    headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+}
+
+/// The answer without the secrets.
+///
+/// # Errors
+/// When it is compressed although that was not asked for.
+pub(super) fn redact(response: Response<Body>, secrets: Redactor) -> Result<Response<Body>, HttpError> {
+    let (mut parts, body) = response.into_parts();
+    if let Some(coding) = parts.headers.get(CONTENT_ENCODING).filter(|coding| *coding != "identity") {
+        let coding = coding.to_str().unwrap_or_default().to_owned();
+        return Err(HttpError::ContentCoding(coding));
+    }
+    for value in parts.headers.values_mut() {
+        let mut bytes = value.as_bytes().to_vec();
+        secrets.redact_bytes(&mut bytes);
+        if bytes != value.as_bytes() {
+            *value = HeaderValue::from_bytes(&bytes).unwrap_or_else(|_| HeaderValue::from_static(REDACTED));
+        }
+    }
+    // Replaced secrets change the length.
+    parts.headers.remove(CONTENT_LENGTH);
+    let (packed, held) = Default::default();
+    let answer = Answer { body: Some(body), is_plain: false, gzip: None, packed, held, secrets };
+    let body = StreamBody::new(stream::try_unfold(answer, Answer::next)).boxed_unsync();
+    Ok(Response::from_parts(parts, body))
+}
+
+/// How gzip data begin (RFC 1952). A file such as `.csv.gz` has no header that says so. It is unpacked, so that secrets
+/// can be found in it.
+const GZIP: [u8; 2] = [0x1f, 0x8b];
+/// Bytes that are unpacked at a time. They may become a thousand times as many.
+const UNPACKED_AT_ONCE: usize = 256;
+
+struct Answer {
+    /// `None` at its end.
+    body: Option<Body>,
+    /// The first bytes are not those of gzip.
+    is_plain: bool,
+    gzip: Option<MultiGzDecoder<Vec<u8>>>,
+    /// Bytes that have come and are not unpacked yet.
+    packed: Bytes,
+    /// The last bytes, in which a secret may have begun.
+    held: Vec<u8>,
+    secrets: Redactor,
+}
+
+fn unreadable() -> HttpError {
+    HttpError::ContentCoding("gzip".to_owned())
+}
+
+impl Answer {
+    /// Add the next bytes of the answer to those that are held.
+    async fn read(&mut self) -> Result<(), HttpError> {
+        if let Some(gzip) = self.gzip.as_mut().filter(|_| !self.packed.is_empty()) {
+            let part = self.packed.split_to(self.packed.len().min(UNPACKED_AT_ONCE));
+            gzip.write_all(&part).map_err(|_| unreadable())?;
+            self.held.append(gzip.get_mut());
+            return Ok(());
+        }
+        let Some(body) = &mut self.body else { return Ok(()) };
+        // Trailers are left out: instruments have no use for them.
+        let data = body.frame().await.transpose()?.map(|frame| frame.into_data().unwrap_or_default());
+        match (data, &mut self.gzip) {
+            (Some(data), Some(_)) => self.packed = data,
+            (Some(data), None) => self.held.extend_from_slice(&data),
+            (None, gzip) => {
+                self.body = None;
+                if let Some(gzip) = gzip {
+                    gzip.try_finish().map_err(|_| unreadable())?;
+                    self.held.append(gzip.get_mut());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn next(mut self) -> Result<Option<(Frame<Bytes>, Self)>, HttpError> {
+        while self.body.is_some() {
+            // Unpacking and searching may wait for no network, and others need the thread too.
+            tokio::task::yield_now().await;
+            self.read().await?;
+            if !self.is_plain && self.held.starts_with(&GZIP) {
+                // What is packed twice is refused.
+                if self.gzip.replace(MultiGzDecoder::new(Vec::new())).is_some() {
+                    return Err(unreadable());
+                }
+                self.packed = std::mem::take(&mut self.held).into();
+            }
+            self.is_plain |= self.held.len() >= GZIP.len();
+            let ready = if self.body.is_some() {
+                self.secrets.take_finished(&mut self.held)
+            } else {
+                self.secrets.redact_bytes(&mut self.held);
+                std::mem::take(&mut self.held)
+            };
+            if !ready.is_empty() {
+                return Ok(Some((Frame::data(ready.into()), self)));
+            }
+        }
+        Ok(None)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn answer(parts: &'static [&'static str]) -> Response<Body> {
+        let frames = parts.iter().map(|part| Ok(Frame::data(Bytes::from_static(part.as_bytes()))));
+        Response::new(StreamBody::new(stream::iter(frames)).boxed_unsync())
+    }
+
+    async fn read(response: Response<Body>) -> String {
+        String::from_utf8(response.into_body().collect().await.unwrap().to_bytes().to_vec()).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_secret_is_redacted_however_it_is_cut() {
+        let secrets = || Redactor::new(["hunter22".to_owned()]);
+        for (parts, left) in [
+            (&["you sent hunter22."][..], "you sent [secret]."),
+            (&["you sent hun", "ter", "22."], "you sent [secret]."),
+            (&["h", "u", "n", "ter22", "hunter22"], "[secret][secret]"),
+            (&["hunt", "ing, hunter2"], "hunting, hunter2"),
+        ] {
+            assert_eq!(read(redact(answer(parts), secrets()).unwrap()).await, left);
+        }
+    }
+
+    #[tokio::test]
+    async fn headers_are_redacted_and_compressed_answers_refused() {
+        let secrets = || Redactor::new(["hunter22".to_owned()]);
+        let mut echoed = answer(&[]);
+        echoed.headers_mut().insert("x-you-sent", HeaderValue::from_static("Bearer hunter22"));
+        assert_eq!(redact(echoed, secrets()).unwrap().headers()["x-you-sent"], "Bearer [secret]");
+        let mut compressed = answer(&[]);
+        compressed.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        assert!(redact(compressed, secrets()).is_err());
+    }
+
+    #[tokio::test]
+    async fn a_compressed_file_is_unpacked_and_redacted_or_refused() {
+        let pack = |bytes: &[u8]| {
+            let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+            gzip.write_all(bytes).and_then(|()| gzip.finish()).unwrap()
+        };
+        let redacted = |bytes: &[u8]| {
+            let frames = [&bytes[..1], &bytes[1..]].map(|part| Ok(Frame::data(Bytes::copy_from_slice(part))));
+            let answer = Response::new(StreamBody::new(stream::iter(frames)).boxed_unsync());
+            redact(answer, Redactor::new(["hunter22".to_owned()])).unwrap()
+        };
+        let text: String = (0..10_000).map(|row| format!("{row},hunter22\n")).collect();
+        let packed = pack(text.as_bytes());
+        assert_eq!(read(redacted(&packed)).await, text.replace("hunter22", "[secret]"));
+        for wrong in [&pack(&packed), &packed[..4], &packed[..packed.len() / 2]] {
+            let read = redacted(wrong).into_body().collect().await;
+            assert!(matches!(read, Err(HttpError::ContentCoding(_))));
+        }
+    }
+}

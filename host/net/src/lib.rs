@@ -1,0 +1,22 @@
+//! Guarded access to the network, for plugins and for the host's own requests alike.
+//!
+//! A connection needs a grant ([`Grants`]), and its resolved address must pass the host's rules ([`networks`]). Redactor are looked
+//! up at the moment of use ([`secrets`]) and removed from whatever comes back ([`redact`]).
+//!
+//! The sandbox uses [`Gate`] and [`http`]. The host's own requests start at [`Egress`]. This crate does not depend on wasmtime.
+
+mod connect;
+mod egress;
+mod gate;
+mod grants;
+pub mod http;
+pub mod networks;
+pub mod redact;
+pub mod secrets;
+mod trust;
+
+pub use self::connect::{Encryption, LookupError, Stream, TlsRequest};
+pub use self::egress::{Answer, Egress};
+pub use self::gate::{Gate, Secured};
+pub use self::grants::{Grants, HostHeaders, InvalidHeader};
+pub use self::trust::{Trust, TrustError, explain_tls_error};

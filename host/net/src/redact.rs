@@ -1,0 +1,387 @@
+//! Removes secrets from texts and byte streams.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use inquisitor_journal::Failure;
+
+/// What replaces a secret.
+pub const REDACTED: &str = "[secret]";
+
+/// Finds secrets in all forms in which programs usually write text into other text: as they are, with characters
+/// escaped as in JSON, HTML and URLs, in hexadecimal and in Base64. The first half of a long secret is found too, and
+/// so is one without its first characters.
+///
+/// This hides what an honest program repeats, not what a plugin writes in a way of its own. So plugins need not know
+/// any secret: the host can add them to requests.
+#[derive(Clone, Default)]
+pub struct Redactor {
+    forms: BTreeSet<Form>,
+}
+
+/// A form in which a secret may appear in a text.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Form {
+    /// As these bytes.
+    Encoded(Vec<u8>),
+    /// Character by character, each as it is or escaped.
+    Written(Vec<char>),
+}
+
+/// Characters that a first half must have at least. A shorter one would match too much other text.
+const SHORTEST_HALF: usize = 12;
+/// Most characters of a secret that an unfinished escape before it, such as `%4` or `\u`, can take as its own.
+const ESCAPE_DIGITS: usize = 4;
+/// Most backslashes before an escaped character: JSON inside of JSON has several.
+const MAX_BACKSLASHES: usize = 4;
+/// Most bytes of one character: two escapes of `u` and four digits, each behind backslashes.
+const LONGEST: usize = 2 * (MAX_BACKSLASHES + 5);
+
+impl Redactor {
+    /// Look for these secrets. Empty ones are ignored.
+    pub fn new(secrets: impl IntoIterator<Item = String>) -> Self {
+        let secrets = secrets.into_iter().filter(|secret| !secret.is_empty());
+        Self { forms: secrets.flat_map(|secret| forms(&secret)).collect() }
+    }
+
+    /// Look for the secrets of both.
+    pub(crate) fn and(mut self, other: Self) -> Self {
+        self.forms.extend(other.forms);
+        self
+    }
+
+    /// Whether there are no secrets to look for.
+    pub fn is_empty(&self) -> bool {
+        self.forms.is_empty()
+    }
+
+    /// Replace the secrets in a text.
+    pub fn redact(&self, text: &mut String) {
+        if self.is_empty() {
+            return;
+        }
+        let mut bytes = std::mem::take(text).into_bytes();
+        self.redact_bytes(&mut bytes);
+        // Only whole characters are replaced, so the text stays UTF-8.
+        *text = String::from_utf8(bytes).unwrap_or_else(|_| REDACTED.to_owned());
+    }
+
+    /// Replace the secrets in all texts of a failure.
+    pub fn redact_failure(&self, failure: &mut Failure) {
+        failure.texts().into_iter().for_each(|text| self.redact(text));
+    }
+
+    /// Replace the secrets in bytes, which need not be text.
+    pub fn redact_bytes(&self, bytes: &mut Vec<u8>) {
+        if !self.is_empty() {
+            let mut redacted = Vec::new();
+            self.redact_until(bytes, bytes.len(), &mut redacted);
+            *bytes = redacted;
+        }
+    }
+
+    /// For bytes that come in pieces: take out the part of `bytes` in which no secret is unfinished, without its
+    /// secrets.
+    ///
+    /// How many bytes stay depends on the longest secret, never on the content. If only the beginning of a secret
+    /// stayed, its length would tell the secret, character by character, to somebody who can have guesses repeated.
+    pub(crate) fn take_finished(&self, bytes: &mut Vec<u8>) -> Vec<u8> {
+        let longest = self.forms.iter().map(Form::longest).max().unwrap_or(0);
+        let mut redacted = Vec::new();
+        let end = bytes.len().saturating_sub(longest.saturating_sub(1));
+        let done = self.redact_until(bytes, end, &mut redacted);
+        bytes.drain(..done);
+        redacted
+    }
+
+    /// Write the bytes before `end` without the secrets that begin there. Returns how many bytes were read: more than
+    /// `end` if the last secret ends behind it.
+    fn redact_until(&self, bytes: &[u8], end: usize, redacted: &mut Vec<u8>) -> usize {
+        let mut next: Vec<Option<Range<usize>>> = self.forms.iter().map(|form| form.find(bytes, 0)).collect();
+        let mut done = 0;
+        // The first match; if several begin there, the longest.
+        while let Some(found) = next.iter().flatten().min_by_key(|found| (found.start, Reverse(found.end)))
+            && found.start < end
+        {
+            redacted.extend_from_slice(&bytes[done..found.start]);
+            redacted.extend_from_slice(REDACTED.as_bytes());
+            done = found.end;
+            for (found, form) in next.iter_mut().zip(&self.forms) {
+                if found.as_ref().is_some_and(|found| found.start < done) {
+                    *found = form.find(bytes, done);
+                }
+            }
+        }
+        let end = end.max(done);
+        redacted.extend_from_slice(&bytes[done..end]);
+        end
+    }
+}
+
+impl Form {
+    /// Most bytes of the secret in this form.
+    fn longest(&self) -> usize {
+        match self {
+            Self::Encoded(bytes) => bytes.len(),
+            Self::Written(characters) => characters.len() * LONGEST,
+        }
+    }
+
+    /// The first match from `from` on.
+    fn find(&self, bytes: &[u8], from: usize) -> Option<Range<usize>> {
+        match self {
+            Self::Encoded(form) if bytes.len() - from < form.len() => None,
+            Self::Encoded(form) => {
+                let start = from + memchr::memmem::find(&bytes[from..], form)?;
+                Some(start..start + form.len())
+            }
+            Self::Written(characters) => {
+                let mut first = [0; 4];
+                let first = characters.first()?.encode_utf8(&mut first).as_bytes()[0];
+                let may_begin = |byte: &u8| *byte == first || matches!(byte, b'\\' | b'%' | b'&' | b'+');
+                let mut start = from;
+                loop {
+                    start += bytes[start..].iter().position(may_begin)?;
+                    if let Some(length) = written(&bytes[start..], characters) {
+                        return Some(start..start + length);
+                    }
+                    start += 1;
+                }
+            }
+        }
+    }
+}
+
+/// The length of a secret at the start of `bytes`. If only its first half is there, the rest of that word counts too:
+/// how much of it is right must not show, or somebody who knows the half could guess the rest character by character.
+fn written(bytes: &[u8], secret: &[char]) -> Option<usize> {
+    let half = SHORTEST_HALF.max(secret.len().div_ceil(2));
+    let (mut length, mut known, mut begun) = (0, 0, None);
+    while let Some(character) = secret.get(known)
+        && let Some(taken) = one(&bytes[length..], *character)
+    {
+        length += taken;
+        known += 1;
+        if known == half {
+            begun = Some(length);
+        }
+    }
+    if known == secret.len() {
+        return Some(length);
+    }
+    let begun = begun?;
+    let is_word = |byte: &&u8| byte.is_ascii_alphanumeric() || b"-._~+/=".contains(byte);
+    Some(begun + bytes[begun..].iter().take_while(is_word).count())
+}
+
+/// The length of a character at the start of `bytes`, however it is written there.
+fn one(bytes: &[u8], character: char) -> Option<usize> {
+    let mut plain = [0; 4];
+    let plain = character.encode_utf8(&mut plain).as_bytes();
+    let backslashes = bytes.iter().take(MAX_BACKSLASHES).take_while(|byte| **byte == b'\\').count();
+    if character == '\\' && backslashes > 0 {
+        // JSON doubles each backslash, JSON in JSON again. Of three, the last belongs to the next character.
+        return Some(if backslashes == 3 { 2 } else { backslashes });
+    }
+    // A character that begins escapes, such as `%`, may also stand for itself.
+    escaped(bytes, character, plain, backslashes).or_else(|| bytes.starts_with(plain).then_some(plain.len()))
+}
+
+/// The length of an escaped character at the start of `bytes`, where there are this many backslashes.
+fn escaped(bytes: &[u8], character: char, plain: &[u8], backslashes: usize) -> Option<usize> {
+    match bytes.first()? {
+        b'\\' => {
+            let rest = &bytes[backslashes..];
+            if rest.starts_with(plain) {
+                return Some(backslashes + plain.len());
+            }
+            let short = match character {
+                '\n' => b'n',
+                '\r' => b'r',
+                '\t' => b't',
+                _ => 0,
+            };
+            if short != 0 && rest.first() == Some(&short) {
+                return Some(backslashes + 1);
+            }
+            let mut units = [0; 2];
+            let mut length = 0;
+            for unit in character.encode_utf16(&mut units) {
+                let at = &bytes[length..];
+                let skipped = at.iter().take(MAX_BACKSLASHES).take_while(|byte| **byte == b'\\').count();
+                let digits = at.get(skipped..)?.strip_prefix(b"u")?.get(..4)?;
+                (number(digits, 16)? == u32::from(*unit)).then_some(())?;
+                length += skipped + 5;
+            }
+            Some(length)
+        }
+        b'%' => {
+            let is_it = |(escaped, byte): (&[u8], &u8)| {
+                escaped.strip_prefix(b"%").and_then(|digits| number(digits, 16)) == Some(u32::from(*byte))
+            };
+            let escaped = bytes.get(..3 * plain.len())?;
+            escaped.chunks(3).zip(plain).all(is_it).then_some(escaped.len())
+        }
+        b'&' => {
+            let end = bytes.iter().take(12).position(|byte| *byte == b';')?;
+            let name = &bytes[1..end];
+            let code = match name {
+                b"amp" => u32::from('&'),
+                b"lt" => u32::from('<'),
+                b"gt" => u32::from('>'),
+                b"quot" => u32::from('"'),
+                b"apos" => u32::from('\''),
+                [b'#', b'x' | b'X', digits @ ..] => number(digits, 16)?,
+                [b'#', digits @ ..] => number(digits, 10)?,
+                _ => return None,
+            };
+            (code == u32::from(character)).then_some(end + 1)
+        }
+        b'+' if character == ' ' => Some(1),
+        _ => None,
+    }
+}
+
+fn number(digits: &[u8], radix: u32) -> Option<u32> {
+    u32::from_str_radix(std::str::from_utf8(digits).ok()?, radix).ok()
+}
+
+fn forms(secret: &str) -> Vec<Form> {
+    let hex = hex::encode(secret);
+    // Also as plain bytes, because several backslashes in a row can be read in more than one way.
+    let json = serde_json::Value::from(secret).to_string();
+    let plain = [secret.to_owned(), json[1..json.len() - 1].to_owned()];
+    let end = secret.get(ESCAPE_DIGITS..).filter(|end| end.len() >= SHORTEST_HALF).map(str::to_owned);
+    let encoded =
+        [hex.to_uppercase(), hex].into_iter().chain(plain).chain(end).chain(base64(secret.as_bytes()));
+    let written = Form::Written(secret.chars().collect());
+    encoded.map(|form| Form::Encoded(form.into_bytes())).chain([written]).collect()
+}
+
+/// How a secret looks in Base64, in both alphabets. It may begin at three places within a group of three bytes.
+/// Characters that also depend on neighbouring bytes are left out.
+fn base64(secret: &[u8]) -> Vec<String> {
+    /// Shorter texts would match too much else.
+    const SHORTEST: usize = 6;
+    const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    let mut all = Vec::new();
+    for before in 0..3 {
+        // The first group of six bits that belongs wholly to the secret.
+        let first = [0, 4, 2][before];
+        let digits = (secret.len() * 8 - first) / 6;
+        let digit = |index: usize| {
+            let bit = first + index * 6;
+            let pair =
+                u16::from(secret[bit / 8]) << 8 | u16::from(secret.get(bit / 8 + 1).copied().unwrap_or(0));
+            char::from(ALPHABET[usize::from(pair >> (10 - bit % 8) & 63)])
+        };
+        let text: String = (0..digits).map(digit).collect();
+        if text.len() >= SHORTEST {
+            all.extend([text.replace('+', "-").replace('/', "_"), text]);
+        }
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECRET: &str = "p\"a/s s&wörd+1";
+
+    #[test]
+    fn a_secret_is_found_in_every_form() {
+        let secrets = Redactor::new([SECRET.to_owned()]);
+        for told in [
+            SECRET,
+            r#"p\"a/s s&wörd+1"#,
+            r#"p\"a\/s s&wörd+1"#,
+            "p&quot;a/s s&amp;wörd+1",
+            "p%22a%2Fs%20s%26w%C3%B6rd%2B1",
+            "p%22a%2fs%20s%26w%c3%b6rd%2b1",
+            "p%22a%2Fs+s%26w%C3%B6rd%2B1",
+            "7022612f7320732677c3b672642b31",
+            // As Go, Gson and .NET write JSON, and JSON in JSON; and numbers in HTML.
+            r#"p\u0022a\/s\u0020s\u0026w\u00f6rd\u002B1"#,
+            r#"p\\\"a/s s\\u0026wörd+1"#,
+            "p&#34;a&#x2F;s s&#38;w&#246;rd&#43;1",
+        ] {
+            let mut text = format!("before {told} after");
+            secrets.redact(&mut text);
+            assert_eq!(text, "before [secret] after", "{told}");
+            let mut bytes = format!("before {told} after").into_bytes();
+            secrets.redact_bytes(&mut bytes);
+            assert_eq!(bytes, b"before [secret] after", "{told}");
+        }
+    }
+
+    #[test]
+    fn the_first_half_of_a_long_secret_is_one() {
+        let secrets = Redactor::new(["tok-Zk9vq7xpQr8Lmsecretvalue".to_owned(), "hunter22".to_owned()]);
+        let redact = |text: &str| {
+            let mut text = text.to_owned();
+            secrets.redact(&mut text);
+            text
+        };
+        assert_eq!(redact("no key tok-Zk9vq7xpQr8Lmse…"), "no key [secret]…");
+        // The result does not show whether a guess of the rest is right.
+        assert_eq!(redact("tok-Zk9vq7xpQr8LmsecretX!"), redact("tok-Zk9vq7xpQr8Lmsecretv!"));
+        assert_eq!(redact("tok-Zk9 hunt"), "tok-Zk9 hunt");
+    }
+
+    #[test]
+    fn a_secret_is_found_in_base64_wherever_it_begins() {
+        // `user:hunter22`, `x:hunter22`, `hunter22` and `ab:hunter22` in Base64.
+        let secrets = Redactor::new(["hunter22".to_owned()]);
+        for encoded in ["dXNlcjpodW50ZXIyMg==", "eDpodW50ZXIyMg==", "aHVudGVyMjI=", "YWI6aHVudGVyMjI="] {
+            let mut text = encoded.to_owned();
+            secrets.redact(&mut text);
+            assert!(text.contains(REDACTED), "{encoded} became {text}");
+        }
+    }
+
+    #[test]
+    fn what_is_held_back_says_nothing_of_a_secret() {
+        let secrets = Redactor::new(["hunter22".to_owned()]);
+        let held = |text: &str| {
+            let mut bytes = text.as_bytes().to_vec();
+            secrets.take_finished(&mut bytes);
+            bytes.len()
+        };
+        assert_eq!(held("it may be hunter2"), held("it may be nothing"));
+        assert!(Redactor::new([String::new()]).is_empty());
+    }
+
+    #[test]
+    fn a_secret_within_another_hides_no_rest_of_it() {
+        let secrets = Redactor::new(["hunter".to_owned(), "hunter22secret".to_owned()]);
+        let mut held = b"say hunter22".to_vec();
+        let mut told = secrets.take_finished(&mut held);
+        held.extend_from_slice(b"secret, hunter");
+        told.extend(secrets.take_finished(&mut held));
+        secrets.redact_bytes(&mut held);
+        told.extend(held);
+        assert_eq!(String::from_utf8(told).unwrap(), "say [secret], [secret]");
+    }
+
+    /// As the crate `url` writes a secret that a manifest puts into an address.
+    #[test]
+    fn a_secret_is_found_in_an_address() {
+        let secrets = Redactor::new([SECRET.to_owned()]);
+        for address in
+            ["https://a.example/x?key=p%22a/s%20s&w%C3%B6rd+1", "https://a.example/p%22a/s%20s&w%C3%B6rd+1/x"]
+        {
+            let mut text = address.to_owned();
+            secrets.redact(&mut text);
+            assert!(text.contains(REDACTED), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_secret_whose_first_character_went_into_an_escape_is_found() {
+        let mut answer = "you asked for Af9c4e7ab2d85f60c3".to_owned();
+        Redactor::new(["1f9c4e7ab2d85f60c3".to_owned()]).redact(&mut answer);
+        assert_eq!(answer, "you asked for Af9c[secret]");
+    }
+}

@@ -1,0 +1,210 @@
+//! Decides which server certificates to trust: those of public certificate authorities, unless the manifest names others.
+
+use std::sync::{Arc, LazyLock};
+
+use rustls::client::WebPkiServerVerifier;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::{
+    AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore,
+    SignatureScheme,
+};
+
+static PUBLIC: LazyLock<Arc<ClientConfig>> =
+    LazyLock::new(|| Arc::new(ClientConfig::builder().with_root_certificates(roots()).with_no_client_auth()));
+
+fn roots() -> RootCertStore {
+    RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.into() }
+}
+
+/// Trust in the public authorities.
+pub(crate) fn public() -> Arc<ClientConfig> {
+    Arc::clone(&PUBLIC)
+}
+
+/// How the server at `to` (`host:port`) and this host prove to each other who they are.
+#[derive(Debug, Clone)]
+pub struct Trust {
+    pub(crate) to: String,
+    pub(crate) config: Arc<ClientConfig>,
+}
+
+/// Why TLS cannot be set up. The message repeats neither certificates nor keys.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum TrustError {
+    /// The certificates to trust are not valid.
+    #[error("the certificates that are trusted for {0} cannot be used: {1}")]
+    Certificates(String, String),
+    /// The host's own certificate or key is not valid.
+    #[error("the identity for {0} cannot be used: {1}")]
+    Identity(String, String),
+    /// The granted host is no valid server name.
+    #[error("TLS with {0}: no certificate can be for this name")]
+    Name(String),
+}
+
+impl Trust {
+    /// Trust a server at `to` that has one of these certificates (PEM), or one signed with them. Without certificates,
+    /// trust the public authorities. `identity` is the host's own certificate and its private key (PEM), in case the
+    /// server asks for them.
+    ///
+    /// # Errors
+    /// If the certificates or the identity are not valid.
+    pub fn new(to: String, certificates: &str, identity: Option<&str>) -> Result<Self, TrustError> {
+        if certificates.is_empty() && identity.is_none() {
+            return Ok(Self { to, config: public() });
+        }
+        let wrong = |why: String| TrustError::Certificates(to.clone(), why);
+        let config = match certificates {
+            "" => ClientConfig::builder().with_root_certificates(roots()),
+            pem => ClientConfig::builder()
+                .dangerous()
+                .with_custom_certificate_verifier(Arc::new(Verifier::new(pem).map_err(wrong)?)),
+        };
+        let config = match identity {
+            None => config.with_no_client_auth(),
+            Some(pem) => {
+                let wrong = |why: String| TrustError::Identity(to.clone(), why);
+                let key = PrivateKeyDer::from_pem_slice(pem.as_bytes())
+                    .map_err(|_| wrong("there is no private key (PEM) in it".to_owned()))?;
+                let chain = read(pem).map_err(wrong)?;
+                config.with_client_auth_cert(chain, key).map_err(|error| wrong(error.to_string()))?
+            }
+        };
+        Ok(Self { to, config: Arc::new(config) })
+    }
+}
+
+/// The error with advice for the user, if there is any.
+pub fn explain_tls_error(error: &Error) -> String {
+    let hint = match error {
+        Error::InvalidCertificate(CertificateError::UnknownIssuer) => {
+            "nobody whom this host trusts signed it; name the device's certificate or its authority's with `trust:`"
+        }
+        Error::InvalidCertificate(CertificateError::Other(_) | CertificateError::BadSignature) => {
+            "it is not the one that `trust:` names, nor signed with it; a key of 1024 bits is too short"
+        }
+        Error::InvalidCertificate(CertificateError::ExpiredContext { .. } | CertificateError::Expired) => {
+            "the certificate has expired"
+        }
+        Error::InvalidMessage(_) => "the device does not speak TLS at this port",
+        Error::AlertReceived(AlertDescription::CertificateRequired) => {
+            "the server asks for the host's certificate; name the secret that holds it and its private key with `identity:`"
+        }
+        _ => return error.to_string(),
+    };
+    format!("{error}: {hint}")
+}
+
+/// The certificates in a text; at least one.
+fn read(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+    match certificates.map_err(|error| error.to_string())? {
+        none if none.is_empty() => Err("there is no `-----BEGIN CERTIFICATE-----`".to_owned()),
+        certificates => Ok(certificates),
+    }
+}
+
+/// Accepts a certificate that the manifest names, whatever is in it: devices often sign their own, mark it as an
+/// authority's and give it a wrong name. The handshake still proves that the device has the key.
+#[derive(Debug)]
+struct Verifier {
+    certificates: Vec<CertificateDer<'static>>,
+    authorities: Arc<WebPkiServerVerifier>,
+}
+
+impl Verifier {
+    fn new(pem: &str) -> Result<Self, String> {
+        let certificates = read(pem)?;
+        let mut roots = RootCertStore::empty();
+        for certificate in &certificates {
+            roots.add(certificate.clone()).map_err(|error| error.to_string())?;
+        }
+        let authorities = WebPkiServerVerifier::builder(Arc::new(roots)).build();
+        Ok(Self { certificates, authorities: authorities.map_err(|error| error.to_string())? })
+    }
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        if self.certificates.contains(certificate) {
+            return Ok(ServerCertVerified::assertion());
+        }
+        self.authorities.verify_server_cert(certificate, intermediates, name, ocsp, now)
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        self.authorities.verify_tls12_signature(message, certificate, signature)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        self.authorities.verify_tls13_signature(message, certificate, signature)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.authorities.supported_verify_schemes()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
+
+    use super::*;
+
+    fn verify(trusted: &str, certificate: &CertificateDer<'_>) -> Result<ServerCertVerified, Error> {
+        let verifier = Verifier::new(trusted).unwrap();
+        verifier.verify_server_cert(certificate, &[], &"10.0.0.8".try_into().unwrap(), &[], UnixTime::now())
+    }
+
+    fn authority(name: &str) -> (CertificateParams, KeyPair) {
+        let mut parameters = CertificateParams::new([name.to_owned()]).unwrap();
+        parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        (parameters, KeyPair::generate().unwrap())
+    }
+
+    #[test]
+    fn a_device_is_known_by_its_authority_or_by_its_own_certificate() {
+        let (parameters, key) = authority("lab");
+        let lab = parameters.self_signed(&key).unwrap();
+        let issuer = Issuer::new(parameters, key);
+        let device_key = KeyPair::generate().unwrap();
+        let signed = |name: &str| {
+            let parameters = CertificateParams::new([name.to_owned()]).unwrap();
+            parameters.signed_by(&device_key, &issuer).unwrap()
+        };
+        assert!(verify(&lab.pem(), signed("10.0.0.8").der()).is_ok());
+        assert!(verify(&lab.pem(), signed("10.0.0.9").der()).is_err(), "another device of the lab");
+
+        let (parameters, key) = authority("localhost");
+        let own = parameters.self_signed(&key).unwrap();
+        assert!(verify(&own.pem(), own.der()).is_ok(), "whatever it calls itself");
+        assert!(verify(&lab.pem(), own.der()).is_err());
+    }
+
+    #[test]
+    fn what_is_no_certificate_is_said_to_be_none() {
+        let error = Trust::new("10.0.0.8:443".to_owned(), "secret", None).unwrap_err().to_string();
+        assert!(error.contains("10.0.0.8:443") && error.contains("BEGIN CERTIFICATE"), "{error}");
+        let error = Trust::new("10.0.0.8:443".to_owned(), "", Some("secret")).unwrap_err().to_string();
+        assert!(error.contains("private key") && !error.contains("secret"), "{error}");
+    }
+}

@@ -1,0 +1,30 @@
+//! Limits for child processes that read untrusted data.
+
+use std::fs;
+
+use rustix::process::{Resource, Rlimit, setrlimit};
+
+/// The scheduling priority of a child (`nice`).
+const NICENESS: i32 = 10;
+
+/// An environment variable for child processes, in KiB. By default the allocator (mimalloc) reserves 1 GiB of address
+/// space at once, and the child's limit counts it.
+pub const CHILD_ALLOCATOR: (&str, &str) = ("MIMALLOC_ARENA_RESERVE", "32768");
+
+/// Limit the CPU time, the address space and the open files of this process, a child that reads untrusted data.
+///
+/// # Errors
+/// When the system refuses a limit.
+pub fn limit_child(cpu_seconds: u64, memory_bytes: u64, open_files: u64) -> rustix::io::Result<()> {
+    // If the machine still runs out of memory, the kernel kills this process before the host. Only Linux has this file.
+    let _ = fs::write("/proc/self/oom_score_adj", "1000");
+    let both = |value: u64| Rlimit { current: Some(value), maximum: Some(value) };
+    setrlimit(Resource::Core, both(0))?;
+    setrlimit(Resource::Nofile, both(open_files))?;
+    setrlimit(Resource::As, both(memory_bytes))?;
+    // The soft limit sends SIGXCPU, which tells the parent why the child ended; the hard limit kills.
+    setrlimit(Resource::Cpu, Rlimit { current: Some(cpu_seconds), maximum: Some(cpu_seconds + 1) })?;
+    // Only a courtesy to other processes, so a failure does not matter.
+    let _ = rustix::process::nice(NICENESS);
+    Ok(())
+}

@@ -1,0 +1,9 @@
+//! The resources of one machine that tenants compete for, and the rules that keep one tenant from taking them all.
+//!
+//! This crate knows nothing about inquiries or plugins. Start with [`shares`].
+
+pub mod child;
+pub mod memory;
+pub mod shares;
+pub mod threads;
+mod turns;

@@ -1,0 +1,57 @@
+//! The memory that instruments, compilations and findings share, in MiB.
+//!
+//! A quarter is reserved for small requests. A large request waits until enough is free, and the requests behind it wait too. Without
+//! the reserve, most inquiries would wait for the few large inquiries of other tenants.
+
+use crate::shares::{Share, Shares};
+
+/// Requests of up to this many MiB are small.
+pub const LITTLE: usize = 12;
+/// Most MiB that are kept for small requests: room for more calls than run at once.
+const MOST_KEPT: usize = 1024;
+
+/// Clones share the same memory.
+#[derive(Clone)]
+pub struct Memory {
+    usual: Shares,
+    little: Shares,
+}
+
+impl Memory {
+    /// `whole` is in MiB.
+    pub fn new(whole: usize) -> Self {
+        let little = (whole / 4).min(MOST_KEPT);
+        Self { usual: Shares::new(whole - little), little: Shares::with_least(little, LITTLE) }
+    }
+
+    /// Wait for `amount` MiB. A larger amount than there is counts as all of it.
+    pub async fn wait(&self, tenant: Option<&str>, amount: usize) -> Share {
+        let shares = if amount <= LITTLE { &self.little } else { &self.usual };
+        shares.wait(tenant, amount).await
+    }
+
+    /// Whether a tenant would get `amount` MiB at once, and that is at most an eighth of the whole.
+    pub fn has_plenty(&self, tenant: &str, amount: usize) -> bool {
+        amount.saturating_mul(8) <= self.whole() && self.usual.has_room(Some(tenant), amount)
+    }
+
+    /// The most that one request can get.
+    pub fn whole(&self) -> usize {
+        self.usual.whole()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn what_takes_little_waits_for_nothing_large() {
+        let memory = Memory::new(320);
+        assert_eq!(memory.whole(), 240);
+        let _all = memory.wait(Some("a"), 1000).await;
+        let waits = memory.wait(Some("a"), 100);
+        assert!(tokio::time::timeout(std::time::Duration::from_millis(10), waits).await.is_err());
+        let _little = memory.wait(Some("b"), LITTLE).await;
+    }
+}

@@ -1,0 +1,369 @@
+//! Fair shares: a semaphore whose units no single tenant can take entirely. The host uses it for slots, memory and open files.
+//!
+//! - One tenant may hold three quarters of the units. A tenant that holds nothing yet may take more, for one large task.
+//! - Tenants that already hold units leave one eighth free for a tenant that holds nothing.
+//! - Tenants take turns. If too few units are free for the next request, the requests behind it wait too, unless each tenant has a
+//!   guaranteed minimum.
+//! - Requests without a tenant come from the host or its operator, and may take everything.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::oneshot;
+
+/// Units that tenants share. Clones share the same ones.
+#[derive(Clone)]
+pub struct Shares(Arc<Shared>);
+
+struct Shared {
+    whole: usize,
+    /// Units that each tenant may hold even if all are taken.
+    least: usize,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    taken: usize,
+    /// Units that each tenant holds, if any.
+    tenants: HashMap<String, usize>,
+    /// Requests that wait, by tenant. The first tenant has the next turn.
+    turns: VecDeque<(Option<String>, VecDeque<Waiting>)>,
+}
+
+struct Waiting {
+    amount: usize,
+    ready: oneshot::Sender<Share>,
+}
+
+/// Units that somebody holds until this is dropped.
+pub struct Share {
+    of: Shares,
+    tenant: Option<String>,
+    amount: usize,
+}
+
+/// Which limit kept a request from getting units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Exhausted {
+    /// The tenant holds its whole share.
+    #[error("this tenant has {limit} {what} already, which is as many as one may have of this host")]
+    Tenant {
+        /// The share of one tenant.
+        limit: usize,
+        /// The name of the units.
+        what: &'static str,
+    },
+    /// Too few units are free.
+    #[error("this host has {limit} {what} already, and takes no more")]
+    Host {
+        /// The number of all units.
+        limit: usize,
+        /// The name of the units.
+        what: &'static str,
+    },
+}
+
+enum Refusal {
+    /// The tenant would hold more than one tenant may.
+    Tenant,
+    /// Not enough is free.
+    Whole,
+}
+
+impl Shares {
+    /// `whole` units, at least one.
+    pub fn new(whole: usize) -> Self {
+        Self::with_least(whole, 0)
+    }
+
+    /// `whole` units, at least one. Each tenant can always hold `least`, even if all are taken. For units that may be
+    /// held for ever.
+    pub fn with_least(whole: usize, least: usize) -> Self {
+        Self(Arc::new(Shared { whole: whole.max(1), least, state: Mutex::default() }))
+    }
+
+    /// Take `amount` units without waiting.
+    ///
+    /// # Errors
+    /// If not enough is free. `what` names the units in the message, such as `requests under way`.
+    pub fn take(&self, tenant: Option<&str>, amount: usize, what: &'static str) -> Result<Share, Exhausted> {
+        let amount = amount.clamp(1, self.0.whole);
+        let mut state = self.state();
+        match state.refuses(tenant, amount, &self.0) {
+            None => Ok(self.give(&mut state, tenant, amount)),
+            Some(Refusal::Tenant) => Err(Exhausted::Tenant { limit: self.share(), what }),
+            Some(Refusal::Whole) => Err(Exhausted::Host { limit: self.0.whole, what }),
+        }
+    }
+
+    /// Wait for `amount` units. More than there are counts as all of them.
+    pub async fn wait(&self, tenant: Option<&str>, amount: usize) -> Share {
+        let amount = amount.clamp(1, self.0.whole);
+        loop {
+            // If the caller gives up, `_next` serves the requests behind. It is dropped after `given`, which marks this
+            // one as given up.
+            let _next = Next(self);
+            let (ready, given) = oneshot::channel();
+            self.state().push(tenant, Waiting { amount, ready });
+            self.serve();
+            // This fails only if the queue is dropped, which lives as long as `self`.
+            if let Ok(share) = given.await {
+                return share;
+            }
+        }
+    }
+
+    /// How much is taken.
+    pub fn taken(&self) -> usize {
+        self.state().taken
+    }
+
+    /// How much there is.
+    pub fn whole(&self) -> usize {
+        self.0.whole
+    }
+
+    /// Whether the tenant would get this at once.
+    pub fn has_room(&self, tenant: Option<&str>, amount: usize) -> bool {
+        self.state().refuses(tenant, amount.clamp(1, self.0.whole), &self.0).is_none()
+    }
+
+    /// Whether the tenant would have to wait only because of what others hold.
+    pub fn is_taken_by_others(&self, tenant: Option<&str>, amount: usize) -> bool {
+        matches!(self.state().refuses(tenant, amount.clamp(1, self.0.whole), &self.0), Some(Refusal::Whole))
+    }
+
+    fn share(&self) -> usize {
+        share(self.0.whole)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.state.lock()
+    }
+
+    fn give(&self, state: &mut State, tenant: Option<&str>, amount: usize) -> Share {
+        state.taken += amount;
+        if let Some(tenant) = tenant {
+            *state.tenants.entry(tenant.to_owned()).or_default() += amount;
+        }
+        Share { of: self.clone(), tenant: tenant.map(str::to_owned), amount }
+    }
+
+    /// Serve the waiting requests for which enough is free.
+    fn serve(&self) {
+        // Shares of requests that were given up just now. Dropping one takes the lock, so that comes last.
+        let mut returned = Vec::new();
+        let mut state = self.state();
+        while let Some((tenant, waiting)) = state.next(&self.0) {
+            let share = self.give(&mut state, tenant.as_deref(), waiting.amount);
+            returned.extend(waiting.ready.send(share).err());
+        }
+        drop(state);
+        drop(returned);
+    }
+}
+
+/// The most that one tenant may hold of `whole` units.
+pub fn share(whole: usize) -> usize {
+    whole - whole / 4
+}
+
+impl State {
+    fn refuses(&self, tenant: Option<&str>, amount: usize, of: &Shared) -> Option<Refusal> {
+        let has = tenant.and_then(|tenant| self.tenants.get(tenant)).copied().unwrap_or(0);
+        if tenant.is_some() && has + amount <= of.least {
+            None
+        } else if has > 0 && has + amount > share(of.whole) {
+            Some(Refusal::Tenant)
+        } else if self.taken + amount > of.whole - if has > 0 { of.whole / 8 } else { 0 } {
+            Some(Refusal::Whole)
+        } else {
+            None
+        }
+    }
+
+    fn push(&mut self, tenant: Option<&str>, waiting: Waiting) {
+        match self.turns.iter_mut().find(|(known, _)| known.as_deref() == tenant) {
+            Some((_, line)) => line.push_back(waiting),
+            None => self.turns.push_back((tenant.map(str::to_owned), VecDeque::from([waiting]))),
+        }
+    }
+
+    /// Take the next request out of the queue, if enough is free for it.
+    fn next(&mut self, of: &Shared) -> Option<(Option<String>, Waiting)> {
+        let mut at = 0;
+        while let Some((tenant, line)) = self.turns.get_mut(at) {
+            while line.front().is_some_and(|waiting| waiting.ready.is_closed()) {
+                line.pop_front();
+            }
+            let Some(amount) = line.front().map(|waiting| waiting.amount) else {
+                self.turns.remove(at);
+                continue;
+            };
+            let tenant = tenant.clone();
+            match self.refuses(tenant.as_deref(), amount, of) {
+                // This tenant is at its own limit. That holds back nobody else.
+                Some(Refusal::Tenant) => at += 1,
+                // A tenant behind this one may still be below its guaranteed minimum.
+                Some(Refusal::Whole) if of.least > 0 => at += 1,
+                Some(Refusal::Whole) => return None,
+                None => {
+                    let (_, mut line) = self.turns.remove(at)?;
+                    let waiting = line.pop_front()?;
+                    if !line.is_empty() {
+                        self.turns.push_back((tenant.clone(), line));
+                    }
+                    return Some((tenant, waiting));
+                }
+            }
+        }
+        None
+    }
+}
+
+struct Next<'a>(&'a Shares);
+
+impl Drop for Next<'_> {
+    fn drop(&mut self) {
+        self.0.serve();
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        let mut state = self.of.state();
+        state.taken = state.taken.saturating_sub(self.amount);
+        if let Some(tenant) = &self.tenant
+            && let Some(has) = state.tenants.get_mut(tenant)
+        {
+            *has = has.saturating_sub(self.amount);
+            if *has == 0 {
+                state.tenants.remove(tenant);
+            }
+        }
+        // The tenant has just had its turn, so it goes behind the others that wait.
+        if let Some(at) = state.turns.iter().position(|(known, _)| *known == self.tenant)
+            && let Some(line) = state.turns.remove(at)
+        {
+            state.turns.push_back(line);
+        }
+        drop(state);
+        self.of.serve();
+    }
+}
+
+impl std::fmt::Debug for Share {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Share").field("tenant", &self.tenant).field("amount", &self.amount).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::Future;
+    use std::pin::Pin;
+    use std::task::{Context, Poll, Waker};
+
+    use super::*;
+
+    type Waits<'a> = Pin<Box<dyn Future<Output = Share> + 'a>>;
+
+    /// The share, if it was given.
+    fn poll(waits: &mut Waits<'_>) -> Option<Share> {
+        match waits.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(share) => Some(share),
+            Poll::Pending => None,
+        }
+    }
+
+    #[test]
+    fn one_tenant_leaves_a_quarter_to_the_others() {
+        let places = Shares::new(8);
+        let of = |tenant| places.take(tenant, 1, "streams");
+        let mut taken: Vec<Share> = (0..6).map(|_| of(Some("a")).unwrap()).collect();
+        assert!(of(Some("a")).unwrap_err().to_string().starts_with("this tenant has 6 streams"));
+        taken.push(of(Some("b")).unwrap());
+        taken.push(of(None).unwrap());
+        assert_eq!(places.taken(), 8);
+        assert!(of(Some("b")).unwrap_err().to_string().starts_with("this host has 8 streams"));
+        assert!(of(None).is_err());
+        drop(taken);
+        assert_eq!((places.taken(), places.state().tenants.len()), (0, 0));
+    }
+
+    #[test]
+    fn who_stands_above_tenants_may_take_all_and_there_is_always_one() {
+        let places = Shares::new(3);
+        let _all: Vec<Share> = (0..3).map(|_| places.take(None, 1, "things").unwrap()).collect();
+        let none = Shares::new(0);
+        let _one = none.take(Some("a"), 1, "things").unwrap();
+        assert!(none.take(Some("a"), 1, "things").is_err());
+    }
+
+    #[test]
+    fn who_waits_has_its_turn_by_tenant_and_holds_back_no_other_tenant() {
+        let places = Shares::new(4);
+        let mut of_a: Vec<Share> = (0..3).map(|_| places.take(Some("a"), 1, "").unwrap()).collect();
+        let mut next_a: Vec<Waits<'_>> = (0..3).map(|_| Box::pin(places.wait(Some("a"), 1)) as _).collect();
+        assert!(next_a.iter_mut().all(|waits| poll(waits).is_none()), "it has its three quarters");
+        let mut b: Waits<'_> = Box::pin(places.wait(Some("b"), 1));
+        let of_b = poll(&mut b).unwrap();
+        let mut c: Waits<'_> = Box::pin(places.wait(Some("c"), 1));
+        assert!(poll(&mut c).is_none());
+        of_a.pop();
+        assert!(poll(&mut next_a[0]).is_none(), "it had one just now");
+        let _of_c = poll(&mut c).unwrap();
+        drop(of_b);
+        assert!(poll(&mut next_a[0]).is_some());
+    }
+
+    #[test]
+    fn whoever_had_all_of_it_stands_behind_those_who_waited() {
+        let memory = Shares::new(8);
+        let all = memory.take(Some("a"), 8, "").unwrap();
+        let mut again: Waits<'_> = Box::pin(memory.wait(Some("a"), 8));
+        let mut other: Waits<'_> = Box::pin(memory.wait(Some("b"), 8));
+        assert!(poll(&mut again).is_none() && poll(&mut other).is_none());
+        drop(all);
+        assert!(poll(&mut again).is_none() && poll(&mut other).is_some());
+    }
+
+    #[test]
+    fn each_tenant_has_the_least_whatever_others_hold() {
+        let places = Shares::with_least(4, 2);
+        let _all: Vec<Share> = (0..4).map(|_| places.take(None, 1, "").unwrap()).collect();
+        let mut of_a: Waits<'_> = Box::pin(places.wait(Some("a"), 3));
+        assert!(poll(&mut of_a).is_none());
+        let _of_b = [places.take(Some("b"), 1, "").unwrap(), places.take(Some("b"), 1, "").unwrap()];
+        assert!(places.take(Some("b"), 1, "").is_err());
+        let mut of_c: Waits<'_> = Box::pin(places.wait(Some("c"), 1));
+        assert!(poll(&mut of_c).is_some());
+    }
+
+    #[test]
+    fn what_is_large_waits_for_the_rest_and_is_not_overtaken() {
+        let memory = Shares::new(100);
+        let small = memory.take(Some("a"), 30, "").unwrap();
+        let mut large: Waits<'_> = Box::pin(memory.wait(Some("b"), 1000));
+        let mut later: Waits<'_> = Box::pin(memory.wait(Some("c"), 10));
+        assert!(poll(&mut large).is_none() && poll(&mut later).is_none());
+        drop(small);
+        let all = poll(&mut large).unwrap();
+        assert_eq!((memory.taken(), poll(&mut later).is_none()), (100, true));
+        drop(all);
+        assert!(poll(&mut later).is_some());
+    }
+
+    #[test]
+    fn one_that_gives_up_lets_the_next_one_through() {
+        let memory = Shares::new(100);
+        let _held = memory.take(Some("a"), 30, "").unwrap();
+        let mut large: Waits<'_> = Box::pin(memory.wait(Some("b"), 80));
+        let mut small: Waits<'_> = Box::pin(memory.wait(Some("c"), 10));
+        assert!(poll(&mut large).is_none() && poll(&mut small).is_none());
+        drop(large);
+        assert!(poll(&mut small).is_some());
+    }
+}

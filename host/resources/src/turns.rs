@@ -1,0 +1,87 @@
+//! Shares the processors between tenants, however many calls each tenant runs.
+//!
+//! The sandbox interrupts a computing call every few milliseconds. Without turns, all calls would then wait in one queue, and a
+//! tenant with a hundred calls would get a hundred times the processor time of a tenant with one.
+
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use crate::shares::{Share, Shares};
+
+/// Does the work while it holds a processor, and frees the processor whenever the work is interrupted or waits.
+pub(crate) struct InTurns<W> {
+    processors: Shares,
+    tenant: String,
+    /// Waits for the next turn.
+    turn: Option<Pin<Box<dyn Future<Output = Share> + Send>>>,
+    work: Pin<Box<W>>,
+}
+
+impl<W> InTurns<W> {
+    pub(crate) fn new(processors: &Shares, tenant: &str, work: W) -> Self {
+        Self { processors: processors.clone(), tenant: tenant.to_owned(), turn: None, work: Box::pin(work) }
+    }
+}
+
+impl<W: Future> Future for InTurns<W> {
+    type Output = W::Output;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<W::Output> {
+        let Self { processors, tenant, turn, work } = &mut *self;
+        let waits = turn.get_or_insert_with(|| {
+            let (processors, tenant) = (processors.clone(), tenant.clone());
+            Box::pin(async move { processors.wait(Some(&tenant), 1).await })
+        });
+        let _processor = ready!(waits.as_mut().poll(context));
+        *turn = None;
+        work.as_mut().poll(context)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, Mutex};
+
+    use super::*;
+
+    /// Waits as a call does that computes and was interrupted: it could go on at once.
+    async fn interrupted() {
+        let mut is_first = true;
+        let once = std::future::poll_fn(|context| match std::mem::take(&mut is_first) {
+            true => {
+                context.waker().wake_by_ref();
+                Poll::Pending
+            }
+            false => Poll::Ready(()),
+        });
+        once.await;
+    }
+
+    #[tokio::test]
+    async fn a_tenant_with_many_calls_gets_no_more_turns() {
+        let processors = Shares::new(1);
+        let order = Arc::new(Mutex::new(Vec::new()));
+        let work = |tenant: &'static str| {
+            let order = order.clone();
+            let work = async move {
+                for _ in 0..3 {
+                    order.lock().unwrap().push(tenant);
+                    interrupted().await;
+                }
+            };
+            tokio::spawn(InTurns::new(&processors, tenant, work))
+        };
+        let held = processors.take(None, 1, "").unwrap();
+        let mut all: Vec<_> = (0..20).map(|_| work("many")).collect();
+        all.push(work("one"));
+        tokio::task::yield_now().await;
+        drop(held);
+        for one in all {
+            one.await.unwrap();
+        }
+        let order = order.lock().unwrap();
+        let last = order.iter().rposition(|tenant| *tenant == "one").unwrap();
+        assert!(last < 10, "{order:?}");
+        assert_eq!(order.len(), 63);
+    }
+}

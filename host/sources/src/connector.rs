@@ -1,0 +1,131 @@
+//! The trait that every source implements, and the registry of the implementations.
+
+use std::fs::File;
+
+use async_trait::async_trait;
+use inquisitor_journal::Failure;
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::{Parameters, Substrate};
+
+use crate::context::Context;
+use crate::data::Data;
+
+/// One kind of source. The host has one value of each, which may keep state between the rounds of an inquiry.
+#[async_trait]
+pub(crate) trait Connector: Send + Sync {
+    /// Which sources of a manifest this connector reads.
+    fn kind() -> Kind
+    where
+        Self: Sized;
+
+    /// Checks a source's parameters when its manifest is validated. This opens nothing.
+    fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>>
+    where
+        Self: Sized;
+
+    /// Gets the data for one attempt. For a source with a URL, the caller enforces the timeout. It also redacts the secrets of
+    /// `context` from a failure.
+    async fn read(&self, context: &mut Context<'_>) -> Result<Output, Failure>;
+
+    /// Whether [`Connector::read`] is known to write rows to the disk, so that the caller waits for room first.
+    fn needs_disk(&self, source: &Substrate) -> bool {
+        source.url().is_some()
+    }
+
+    /// Drops the rows that were kept for another attempt at the current round of a step.
+    fn acknowledge(&self, _inquiry: &str, _step: usize) {}
+
+    /// The steps of an inquiry with rows that a round failed to read, or with a loss that no round has recorded.
+    fn behind(&self, _inquiry: &str) -> Vec<usize> {
+        Vec::new()
+    }
+
+    /// Drops everything that is kept for an inquiry.
+    fn forget(&self, _inquiry: &str) {}
+}
+
+/// The result of [`Connector::read`].
+pub(crate) enum Output {
+    /// A temporary file that the caller parses.
+    Spooled {
+        file: File,
+        /// What messages call the rows, such as `the database's answer`.
+        name: &'static str,
+        /// How to parse the file.
+        parameters: Parameters,
+    },
+    /// Data that are ready to be read.
+    Parsed(Data),
+}
+
+/// A source's `type` in the manifest, with the schemes of its `url` if that type has several connectors.
+#[derive(Clone, Copy)]
+pub(crate) enum Kind {
+    File,
+    Synthetic,
+    Push,
+    Api,
+    Database(&'static [&'static str]),
+    Stream(&'static [&'static str]),
+}
+
+impl Kind {
+    pub(crate) fn matches(self, source: &Substrate) -> bool {
+        match (self, source) {
+            (Self::File, Substrate::File { .. } | Substrate::Files { .. } | Substrate::Brought { .. })
+            | (Self::Synthetic, Substrate::Synthetic { .. })
+            | (Self::Push, Substrate::Push { .. })
+            | (Self::Api, Substrate::Api { .. }) => true,
+            _ => self.schemes(source).contains(&scheme(source)),
+        }
+    }
+
+    /// The schemes that this kind reads for a source of that type.
+    fn schemes(self, source: &Substrate) -> &'static [&'static str] {
+        match (self, source) {
+            (Self::Database(schemes), Substrate::Database { .. })
+            | (Self::Stream(schemes), Substrate::Stream { .. }) => schemes,
+            _ => &[],
+        }
+    }
+}
+
+/// The scheme of a source's URL, or nothing if it has no URL.
+pub(crate) fn scheme(source: &Substrate) -> &str {
+    source.url().and_then(|url| url.split_once("://")).map_or("", |(scheme, _)| scheme)
+}
+
+/// An entry of the registry. A source adds itself with `inventory::submit!(Registration::of::<Postgres>())`.
+pub(crate) struct Registration {
+    pub(crate) kind: fn() -> Kind,
+    pub(crate) new: fn() -> Box<dyn Connector>,
+    check: fn(&Substrate) -> Result<(), Vec<ParameterProblem>>,
+}
+
+inventory::collect!(Registration);
+
+impl Registration {
+    pub(crate) const fn of<C: Connector + Default + 'static>() -> Self {
+        Self { kind: C::kind, new: || Box::new(C::default()), check: C::check }
+    }
+
+    pub(crate) fn all() -> impl Iterator<Item = &'static Self> {
+        inventory::iter::<Self>.into_iter()
+    }
+}
+
+/// The problems of a source as the manifest declares it. This opens nothing.
+pub fn check_parameters(source: &Substrate) -> Vec<ParameterProblem> {
+    match Registration::all().find(|registered| (registered.kind)().matches(source)) {
+        Some(registered) => (registered.check)(source).err().unwrap_or_default(),
+        None => vec![ParameterProblem { pointer: "/url".to_owned(), message: unknown_scheme(source) }],
+    }
+}
+
+/// The message for a source that no connector reads.
+pub(crate) fn unknown_scheme(source: &Substrate) -> String {
+    let schemes = Registration::all().flat_map(|registered| (registered.kind)().schemes(source));
+    let mut known: Vec<String> = schemes.map(|scheme| format!("`{scheme}://`")).collect();
+    known.sort();
+    format!("this host cannot read `{}://` with this `type`; it reads {}", scheme(source), known.join(", "))
+}

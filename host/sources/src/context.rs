@@ -1,0 +1,170 @@
+//! What a source is asked for, and what the host lends it for the job.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_folder::confine::substrate_file;
+use inquisitor_journal::policy::Origin;
+use inquisitor_journal::{AttemptStore, Failure, Inquiry};
+use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_net::secrets::Resolver;
+use inquisitor_net::{Egress, Encryption, Stream, Trust};
+use inquisitor_resources::memory::Memory;
+use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_resources::threads::Threads;
+use inquisitor_substrate::table::{Format, unfinished};
+
+use crate::failure::{file_failure, invalid, unavailable};
+
+/// The timeout for connecting to a server, and for its first answer.
+pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The parts of the host that sources use.
+pub struct Host {
+    /// Has the files that came with a submission, and pushed rows.
+    pub store: Arc<dyn AttemptStore>,
+    /// The way to servers and secrets.
+    pub egress: Egress,
+    /// The threads for parsing, and for anything that a server can keep busy.
+    pub threads: Threads,
+    /// The memory that sources share with instruments.
+    pub memory: Memory,
+    /// The open files and connections that sources share with instruments.
+    pub descriptors: Shares,
+    /// The folder for the files of inquiries that were submitted with a key. `None` means the folder that was recorded with the
+    /// inquiry.
+    pub substrate_root: Option<PathBuf>,
+}
+
+/// The data that one attempt asks for.
+#[derive(Clone, Copy)]
+pub struct Request<'a> {
+    /// The inquiry.
+    pub inquiry: &'a Inquiry,
+    /// The source as the manifest declares it, with references to secrets.
+    pub source: &'a Substrate,
+    /// The name of the step.
+    pub step: &'a str,
+    /// Whether rows are needed.
+    pub wanted: Wanted,
+    /// How long a server may take for all rows.
+    pub timeout: Duration,
+    /// The processor time for converting a table that is not text.
+    pub convert_timeout: Duration,
+}
+
+/// What an attempt needs of a source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Wanted {
+    /// The rows for this round.
+    Rows(u32),
+    /// Only a check that the source can be read. This does not wait for a broker's messages.
+    Access,
+}
+
+/// The resources that all sources share.
+pub(crate) struct Pools {
+    /// Slots for writing rows to the disk.
+    pub(crate) disk: Shares,
+    /// KiB for the messages of brokers between two rounds.
+    pub(crate) messages: Shares,
+}
+
+/// One request while a source works on it.
+pub(crate) struct Context<'a> {
+    pub(crate) host: &'a Host,
+    pub(crate) pools: &'a Pools,
+    pub(crate) request: Request<'a>,
+    /// Remembers each secret that it resolves, for redaction.
+    pub(crate) secrets: Resolver<'a>,
+    /// Held as long as anybody reads the rows, because they take room on the disk.
+    pub(crate) disk_slot: Option<Share>,
+}
+
+impl<'a> Context<'a> {
+    pub(crate) fn tenant(&self) -> &'a str {
+        &self.request.inquiry.bounds.tenant
+    }
+
+    /// The server's address as the manifest has it. It holds no secret, so messages may show it.
+    pub(crate) fn url(&self) -> &'a str {
+        self.request.source.url().unwrap_or_default()
+    }
+
+    /// The server's `host:port`.
+    pub(crate) fn authority(&self) -> String {
+        self.request.source.authority().unwrap_or_default()
+    }
+
+    /// The source's parameters with their secrets.
+    pub(crate) fn parameters(&mut self) -> Result<Parameters, Failure> {
+        self.secrets.parameters(self.request.source.parameters()).map_err(invalid)
+    }
+
+    /// Waits for a slot on the disk, unless this request has one.
+    pub(crate) async fn reserve_disk(&mut self) {
+        if self.disk_slot.is_none() {
+            self.disk_slot = Some(self.pools.disk.wait(Some(self.tenant()), 1).await);
+        }
+    }
+
+    /// Waits for this many MiB of memory.
+    pub(crate) async fn reserve_memory(&self, mib: usize) -> Share {
+        self.host.memory.wait(Some(self.tenant()), mib).await
+    }
+
+    /// Connects to the source's server. `certificates` and `identity` are as in [`Trust::new`].
+    pub(crate) async fn connect(
+        &self,
+        encryption: Encryption,
+        certificates: Option<&str>,
+        identity: Option<&str>,
+    ) -> Result<Box<dyn Stream>, Failure> {
+        let authority = self.authority();
+        let mut grants = self.host.egress.grants(self.request.inquiry, authority.clone()).map_err(invalid)?;
+        if certificates.or(identity).is_some() {
+            let trust = Trust::new(authority.clone(), certificates.unwrap_or_default(), identity);
+            grants.trust = vec![trust.map_err(invalid)?];
+        }
+        self.host.egress.connect(grants, &authority, encryption, CONNECT_TIMEOUT).await
+    }
+}
+
+impl Host {
+    /// The folder from which an inquiry reads its files. `base_dir` is the folder on the member that accepted the inquiry, so this
+    /// host prefers its own.
+    pub fn base_dir<'a>(&'a self, origin: &Origin, base_dir: Option<&'a Path>) -> Option<&'a Path> {
+        match origin {
+            Origin::Local | Origin::Declared { .. } => base_dir,
+            Origin::Key { .. } => self.substrate_root.as_deref().or(base_dir),
+        }
+    }
+
+    /// Open the file that the manifest names. Unless the inquiry is the user's own, the file must lie in the inquiry's folder,
+    /// and the tenant must be allowed to read it.
+    pub(crate) fn open_file(
+        &self,
+        inquiry: &Inquiry,
+        path: &str,
+        format: Option<Format>,
+    ) -> Result<File, Failure> {
+        let base = inquiry.base_dir.as_ref().map(Path::new);
+        let base = self.base_dir(&inquiry.origin, base);
+        let open = |path: &str, allowed| match inquiry.origin {
+            Origin::Local => {
+                inquisitor_substrate::find(path, base).map(|(file, _)| file).map_err(unavailable)
+            }
+            _ => substrate_file(path, base, allowed).map_err(|refusal| file_failure("substrate", refusal)),
+        };
+        let file = open(path, inquiry.bounds.substrate_files.as_ref())?;
+        // Looked for without the tenant's restrictions: whether there is a log is no secret.
+        if format == Some(Format::Sqlite)
+            && let Some(why) = unfinished(path, |log| open(log, None).ok())
+        {
+            return Err(unavailable(why));
+        }
+        Ok(file)
+    }
+}

@@ -1,0 +1,88 @@
+//! The SHA-256 of the host's files, for reports. A file that came with a submission has its digest in the plan.
+//!
+//! A reader may unpack a file or seek in it, so the digest takes a pass of its own. The file's version is noted before the step reads
+//! it, and compared after it was hashed. If the versions are equal, the digest is that of the bytes that the step read.
+
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::os::unix::fs::MetadataExt as _;
+
+use inquisitor_journal::Inquiry;
+use sha2::{Digest as _, Sha256};
+
+use crate::context::Host;
+
+/// A larger file gets no digest. It is a database of which a step reads little, and hashing it would take longer than the step.
+const MAX_BYTES: u64 = 4 << 30;
+
+/// A file of the host, before a step read it.
+pub(crate) struct Original {
+    /// With its secrets resolved.
+    path: String,
+    version: Version,
+}
+
+/// Differs once a file is written to or replaced.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Version {
+    identity: (u64, u64),
+    bytes: u64,
+    changed: (i64, i64),
+}
+
+impl Version {
+    fn of(file: &File) -> Option<Self> {
+        let now = file.metadata().ok()?;
+        Some(Self {
+            identity: (now.dev(), now.ino()),
+            bytes: now.len(),
+            changed: (now.ctime(), now.ctime_nsec()),
+        })
+    }
+}
+
+impl Original {
+    /// `None` if the file needs no digest. A continuous inquiry reads other bytes in every round.
+    pub(crate) fn of(inquiry: &Inquiry, path: &str, file: &File) -> Option<Self> {
+        if inquiry.plan.reporting.artifacts.is_empty() || inquiry.plan.is_continuous() {
+            return None;
+        }
+        let version = Version::of(file)?;
+        (version.bytes <= MAX_BYTES).then(|| Self { path: path.to_owned(), version })
+    }
+
+    /// `None` if the file has changed since it was opened.
+    pub(super) async fn digest(&self, host: &Host, inquiry: &Inquiry) -> Option<String> {
+        let (file, version) = (host.open_file(inquiry, &self.path, None).ok()?, self.version);
+        host.threads.spawn_blocking(move || digest(&file, version)).await.ok()?
+    }
+}
+
+fn digest(file: &File, version: Version) -> Option<String> {
+    let (mut hash, mut buffer, mut content) = (Sha256::new(), vec![0; 1 << 18], file.take(version.bytes));
+    loop {
+        match content.read(&mut buffer) {
+            Ok(0) => return (Version::of(file)? == version).then(|| hex::encode(hash.finalize())),
+            Ok(length) => hash.update(&buffer[..length]),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(_) => return None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+
+    #[test]
+    fn a_file_that_changed_has_no_digest() {
+        let mut file = tempfile::NamedTempFile::new().unwrap();
+        file.write_all(b"abc").unwrap();
+        let version = Version::of(file.as_file()).unwrap();
+        assert_eq!(digest(&file.reopen().unwrap(), version), Some(inquisitor_manifest::digest(b"abc")));
+        file.write_all(b"d").unwrap();
+        assert_eq!(digest(&file.reopen().unwrap(), version), None);
+    }
+}

@@ -1,0 +1,74 @@
+//! The open data of one attempt, and what a step records about their files.
+
+mod description;
+mod digest;
+
+use std::sync::Arc;
+
+use inquisitor_findings::files::FileRead;
+use inquisitor_findings::reading::Observation;
+use inquisitor_journal::Inquiry;
+use inquisitor_resources::shares::Share;
+use inquisitor_resources::threads::StopOnDrop;
+use inquisitor_substrate::batch::Source;
+
+use self::description::file_read;
+pub(crate) use self::digest::Original;
+use crate::context::Host;
+
+/// The most columns and labels that are recorded for all files of a step together. Each step record is an entry of the log.
+const MAX_DETAILS: usize = 4096;
+
+/// Open data. Dropping them stops all readers.
+pub struct Data {
+    /// The table that the instrument reads.
+    pub rows: Arc<dyn Source>,
+    /// When the data were written, if they come from files. Nanoseconds since the Unix epoch.
+    pub written: Option<i64>,
+    /// The size of the files that the rows are read from, or 0 for generated data. The limits of a call grow with it.
+    pub bytes: u64,
+    /// The files whose descriptions a step records.
+    pub(crate) files: Vec<DataFile>,
+    pub(crate) shares: Vec<Share>,
+    pub(crate) stops: Vec<StopOnDrop>,
+}
+
+/// One file of the data.
+pub(crate) struct DataFile {
+    /// The path as the manifest has it.
+    pub(crate) path: String,
+    pub(crate) rows: Arc<dyn Source>,
+    /// `None` if the file gets no digest.
+    pub(crate) original: Option<Original>,
+}
+
+impl Data {
+    pub(crate) fn new(rows: Arc<dyn Source>) -> Self {
+        Self { rows, written: None, bytes: 0, files: Vec::new(), shares: Vec::new(), stops: Vec::new() }
+    }
+
+    /// How each file was read. Files that the instrument did not read to their end are left out.
+    pub(crate) async fn files_read(
+        &self,
+        host: &Host,
+        inquiry: &Inquiry,
+        observation: &Observation,
+    ) -> Vec<FileRead> {
+        let series = observation.series.iter().map(|series| series.unit.as_str());
+        let mut units = series.chain(observation.readings.iter().map(|reading| reading.unit.as_str()));
+        let unit = units.next().filter(|first| *first != "1" && units.all(|other| other == *first));
+        let details = MAX_DETAILS / self.files.len().max(1);
+        let mut reads = Vec::new();
+        for file in &self.files {
+            let Some(description) = file.rows.description().filter(|description| description.rows > 0) else {
+                continue;
+            };
+            let mut read = file_read(&file.path, description, unit, details);
+            if let Some(original) = &file.original {
+                read.sha256 = original.digest(host, inquiry).await;
+            }
+            reads.push(read);
+        }
+        reads
+    }
+}

@@ -1,0 +1,46 @@
+//! The smallest source, as a pattern for new ones. Only tests build it.
+//!
+//! With `type: database` and `url: lines://host:port`, it reads JSON lines from a TCP server until the server closes the connection.
+
+mod tests;
+
+use async_trait::async_trait;
+use inquisitor_journal::Failure;
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_net::Encryption;
+use inquisitor_substrate::file::{self, Origin};
+use tokio::io::AsyncReadExt as _;
+
+use crate::connector::{Connector, Kind, Output, Registration};
+use crate::context::Context;
+use crate::failure::unavailable;
+use crate::shared::spool::Spool;
+
+/// What messages call the rows. The extension chooses the format.
+const NAME: &str = "lines.jsonl";
+
+#[derive(Default)]
+struct Lines;
+
+inventory::submit!(Registration::of::<Lines>());
+
+#[async_trait]
+impl Connector for Lines {
+    fn kind() -> Kind {
+        Kind::Database(&["lines"])
+    }
+
+    fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
+        file::check(NAME, source.parameters(), Origin::Live)
+    }
+
+    async fn read(&self, context: &mut Context<'_>) -> Result<Output, Failure> {
+        let mut server = context.connect(Encryption::None, None, None).await?;
+        let (mut rows, mut buffer) = (Spool::new()?, vec![0; 4096]);
+        while let length @ 1.. = server.read(&mut buffer).await.map_err(unavailable)? {
+            rows.push(&buffer[..length]).await?;
+        }
+        Ok(Output::Spooled { file: rows.finish().await?, name: NAME, parameters: context.parameters()? })
+    }
+}

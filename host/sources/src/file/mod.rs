@@ -1,0 +1,121 @@
+//! Files of the host, and files that came with a submission. Several files are read one after another as one table.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::path::Path;
+
+use async_trait::async_trait;
+use inquisitor_journal::{Failure, now};
+use inquisitor_manifest::spec::{NamedFile, Substrate};
+use inquisitor_manifest::{ParameterProblem, secret};
+use inquisitor_substrate::concatenate;
+use inquisitor_substrate::file::Origin;
+use inquisitor_substrate::table::Table;
+
+use crate::connector::{Connector, Kind, Output, Registration};
+use crate::context::Context;
+use crate::data::{Data, DataFile, Original};
+use crate::failure::{invalid_at, unavailable};
+use crate::shared::parse::{Input, parse, table_problems};
+use crate::shared::spool::spool_parts;
+
+/// A continuous inquiry takes a file as still growing if it was written within this many nanoseconds.
+const GROWS: i64 = 24 * 3600 * 1_000_000_000;
+
+#[derive(Default)]
+struct Files;
+
+inventory::submit!(Registration::of::<Files>());
+
+#[async_trait]
+impl Connector for Files {
+    fn kind() -> Kind {
+        Kind::File
+    }
+
+    fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
+        // Only the extension of a path matters here.
+        let mut seen = BTreeSet::new();
+        let files = source.files();
+        let mut kinds = files.iter().filter(|file| seen.insert(Path::new(&file.path).extension()));
+        kinds.try_for_each(|file| {
+            inquisitor_substrate::check(&file.path, source.parameters(), Origin::Finished)
+        })
+    }
+
+    async fn read(&self, context: &mut Context<'_>) -> Result<Output, Failure> {
+        let source = context.request.source;
+        let named = source.files();
+        let mut shares = Vec::new();
+        if let Substrate::Files { .. } = source {
+            // All of them stay open until the step ends.
+            let descriptors =
+                context.host.descriptors.take(Some(context.tenant()), named.len(), "open files");
+            shares.push(descriptors.map_err(unavailable)?);
+        }
+        let (mut files, mut stops, mut written, mut bytes) = (Vec::new(), Vec::new(), None, 0_u64);
+        for file in named {
+            let data = read_one(context, file).await?;
+            files.extend(data.files);
+            stops.extend(data.stops);
+            written = written.max(data.written);
+            bytes = bytes.saturating_add(data.bytes);
+        }
+        let rows = match files.as_slice() {
+            [only] => only.rows.clone(),
+            all => concatenate(all.iter().map(|file| (file.path.clone(), file.rows.clone())).collect())
+                .map_err(unavailable)?,
+        };
+        // The description of a file may repeat its parameters.
+        if !secret::names_in(source.parameters()).is_empty() {
+            files.clear();
+        }
+        Ok(Output::Parsed(Data { rows, written, bytes, files, shares, stops }))
+    }
+
+    fn needs_disk(&self, source: &Substrate) -> bool {
+        source.files().iter().any(|file| matches!(Table::of(&file.path, source.parameters()), Ok(Some(_))))
+    }
+}
+
+async fn read_one(context: &mut Context<'_>, NamedFile { path, sent }: NamedFile) -> Result<Data, Failure> {
+    let (host, inquiry) = (context.host, context.request.inquiry);
+    let name = match sent {
+        Some(_) => path.clone(),
+        None => context.secrets.text(&path).map_err(|error| invalid_at("path", error))?,
+    };
+    let parameters = context.parameters()?;
+    let format = Table::of(&name, &parameters).map_err(table_problems)?.map(|table| table.format);
+    let (file, written, original, origin) = match sent {
+        Some(sent) => {
+            let blob = host.store.blob(&sent.blob).await.map_err(unavailable)?;
+            let file = spool_parts(&host.threads, vec![blob], context.tenant().len() + 1).await?;
+            (file, Some(inquiry.submitted), None, Origin::Finished)
+        }
+        None => {
+            let file = host.open_file(inquiry, &name, format)?;
+            let (written, original) = (modified(&file), Original::of(inquiry, &name, &file));
+            let is_growing = inquiry.plan.is_continuous()
+                && written.is_some_and(|written| now().saturating_sub(written) < GROWS);
+            (file, written, original, if is_growing { Origin::Growing } else { Origin::Finished })
+        }
+    };
+    let table = Table::of_content(&name, &parameters, &file).map_err(table_problems)?;
+    let data = parse(context, Input { file, name, parameters, origin, table }).await?;
+    let files = vec![DataFile { path, rows: data.rows.clone(), original }];
+    Ok(Data { written, files, ..data })
+}
+
+/// The blob for a file that a tenant sends with a submission.
+///
+/// The blob begins with the tenant's name, so the same file of two tenants is two blobs. A tenant can therefore neither tell from the
+/// duration of an upload that another tenant has the file, nor read that file by the digest of its content.
+pub fn blob_of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {
+    [tenant.as_bytes(), &[0], content].concat()
+}
+
+/// When a file was written, in nanoseconds since the Unix epoch.
+fn modified(file: &File) -> Option<i64> {
+    let since = file.metadata().ok()?.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
+    i64::try_from(since.as_nanos()).ok()
+}

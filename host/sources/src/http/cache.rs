@@ -1,0 +1,68 @@
+//! Keeps the last answer that had an `ETag` (RFC 9110), so that the next round asks only for a newer one. An inquiry that polls every
+//! few seconds then costs the API little.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::time::{Duration, Instant};
+
+use http::HeaderValue;
+use inquisitor_resources::shares::{Share, Shares};
+use parking_lot::Mutex;
+
+/// The most answers that are kept, and the most bytes of each.
+const MAX_ANSWERS: usize = 64;
+const MAX_BYTES: u64 = 16 << 20;
+/// How long an unused answer is kept.
+const KEPT_FOR: Duration = Duration::from_secs(3600);
+
+/// Answers that consist of one page.
+pub(super) struct Cache {
+    answers: Mutex<HashMap<Key, Cached>>,
+    slots: Shares,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Key {
+    pub(super) inquiry: String,
+    /// The digest of the source's URL and parameters.
+    pub(super) source: String,
+}
+
+struct Cached {
+    tag: HeaderValue,
+    rows: File,
+    used: Instant,
+    _slot: Share,
+}
+
+impl Default for Cache {
+    fn default() -> Self {
+        Self { answers: Mutex::default(), slots: Shares::new(MAX_ANSWERS) }
+    }
+}
+
+impl Cache {
+    pub(super) fn get(&self, key: &Key) -> Option<(HeaderValue, File)> {
+        let mut answers = self.answers.lock();
+        let cached = answers.get_mut(key)?;
+        cached.used = Instant::now();
+        Some((cached.tag.clone(), cached.rows.try_clone().ok()?))
+    }
+
+    /// Keeps an answer if it is small and the tenant has a free slot.
+    pub(super) fn keep(&self, tenant: &str, key: &Key, tag: HeaderValue, rows: &File) {
+        let is_small = rows.metadata().is_ok_and(|metadata| metadata.len() <= MAX_BYTES);
+        let mut answers = self.answers.lock();
+        answers.retain(|known, cached| cached.used.elapsed() < KEPT_FOR && known != key);
+        if is_small
+            && let Ok(rows) = rows.try_clone()
+            && let Ok(slot) = self.slots.take(Some(tenant), 1, "answers")
+        {
+            answers.insert(key.clone(), Cached { tag, rows, used: Instant::now(), _slot: slot });
+        }
+    }
+
+    pub(super) fn forget(&self, inquiry: &str) {
+        self.answers.lock().retain(|key, _| key.inquiry != inquiry);
+    }
+}

@@ -1,0 +1,41 @@
+//! The sources of an inquiry's data. Each source has a folder with its parameters, its client and its tests, and implements one
+//! trait, `Connector`. CONTRIBUTING.md has the recipe for a new one.
+//!
+//! A source gets the data onto the host. [`inquisitor_substrate`] parses them, and the executor hands them to an instrument.
+//! Start at [`Sources`].
+
+// The sources. Each registers itself.
+#[cfg(test)]
+mod example;
+mod file;
+mod http;
+mod mqtt;
+mod mysql;
+mod nats;
+mod postgres;
+mod push;
+mod synthetic;
+
+mod child;
+mod connector;
+mod context;
+mod data;
+mod failure;
+mod local;
+pub mod s3;
+mod seed;
+mod shared;
+mod sources;
+
+pub use self::child::child_main;
+pub use self::connector::check_parameters;
+pub use self::context::{Host, Request, Wanted};
+pub use self::data::Data;
+pub use self::failure::{UNREADABLE_ROW, file_failure};
+pub use self::file::blob_of_tenant;
+pub use self::local::{open_file, open_local};
+pub use self::push::open_pushed;
+pub use self::seed::seed;
+pub use self::shared::broker::keeps_listening;
+pub use self::shared::subprocess::CHILD;
+pub use self::sources::{Opening, Sources};

@@ -1,0 +1,66 @@
+//! Opens sources outside an inquiry, for commands that the user runs on their own files.
+
+use std::fs::File;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_substrate::OpenError;
+use inquisitor_substrate::batch::Source;
+use inquisitor_substrate::file::{Opened, Origin};
+use inquisitor_substrate::table::Table;
+
+use crate::shared::subprocess::Error;
+use crate::shared::tables;
+use crate::synthetic;
+
+/// Opens a generator, or a text file by its path. A generator uses `seed` unless the manifest gives it one.
+///
+/// # Errors
+/// If the parameters are wrong, the file cannot be read, or only a host can read the source.
+pub fn open_local(
+    source: &Substrate,
+    base_dir: Option<&Path>,
+    seed: [u8; 32],
+) -> Result<Arc<dyn Source>, OpenError> {
+    match source {
+        Substrate::Synthetic { generator, parameters } => synthetic::open(generator, parameters, seed),
+        Substrate::File { .. } | Substrate::Files { .. } => inquisitor_substrate::open(source, base_dir),
+        Substrate::Push { .. } => Err(OpenError::NotFound { path: "pushed.jsonl".to_owned() }),
+        Substrate::Brought { path, .. }
+        | Substrate::Api { url: path, .. }
+        | Substrate::Database { url: path, .. }
+        | Substrate::Stream { url: path, .. } => Err(OpenError::NotFound { path: path.clone() }),
+    }
+}
+
+/// Parses a finished file of any format. `timeout` limits the processor time for converting a table that is not text.
+///
+/// # Errors
+/// If the parameters are wrong, or the file does not match them or cannot be read.
+pub async fn open_file(
+    mut file: File,
+    path: &str,
+    parameters: &Parameters,
+    timeout: Duration,
+) -> Result<Arc<dyn Source>, OpenError> {
+    let table = Table::of_content(path, parameters, &file).map_err(OpenError::Parameters)?;
+    if let Some(table) = &table {
+        file = tables::convert(file, table, timeout).await.map_err(|error| match error {
+            Error::Malformed(message) => OpenError::Malformed { path: path.to_owned(), message },
+            Error::Unavailable(message) => OpenError::Unavailable { path: path.to_owned(), message },
+        })?;
+    }
+    let (name, parameters) = (path.to_owned(), parameters.clone());
+    let parsed = tokio::task::spawn_blocking(move || {
+        inquisitor_substrate::read(
+            Opened::new(file, &name, Origin::Finished),
+            &parameters,
+            table.map(|table| table.format),
+        )
+    });
+    parsed
+        .await
+        .map_err(|error| OpenError::Unavailable { path: path.to_owned(), message: error.to_string() })?
+}

@@ -1,0 +1,83 @@
+//! The rows of a query to a MySQL or MariaDB server.
+//!
+//! The client library opens its connections itself, and runs in a child process. So it connects to this process, which relays the
+//! bytes over a connection that has passed the host's checks. TLS is between the client and the server.
+
+pub(crate) mod client;
+
+use std::net::Ipv4Addr;
+use std::time::{Duration, Instant};
+
+use async_trait::async_trait;
+use inquisitor_journal::Failure;
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_net::{Encryption, Stream};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpListener;
+use tokio_util::task::AbortOnDropHandle;
+
+use self::client::Job;
+use crate::connector::{Connector, Kind, Output, Registration};
+use crate::context::{CONNECT_TIMEOUT, Context};
+use crate::failure::{failed, problems, unavailable};
+use crate::shared::database::{self, Query};
+use crate::shared::subprocess;
+
+/// Every server waits at least this long for the answer to its greeting.
+const GREETING_LASTS: Duration = Duration::from_secs(5);
+/// The memory of the client, which holds one row at a time.
+const CLIENT_MIB: u64 = 64;
+
+#[derive(Default)]
+struct MySql;
+
+inventory::submit!(Registration::of::<MySql>());
+
+#[async_trait]
+impl Connector for MySql {
+    fn kind() -> Kind {
+        Kind::Database(&["mysql", "mariadb"])
+    }
+
+    fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
+        Query::new(source.parameters()).map(drop)
+    }
+
+    async fn read(&self, context: &mut Context<'_>) -> Result<Output, Failure> {
+        let query = Query::new(&context.parameters()?).map_err(problems)?;
+        // The server speaks first. Wait for that before taking memory, or a silent server would keep the memory from others.
+        let mut greeted = greeting(context).await?;
+        let began = Instant::now();
+        let _memory = context.reserve_memory(CLIENT_MIB as usize).await;
+        if began.elapsed() > GREETING_LASTS {
+            greeted = greeting(context).await?;
+        }
+        let (mut server, first) = greeted;
+        let relay = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(unavailable)?;
+        let port = relay.local_addr().map_err(unavailable)?.port();
+        // This relays one connection only. The client reports its errors.
+        let _relay = AbortOnDropHandle::new(tokio::spawn(async move {
+            let (mut client, _) = relay.accept().await?;
+            drop(relay);
+            client.write_all(&first).await?;
+            tokio::io::copy_bidirectional(&mut client, &mut server).await
+        }));
+        let job = Job { url: context.url().to_owned(), port, query, timeout: context.request.timeout };
+        // The job has a password, so it is not passed in the child's environment.
+        let mut input = tempfile::tempfile().map_err(unavailable)?;
+        serde_json::to_writer(&mut input, &job).map_err(failed)?;
+        let rows = subprocess::run(input, None, CLIENT_MIB, job.timeout).await?;
+        Ok(database::output(rows, context))
+    }
+}
+
+/// A connection to the server, and the first byte that the server sent.
+async fn greeting(context: &Context<'_>) -> Result<(Box<dyn Stream>, [u8; 1]), Failure> {
+    let (mut server, authority) = (context.connect(Encryption::None, None, None).await?, context.authority());
+    let mut first = [0];
+    let read = tokio::time::timeout(CONNECT_TIMEOUT, server.read_exact(&mut first)).await;
+    let read = read.map_err(|_| unavailable(format!("{authority} accepts connections and says nothing")))?;
+    read.map_err(|error| unavailable(format!("{authority}: {error}")))?;
+    Ok((server, first))
+}

@@ -1,0 +1,226 @@
+//! A client of the NATS protocol (<https://docs.nats.io/reference/reference-protocols/nats-protocol>) that only subscribes.
+//!
+//! The official client library opens its connections itself, which would bypass the host's address rules.
+
+use std::io::{Error, ErrorKind};
+
+use bytes::{Buf as _, Bytes, BytesMut};
+use futures::{SinkExt as _, StreamExt as _};
+use inquisitor_journal::Failure;
+use inquisitor_net::{Encryption, Stream};
+use serde_json::{Value, json};
+use tokio_util::codec::{Decoder, Encoder, Framed};
+
+use crate::failure::{failed, invalid, unavailable};
+use crate::shared::broker::{MAX_EARLY, MAX_MESSAGE, Message, Protocol, Topics};
+
+/// Bytes of a line. That of `INFO` names all servers of a cluster.
+const MAX_LINE: usize = 64 << 10;
+
+/// A server that passes on messages.
+pub(super) struct Client(Framed<Box<dyn Stream>, Codec>);
+
+struct Codec;
+
+/// What a server says.
+#[derive(Debug, PartialEq)]
+enum Frame {
+    /// What it is, which comes first.
+    Info(Value),
+    Message(String, Bytes),
+    Ping,
+    Pong,
+    Error(String),
+    Ok,
+}
+
+impl Protocol for Client {
+    fn encryption(scheme: &str) -> Encryption {
+        if scheme == "tls" { Encryption::AfterGreeting } else { Encryption::None }
+    }
+
+    async fn subscribe(connection: Box<dyn Stream>, url: &str, asked: &Topics) -> Result<Self, Failure> {
+        // Before an encrypted connection, the server has already sent its `INFO`.
+        let is_encrypted = url.starts_with("tls:");
+        if let Some(topic) = asked.topics.iter().find(|topic| !is_subject(topic)) {
+            return Err(invalid(format!(
+                "`{topic}` is no subject of NATS: write `plant.*.level` or `plant.>`, without spaces"
+            )));
+        }
+        let mut server = Self(Framed::new(connection, Codec));
+        if !is_encrypted {
+            match server.frame(url).await? {
+                Frame::Info(info) if info["tls_required"] == true => {
+                    return Err(failed(format!(
+                        "{url} asks for encryption: write `tls://` in place of `nats://`"
+                    )));
+                }
+                Frame::Info(_) => {}
+                _ => return Err(failed(format!("{url} does not speak the protocol of NATS"))),
+            }
+        }
+        let (user, password) = asked.user.as_ref().map(|(user, password)| (user, password)).unzip();
+        let connect = json!({
+            "verbose": false, "pedantic": false, "tls_required": is_encrypted, "user": user, "pass": password,
+            "lang": "rust", "version": env!("CARGO_PKG_VERSION"), "name": "inquisitor", "protocol": 0,
+        });
+        let mut request = format!("CONNECT {connect}\r\n");
+        for (number, topic) in asked.topics.iter().enumerate() {
+            request.push_str(&format!("SUB {topic} {number}\r\n"));
+        }
+        request.push_str("PING\r\n");
+        server.send(url, request).await?;
+        for _ in 0..MAX_EARLY {
+            match server.frame(url).await? {
+                Frame::Pong => return Ok(server),
+                Frame::Ping => server.send(url, "PONG\r\n".to_owned()).await?,
+                Frame::Error(message) => return Err(failed(format!("{url} refuses: {message}"))),
+                // Messages may come before the answer.
+                Frame::Info(_) | Frame::Message(..) | Frame::Ok => {}
+            }
+        }
+        Err(unavailable(format!("{url} sends messages in place of an answer")))
+    }
+
+    async fn next(&mut self, url: &str) -> Result<Option<Message>, Failure> {
+        match self.frame(url).await? {
+            Frame::Message(subject, payload) => return Ok(Some((subject, payload))),
+            Frame::Ping => self.send(url, "PONG\r\n".to_owned()).await?,
+            Frame::Error(message) => return Err(unavailable(format!("{url}: {message}"))),
+            Frame::Info(_) | Frame::Pong | Frame::Ok => {}
+        }
+        Ok(None)
+    }
+
+    async fn ping(&mut self, url: &str) -> Result<(), Failure> {
+        self.send(url, "PING\r\n".to_owned()).await
+    }
+}
+
+impl Client {
+    async fn frame(&mut self, url: &str) -> Result<Frame, Failure> {
+        let frame = self.0.next().await.ok_or_else(|| unavailable(format!("{url} closed the connection")))?;
+        frame.map_err(|error| unavailable(format!("{url}: {error}")))
+    }
+
+    async fn send(&mut self, url: &str, lines: String) -> Result<(), Failure> {
+        self.0.send(lines).await.map_err(|error| unavailable(format!("{url}: {error}")))
+    }
+}
+
+/// Whether a text is one word of the protocol, with no empty part.
+fn is_subject(topic: &str) -> bool {
+    let is_plain = |character: char| !character.is_whitespace() && !character.is_control();
+    topic.chars().all(is_plain) && topic.split('.').all(|part| !part.is_empty())
+}
+
+impl Encoder<String> for Codec {
+    type Error = Error;
+
+    fn encode(&mut self, lines: String, to: &mut BytesMut) -> Result<(), Error> {
+        to.extend_from_slice(lines.as_bytes());
+        Ok(())
+    }
+}
+
+impl Decoder for Codec {
+    type Item = Frame;
+    type Error = Error;
+
+    fn decode(&mut self, from: &mut BytesMut) -> Result<Option<Frame>, Error> {
+        let wrong = |what: &str| Error::new(ErrorKind::InvalidData, what.to_owned());
+        let Some(end) = memchr::memchr(b'\n', &from[..from.len().min(MAX_LINE)]) else {
+            return if from.len() < MAX_LINE { Ok(None) } else { Err(wrong("a line has no end")) };
+        };
+        let line = std::str::from_utf8(&from[..end]).map_err(|_| wrong("a line is no text"))?.trim_end();
+        let (verb, rest) = line.split_once([' ', '\t']).unwrap_or((line, ""));
+        let frame = match verb.to_ascii_uppercase().as_str() {
+            "MSG" => {
+                // Subject, number of the subscription, perhaps where to answer, and length.
+                let words: Vec<&str> = rest.split_ascii_whitespace().collect();
+                let (Some(subject), Some(length)) =
+                    (words.first(), words.last().and_then(|word| word.parse().ok()))
+                else {
+                    return Err(wrong("a message has no length"));
+                };
+                if length > MAX_MESSAGE {
+                    return Err(wrong("a message is too large"));
+                }
+                let whole = end + 1 + length + 2;
+                if from.len() < whole {
+                    return Ok(None);
+                }
+                let subject = (*subject).to_owned();
+                let mut payload = from.split_to(whole).freeze();
+                payload.advance(end + 1);
+                payload.truncate(length);
+                return Ok(Some(Frame::Message(subject, payload)));
+            }
+            "INFO" => Frame::Info(serde_json::from_str(rest).map_err(|_| wrong("`INFO` is no JSON"))?),
+            "PING" => Frame::Ping,
+            "PONG" => Frame::Pong,
+            "+OK" => Frame::Ok,
+            "-ERR" => Frame::Error(rest.trim().trim_matches('\'').to_owned()),
+            _ => return Err(wrong("it does not speak the protocol of NATS")),
+        };
+        from.advance(end + 1);
+        Ok(Some(frame))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What the codec makes of bytes that come one by one.
+    fn frames(bytes: &[u8]) -> Result<Vec<Frame>, String> {
+        let (mut buffer, mut frames) = (BytesMut::new(), Vec::new());
+        for byte in bytes {
+            buffer.extend_from_slice(&[*byte]);
+            frames.extend(Codec.decode(&mut buffer).map_err(|error| error.to_string())?);
+        }
+        assert!(buffer.is_empty(), "{buffer:?}");
+        Ok(frames)
+    }
+
+    #[test]
+    fn lines_and_messages_are_told_apart() {
+        let told = frames(
+            b"INFO {\"a\":1} \r\n+OK\r\nMSG a.b 1 3\r\nx\r\n\r\nmsg a 0 to.me 0\r\n\r\nPING\r\n-ERR 'No'\r\n",
+        );
+        let message = |subject: &str, payload: &'static [u8]| Frame::Message(subject.into(), payload.into());
+        let expected = [
+            Frame::Info(json!({ "a": 1 })),
+            Frame::Ok,
+            message("a.b", b"x\r\n"),
+            message("a", b""),
+            Frame::Ping,
+            Frame::Error("No".into()),
+        ];
+        assert_eq!(told.unwrap(), expected);
+    }
+
+    #[test]
+    fn a_server_that_lies_is_left() {
+        for wrong in [
+            &b"MSG a 1 99999999999\r\n"[..],
+            b"MSG a 1 -1\r\n",
+            b"MSG\r\n",
+            b"INFO x\r\n",
+            b"HTTP/1.1 400\r\n",
+        ] {
+            frames(wrong).unwrap_err();
+        }
+        frames(&b"x".repeat(MAX_LINE)).unwrap_err();
+    }
+
+    #[test]
+    fn a_subject_is_one_word() {
+        for right in ["a", "plant.*.level", "plant.>"] {
+            assert!(is_subject(right));
+        }
+        for wrong in ["", "a..b", "a b", "a\r\nPUB x 0", "a.\u{7}"] {
+            assert!(!is_subject(wrong), "{wrong:?}");
+        }
+    }
+}

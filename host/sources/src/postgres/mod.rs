@@ -1,0 +1,49 @@
+//! The rows of a query to a PostgreSQL server, or to a server that speaks its protocol.
+
+mod bounded;
+mod client;
+
+use async_trait::async_trait;
+use inquisitor_journal::Failure;
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_net::{Encryption, TlsRequest};
+
+use crate::connector::{Connector, Kind, Output, Registration};
+use crate::context::Context;
+use crate::failure::{problems, unavailable};
+use crate::shared::database::{self, Query};
+
+/// How a client of PostgreSQL asks for TLS, and how a server agrees (`SSLRequest` of its protocol, version 3).
+const SSL_REQUEST: TlsRequest = TlsRequest {
+    request: &[0, 0, 0, 8, 4, 210, 22, 47],
+    agreed: b'S',
+    hint: "the server speaks no TLS; `tls: false` goes on without, where the network in between is trusted",
+};
+
+#[derive(Default)]
+struct Postgres;
+
+inventory::submit!(Registration::of::<Postgres>());
+
+#[async_trait]
+impl Connector for Postgres {
+    fn kind() -> Kind {
+        Kind::Database(&["postgres", "postgresql"])
+    }
+
+    fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
+        Query::new(source.parameters()).map(drop)
+    }
+
+    async fn read(&self, context: &mut Context<'_>) -> Result<Output, Failure> {
+        let query = Query::new(&context.parameters()?).map_err(problems)?;
+        let encryption = if query.tls { Encryption::Asked(&SSL_REQUEST) } else { Encryption::None };
+        let server =
+            context.connect(encryption, query.certificates.as_deref(), query.identity.as_deref()).await?;
+        // The server decides how much computing it takes to log in and to read its answer, so the client runs at low priority.
+        let rows = client::query(server, context.url().to_owned(), query, context.request.timeout);
+        let rows = context.host.threads.run(rows).await.map_err(unavailable)??;
+        Ok(database::output(rows, context))
+    }
+}

@@ -1,0 +1,38 @@
+//! The region and the credentials of an object store, as a manifest gives them.
+
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::{DEFAULT_REGION, Parameters};
+use inquisitor_substrate::parameters::Reader;
+
+/// What requests to a store are signed with.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Keys {
+    /// Region of the store.
+    pub region: String,
+    /// Name and secret of the key; `None` for data that everybody may read or write.
+    pub key: Option<(String, String)>,
+}
+
+impl Keys {
+    /// Read them from the object at `pointer`.
+    ///
+    /// # Errors
+    /// All that is wrong with it.
+    pub fn new(parameters: &Parameters, pointer: &str) -> Result<Self, Vec<ParameterProblem>> {
+        let mut reader = Reader::new(parameters, pointer, &["region", "access_key", "secret_key"]);
+        let region = reader.text("region").unwrap_or(DEFAULT_REGION).to_owned();
+        let key = match (reader.text("access_key"), reader.text("secret_key")) {
+            (Some(name), Some(secret)) => Some((name.to_owned(), secret.to_owned())),
+            (None, None) => None,
+            (Some(_), None) => {
+                reader.problem("secret_key", "goes with `access_key`, as `${S3_SECRET_KEY}`");
+                None
+            }
+            (None, Some(_)) => {
+                reader.problem("access_key", "goes with `secret_key`");
+                None
+            }
+        };
+        if reader.problems.is_empty() { Ok(Self { region, key }) } else { Err(reader.problems) }
+    }
+}

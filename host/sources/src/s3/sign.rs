@@ -1,0 +1,50 @@
+//! Signs the URL of a request to an object store (AWS Signature Version 4).
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
+use rusty_s3::Method;
+use rusty_s3::signing::sign;
+use url::Url;
+
+use super::keys::Keys;
+
+/// How long a signature is valid. Short, because the request is sent at once.
+const HOLDS_FOR: Duration = Duration::from_secs(300);
+
+/// The URL for reading an object.
+pub fn signed_get(url: Url, keys: &Keys) -> Url {
+    signed(Method::Get, url, keys)
+}
+
+/// The URL for writing an object.
+pub fn signed_put(url: Url, keys: &Keys) -> Url {
+    signed(Method::Put, url, keys)
+}
+
+/// The address with its signature; unchanged if there is no key. It has to be one of HTTP.
+fn signed(method: Method, mut url: Url, keys: &Keys) -> Url {
+    let Some((name, secret)) = &keys.key else { return url };
+    let pairs: Vec<(String, String)> = url.query_pairs().into_owned().collect();
+    url.set_query(None);
+    url.set_path(&canonical(url.path()));
+    let query = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let (now, none) = (Timestamp::now(), std::iter::empty::<(&str, &str)>());
+    sign(&now, method, url, name, secret, None, &keys.region, HOLDS_FOR.as_secs(), query, none)
+}
+
+/// The path as the store writes it to check the signature: all but unreserved characters (RFC 3986, 2.3) are encoded.
+fn canonical(path: &str) -> String {
+    const ENCODED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    percent_encode(&percent_decode_str(path).collect::<Vec<u8>>(), ENCODED).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_path_is_encoded_once() {
+        assert_eq!(super::canonical("/day=1/a+b%20(%c3%bc)_~-.csv"), "/day%3D1/a%2Bb%20%28%C3%BC%29_~-.csv");
+    }
+}

@@ -1,0 +1,9 @@
+//! Code that several sources use.
+
+pub(crate) mod broker;
+pub(crate) mod database;
+pub(crate) mod parse;
+pub(crate) mod pushed;
+pub(crate) mod spool;
+pub(crate) mod subprocess;
+pub(crate) mod tables;

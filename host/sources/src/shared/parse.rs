@@ -1,0 +1,68 @@
+//! Parses an open file on the threads of low priority. A table that is not text is converted first.
+
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
+
+use inquisitor_journal::Failure;
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::Parameters;
+use inquisitor_resources::threads::StopOnDrop;
+use inquisitor_substrate::OpenError;
+use inquisitor_substrate::file::{Opened, Origin};
+use inquisitor_substrate::table::Table;
+
+use super::tables;
+use crate::context::Context;
+use crate::data::Data;
+use crate::failure::{UNREADABLE_ROW, unavailable};
+
+/// An open file, and how to read it.
+pub(crate) struct Input {
+    pub(crate) file: File,
+    /// What messages call the file.
+    pub(crate) name: String,
+    pub(crate) parameters: Parameters,
+    pub(crate) origin: Origin,
+    /// `None` if the file is text.
+    pub(crate) table: Option<Table>,
+}
+
+pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Data, Failure> {
+    let Input { mut file, name, parameters, origin, table } = input;
+    if let Some(table) = &table {
+        context.reserve_disk().await;
+        let _memory = context.reserve_memory(tables::memory_mib(&file, table.format)?).await;
+        file = tables::convert(file, table, context.request.convert_timeout).await?;
+    }
+    let (bytes, stop) = (unpacked_size(&file), StopOnDrop::default());
+    let flag = stop.flag();
+    let parsed = context.host.threads.spawn_blocking(move || {
+        let opened = Opened::new(file, &name, origin).until(flag);
+        inquisitor_substrate::read(opened, &parameters, table.map(|table| table.format))
+    });
+    let parsed =
+        parsed.await.map_err(|error| Failure::Host { message: format!("opening the substrate: {error}") })?;
+    let is_continuous = context.request.inquiry.plan.is_continuous();
+    let rows = parsed.map_err(|error| match &error {
+        OpenError::Malformed { message, .. } if is_continuous && message.starts_with("line ") => {
+            Failure::Failed { message: format!("{UNREADABLE_ROW}{error}") }
+        }
+        _ => unavailable(error),
+    })?;
+    Ok(Data { bytes, stops: vec![stop], ..Data::new(rows) })
+}
+
+/// The failure for wrong parameters of a table, in the same form as for those of a text file.
+pub(crate) fn table_problems(problems: Vec<ParameterProblem>) -> Failure {
+    unavailable(OpenError::Parameters(problems))
+}
+
+/// Bytes of a file; for a compressed one, a generous guess.
+fn unpacked_size(file: &File) -> u64 {
+    /// gzip shrinks a table of readings to between a third and a twentieth.
+    const GZIP_RATIO: u64 = 32;
+    let mut magic = [0; 2];
+    let is_gzip = file.read_exact_at(&mut magic, 0).is_ok() && magic == [0x1f, 0x8b];
+    let size = file.metadata().map_or(0, |metadata| metadata.len());
+    size.saturating_mul(if is_gzip { GZIP_RATIO } else { 1 })
+}

@@ -1,0 +1,80 @@
+//! Writes rows into a temporary file as they arrive. The file has no name, and is deleted when it is closed.
+
+use std::fs::File;
+use std::io::{Seek as _, Write as _};
+use std::os::fd::AsFd;
+
+use inquisitor_journal::Failure;
+use inquisitor_resources::threads::Threads;
+use tokio::io::AsyncWriteExt as _;
+
+use crate::failure::{failed, unavailable};
+
+/// Most bytes of all rows.
+const MAX_BYTES: usize = 1 << 30;
+/// Bytes that are written to the disk at once.
+pub(crate) const CHUNK: usize = 256 << 10;
+
+/// A file of JSON lines that grows.
+pub(crate) struct Spool {
+    file: tokio::fs::File,
+    chunk: Vec<u8>,
+    written: usize,
+}
+
+impl Spool {
+    pub(crate) fn new() -> Result<Self, Failure> {
+        let file = tempfile::tempfile().map_err(unavailable)?;
+        Ok(Self { file: file.into(), chunk: Vec::with_capacity(CHUNK), written: 0 })
+    }
+
+    /// Append rows. Each ends with a line break.
+    pub(crate) async fn push(&mut self, row: &[u8]) -> Result<(), Failure> {
+        self.chunk.extend_from_slice(row);
+        if self.chunk.len() < CHUNK {
+            return Ok(());
+        }
+        self.written += self.chunk.len();
+        if self.written > MAX_BYTES {
+            return Err(failed(format!("there are more than {MAX_BYTES} bytes of rows; ask for less")));
+        }
+        check_room(&self.file)?;
+        self.file.write_all(&self.chunk).await.map_err(unavailable)?;
+        self.chunk.clear();
+        Ok(())
+    }
+
+    /// The whole file, from its beginning.
+    pub(crate) async fn finish(mut self) -> Result<File, Failure> {
+        self.file.write_all(&self.chunk).await.map_err(unavailable)?;
+        self.file.flush().await.map_err(unavailable)?;
+        let mut file = self.file.into_std().await;
+        file.rewind().map_err(unavailable)?;
+        Ok(file)
+    }
+}
+
+/// A temporary file with these parts, each from byte `start` on.
+pub(crate) async fn spool_parts(
+    threads: &Threads,
+    parts: Vec<Vec<u8>>,
+    start: usize,
+) -> Result<File, Failure> {
+    let written = threads.spawn_blocking(move || {
+        let mut file = tempfile::tempfile()?;
+        for part in parts {
+            file.write_all(part.get(start..).unwrap_or_default())?;
+        }
+        file.rewind().map(|()| file)
+    });
+    written.await.map_err(unavailable)?.map_err(unavailable)
+}
+
+/// Refuse to write more to a file while its disk is almost full.
+pub(crate) fn check_room(file: impl AsFd) -> Result<(), Failure> {
+    match inquisitor_folder::has_room_for_large_data(file) {
+        Ok(false) => Err(unavailable("the disk of this host is almost full")),
+        // Not every system tells.
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,110 @@
+//! The child's side: it sets its own limits before it reads a byte, writes the rows to its standard output, and exits.
+
+use std::io::{self, BufWriter, ErrorKind, Write};
+use std::process::ExitCode;
+
+use inquisitor_resources::child::limit_child;
+use inquisitor_substrate::table::Table;
+use rustix::process::{Resource, Rlimit, setrlimit};
+use serde_json::Value;
+
+use super::task::{Error, LATER, REFUSED, TASK, Task};
+
+/// Files that the child may have open: its three streams. A client of a server also has its connection and an event
+/// loop.
+const OPEN_FILES: u64 = 3;
+const OPEN_FILES_OF_CLIENT: u64 = 16;
+/// Bytes that are written at once.
+const CHUNK: usize = 1 << 20;
+/// Bytes of address space that the program itself takes: its code, and what its allocator sets aside.
+const OF_PROGRAM: u64 = 256 << 20;
+/// Bytes of writable memory for the allocator's own tables. Its first arena alone has 64 MiB. At some addresses the tables
+/// must grow before that arena can be used.
+const OF_ALLOCATOR: u64 = 4 << 20;
+
+/// Sets the limits, and has `job` write the rows of the standard input to the standard output. Returns the exit code.
+pub(crate) fn serve(
+    job: impl FnOnce(Option<&Table>, &mut Rows<BufWriter<Output>>) -> Result<(), Error>,
+) -> ExitCode {
+    let task = std::env::var(TASK).ok().and_then(|json| Task::from_json(&json));
+    let Some(task) = task else {
+        let _ = writeln!(std::io::stderr(), "this is for the host's own use");
+        return ExitCode::FAILURE;
+    };
+    if let Err(error) = limit(&task) {
+        let _ = writeln!(std::io::stderr(), "cannot set limits: {error}");
+        return ExitCode::FAILURE;
+    }
+    let mut rows = Rows { output: BufWriter::with_capacity(CHUNK, Output), count: 0 };
+    let written = job(task.table.as_ref(), &mut rows);
+    let written =
+        written.and_then(|()| rows.output.flush().map_err(|error| Error::Malformed(error.to_string())));
+    let error = match written {
+        Ok(()) => return ExitCode::SUCCESS,
+        Err(_) if !has_room() => Error::Unavailable("the disk of this host is almost full".to_owned()),
+        Err(error) => error,
+    };
+    let _ = writeln!(std::io::stderr(), "{error}");
+    let code = if matches!(error, Error::Unavailable(_)) { LATER } else { REFUSED };
+    ExitCode::from(code as u8)
+}
+
+/// Whether the disk of the output has more free than is kept for others.
+fn has_room() -> bool {
+    inquisitor_folder::has_room(io::stdout(), None).unwrap_or(true)
+}
+
+/// The standard output, which is a file.
+pub(crate) struct Output;
+
+impl Write for Output {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if !has_room() {
+            return Err(ErrorKind::StorageFull.into());
+        }
+        Ok(rustix::io::write(io::stdout(), bytes)?)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+fn limit(task: &Task) -> rustix::io::Result<()> {
+    let open_files = if task.table.is_some() { OPEN_FILES } else { OPEN_FILES_OF_CLIENT };
+    limit_child(task.cpu_seconds, task.memory_bytes + OF_PROGRAM, open_files)?;
+    // This limit counts only writable memory, which is all that the child can fill.
+    let writable = Some(task.memory_bytes + OF_ALLOCATOR);
+    setrlimit(Resource::Data, Rlimit { current: writable, maximum: writable })?;
+    setrlimit(Resource::Fsize, Rlimit { current: Some(task.output_bytes), maximum: Some(task.output_bytes) })
+}
+
+/// Where rows are written to, one JSON object a line.
+pub(crate) struct Rows<W> {
+    pub(crate) output: W,
+    pub(crate) count: u64,
+}
+
+impl<W: std::io::Write> Rows<W> {
+    /// Write a row with these members. `null` is an absent value.
+    pub(crate) fn write<'n>(
+        &mut self,
+        members: impl Iterator<Item = Result<(&'n str, Value), String>>,
+    ) -> Result<(), String> {
+        self.count += 1;
+        let written = |error: std::io::Error| format!("cannot write the rows: {error}");
+        let mut before = b'{';
+        for member in members {
+            let (name, value) = member.map_err(|why| format!("row {}, {why}", self.count))?;
+            self.output.write_all(&[before]).map_err(written)?;
+            write!(self.output, "{}:{value}", Value::from(name)).map_err(written)?;
+            before = b',';
+        }
+        self.output.write_all(b"}\n").map_err(written)
+    }
+}
+
+/// A number for JSON. One that JSON does not have, as `NaN`, becomes text, which the manifest may declare as absent.
+pub(crate) fn number(number: f64) -> Value {
+    serde_json::Number::from_f64(number).map_or_else(|| number.to_string().into(), Value::Number)
+}

@@ -1,0 +1,32 @@
+//! Reads the child's standard input, which is a file. Each reader keeps its own position, because other processes share the file's.
+
+use std::io::{self, Read, Seek, SeekFrom};
+
+/// Bytes of the whole file.
+pub(crate) fn length() -> u64 {
+    rustix::fs::fstat(io::stdin()).map_or(0, |stat| u64::try_from(stat.st_size).unwrap_or(0))
+}
+
+/// The file from this byte on.
+#[derive(Clone)]
+pub(crate) struct From(pub(crate) u64);
+
+impl Read for From {
+    fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
+        let read = rustix::io::pread(io::stdin(), target, self.0)?;
+        self.0 += read as u64;
+        Ok(read)
+    }
+}
+
+impl Seek for From {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let position = match to {
+            SeekFrom::Start(position) => Some(position),
+            SeekFrom::End(step) => length().checked_add_signed(step),
+            SeekFrom::Current(step) => self.0.checked_add_signed(step),
+        };
+        self.0 = position.ok_or(io::ErrorKind::InvalidInput)?;
+        Ok(self.0)
+    }
+}

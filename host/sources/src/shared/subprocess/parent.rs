@@ -1,0 +1,72 @@
+//! The parent's side: it starts the child, and collects its rows or its message.
+
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _};
+use std::process::Stdio;
+use std::time::Duration;
+
+use inquisitor_resources::child::CHILD_ALLOCATOR;
+use inquisitor_substrate::table::Table;
+use tokio::process::Command;
+
+use super::task::{CHILD, Error, LATER, REFUSED, TASK, Task};
+
+/// The most bytes of rows that a child may write.
+const MAX_ROWS_BYTES: u64 = 1 << 30;
+/// The most bytes of a child's message that are passed on.
+const MAX_MESSAGE: u64 = 1000;
+
+/// Has a child write rows into a temporary file. `input` is the file of `table`, or a MySQL query if that is `None`. The child may
+/// take `memory` MiB, and `timeout` limits its processor time. It is killed when this future is dropped.
+pub(crate) async fn run(
+    input: File,
+    table: Option<&Table>,
+    memory: u64,
+    timeout: Duration,
+) -> Result<File, Error> {
+    let mut rows = tempfile::tempfile().map_err(unavailable)?;
+    let mut messages = tempfile::tempfile().map_err(unavailable)?;
+    let task = Task {
+        table: table.cloned(),
+        cpu_seconds: timeout.as_secs().max(1),
+        memory_bytes: memory << 20,
+        output_bytes: MAX_ROWS_BYTES,
+    };
+    let program = std::env::current_exe().map_err(unavailable)?;
+    let mut child = Command::new(program)
+        .arg(CHILD)
+        .env_clear()
+        .env(TASK, task.to_json())
+        .env(CHILD_ALLOCATOR.0, CHILD_ALLOCATOR.1)
+        .stdin(input)
+        .stdout(rows.try_clone().map_err(unavailable)?)
+        .stderr(Stdio::from(messages.try_clone().map_err(unavailable)?))
+        .kill_on_drop(true)
+        .spawn()
+        .map_err(unavailable)?;
+    let status = child.wait().await.map_err(unavailable)?;
+    if status.success() {
+        rows.rewind().map_err(unavailable)?;
+        return Ok(rows);
+    }
+    let mut message = Vec::new();
+    messages
+        .rewind()
+        .and_then(|()| messages.take(MAX_MESSAGE).read_to_end(&mut message))
+        .map_err(unavailable)?;
+    let message = String::from_utf8_lossy(&message).trim().to_owned();
+    Err(match status.code() {
+        Some(REFUSED) => Error::Malformed(message),
+        Some(LATER) => Error::Unavailable(message),
+        // The child's message is then only of use to its developers.
+        _ => Error::Malformed(format!(
+            "reading it took more than {memory} MiB of memory, {} s or {MAX_ROWS_BYTES} bytes of rows, or its content is broken ({status})",
+            task.cpu_seconds
+        )),
+    })
+}
+
+#[allow(clippy::needless_pass_by_value, reason = "errors are mapped with it")]
+fn unavailable(error: io::Error) -> Error {
+    Error::Unavailable(error.to_string())
+}

@@ -1,0 +1,56 @@
+//! Converts tables that are not text, in a child process: a workbook to CSV, and Parquet and SQLite to JSON lines.
+
+mod parquet;
+mod sqlite;
+mod workbook;
+
+use std::fs::File;
+use std::io::Write;
+use std::time::Duration;
+
+use inquisitor_substrate::table::{Format, Table};
+
+use super::subprocess::{self, Error, Rows, input};
+
+/// Bytes of a database, all of which the child has in memory.
+const MAX_DATABASE_BYTES: u64 = 256 << 20;
+/// MiB that the child may take beside a database.
+const MEMORY_MIB: u64 = 128;
+/// The same for a workbook. All its texts are in memory, and so is a whole sheet unless the file is xlsx.
+const WORKBOOK_MIB: usize = 192;
+
+/// MiB of memory that it takes to read such a file.
+///
+/// # Errors
+/// When the database is too large, or its size is not known.
+pub(crate) fn memory_mib(file: &File, format: Format) -> Result<usize, Error> {
+    match format {
+        Format::Parquet => return Ok(MEMORY_MIB as usize),
+        Format::Workbook => return Ok(WORKBOOK_MIB),
+        Format::Sqlite => {}
+    }
+    let length = file.metadata().map_err(|error| Error::Unavailable(error.to_string()))?.len();
+    if length > MAX_DATABASE_BYTES {
+        return Err(Error::Malformed(format!(
+            "the database has {length} bytes; {MAX_DATABASE_BYTES} can be read. Export what is needed, or read it from a server \
+             with a source of the type `database`"
+        )));
+    }
+    Ok((MEMORY_MIB + (length >> 20)) as usize)
+}
+
+/// The rows of a table as text, in a temporary file. `timeout` limits the processor time.
+pub(crate) async fn convert(file: File, table: &Table, timeout: Duration) -> Result<File, Error> {
+    let memory = memory_mib(&file, table.format)? as u64;
+    subprocess::run(file, Some(table), memory, timeout).await
+}
+
+/// Writes the rows of the table on the standard input. This runs in the child.
+pub(crate) fn write(table: &Table, rows: &mut Rows<impl Write>) -> Result<(), Error> {
+    match table.format {
+        Format::Parquet => parquet::write(table, rows),
+        Format::Sqlite => sqlite::write(table, rows),
+        Format::Workbook => workbook::write(input::From(0), table.sheet.as_deref(), &mut rows.output),
+    }
+    .map_err(Error::Malformed)
+}

@@ -1,0 +1,151 @@
+//! Finds the connector for a request, and runs it under the host's limits.
+
+use inquisitor_findings::files::FileRead;
+use inquisitor_findings::reading::Observation;
+use inquisitor_folder::Folder;
+use inquisitor_journal::{Failure, Inquiry};
+use inquisitor_net::secrets::Resolver;
+use inquisitor_resources::shares::Shares;
+use inquisitor_substrate::file::Origin;
+use inquisitor_substrate::table::Table;
+
+use crate::connector::{Connector, Kind, Output, Registration, unknown_scheme};
+use crate::context::{Context, Host, Pools, Request};
+use crate::data::Data;
+use crate::failure::{invalid_at, unavailable};
+use crate::shared::broker::MIN_MESSAGE_KIB;
+use crate::shared::parse::{Input, parse, table_problems};
+
+/// The most requests that write rows to the disk at once, and how many each tenant may always have. Each may write
+/// [`DISK_PER_SLOT`] bytes, so a host with a small disk has fewer slots.
+const MAX_DISK_SLOTS: usize = 64;
+const MIN_DISK_SLOTS: usize = 4;
+const DISK_PER_SLOT: u64 = 1 << 30;
+
+/// All sources of a host.
+pub struct Sources {
+    connectors: Vec<(Kind, Box<dyn Connector>)>,
+    host: Host,
+    pools: Pools,
+}
+
+/// A request that has its connector, and room on the disk if it needs any.
+///
+/// It is read in two stages, so that a slow server does not hold a slot for calls: [`Opening::fetch`], then [`Opening::open`].
+pub struct Opening<'a> {
+    connector: &'a dyn Connector,
+    context: Context<'a>,
+    fetched: Option<Output>,
+}
+
+impl Sources {
+    /// `message_kib` is the memory for the messages of brokers between two rounds.
+    pub fn new(host: Host, message_kib: usize) -> Self {
+        // The temporary folder may not exist yet.
+        let disk = tempfile::env::temp_dir().ancestors().find_map(|folder| Folder::open(folder).ok());
+        let room = disk.map_or(u64::MAX, |disk| disk.room_for_large_data());
+        let slots = usize::try_from(room / DISK_PER_SLOT).unwrap_or(MAX_DISK_SLOTS);
+        let pools = Pools {
+            disk: Shares::with_least(slots.clamp(2 * MIN_DISK_SLOTS, MAX_DISK_SLOTS), MIN_DISK_SLOTS),
+            messages: Shares::with_least(message_kib.max(MIN_MESSAGE_KIB), MIN_MESSAGE_KIB),
+        };
+        let connectors =
+            Registration::all().map(|registered| ((registered.kind)(), (registered.new)())).collect();
+        Self { connectors, host, pools }
+    }
+
+    /// The parts of the host that the sources use.
+    pub fn host(&self) -> &Host {
+        &self.host
+    }
+
+    /// Begins a request. This waits for room on the disk.
+    ///
+    /// # Errors
+    /// If this host has no connector for the source.
+    pub async fn begin<'a>(&'a self, request: Request<'a>) -> Result<Opening<'a>, Failure> {
+        let found = self.connectors.iter().find(|(kind, _)| kind.matches(request.source));
+        let (_, connector) = found.ok_or_else(|| invalid_at("url", unknown_scheme(request.source)))?;
+        let secrets = self.host.egress.resolver(&request.inquiry.bounds);
+        let mut context = Context { host: &self.host, pools: &self.pools, request, secrets, disk_slot: None };
+        if connector.needs_disk(request.source) {
+            context.reserve_disk().await;
+        }
+        Ok(Opening { connector: connector.as_ref(), context, fetched: None })
+    }
+
+    /// How each file of `data` was read for an observation, with its digest if the file has not changed meanwhile.
+    pub async fn files_read(
+        &self,
+        inquiry: &Inquiry,
+        data: &Data,
+        observation: &Observation,
+    ) -> Vec<FileRead> {
+        data.files_read(&self.host, inquiry, observation).await
+    }
+
+    /// Drops the rows that were kept for another attempt at the current round of a step.
+    pub fn acknowledge(&self, inquiry: &str, step: usize) {
+        self.connectors.iter().for_each(|(_, connector)| connector.acknowledge(inquiry, step));
+    }
+
+    /// The steps of an inquiry with rows that a round failed to read, or with a loss that no round has recorded.
+    pub fn behind(&self, inquiry: &str) -> Vec<usize> {
+        self.connectors.iter().flat_map(|(_, connector)| connector.behind(inquiry)).collect()
+    }
+
+    /// Drops everything that is kept for the next rounds of an inquiry.
+    pub fn forget(&self, inquiry: &str) {
+        self.connectors.iter().for_each(|(_, connector)| connector.forget(inquiry));
+    }
+}
+
+impl Opening<'_> {
+    /// Gets the rows from the source's server. This does nothing if the data are on this host.
+    ///
+    /// # Errors
+    /// If the server does not give all rows in time.
+    pub async fn fetch(&mut self) -> Result<(), Failure> {
+        let Request { source, timeout, .. } = self.context.request;
+        let (Some(url), None) = (source.url(), &self.fetched) else { return Ok(()) };
+        let read = tokio::time::timeout(timeout, self.connector.read(&mut self.context)).await;
+        let read = read.unwrap_or_else(|_| {
+            Err(unavailable(format!("{url} did not give all its rows within {} s", timeout.as_secs())))
+        });
+        self.fetched = Some(read.map_err(|failure| redacted(failure, &self.context.secrets))?);
+        Ok(())
+    }
+
+    /// Opens the data. `secrets` takes over the source's secrets, because the rows may repeat them.
+    ///
+    /// # Errors
+    /// If the data cannot be had or parsed.
+    pub async fn open(mut self, secrets: &mut Resolver<'_>) -> Result<Data, Failure> {
+        self.fetch().await?;
+        let opened = self.parse().await;
+        secrets.merge(self.context.secrets);
+        let mut data = opened.map_err(|failure| redacted(failure, secrets))?;
+        data.shares.extend(self.context.disk_slot);
+        Ok(data)
+    }
+
+    async fn parse(&mut self) -> Result<Data, Failure> {
+        let output = match self.fetched.take() {
+            Some(fetched) => fetched,
+            None => self.connector.read(&mut self.context).await?,
+        };
+        match output {
+            Output::Parsed(data) => Ok(data),
+            Output::Spooled { file, name, parameters } => {
+                let table = Table::of(name, &parameters).map_err(table_problems)?;
+                let input = Input { file, name: name.to_owned(), parameters, origin: Origin::Live, table };
+                parse(&mut self.context, input).await
+            }
+        }
+    }
+}
+
+fn redacted(mut failure: Failure, secrets: &Resolver<'_>) -> Failure {
+    secrets.redactor().redact_failure(&mut failure);
+    failure
+}

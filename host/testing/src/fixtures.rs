@@ -1,0 +1,60 @@
+//! A real component, a plan whose plugin is not installed, and an observer that keeps all events.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::{PluginInfo, PluginReference, ResolveError};
+
+/// The component `plain` of the tests' guests, with this mark, which changes its digest and nothing else.
+pub fn component(mark: u8) -> Vec<u8> {
+    let target = std::env::var_os("CARGO_TARGET_DIR")
+        .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target"), PathBuf::from);
+    let path = target.join("test-components/plain.wasm");
+    let mut bytes = std::fs::read(&path)
+        .unwrap_or_else(|error| panic!("run `cargo xtask plugins` first: {}: {error}", path.display()));
+    // A custom section of one byte whose name is one letter.
+    bytes.extend([0, 3, 1, b'm', mark]);
+    bytes
+}
+
+/// A plan of one instrument with these fields, and more sections.
+pub fn plan(instrument: &str, more: &str) -> Plan {
+    struct Any;
+    impl inquisitor_manifest::Catalogue for Any {
+        fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
+            Ok(Arc::new(PluginInfo {
+                name: reference.name.clone(),
+                version: "1.0.0".to_owned(),
+                digest: "0".repeat(64),
+                aliases: Vec::new(),
+                parameters_schema: serde_json::Value::Bool(true).into(),
+                step_parameters_schema: serde_json::Value::Bool(true).into(),
+                quantities: vec![inquisitor_manifest::Quantity { name: "t".into(), unit: "K".into() }],
+                capabilities: Vec::new(),
+                minimum_memory: 0,
+            }))
+        }
+        fn check_unit(&self, _: &str) -> Result<(), String> {
+            Ok(())
+        }
+        fn check_expression(&self, _: &str) -> Result<(), String> {
+            Ok(())
+        }
+    }
+    let text = format!(
+        "version: \"1.0\"\nid: it\nname: It\nmetadata: {{ author: Tests }}\nprotocol: {{ type: sequential, phases: [initialization, execution, analysis, cleanup] }}\ninstruments:\n  - {{ type: gone, id: probe{instrument} }}\n{more}\n"
+    );
+    let validated = inquisitor_manifest::validate("it.yaml", &text, &Any);
+    validated.plan.unwrap_or_else(|| panic!("{:?}", validated.diagnostics))
+}
+
+#[derive(Default)]
+pub struct Heard(pub Mutex<Vec<Event>>);
+
+impl Observer for Heard {
+    fn event(&self, _: &str, event: Event) {
+        self.0.lock().unwrap().push(event);
+    }
+}

@@ -1,0 +1,216 @@
+//! A journal in memory, with the same rules for leases and records as a conductor.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard};
+
+use async_trait::async_trait;
+use inquisitor_journal::policy::{Bounds, Origin};
+use inquisitor_journal::{
+    Applied, AttemptStore, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Interim, Journal,
+    JournalError, Refusal, Status, StepState, Token,
+};
+use inquisitor_manifest::plan::Plan;
+
+/// When the tests' inquiries are submitted.
+pub const EPOCH: i64 = 1_800_000_000_000_000_000;
+
+#[derive(Default)]
+pub struct MemoryJournal {
+    inquiries: Mutex<BTreeMap<InquiryId, Inquiry>>,
+    blobs: Mutex<BTreeMap<BlobDigest, Vec<u8>>>,
+    /// The commands that were applied, by name, with step and round.
+    pub log: Mutex<Vec<String>>,
+    /// How many of the next proposals fail with "no leader".
+    pub unavailable: AtomicUsize,
+    /// The name of a member that reads only format 2, if there is one.
+    pub old_member: Mutex<Option<String>>,
+}
+
+impl MemoryJournal {
+    fn inquiries(&self) -> MutexGuard<'_, BTreeMap<InquiryId, Inquiry>> {
+        self.inquiries.lock().unwrap()
+    }
+
+    pub fn submit(&self, id: &str, tenant: &str, plan: Plan) {
+        let inquiry = Inquiry {
+            id: id.to_owned(),
+            plan,
+            manifest: String::new(),
+            base_dir: None,
+            bounds: Bounds { tenant: tenant.to_owned(), ..Bounds::of_host() },
+            origin: Origin::Key { key: "k".to_owned() },
+            submitted: EPOCH,
+            cancel_requested: None,
+            status: Status::Running,
+            interim: None,
+            steps: BTreeMap::new(),
+        };
+        self.inquiries().insert(id.to_owned(), inquiry);
+    }
+
+    pub fn get(&self, id: &str) -> Inquiry {
+        self.inquiries()[id].clone()
+    }
+
+    pub fn count(&self, what: &str) -> usize {
+        self.log.lock().unwrap().iter().filter(|line| line.starts_with(what)).count()
+    }
+
+    fn apply(&self, command: Command) -> Result<Applied, Refusal> {
+        let (id, line) = match &command {
+            Command::Lease { inquiry, step, round, .. } => {
+                (inquiry, format!("lease {inquiry} {step} {round}"))
+            }
+            Command::Record { inquiry, step, round, .. } => {
+                (inquiry, format!("record {inquiry} {step} {round}"))
+            }
+            Command::Update { inquiry, .. } => (inquiry, format!("update {inquiry}")),
+            Command::CloseRounds { inquiry, .. } => (inquiry, format!("close {inquiry}")),
+            Command::Cancel { inquiry, .. } => (inquiry, format!("cancel {inquiry}")),
+            Command::Conclude { inquiry, .. } => (inquiry, format!("conclude {inquiry}")),
+            Command::Abort { inquiry, .. } => (inquiry, format!("abort {inquiry}")),
+            other => panic!("the engine does not propose {other:?} here"),
+        };
+        let mut inquiries = self.inquiries();
+        let inquiry = inquiries.get_mut(id).ok_or_else(|| Refusal::NoSuchInquiry { inquiry: id.clone() })?;
+        if inquiry.status != Status::Running {
+            return Err(Refusal::Ended);
+        }
+        let keep = inquiry.plan.execution.history as usize;
+        let applied = match command {
+            Command::Lease { step, round, attempt, executor, .. } => {
+                let token = Token { term: 1, attempt };
+                let state = inquiry.steps.entry(step).or_insert_with(|| StepState {
+                    token: Token { term: 1, attempt: 0 },
+                    executor: String::new(),
+                    leased: None,
+                    round: 0,
+                    missed: 0,
+                    earlier: Vec::new(),
+                    record: None,
+                    history: Vec::new(),
+                });
+                let last = state.token.attempt;
+                if attempt != last + 1 {
+                    return Err(Refusal::AttemptOutOfOrder { asked: attempt, last });
+                }
+                if round < state.round || (round > state.round && state.record.is_none()) {
+                    return Err(Refusal::RoundOutOfOrder { asked: round, last: state.round });
+                }
+                if round == state.round && state.record.is_some() {
+                    return Err(Refusal::StepDone);
+                }
+                if round > state.round {
+                    state.missed += u64::from(round - state.round - 1);
+                    if let Some(record) = state.record.take() {
+                        state.history.push((state.round, record));
+                        let excess = state.history.len().saturating_sub(keep);
+                        state.history.drain(..excess);
+                    }
+                    state.earlier.clear();
+                    state.round = round;
+                }
+                (state.token, state.executor) = (token, executor);
+                Applied::Leased(token)
+            }
+            Command::Record { step, token, record, is_final, .. } => {
+                let state = inquiry.steps.get_mut(&step).ok_or(Refusal::LeaseLost)?;
+                if state.token != token || state.record.is_some() {
+                    return Err(Refusal::LeaseLost);
+                }
+                if is_final {
+                    state.record = Some(*record);
+                } else {
+                    state.earlier.push(*record);
+                }
+                Applied::Done
+            }
+            Command::Update { finding, at, .. } => {
+                inquiry.interim = Some(Interim { finding: *finding, at });
+                Applied::Done
+            }
+            Command::CloseRounds { .. } => Applied::Done,
+            Command::Cancel { at, .. } => {
+                inquiry.cancel_requested = Some(at);
+                Applied::Done
+            }
+            Command::Conclude { finding, artifacts, at, .. } => {
+                let is_recorded = |step: &usize| {
+                    inquiry
+                        .steps
+                        .get(step)
+                        .is_some_and(|state| state.record.is_some() || !state.history.is_empty())
+                };
+                if let Some(step) = (0..inquiry.plan.steps.len()).find(|step| !is_recorded(step)) {
+                    return Err(Refusal::StepsMissing { step });
+                }
+                inquiry.status = Status::Concluded { finding, artifacts, at };
+                Applied::Done
+            }
+            Command::Abort { reason, at, .. } => {
+                inquiry.status = Status::Aborted { reason, at };
+                Applied::Done
+            }
+            _ => unreachable!("refused above"),
+        };
+        self.log.lock().unwrap().push(line);
+        Ok(applied)
+    }
+}
+
+#[async_trait]
+impl AttemptStore for MemoryJournal {
+    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
+        match &*self.old_member.lock().unwrap() {
+            Some(name) if format > DataFormat::V2 => {
+                Err(JournalError::TooEarly(format!("member `{name}` reads formats up to 2")))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn format(&self) -> DataFormat {
+        if self.old_member.lock().unwrap().is_some() { DataFormat::V2 } else { DataFormat::NEWEST }
+    }
+
+    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+        Ok(self.inquiries().get(id).cloned())
+    }
+
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
+        let digest = inquisitor_manifest::digest(&bytes);
+        self.blobs.lock().unwrap().insert(digest.clone(), bytes);
+        Ok(digest)
+    }
+
+    async fn blob(&self, digest: &str) -> Result<Vec<u8>, JournalError> {
+        self.blobs.lock().unwrap().get(digest).cloned().ok_or_else(|| JournalError::Blob {
+            digest: digest.to_owned(),
+            message: "is not there".to_owned(),
+        })
+    }
+}
+
+#[async_trait]
+impl Journal for MemoryJournal {
+    async fn propose(&self, command: Command) -> Result<Applied, JournalError> {
+        let down =
+            self.unavailable.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+        if down.is_ok() {
+            return Err(JournalError::Unavailable("no leader".to_owned()));
+        }
+        self.use_format(command.format()).await?;
+        Ok(self.apply(command).unwrap_or_else(Applied::Refused))
+    }
+
+    async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {
+        let inquiries = self.inquiries();
+        let running = inquiries.values().filter(|inquiry| inquiry.status == Status::Running);
+        Ok(running.map(|inquiry| inquiry.id.clone()).collect())
+    }
+
+    async fn checkpoint(&self) -> Result<Checkpoint, JournalError> {
+        Ok(Checkpoint { size: 0, root: String::new() })
+    }
+}

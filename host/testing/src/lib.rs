@@ -1,0 +1,9 @@
+//! Test doubles and fixtures that the tests of several crates share.
+
+#![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
+
+mod fixtures;
+mod journal;
+
+pub use self::fixtures::{Heard, component, plan};
+pub use self::journal::{EPOCH, MemoryJournal};
