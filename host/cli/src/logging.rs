@@ -147,7 +147,13 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
     let own = |part: &str| match part.trim() {
         "info" => "warn,inquisitor=info,openraft=off".to_owned(),
         "warn" => "warn,openraft=off".to_owned(),
-        _ => part.to_owned(),
+        // Filters that were written for the engine also cover the executor, which was a part of it.
+        part => match part.strip_prefix("inquisitor_engine=") {
+            Some(level) if !text.contains("inquisitor_executor") => {
+                format!("{part},inquisitor_executor={level}")
+            }
+            _ => part.to_owned(),
+        },
     };
     let text = text.split(',').map(own).collect::<Vec<_>>().join(",");
     let text = if text.contains("tokio_postgres") { text } else { format!("{text},tokio_postgres=warn") };
@@ -167,6 +173,15 @@ mod tests {
         assert!(told("info,openraft=info").contains("openraft=info"));
         assert!(told("info").contains("openraft=off") && !told("debug").contains("openraft"));
         assert!(told("debug").contains("tokio_postgres=warn"), "a server may repeat a secret");
+    }
+
+    #[test]
+    fn a_level_for_the_engine_covers_the_executor() {
+        let filtered = |level: &str| filter(level).unwrap().to_string();
+        assert!(filtered("info,inquisitor_engine=debug").contains("inquisitor_executor=debug"));
+        assert!(
+            filtered("inquisitor_executor=off,inquisitor_engine=debug").contains("inquisitor_executor=off")
+        );
     }
 
     #[test]

@@ -31,9 +31,9 @@ pub enum EngineError {
         /// What is wrong.
         message: String,
     },
-    /// An attempt on this host has no record.
+    /// An attempt on this host has no record, for another reason than the journal.
     #[error(transparent)]
-    Attempt(#[from] AttemptError),
+    Attempt(AttemptError),
     /// A component that the inquiry was planned with cannot be kept.
     #[error("{message}")]
     Component {
@@ -63,4 +63,13 @@ pub enum EngineError {
         /// What is wrong.
         message: String,
     },
+}
+
+impl From<AttemptError> for EngineError {
+    fn from(error: AttemptError) -> Self {
+        match error {
+            AttemptError::Journal(error) => Self::Journal(error),
+            other => Self::Attempt(other),
+        }
+    }
 }

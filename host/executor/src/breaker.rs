@@ -26,12 +26,12 @@ impl Default for BreakerPolicy {
     }
 }
 
-/// A plugin as one tenant uses it: what a tenant makes of a plugin is no other tenant's matter.
+/// A plugin as one tenant uses it. The failures of one tenant do not affect another.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct PluginUse {
     /// The tenant.
     pub(crate) tenant: String,
-    /// The plugin's digest; where it runs a script of the manifest, that of its parameters behind it.
+    /// The plugin's digest. For a script, the digest of its parameters is appended.
     pub(crate) digest: String,
 }
 

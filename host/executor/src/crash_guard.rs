@@ -81,21 +81,22 @@ impl CrashGuard {
             return Err(crashes);
         }
         let slot = if crashes > 0 { Some(self.alone.wait(Some(tenant), 1).await) } else { None };
-        let mut note = Marker {
+        let mut marker = Marker {
             crashes: crashes + 1,
             was_alone: slot.is_some() && Arc::strong_count(&self.suspects) == 1,
         };
-        if let Err(error) = std::fs::write(&file, note.to_string()) {
+        if let Err(error) = std::fs::write(&file, marker.to_string()) {
             tracing::warn!(%error, "cannot note that a step runs");
         }
         let suspect = slot.map(|slot| {
             let file = file.clone();
             let others_begin = async move {
                 tokio::time::sleep(ALONE * 2u32.pow((crashes - 1).min(MAX_DOUBLINGS))).await;
-                note.was_alone = false;
+                marker.was_alone = false;
                 // Not created anew: the work may end at this moment.
                 let opened = std::fs::OpenOptions::new().write(true).truncate(true).open(file);
-                if let Err(error) = opened.and_then(|mut file| file.write_all(note.to_string().as_bytes())) {
+                if let Err(error) = opened.and_then(|mut file| file.write_all(marker.to_string().as_bytes()))
+                {
                     tracing::debug!(%error, "cannot note that a step runs beside others");
                 }
                 drop(slot);
@@ -107,10 +108,10 @@ impl CrashGuard {
 }
 
 fn remove_old(folder: &Path) -> std::io::Result<()> {
-    for note in std::fs::read_dir(folder)? {
-        let note = note?;
-        if note.metadata()?.modified()?.elapsed().is_ok_and(|age| age > MAX_AGE) {
-            std::fs::remove_file(note.path())?;
+    for marker in std::fs::read_dir(folder)? {
+        let marker = marker?;
+        if marker.metadata()?.modified()?.elapsed().is_ok_and(|age| age > MAX_AGE) {
+            std::fs::remove_file(marker.path())?;
         }
     }
     Ok(())

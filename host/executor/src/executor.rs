@@ -194,7 +194,12 @@ impl LocalExecutor {
             timeout,
             convert_timeout: timeout,
         };
-        let opening = self.fetch(request, 0).await?;
+        let fetching = self.fetch(request, 0);
+        // A server has a timeout of its own. A local source may wait for room on the disk.
+        let opening = match request.is_remote() {
+            true => fetching.await?,
+            false => tokio::time::timeout(timeout, fetching).await.map_err(|_| timed_out(timeout))??,
+        };
         let mut secrets = self.requests.egress.resolver(&inquiry.bounds);
         let opened = tokio::time::timeout(timeout, opening.open(&mut secrets)).await;
         opened.map_err(|_| timed_out(timeout))?.map(drop)
@@ -302,7 +307,7 @@ impl LocalExecutor {
     /// Begins a request, and gets its rows if they come from a server. `crashes` is as in [`Attempt::crashes`].
     async fn fetch<'a>(&'a self, request: Request<'a>, crashes: u32) -> Result<Opening<'a>, Failure> {
         let mut opening = self.sources.begin(request).await?;
-        if request.source.url().is_some() {
+        if request.is_remote() {
             let name = [&request.inquiry.id, request.step, "substrate"];
             let guarded = self.crash_guard().begin(&request.inquiry.bounds.tenant, &name, crashes).await;
             let _guarded = guarded.map_err(|times| Failure::HostDied { times })?;

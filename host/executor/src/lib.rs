@@ -1,6 +1,6 @@
 //! Runs one attempt at a step: it reads the source, calls the instrument in the sandbox, and builds the record.
 //!
-//! The executor commits nothing and schedules nothing. It needs only an [`AttemptStore`](inquisitor_journal::AttemptStore), so it can
+//! The executor schedules nothing and proposes no command. It needs only an [`AttemptStore`](inquisitor_journal::AttemptStore), so it can
 //! run where there is no Raft.
 //!
 //! Start at [`LocalExecutor::run`]. [`LeaseWorker`] runs the attempts that the driver of another host leases to this one.

@@ -59,5 +59,5 @@ async fn an_attempt_needs_nothing_but_a_store() {
         "{record:?}"
     );
     assert_eq!(record.usage.rows, 5);
-    assert_eq!(journal.count(""), 0, "an executor commits nothing");
+    assert_eq!(journal.count(""), 0, "an executor proposes no command");
 }

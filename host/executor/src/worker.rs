@@ -18,7 +18,7 @@ use crate::attempt::Attempt;
 use crate::executor::LocalExecutor;
 use crate::inquiries::InquiryCache;
 
-/// Runs leased attempts with the host's engine.
+/// Runs leased attempts with the host's executor.
 pub struct LeaseWorker {
     executor: Arc<LocalExecutor>,
     inquiries: InquiryCache,
@@ -88,8 +88,6 @@ impl LeaseWorker {
         self.broken_off.cancel();
     }
 
-    /// # Errors
-    /// Why nothing is taken.
     async fn run_leased(
         &self,
         assignment: &Assignment,

@@ -61,7 +61,7 @@ pub enum Event {
         version: String,
         /// `completed`, or the name of the failure, such as `memory-limit`.
         outcome: &'static str,
-        /// Nanoseconds that it took, without the wait for a free place.
+        /// Nanoseconds that it took, without the wait for a free slot.
         took_ns: u64,
         /// What it used: fuel, memory, calls to the host.
         usage: Usage,

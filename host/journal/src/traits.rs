@@ -46,7 +46,7 @@ pub enum JournalError {
 }
 
 /// The part of the journal that an executor needs: it reads the inputs of an attempt and stores the blobs of its result. It
-/// commits no command, so it can be implemented where there is no Raft.
+/// proposes no command, so it can be implemented where there is no Raft. Only [`AttemptStore::use_format`] changes the cluster.
 #[async_trait]
 pub trait AttemptStore: Send + Sync {
     /// Make sure that commands of this format can be committed from now on. If the cluster has an earlier format, it switches

@@ -44,7 +44,7 @@ pub struct HostHeaders {
     /// The authority.
     pub(crate) to: String,
     pub(crate) headers: Vec<(HeaderName, HeaderValue)>,
-    pub(crate) secrets: Redactor,
+    pub(crate) redactor: Redactor,
 }
 
 /// A header that cannot be sent. The message has its name but not its value.
@@ -53,14 +53,14 @@ pub struct HostHeaders {
 pub struct InvalidHeader(String);
 
 impl HostHeaders {
-    /// Headers whose values contain `secrets`.
+    /// Headers whose values contain the secrets of `redactor`.
     ///
     /// # Errors
     /// If a name or a value is not valid in HTTP.
     pub fn new(
         to: String,
         headers: impl IntoIterator<Item = (String, String)>,
-        secrets: Redactor,
+        redactor: Redactor,
     ) -> Result<Self, InvalidHeader> {
         let mut all = Vec::new();
         for (name, value) in headers {
@@ -69,7 +69,7 @@ impl HostHeaders {
             value.set_sensitive(true);
             all.push((parsed, value));
         }
-        Ok(Self { to, headers: all, secrets })
+        Ok(Self { to, headers: all, redactor })
     }
 }
 

@@ -87,8 +87,12 @@ impl<'a> Resolver<'a> {
     }
 
     /// Takes over the secrets that another resolver looked up.
-    pub fn merge(&mut self, other: Resolver<'_>) {
+    ///
+    /// # Errors
+    /// If both together resolved too many references.
+    pub fn merge(&mut self, other: Resolver<'_>) -> Result<(), ResolveError> {
         self.used.extend(other.used);
+        if self.used.len() > MAX_REFERENCES { Err(ResolveError::TooMany) } else { Ok(()) }
     }
 
     /// The parameters with their secrets.
@@ -158,22 +162,36 @@ impl<'a> Resolver<'a> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_tenant_uses_the_secrets_that_its_policy_names_and_the_host_allows() {
-        struct Host;
-        impl Secrets for Host {
-            fn get(&self, name: &str) -> Result<String, ResolveError> {
-                if name == "UNSET" {
-                    Err(ResolveError::NotSet("UNSET".into()))
-                } else {
-                    Ok(format!("value of {name}"))
-                }
-            }
+    struct Host;
 
-            fn allows(&self, _: &str) -> bool {
-                true
+    impl Secrets for Host {
+        fn get(&self, name: &str) -> Result<String, ResolveError> {
+            if name == "UNSET" {
+                Err(ResolveError::NotSet("UNSET".into()))
+            } else {
+                Ok(format!("value of {name}"))
             }
         }
+
+        fn allows(&self, _: &str) -> bool {
+            true
+        }
+    }
+
+    #[test]
+    fn the_references_of_an_instrument_and_its_source_count_together() {
+        let bounds = Bounds::of_host();
+        let after = |references| {
+            let mut resolver = Resolver::new(&Host, &bounds);
+            resolver.text(&"${TOKEN}".repeat(references)).unwrap();
+            resolver
+        };
+        assert_eq!(after(200).merge(after(56)), Ok(()));
+        assert_eq!(after(200).merge(after(57)), Err(ResolveError::TooMany));
+    }
+
+    #[test]
+    fn a_tenant_uses_the_secrets_that_its_policy_names_and_the_host_allows() {
         let bounds = Bounds {
             tenant: "acme".into(),
             secrets: Some(["OURS".to_owned(), "UNSET".to_owned()].into()),

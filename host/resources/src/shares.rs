@@ -280,23 +280,23 @@ mod tests {
 
     #[test]
     fn one_tenant_leaves_a_quarter_to_the_others() {
-        let places = Shares::new(8);
-        let of = |tenant| places.take(tenant, 1, "streams");
+        let slots = Shares::new(8);
+        let of = |tenant| slots.take(tenant, 1, "streams");
         let mut taken: Vec<Share> = (0..6).map(|_| of(Some("a")).unwrap()).collect();
         assert!(of(Some("a")).unwrap_err().to_string().starts_with("this tenant has 6 streams"));
         taken.push(of(Some("b")).unwrap());
         taken.push(of(None).unwrap());
-        assert_eq!(places.taken(), 8);
+        assert_eq!(slots.taken(), 8);
         assert!(of(Some("b")).unwrap_err().to_string().starts_with("this host has 8 streams"));
         assert!(of(None).is_err());
         drop(taken);
-        assert_eq!((places.taken(), places.state().tenants.len()), (0, 0));
+        assert_eq!((slots.taken(), slots.state().tenants.len()), (0, 0));
     }
 
     #[test]
     fn who_stands_above_tenants_may_take_all_and_there_is_always_one() {
-        let places = Shares::new(3);
-        let _all: Vec<Share> = (0..3).map(|_| places.take(None, 1, "things").unwrap()).collect();
+        let slots = Shares::new(3);
+        let _all: Vec<Share> = (0..3).map(|_| slots.take(None, 1, "things").unwrap()).collect();
         let none = Shares::new(0);
         let _one = none.take(Some("a"), 1, "things").unwrap();
         assert!(none.take(Some("a"), 1, "things").is_err());
@@ -304,13 +304,13 @@ mod tests {
 
     #[test]
     fn who_waits_has_its_turn_by_tenant_and_holds_back_no_other_tenant() {
-        let places = Shares::new(4);
-        let mut of_a: Vec<Share> = (0..3).map(|_| places.take(Some("a"), 1, "").unwrap()).collect();
-        let mut next_a: Vec<Waits<'_>> = (0..3).map(|_| Box::pin(places.wait(Some("a"), 1)) as _).collect();
+        let slots = Shares::new(4);
+        let mut of_a: Vec<Share> = (0..3).map(|_| slots.take(Some("a"), 1, "").unwrap()).collect();
+        let mut next_a: Vec<Waits<'_>> = (0..3).map(|_| Box::pin(slots.wait(Some("a"), 1)) as _).collect();
         assert!(next_a.iter_mut().all(|waits| poll(waits).is_none()), "it has its three quarters");
-        let mut b: Waits<'_> = Box::pin(places.wait(Some("b"), 1));
+        let mut b: Waits<'_> = Box::pin(slots.wait(Some("b"), 1));
         let of_b = poll(&mut b).unwrap();
-        let mut c: Waits<'_> = Box::pin(places.wait(Some("c"), 1));
+        let mut c: Waits<'_> = Box::pin(slots.wait(Some("c"), 1));
         assert!(poll(&mut c).is_none());
         of_a.pop();
         assert!(poll(&mut next_a[0]).is_none(), "it had one just now");
@@ -332,13 +332,13 @@ mod tests {
 
     #[test]
     fn each_tenant_has_the_least_whatever_others_hold() {
-        let places = Shares::with_least(4, 2);
-        let _all: Vec<Share> = (0..4).map(|_| places.take(None, 1, "").unwrap()).collect();
-        let mut of_a: Waits<'_> = Box::pin(places.wait(Some("a"), 3));
+        let slots = Shares::with_least(4, 2);
+        let _all: Vec<Share> = (0..4).map(|_| slots.take(None, 1, "").unwrap()).collect();
+        let mut of_a: Waits<'_> = Box::pin(slots.wait(Some("a"), 3));
         assert!(poll(&mut of_a).is_none());
-        let _of_b = [places.take(Some("b"), 1, "").unwrap(), places.take(Some("b"), 1, "").unwrap()];
-        assert!(places.take(Some("b"), 1, "").is_err());
-        let mut of_c: Waits<'_> = Box::pin(places.wait(Some("c"), 1));
+        let _of_b = [slots.take(Some("b"), 1, "").unwrap(), slots.take(Some("b"), 1, "").unwrap()];
+        assert!(slots.take(Some("b"), 1, "").is_err());
+        let mut of_c: Waits<'_> = Box::pin(slots.wait(Some("c"), 1));
         assert!(poll(&mut of_c).is_some());
     }
 

@@ -10,7 +10,8 @@ use inquisitor_manifest::spec::{Parameters, Substrate};
 use crate::context::Context;
 use crate::data::Data;
 
-/// One kind of source. The host has one value of each, which may keep state between the rounds of an inquiry.
+/// One kind of source. The host has one value of each, which may keep state between the rounds of an inquiry. Only a
+/// source with such state needs `acknowledge`, `behind` and `forget`.
 #[async_trait]
 pub(crate) trait Connector: Send + Sync {
     /// Which sources of a manifest this connector reads.
@@ -32,7 +33,7 @@ pub(crate) trait Connector: Send + Sync {
         source.url().is_some()
     }
 
-    /// Drops the rows that were kept for another attempt at the current round of a step.
+    /// Frees the buffered rows of a round that is recorded and needs no retry.
     fn acknowledge(&self, _inquiry: &str, _step: usize) {}
 
     /// The steps of an inquiry with rows that a round failed to read, or with a loss that no round has recorded.

@@ -55,6 +55,13 @@ pub struct Request<'a> {
     pub convert_timeout: Duration,
 }
 
+impl Request<'_> {
+    /// Whether a server has the data. They are then fetched before the attempt takes a slot for its call, within `timeout`.
+    pub fn is_remote(&self) -> bool {
+        self.source.url().is_some()
+    }
+}
+
 /// What an attempt needs of a source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Wanted {

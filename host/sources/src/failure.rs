@@ -6,7 +6,8 @@ use inquisitor_folder::confine::Refusal;
 use inquisitor_journal::Failure;
 use inquisitor_manifest::ParameterProblem;
 
-/// How the message of a failed round begins if its rows arrived, and the host could not parse one of them.
+/// How the message of a failed round begins if its rows arrived, and the host could not parse one of them. Findings look for
+/// this text in stored records, so it must not change.
 pub const UNREADABLE_ROW: &str = "substrate: a row cannot be read: ";
 
 /// The manifest's parameters are wrong.

@@ -12,7 +12,7 @@ use inquisitor_substrate::table::Table;
 use crate::connector::{Connector, Kind, Output, Registration, unknown_scheme};
 use crate::context::{Context, Host, Pools, Request};
 use crate::data::Data;
-use crate::failure::{invalid_at, unavailable};
+use crate::failure::{invalid, invalid_at, unavailable};
 use crate::shared::broker::MIN_MESSAGE_KIB;
 use crate::shared::parse::{Input, parse, table_problems};
 
@@ -84,7 +84,7 @@ impl Sources {
         data.files_read(&self.host, inquiry, observation).await
     }
 
-    /// Drops the rows that were kept for another attempt at the current round of a step.
+    /// Frees the buffered rows of a round that is recorded and needs no retry.
     pub fn acknowledge(&self, inquiry: &str, step: usize) {
         self.connectors.iter().for_each(|(_, connector)| connector.acknowledge(inquiry, step));
     }
@@ -106,8 +106,10 @@ impl Opening<'_> {
     /// # Errors
     /// If the server does not give all rows in time.
     pub async fn fetch(&mut self) -> Result<(), Failure> {
-        let Request { source, timeout, .. } = self.context.request;
-        let (Some(url), None) = (source.url(), &self.fetched) else { return Ok(()) };
+        if !self.context.request.is_remote() || self.fetched.is_some() {
+            return Ok(());
+        }
+        let (url, timeout) = (self.context.url(), self.context.request.timeout);
         let read = tokio::time::timeout(timeout, self.connector.read(&mut self.context)).await;
         let read = read.unwrap_or_else(|_| {
             Err(unavailable(format!("{url} did not give all its rows within {} s", timeout.as_secs())))
@@ -123,7 +125,7 @@ impl Opening<'_> {
     pub async fn open(mut self, secrets: &mut Resolver<'_>) -> Result<Data, Failure> {
         self.fetch().await?;
         let opened = self.parse().await;
-        secrets.merge(self.context.secrets);
+        secrets.merge(self.context.secrets).map_err(invalid)?;
         let mut data = opened.map_err(|failure| redacted(failure, secrets))?;
         data.shares.extend(self.context.disk_slot);
         Ok(data)

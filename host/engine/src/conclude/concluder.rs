@@ -56,7 +56,7 @@ impl Concluder {
     }
 
     /// Draw the finding from the records, write the reports, and conclude. `history` is what the driver kept of them; it is read
-    /// from the journal where there is none. Returns what came between, where the inquiry did not conclude.
+    /// from the journal where there is none. Returns the reason if the inquiry could not conclude.
     pub(crate) async fn conclude(
         &self,
         (id, tenant): (&str, &str),

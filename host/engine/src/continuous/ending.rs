@@ -89,11 +89,12 @@ async fn read_last_rows(run: &Run<'_>, progress: &mut Progress) -> Result<Option
             let step = &plan.steps[position];
             if !progress.done.contains_key(&position) {
                 // A first round could wait for a whole window.
-                let mut recorded = run.skip(position, 0, progress.turn(position), STOPPED.to_owned()).await?;
+                let mut recorded =
+                    run.skip(position, 0, progress.of_step(position), STOPPED.to_owned()).await?;
                 progress.note(step, &mut recorded);
             }
-            let turn = progress.turn(position);
-            rounds.push(run.step(position, turn.round + 1, turn, progress.state(step), Some(i64::MIN)));
+            let so_far = progress.of_step(position);
+            rounds.push(run.step(position, so_far.round + 1, so_far, progress.state(step), Some(i64::MIN)));
         }
         let mut rounds = futures::stream::iter(rounds).buffer_unordered(run.workers());
         while let Some(recorded) = rounds.next().await {
@@ -112,8 +113,8 @@ async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>,
     let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
     for (position, step) in run.inquiry.plan.steps.iter().enumerate() {
         if !is_final_step(step) && !progress.done.contains_key(&position) {
-            let turn = stored.turn(position);
-            let mut recorded = run.skip(position, 0, turn, STOPPED.to_owned()).await?;
+            let so_far = stored.of_step(position);
+            let mut recorded = run.skip(position, 0, so_far, STOPPED.to_owned()).await?;
             progress.note(step, &mut recorded);
         }
     }

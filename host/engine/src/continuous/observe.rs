@@ -54,12 +54,12 @@ pub(super) async fn observe(
             };
             let Some(rounds) = waiting.remove(&position) else { continue };
             let step = &plan.steps[position];
-            let turn = progress.turn(position);
-            let (leased, _) = turn.leased;
-            if leased > turn.round && round > leased {
+            let so_far = progress.of_step(position);
+            let (leased, _) = so_far.leased;
+            if leased > so_far.round && round > leased {
                 // No round begins before the one before it has its record.
                 let reason = "the host was interrupted while this round ran, and its time is over";
-                let mut recorded = run.skip(position, leased, turn, reason.to_owned()).await?;
+                let mut recorded = run.skip(position, leased, so_far, reason.to_owned()).await?;
                 progress.note(step, &mut recorded);
                 updates.note(position);
                 waiting.insert(position, rounds);
@@ -71,18 +71,19 @@ pub(super) async fn observe(
                     // What it needs will never have a result.
                     continue;
                 }
-                emit_missed(run, position, turn.round, round);
-                let mut recorded = run.skip(position, round, turn, skip_reason(&plan.steps, missing)).await?;
+                emit_missed(run, position, so_far.round, round);
+                let mut recorded =
+                    run.skip(position, round, so_far, skip_reason(&plan.steps, missing)).await?;
                 progress.note(step, &mut recorded);
                 updates.note(position);
                 waiting.insert(position, rounds);
                 wake = Duration::ZERO;
                 continue;
             }
-            emit_missed(run, position, turn.round, round);
+            emit_missed(run, position, so_far.round, round);
             busy.insert(position, rounds);
             let until = rounds.start(round.saturating_add(1));
-            running.push(Box::pin(run.step(position, round, turn, progress.state(step), Some(until))));
+            running.push(Box::pin(run.step(position, round, so_far, progress.state(step), Some(until))));
         }
         if updates.is_due() {
             closes.get_or_insert_with(|| tokio::time::Instant::now() + LEDGER_INTERVAL);
@@ -147,14 +148,13 @@ fn repeated(run: &Run<'_>) -> BTreeMap<usize, Rounds> {
         .collect()
 }
 
-/// What is due of the steps that do not run, the one first that has waited longest: where there are too few workers, all
-/// have their turn.
+/// The next round of each idle step, longest wait first. So every step gets its turn, even if there are too few workers.
 fn in_turn(waiting: &BTreeMap<usize, Rounds>, progress: &Progress, now: i64) -> Vec<(usize, Due)> {
     let mut due: Vec<(i64, usize, Due)> = waiting
         .iter()
         .map(|(position, rounds)| {
-            let turn = progress.turn(*position);
-            (turn.ended, *position, rounds.due(turn.round, turn.ended, now))
+            let so_far = progress.of_step(*position);
+            (so_far.ended, *position, rounds.due(so_far.round, so_far.ended, now))
         })
         .collect();
     due.sort_unstable_by_key(|(ended, position, _)| (*ended, *position));

@@ -6,7 +6,7 @@
 //!
 //! Inquiries that run once share [`DispatchConfig::max_running`] slots, in turns by tenant. No tenant gets the last quarter,
 //! but each may always run one inquiry. Continuous inquiries mostly wait for their next round, so they have
-//! [`DispatchConfig::max_continuous`] slots of their own. The engine limits the calls of all together.
+//! [`DispatchConfig::max_continuous`] slots of their own. The executor limits the calls of all together.
 
 mod dispatcher;
 mod queue;

@@ -1,4 +1,4 @@
-//! Who is next: inquiries that wait, fair between tenants.
+//! The inquiries that wait. Tenants take turns.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -38,7 +38,7 @@ impl Queue {
         self.tenants.contains_key(inquiry)
     }
 
-    /// Add one at the end of its tenant's line. One that waits already keeps its slot.
+    /// Add one at the end of its tenant's line. One that waits already keeps its position.
     pub(super) fn push(&mut self, waiting: Waiting) {
         if self.contains(&waiting.inquiry) {
             return;

@@ -11,9 +11,7 @@ use tokio::sync::Notify;
 
 /// The other executors that attempts can be given to. While there are none, everything runs here.
 ///
-/// Whoever knows the executors keeps the pool up to date: [`Pool::offer`] again and again for each, [`Pool::withdraw`] for one
-/// that is lost or refuses attempts, until it is offered again. Neither affects attempts
-/// under way: their own connections tell when they are lost.
+/// The conductor keeps the pool up to date through [`Executors`].
 #[derive(Default)]
 pub struct Pool {
     state: Mutex<State>,

@@ -9,7 +9,7 @@ use crate::history::{Added, HistoryLocation};
 
 /// How far a step is.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct StepPosition {
+pub(crate) struct StepProgress {
     /// Its last recorded round; 0 also before the first.
     pub(crate) round: u32,
     /// Attempts made, over all rounds.
@@ -52,27 +52,27 @@ impl Done {
 pub(crate) struct Progress {
     pub(crate) done: BTreeMap<usize, Done>,
     states: LastStates,
-    turns: BTreeMap<usize, StepPosition>,
+    steps: BTreeMap<usize, StepProgress>,
     pub(crate) history: HistoryLocation,
 }
 
 impl Progress {
     pub(crate) fn new(inquiry: &Inquiry, history: HistoryLocation) -> Self {
         let mut progress =
-            Self { done: BTreeMap::new(), states: LastStates::new(inquiry), turns: BTreeMap::new(), history };
+            Self { done: BTreeMap::new(), states: LastStates::new(inquiry), steps: BTreeMap::new(), history };
         for (position, state) in &inquiry.steps {
             // A round that was leased and not recorded is taken up again while its time lasts.
             let last = match &state.record {
                 Some(_) => state.round,
                 None => state.round.saturating_sub(1),
             };
-            let turn = StepPosition {
+            let so_far = StepProgress {
                 round: last,
                 attempts: state.token.attempt,
                 leased: (state.round, u32::try_from(state.earlier.len()).unwrap_or(u32::MAX)),
                 ended: state.record.as_ref().map_or(0, |record| record.ended),
             };
-            progress.turns.insert(*position, turn);
+            progress.steps.insert(*position, so_far);
             let result = state.record.as_ref().or_else(|| state.history.last().map(|(_, record)| record));
             match result {
                 Some(record) => progress.done.insert(*position, Done::of(&record.result)),
@@ -84,8 +84,8 @@ impl Progress {
         progress
     }
 
-    pub(crate) fn turn(&self, position: usize) -> StepPosition {
-        self.turns.get(&position).copied().unwrap_or_default()
+    pub(crate) fn of_step(&self, position: usize) -> StepProgress {
+        self.steps.get(&position).copied().unwrap_or_default()
     }
 
     /// The state that the step's instrument kept last, as a blob.
@@ -99,13 +99,13 @@ impl Progress {
             self.states.note(step, &recorded.record);
         }
         self.done.insert(recorded.position, done);
-        let turn = StepPosition {
+        let so_far = StepProgress {
             round: recorded.round,
             attempts: recorded.attempt,
             leased: (recorded.round, 0),
             ended: recorded.record.ended,
         };
-        self.turns.insert(recorded.position, turn);
+        self.steps.insert(recorded.position, so_far);
         self.history.add(std::mem::replace(&mut recorded.added, Added::Nothing));
     }
 

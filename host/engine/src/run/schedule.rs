@@ -63,7 +63,7 @@ impl Run<'_> {
         }
     }
 
-    /// The ready steps of the steps that are `wanted` and not done.
+    /// Tracks the steps that are `wanted` and not done.
     pub(crate) fn ready_steps(
         &self,
         progress: &Progress,
@@ -87,14 +87,14 @@ impl Run<'_> {
             && let Some(position) = ready_steps.take_ready()
         {
             let step = &steps[position];
-            let turn = progress.turn(position);
+            let so_far = progress.of_step(position);
             if let Some(missing) = progress.missing_need(step) {
-                let mut recorded = self.skip(position, 0, turn, skip_reason(steps, missing)).await?;
+                let mut recorded = self.skip(position, 0, so_far, skip_reason(steps, missing)).await?;
                 progress.note(step, &mut recorded);
                 ready_steps.finish(position);
                 skipped.push(position);
             } else {
-                running.push(Box::pin(self.step(position, 0, turn, progress.state(step), None)));
+                running.push(Box::pin(self.step(position, 0, so_far, progress.state(step), None)));
             }
         }
         Ok(skipped)
@@ -111,7 +111,7 @@ pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
     }
 }
 
-/// Which steps are ready, which wait for what.
+/// The steps that are ready, and the predecessors that the other steps wait for.
 pub(crate) struct ReadySteps {
     /// For each step that waits: how many of its predecessors are not done.
     waiting: BTreeMap<usize, usize>,
@@ -122,7 +122,7 @@ pub(crate) struct ReadySteps {
 }
 
 impl ReadySteps {
-    /// A ready steps of the steps that are to run; the others hold nothing back.
+    /// Tracks the steps that are to run. Other steps block nothing.
     fn new(steps: &[PlannedStep], runs: impl Fn(usize, &PlannedStep) -> bool) -> Self {
         let runs: Vec<bool> = steps.iter().enumerate().map(|(position, step)| runs(position, step)).collect();
         let mut ready_steps = Self {

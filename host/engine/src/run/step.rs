@@ -14,7 +14,7 @@ use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_sources::keeps_listening;
 
 use super::context::Run;
-use super::progress::{Recorded, StepPosition};
+use super::progress::{Recorded, StepProgress};
 use crate::commit::commit;
 use crate::error::EngineError;
 use crate::history::load::added;
@@ -40,14 +40,14 @@ impl Run<'_> {
         &self,
         position: usize,
         round: u32,
-        turn: StepPosition,
+        so_far: StepProgress,
         state: Option<String>,
         until: Option<i64>,
     ) -> Result<Option<Recorded>, EngineError> {
         let execution = &self.inquiry.plan.execution;
         let step = &self.inquiry.plan.steps[position];
-        let mut number = turn.attempts;
-        let (leased, failed_before) = turn.leased;
+        let mut number = so_far.attempts;
+        let (leased, failed_before) = so_far.leased;
         let mut failed = if leased == round { failed_before } else { 0 };
         let mut lost = 0;
         loop {
@@ -252,10 +252,10 @@ impl Run<'_> {
         &self,
         position: usize,
         round: u32,
-        turn: StepPosition,
+        so_far: StepProgress,
         reason: String,
     ) -> Result<Recorded, EngineError> {
-        let number = turn.attempts + 1;
+        let number = so_far.attempts + 1;
         // The lease names the executor that may have crashed on this step, so that the next driver knows it too.
         let suspected = self.suspects.get(position).executor.map(|(executor, _)| executor);
         let executor = suspected.unwrap_or_else(|| self.executor.name().to_owned());

@@ -4,7 +4,8 @@
 //! Uploaded plugins come and go while the host runs. Running inquiries do not notice: they use the digests that they were
 //! planned with, whose components are blobs.
 //!
-//! `plugins.rs` is the set at one moment, `view.rs` what one tenant sees of it, `files.rs` reads components, `built_in.rs`
+//! `entry.rs` describes one plugin, `plugins.rs` is the set at one moment,
+//! `view.rs` what one tenant sees of it, `files.rs` reads components, `built_in.rs`
 //! describes those inside the program, `shipped.rs` loads both kinds, and `scripts.rs` checks scripts before they run.
 
 mod built_in;
@@ -182,7 +183,7 @@ impl Catalogue {
     pub async fn sync(
         &self,
         runtime: &Runtime,
-        journal: &dyn AttemptStore,
+        store: &dyn AttemptStore,
         records: &[PluginRecord],
     ) -> Vec<Broken> {
         let there = self.now();
@@ -195,7 +196,7 @@ impl Catalogue {
         }
         let mut loading = stream::iter(new)
             .map(|record| async move {
-                let loaded = load_blob(runtime, journal, &record.digest).await;
+                let loaded = load_blob(runtime, store, &record.digest).await;
                 (record, loaded)
             })
             .buffer_unordered(LOADED_AT_ONCE);
@@ -245,7 +246,7 @@ impl Catalogue {
     pub(crate) async fn plugin(
         &self,
         runtime: &Runtime,
-        journal: &dyn AttemptStore,
+        store: &dyn AttemptStore,
         digest: &str,
     ) -> Result<Plugin, String> {
         if let Some(installed) = self.now().by_digest(digest) {
@@ -255,7 +256,7 @@ impl Catalogue {
         if let Some(plugin) = planned {
             return Ok(plugin);
         }
-        let plugin = load_blob(runtime, journal, digest).await?;
+        let plugin = load_blob(runtime, store, digest).await?;
         self.planned.lock().put(digest.to_owned(), plugin.clone());
         Ok(plugin)
     }
@@ -303,8 +304,8 @@ impl inquisitor_manifest::Catalogue for Catalogue {
     }
 }
 
-async fn load_blob(runtime: &Runtime, journal: &dyn AttemptStore, digest: &str) -> Result<Plugin, String> {
-    let bytes = journal.blob(digest).await.map_err(|error| error.to_string())?;
+async fn load_blob(runtime: &Runtime, store: &dyn AttemptStore, digest: &str) -> Result<Plugin, String> {
+    let bytes = store.blob(digest).await.map_err(|error| error.to_string())?;
     runtime.load(&bytes).await.map_err(|error| bounded(error.to_string()))
 }
 

@@ -30,7 +30,7 @@ pub(super) fn add<B>(request: &mut Request<B>, added: &HostHeaders) {
 ///
 /// # Errors
 /// When it is compressed although that was not asked for.
-pub(super) fn redact(response: Response<Body>, secrets: Redactor) -> Result<Response<Body>, HttpError> {
+pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Response<Body>, HttpError> {
     let (mut parts, body) = response.into_parts();
     if let Some(coding) = parts.headers.get(CONTENT_ENCODING).filter(|coding| *coding != "identity") {
         let coding = coding.to_str().unwrap_or_default().to_owned();
@@ -38,7 +38,7 @@ pub(super) fn redact(response: Response<Body>, secrets: Redactor) -> Result<Resp
     }
     for value in parts.headers.values_mut() {
         let mut bytes = value.as_bytes().to_vec();
-        secrets.redact_bytes(&mut bytes);
+        redactor.redact_bytes(&mut bytes);
         if bytes != value.as_bytes() {
             *value = HeaderValue::from_bytes(&bytes).unwrap_or_else(|_| HeaderValue::from_static(REDACTED));
         }
@@ -46,7 +46,7 @@ pub(super) fn redact(response: Response<Body>, secrets: Redactor) -> Result<Resp
     // Replaced secrets change the length.
     parts.headers.remove(CONTENT_LENGTH);
     let (packed, held) = Default::default();
-    let answer = Answer { body: Some(body), is_plain: false, gzip: None, packed, held, secrets };
+    let answer = Answer { body: Some(body), is_plain: false, gzip: None, packed, held, redactor };
     let body = StreamBody::new(stream::try_unfold(answer, Answer::next)).boxed_unsync();
     Ok(Response::from_parts(parts, body))
 }
@@ -67,7 +67,7 @@ struct Answer {
     packed: Bytes,
     /// The last bytes, in which a secret may have begun.
     held: Vec<u8>,
-    secrets: Redactor,
+    redactor: Redactor,
 }
 
 fn unreadable() -> HttpError {
@@ -114,9 +114,9 @@ impl Answer {
             }
             self.is_plain |= self.held.len() >= GZIP.len();
             let ready = if self.body.is_some() {
-                self.secrets.take_finished(&mut self.held)
+                self.redactor.take_finished(&mut self.held)
             } else {
-                self.secrets.redact_bytes(&mut self.held);
+                self.redactor.redact_bytes(&mut self.held);
                 std::mem::take(&mut self.held)
             };
             if !ready.is_empty() {
@@ -142,26 +142,26 @@ mod tests {
 
     #[tokio::test]
     async fn a_secret_is_redacted_however_it_is_cut() {
-        let secrets = || Redactor::new(["hunter22".to_owned()]);
+        let redactor = || Redactor::new(["hunter22".to_owned()]);
         for (parts, left) in [
             (&["you sent hunter22."][..], "you sent [secret]."),
             (&["you sent hun", "ter", "22."], "you sent [secret]."),
             (&["h", "u", "n", "ter22", "hunter22"], "[secret][secret]"),
             (&["hunt", "ing, hunter2"], "hunting, hunter2"),
         ] {
-            assert_eq!(read(redact(answer(parts), secrets()).unwrap()).await, left);
+            assert_eq!(read(redact(answer(parts), redactor()).unwrap()).await, left);
         }
     }
 
     #[tokio::test]
     async fn headers_are_redacted_and_compressed_answers_refused() {
-        let secrets = || Redactor::new(["hunter22".to_owned()]);
+        let redactor = || Redactor::new(["hunter22".to_owned()]);
         let mut echoed = answer(&[]);
         echoed.headers_mut().insert("x-you-sent", HeaderValue::from_static("Bearer hunter22"));
-        assert_eq!(redact(echoed, secrets()).unwrap().headers()["x-you-sent"], "Bearer [secret]");
+        assert_eq!(redact(echoed, redactor()).unwrap().headers()["x-you-sent"], "Bearer [secret]");
         let mut compressed = answer(&[]);
         compressed.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
-        assert!(redact(compressed, secrets()).is_err());
+        assert!(redact(compressed, redactor()).is_err());
     }
 
     #[tokio::test]

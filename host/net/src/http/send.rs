@@ -94,8 +94,8 @@ where
         let addresses = reachable(&gate, "http", &host, port, bounded(timeouts.connect)).await?;
         let tls = (default == HTTPS).then(|| trust.unwrap_or_else(public));
         let (response, connection) = exchange(request, &host, &addresses, timeouts, tls).await?;
-        match added.into_iter().map(|added| added.secrets).reduce(Redactor::and) {
-            Some(secrets) => Ok((redact::redact(response, secrets)?, connection)),
+        match added.into_iter().map(|added| added.redactor).reduce(Redactor::and) {
+            Some(redactor) => Ok((redact::redact(response, redactor)?, connection)),
             None => Ok((response, connection)),
         }
     })

@@ -17,6 +17,8 @@ use crate::shared::broker::{MAX_EARLY, MAX_MESSAGE, Message, PING_SECONDS, Proto
 pub(super) struct Client(Framed<Box<dyn Stream>, Codec>);
 
 impl Protocol for Client {
+    const SCHEMES: &'static [&'static str] = &["mqtt", "mqtts"];
+
     fn encryption(scheme: &str) -> Encryption {
         if scheme == "mqtts" { Encryption::AtOnce } else { Encryption::None }
     }

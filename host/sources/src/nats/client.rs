@@ -35,6 +35,8 @@ enum Frame {
 }
 
 impl Protocol for Client {
+    const SCHEMES: &'static [&'static str] = &["nats", "tls"];
+
     fn encryption(scheme: &str) -> Encryption {
         if scheme == "tls" { Encryption::AfterGreeting } else { Encryption::None }
     }

@@ -13,7 +13,7 @@ use inquisitor_substrate::file::{self, Opened, Origin};
 use inquisitor_substrate::parameters::Reader;
 
 use crate::connector::{Connector, Kind, Output, Registration};
-use crate::context::{Context, Request};
+use crate::context::{Context, Request, Wanted};
 use crate::failure::unavailable;
 use crate::shared::pushed::{need_columns, with_columns};
 use crate::shared::spool::spool_parts;
@@ -44,11 +44,13 @@ impl Connector for Push {
 
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, Failure> {
         let parameters = with_columns(&context.parameters()?);
-        let Request { inquiry, step, .. } = context.request;
-        let batches = match inquiry.plan.steps.iter().position(|planned| planned.name == step) {
-            Some(position) => context.host.store.pushed(&inquiry.id, position).await.map_err(unavailable)?,
-            // A preflight check is no step of the plan.
-            None => Vec::new(),
+        let Request { inquiry, step, wanted, .. } = context.request;
+        let position = inquiry.plan.steps.iter().position(|planned| planned.name == step);
+        let batches = match (wanted, position) {
+            (Wanted::Rows(_), Some(position)) => {
+                context.host.store.pushed(&inquiry.id, position).await.map_err(unavailable)?
+            }
+            _ => Vec::new(),
         };
         let file = spool_parts(&context.host.threads, batches, 0).await?;
         Ok(Output::Spooled { file, name: NAME, parameters })

@@ -30,6 +30,7 @@ pub(crate) struct Input {
 pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Data, Failure> {
     let Input { mut file, name, parameters, origin, table } = input;
     if let Some(table) = &table {
+        // The request has no slot yet if only a secret or the content shows that the file is a table.
         context.reserve_disk().await;
         let _memory = context.reserve_memory(tables::memory_mib(&file, table.format)?).await;
         file = tables::convert(file, table, context.request.convert_timeout).await?;

@@ -74,7 +74,7 @@ impl Listeners {
         self.all.lock().entry((inquiry.to_owned(), step)).or_default().clone()
     }
 
-    /// Forget the rows of a round owner record makes another attempt pointless.
+    /// Forget the rows of a round whose record makes another attempt pointless.
     pub(crate) fn acknowledge(&self, inquiry: &str, step: usize) {
         if let Some(listener) = self.all.lock().get(&(inquiry.to_owned(), step)) {
             listener.0.lock().given.clear();

@@ -18,6 +18,9 @@ pub(crate) type Message = (String, Bytes);
 
 /// A client that has subscribed. `url` is the broker's address, for messages.
 pub(crate) trait Protocol: Sized + Send + 'static {
+    /// The schemes of the broker's URLs.
+    const SCHEMES: &'static [&'static str];
+
     /// When a connection with this scheme is encrypted.
     fn encryption(scheme: &str) -> Encryption;
 

@@ -1,0 +1,53 @@
+//! The connector for any broker whose client implements [`Protocol`].
+
+use std::marker::PhantomData;
+
+use async_trait::async_trait;
+use inquisitor_journal::Failure;
+use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::spec::Substrate;
+
+use super::listen::listen;
+use super::listener::Listeners;
+use super::parameters::Topics;
+use super::protocol::Protocol;
+use crate::connector::{Connector, Kind, Output};
+use crate::context::Context;
+
+pub(crate) struct Broker<P> {
+    listeners: Listeners,
+    protocol: PhantomData<fn() -> P>,
+}
+
+impl<P> Default for Broker<P> {
+    fn default() -> Self {
+        Self { listeners: Listeners::default(), protocol: PhantomData }
+    }
+}
+
+#[async_trait]
+impl<P: Protocol> Connector for Broker<P> {
+    fn kind() -> Kind {
+        Kind::Stream(P::SCHEMES)
+    }
+
+    fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
+        Topics::new(source.parameters()).map(drop)
+    }
+
+    async fn read(&self, context: &mut Context<'_>) -> Result<Output, Failure> {
+        listen::<P>(context, &self.listeners).await
+    }
+
+    fn acknowledge(&self, inquiry: &str, step: usize) {
+        self.listeners.acknowledge(inquiry, step);
+    }
+
+    fn behind(&self, inquiry: &str) -> Vec<usize> {
+        self.listeners.behind(inquiry)
+    }
+
+    fn forget(&self, inquiry: &str) {
+        self.listeners.close(inquiry);
+    }
+}
