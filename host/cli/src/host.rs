@@ -12,7 +12,7 @@ use inquisitor_executor::{AllowedSecrets, ExecutorConfig, LocalExecutor};
 use inquisitor_manifest::Validated;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 
-use crate::args::PluginSources;
+use crate::args::plugin_sources::PluginSources;
 use crate::settings::{self, Settings};
 use crate::{print, shipped};
 

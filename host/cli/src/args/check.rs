@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueHint};
 
-use super::PluginSources;
+use super::plugin_sources::PluginSources;
 use crate::quantity::Period;
 
 /// Check that the readings in logger exports stayed within limits.

@@ -7,6 +7,7 @@ pub(crate) mod context;
 pub(crate) mod example;
 pub(crate) mod ledger;
 pub(crate) mod plugin;
+pub(crate) mod plugin_sources;
 pub(crate) mod remote;
 pub(crate) mod serve;
 
@@ -22,6 +23,7 @@ use context::ContextCommand;
 use example::Example;
 use ledger::Ledger;
 use plugin::Plugin;
+use plugin_sources::PluginSources;
 use remote::Remote;
 use serve::Serve;
 
@@ -189,22 +191,6 @@ pub(crate) enum Command {
         #[arg(value_hint = ValueHint::DirPath)]
         dir: PathBuf,
     },
-}
-
-/// Where plugins and compiled code lie.
-#[derive(Debug, Clone, Args)]
-pub(crate) struct PluginSources {
-    /// A component to use beside the installed ones. Takes precedence over an installed plugin of the same name. Repeatable.
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
-    pub(crate) plugin: Vec<PathBuf>,
-
-    /// A folder of components, or `@shipped` for the plugins that came with this binary. Repeatable. [default: @shipped]
-    #[arg(long, value_name = "DIR", env = "INQUISITOR_PLUGIN_DIR", value_delimiter = ':', value_hint = ValueHint::DirPath)]
-    pub(crate) plugin_dir: Vec<PathBuf>,
-
-    /// Where compiled code is kept between runs. [default: inquisitor in the user's cache folder]
-    #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]
-    pub(crate) cache_dir: Option<PathBuf>,
 }
 
 /// Run an inquiry to its finding, on this machine.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum, ValueHint};
 
-use super::PluginSources;
+use super::plugin_sources::PluginSources;
 
 /// Write, build, check and try instruments, and put them on a host.
 #[derive(Debug, Subcommand)]

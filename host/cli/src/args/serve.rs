@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 use inquisitor_server::Origin;
 
-use super::PluginSources;
+use super::plugin_sources::PluginSources;
 use crate::quantity::{Network, Period, Size};
 use crate::secret::Secret;
 

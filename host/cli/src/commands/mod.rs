@@ -1,5 +1,6 @@
 //! One file for each subcommand.
 
+mod async_runtime;
 mod backup;
 mod check;
 mod completions;
@@ -23,10 +24,8 @@ mod validate;
 mod watch;
 
 use std::process::ExitCode;
-use std::time::Duration;
 
-use anyhow::Context as _;
-
+use self::async_runtime::block_on;
 use crate::args::{Cli, Command};
 use crate::settings::Settings;
 
@@ -57,18 +56,4 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Completions { shell } => completions::run(*shell),
         Command::Man { dir } => man::run(dir),
     }
-}
-
-/// Run a future. Only commands that call instruments, ask a host or open a data directory pay for an async runtime.
-fn block_on<F: Future>(future: F) -> anyhow::Result<F::Output> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()
-        .context("cannot start the threads of this program")?;
-    // The process-wide provider of cryptography. A second call fails, which is fine.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let output = runtime.block_on(future);
-    // Background work must not keep the program alive.
-    runtime.shutdown_timeout(Duration::from_secs(5));
-    Ok(output)
 }

@@ -12,7 +12,7 @@ use inquisitor_conductor::{Backup, Verified};
 use reqwest::{Method, Response};
 use serde_json::json;
 
-use super::{bar, shown};
+use super::display::{bar, shown};
 use crate::args::Global;
 use crate::args::backup::Create;
 use crate::args::remote::Remote;

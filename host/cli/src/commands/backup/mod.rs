@@ -1,22 +1,22 @@
 //! `inquisitor backup`: make, check and restore backups.
 
 mod create;
+mod display;
 
 use std::io::{self, Read};
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use indicatif::ProgressBar;
-use inquisitor_conductor::{BackupManifest, Restored, Verified};
+use inquisitor_conductor::{Restored, Verified};
 use inquisitor_ledger::Checkpoint;
 use serde_json::json;
 
+use self::display::{bar, of, shown};
 use crate::args::backup::{BackupCommand, Restore, Source};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
-use crate::commands::block_on;
-use crate::progress::of_bytes;
+use crate::commands::async_runtime::block_on;
 use crate::settings::Settings;
 use crate::{exit, input, print};
 
@@ -93,32 +93,4 @@ fn open(file: &Path, quiet: bool) -> anyhow::Result<Box<dyn Read>> {
     let opened = std::fs::File::open(file).with_context(cannot)?;
     let length = opened.metadata().with_context(cannot)?.len();
     Ok(Box::new(bar(file, length, quiet).wrap_read(opened)))
-}
-
-/// A progress bar that is cleared at the end.
-fn bar(file: &Path, length: u64, quiet: bool) -> ProgressBar {
-    of_bytes(file, length, quiet).with_finish(indicatif::ProgressFinish::AndClear)
-}
-
-fn shown(manifest: &BackupManifest, bytes: u64) -> String {
-    format!("{}, {}", of(manifest), print::bytes(bytes))
-}
-
-/// What a backup contains, in a line.
-fn of(manifest: &BackupManifest) -> String {
-    let count =
-        |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });
-    let text = format!(
-        "cluster {} as of {}, log entry {}: {} ({} unfinished), {}, {}, root {}",
-        manifest.cluster,
-        manifest.created,
-        manifest.applied.index,
-        count(manifest.inquiries, "inquiry ever submitted", "inquiries ever submitted"),
-        manifest.unfinished,
-        count(manifest.blobs.count, "blob", "blobs"),
-        count(manifest.ledger.size, "ledger entry", "ledger entries"),
-        manifest.ledger.root
-    );
-    // A backup may come from a stranger.
-    inquisitor_report::printable(&text).into_owned()
 }

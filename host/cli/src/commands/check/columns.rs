@@ -8,7 +8,7 @@ use inquisitor_substrate::batch::{ColumnInfo, ColumnType};
 use inquisitor_substrate::file::unit_in_name;
 use wildmatch::WildMatch;
 
-use super::export::shell_word;
+use super::quoting::shell_word;
 use crate::args::check::Check;
 
 /// Quantities that a unit reveals, each with one of its units.

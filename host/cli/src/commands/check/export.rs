@@ -13,7 +13,8 @@ use inquisitor_substrate::table::Table;
 use serde_json::Value;
 
 use super::columns::{self, Wanted};
-use super::sensors::{self, Sensor};
+use super::quoting::shell_word;
+use super::sensors::{self, Record};
 use crate::args::check::Check;
 
 /// The processor time that reading a workbook may take.
@@ -31,15 +32,6 @@ pub(super) struct Export {
     pub(super) records: Vec<Record>,
     /// What the user should know about the choices that were made.
     pub(super) notes: Vec<String>,
-}
-
-/// The readings of one sensor in one column.
-pub(super) struct Record {
-    pub(super) column: String,
-    /// UCUM code, if the file states one.
-    pub(super) unit: Option<String>,
-    /// The labels that select the sensor's rows. Empty if the file has only one sensor.
-    pub(super) sensor: Sensor,
 }
 
 impl Export {
@@ -171,21 +163,4 @@ fn question(shown: &str, text: &str, first_lines: &[String], answers: &[String])
         lines.extend(answers.iter().map(|answer| format!("    {answer}")));
     }
     lines.iter().map(|line| printable(line)).collect::<Vec<_>>().join("\n")
-}
-
-/// The text as one word of a shell command.
-pub(super) fn shell_word(text: &str) -> String {
-    let is_plain = !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "_./:+".contains(c));
-    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_column_name_stays_text_in_a_suggested_command() {
-        assert_eq!(shell_word("Temp_1"), "Temp_1");
-        assert_eq!(shell_word("it's $(x)"), r"'it'\''s $(x)'");
-    }
 }

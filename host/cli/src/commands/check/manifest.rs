@@ -11,9 +11,11 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::columns::{Wanted, quantity_of};
-use super::export::{Export, Record};
+use super::export::Export;
 use super::outputs::Outputs;
 use super::period::moment;
+use super::quoting::literal;
+use super::sensors::Record;
 use crate::args::check::Check;
 use crate::quantity::Period;
 
@@ -265,11 +267,6 @@ fn as_name(text: &str) -> String {
         return all.into_iter().collect();
     }
     all[..MAX_ID / 2].iter().chain(&['…']).chain(&all[all.len() - MAX_ID / 2..]).collect()
-}
-
-/// A text that the manifest takes as it is, and never as a reference to a secret.
-pub(super) fn literal(text: &str) -> String {
-    text.replace("${", "$${")
 }
 
 fn literals(value: Value) -> Value {

@@ -8,6 +8,7 @@ mod export;
 mod manifest;
 mod outputs;
 mod period;
+mod quoting;
 mod sensors;
 
 use std::collections::BTreeMap;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 
+use super::quoting::literal;
 use crate::args::check::Check;
 
 /// Where the results go. Checked first, so that a long check does not fail at its end.
@@ -41,7 +42,7 @@ impl Outputs {
         let absolute = std::path::absolute(file)?;
         let path = absolute.strip_prefix(&self.folder).unwrap_or(&absolute);
         let path = path.to_str().with_context(|| format!("the path {} is not UTF-8", path.display()))?;
-        Ok(super::manifest::literal(path))
+        Ok(literal(path))
     }
 }
 

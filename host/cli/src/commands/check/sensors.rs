@@ -16,13 +16,21 @@ use inquisitor_substrate::batch::{
 };
 
 use super::columns::Wanted;
-use super::export::Record;
 
 /// Rows at the start of a file in which repeated times are looked for.
 const SAMPLE_ROWS: usize = 8192;
 
 /// The label of a sensor in each column that names sensors.
 pub(super) type Sensor = BTreeMap<String, String>;
+
+/// The readings of one sensor in one column.
+pub(super) struct Record {
+    pub(super) column: String,
+    /// UCUM code, if the file states one.
+    pub(super) unit: Option<String>,
+    /// The labels that select the sensor's rows. Empty if the file has only one sensor.
+    pub(super) sensor: Sensor,
+}
 
 /// The first and the last time of the rows with each combination of labels.
 type Spans = BTreeMap<Vec<String>, (i64, i64)>;

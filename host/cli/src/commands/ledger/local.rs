@@ -9,7 +9,7 @@ use inquisitor_journal::Journal as _;
 use inquisitor_ledger::Checkpoint;
 use serde_json::json;
 
-use super::Verified;
+use super::verified::{Verified, verdict};
 use crate::args::Global;
 use crate::{host, print};
 
@@ -64,7 +64,7 @@ pub(super) fn verify(global: &Global, file: &Path, noted: Option<&Checkpoint>) -
         text: format!("valid: {} entries, root {}", checkpoint.size, checkpoint.root),
         document: json!({ "valid": true, "checkpoint": checkpoint }),
     });
-    super::verdict(global, said)
+    verdict(global, said)
 }
 
 /// The next line without its newline; `None` at the end.

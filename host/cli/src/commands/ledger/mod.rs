@@ -3,22 +3,22 @@
 mod asked;
 mod local;
 mod proof;
+mod verified;
 
-use std::fmt;
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_ledger::Checkpoint;
-use serde_json::{Value, json};
 
+use self::verified::verdict;
+use crate::args::Global;
 use crate::args::ledger::{Ledger, LedgerSource, Verify};
 use crate::args::remote::Remote;
-use crate::args::{Global, Output};
 use crate::client::Client;
-use crate::commands::block_on;
+use crate::commands::async_runtime::block_on;
+use crate::input;
 use crate::settings::Settings;
-use crate::{exit, input, print};
 
 pub(crate) fn run(
     global: &Global,
@@ -84,30 +84,5 @@ fn verify(global: &Global, args: &Verify) -> anyhow::Result<ExitCode> {
             verdict(global, proof::consistency(&input::text(file)?.text, noted.as_ref()))
         }
         (None, None, None) => anyhow::bail!("name an export, a proof or a proof of consistency"),
-    }
-}
-
-/// The result for a valid export or proof.
-struct Verified {
-    text: String,
-    document: Value,
-}
-
-/// Print the result of a verification.
-fn verdict<E: fmt::Display>(global: &Global, verified: Result<Verified, E>) -> anyhow::Result<ExitCode> {
-    match verified {
-        Ok(verified) => {
-            print::result(global.output, &verified.document, || Ok(verified.text))?;
-            Ok(ExitCode::SUCCESS)
-        }
-        Err(error) => {
-            let error = error.to_string();
-            if global.output == Output::Text {
-                print::note(&format!("not valid: {}", inquisitor_report::printable(&error)));
-            } else {
-                print::document(global.output, &json!({ "valid": false, "error": error }))?;
-            }
-            Ok(ExitCode::from(exit::ERROR))
-        }
     }
 }

@@ -7,7 +7,7 @@ use inquisitor_ledger::{
 use inquisitor_server::api::ledger::{ConsistencyProof, InclusionProof};
 use serde_json::{Value, json};
 
-use super::Verified;
+use super::verified::Verified;
 
 /// Why a proof is not valid.
 #[derive(Debug, thiserror::Error)]

@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use crate::args::Global;
 use crate::args::plugin::Plugin;
 use crate::args::remote::Remote;
-use crate::commands::block_on;
+use crate::commands::async_runtime::block_on;
 use crate::settings::Settings;
 
 pub(crate) fn run(

@@ -17,8 +17,9 @@ use inquisitor_runtime::Runtime;
 use inquisitor_server::{INCOMING, Parts, PluginFiles, ServerError};
 use tokio::sync::watch;
 
+use crate::args::plugin_sources::PluginSources;
 use crate::args::serve::Serve;
-use crate::args::{Global, Output, PluginSources};
+use crate::args::{Global, Output};
 use crate::commands::signals::Signals;
 use crate::logging::Across;
 use crate::settings::Settings;

@@ -1,0 +1,21 @@
+//! The options that say where plugins are, which several commands share.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueHint};
+
+/// Where plugins and compiled code lie.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct PluginSources {
+    /// A component to use beside the installed ones. Takes precedence over an installed plugin of the same name. Repeatable.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) plugin: Vec<PathBuf>,
+
+    /// A folder of components, or `@shipped` for the plugins that came with this binary. Repeatable. [default: @shipped]
+    #[arg(long, value_name = "DIR", env = "INQUISITOR_PLUGIN_DIR", value_delimiter = ':', value_hint = ValueHint::DirPath)]
+    pub(crate) plugin_dir: Vec<PathBuf>,
+
+    /// Where compiled code is kept between runs. [default: inquisitor in the user's cache folder]
+    #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) cache_dir: Option<PathBuf>,
+}

@@ -1,0 +1,19 @@
+//! Starts the async runtime for a command that needs one.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+
+/// Run a future. Only commands that call instruments, ask a host or open a data directory pay for an async runtime.
+pub(super) fn block_on<F: Future>(future: F) -> anyhow::Result<F::Output> {
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .build()
+        .context("cannot start the threads of this program")?;
+    // The process-wide provider of cryptography. A second call fails, which is fine.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let output = runtime.block_on(future);
+    // Background work must not keep the program alive.
+    runtime.shutdown_timeout(Duration::from_secs(5));
+    Ok(output)
+}

@@ -1,0 +1,37 @@
+//! How the backup commands show their progress and describe a backup.
+
+use std::path::Path;
+
+use indicatif::ProgressBar;
+use inquisitor_conductor::BackupManifest;
+
+use crate::print;
+use crate::progress::of_bytes;
+
+/// A progress bar that is cleared at the end.
+pub(super) fn bar(file: &Path, length: u64, quiet: bool) -> ProgressBar {
+    of_bytes(file, length, quiet).with_finish(indicatif::ProgressFinish::AndClear)
+}
+
+pub(super) fn shown(manifest: &BackupManifest, bytes: u64) -> String {
+    format!("{}, {}", of(manifest), print::bytes(bytes))
+}
+
+/// What a backup contains, in a line.
+pub(super) fn of(manifest: &BackupManifest) -> String {
+    let count =
+        |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });
+    let text = format!(
+        "cluster {} as of {}, log entry {}: {} ({} unfinished), {}, {}, root {}",
+        manifest.cluster,
+        manifest.created,
+        manifest.applied.index,
+        count(manifest.inquiries, "inquiry ever submitted", "inquiries ever submitted"),
+        manifest.unfinished,
+        count(manifest.blobs.count, "blob", "blobs"),
+        count(manifest.ledger.size, "ledger entry", "ledger entries"),
+        manifest.ledger.root
+    );
+    // A backup may come from a stranger.
+    inquisitor_report::printable(&text).into_owned()
+}
