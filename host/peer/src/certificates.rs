@@ -1,7 +1,7 @@
 //! Mutual TLS from certificate files: reading them, and checking whose certificate it is.
 
 use std::io::Read;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -13,13 +13,24 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use sha2::{Digest, Sha256};
 
-use crate::credentials::{CertificatePaths, refused};
-use crate::error::PeerError;
+use crate::error::{PeerError, refused};
 use crate::identity::MemberName;
 use crate::tls::{Tls, provider, refuse_tls12};
 
 /// Largest certificate file, in bytes. A chain takes some KiB.
 const MAX_FILE_BYTES: u64 = 1024 * 1024;
+
+/// The files of mutual TLS, all in PEM. The certificate must allow both server and client authentication, and its SANs
+/// must hold the member's name as a DNS name, or the host under which others reach it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CertificatePaths {
+    /// The authorities that sign members' certificates.
+    pub ca: PathBuf,
+    /// This member's certificate, followed by intermediate ones.
+    pub certificate: PathBuf,
+    /// Its private key.
+    pub key: PathBuf,
+}
 
 /// The files' bytes as they were read together.
 pub(crate) struct Files {

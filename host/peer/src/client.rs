@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::address::{Address, Resolver, SystemResolver};
 use crate::body::{Body, Outgoing, Payload};
 use crate::connection::{MAX_MESSAGE_BYTES, is_path, is_unprocessed, reason, refusal};
-use crate::dial::{Connection, Dialer};
+use crate::dial::{ClientOptions, Connection, Dialer};
 use crate::endpoint::Endpoint;
 use crate::error::{ErrorKind, PeerError, Refusal};
 use crate::identity::{MemberName, PeerIdentity};
@@ -36,33 +36,6 @@ pub enum Class {
     Request,
     /// Snapshots, blobs.
     Bulk,
-}
-
-/// How to connect. The defaults fit members in one region.
-#[derive(Debug, Clone)]
-pub struct ClientOptions {
-    /// Timeout of one attempt, from the name to HTTP/2.
-    pub connect_timeout: Duration,
-    /// Wait after the first failed attempt. It doubles with each further failure, and is shortened at random by at most half.
-    pub backoff: Duration,
-    /// Longest wait between attempts.
-    pub backoff_max: Duration,
-    /// How often a silent peer is pinged. A dead one is noticed within this time and `ping_timeout` together.
-    pub ping_interval: Duration,
-    /// How long the answer to a ping may take.
-    pub ping_timeout: Duration,
-}
-
-impl Default for ClientOptions {
-    fn default() -> Self {
-        Self {
-            connect_timeout: Duration::from_secs(3),
-            backoff: Duration::from_millis(50),
-            backoff_max: Duration::from_secs(2),
-            ping_interval: Duration::from_secs(1),
-            ping_timeout: Duration::from_secs(2),
-        }
-    }
 }
 
 /// The peers that this member talks to. Cheap to clone; connects to nobody by itself.

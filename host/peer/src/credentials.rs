@@ -1,6 +1,5 @@
 //! How members prove themselves: a shared secret, or certificate files.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -9,8 +8,8 @@ use parking_lot::Mutex;
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use sha2::Sha256;
 
-use crate::certificates::{Files, digest, mutual};
-use crate::error::{ErrorKind, PeerError};
+use crate::certificates::{CertificatePaths, Files, digest, mutual};
+use crate::error::{PeerError, refused};
 use crate::tls::{Tls, anybody};
 
 /// Shortest secret, in bytes. Whoever takes over a member's address sees a keyed hash, and can test guesses of the secret
@@ -20,18 +19,6 @@ pub const MIN_SECRET_BYTES: usize = 16;
 /// A new connection looks for changed files if the last look is at least this old: long enough to cost nothing, far shorter
 /// than anybody waits after replacing a certificate.
 const RECHECK: Duration = Duration::from_secs(1);
-
-/// The files of mutual TLS, all in PEM. The certificate must allow both server and client authentication, and its SANs
-/// must hold the member's name as a DNS name, or the host under which others reach it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CertificatePaths {
-    /// The authorities that sign members' certificates.
-    pub ca: PathBuf,
-    /// This member's certificate, followed by intermediate ones.
-    pub certificate: PathBuf,
-    /// Its private key.
-    pub key: PathBuf,
-}
 
 /// What this member proves itself with. Cheap to clone; never shows a secret.
 #[derive(Clone)]
@@ -62,7 +49,7 @@ impl Credentials {
     /// Members that know the same secret trust each other. The secret itself is not kept and never sent.
     ///
     /// # Errors
-    /// [`ErrorKind::Credentials`] when it is shorter than [`MIN_SECRET_BYTES`].
+    /// [`ErrorKind::Credentials`](crate::ErrorKind::Credentials) when it is shorter than [`MIN_SECRET_BYTES`].
     pub fn from_secret(secret: &[u8]) -> Result<Self, PeerError> {
         if secret.len() < MIN_SECRET_BYTES {
             return Err(refused(format!(
@@ -86,7 +73,7 @@ impl Credentials {
     /// Members whose certificates one authority signed trust each other. The files are read again when they change.
     ///
     /// # Errors
-    /// [`ErrorKind::Credentials`] when a file cannot be read or used.
+    /// [`ErrorKind::Credentials`](crate::ErrorKind::Credentials) when a file cannot be read or used.
     pub async fn from_files(paths: CertificatePaths) -> Result<Self, PeerError> {
         let files = read(&paths).await?;
         let loaded =
@@ -97,7 +84,7 @@ impl Credentials {
     /// Reads the certificate files now; true if new ones are in use. If they cannot be used, the old ones stay in use.
     ///
     /// # Errors
-    /// [`ErrorKind::Credentials`] when a file cannot be read or used.
+    /// [`ErrorKind::Credentials`](crate::ErrorKind::Credentials) when a file cannot be read or used.
     pub async fn reload(&self) -> Result<bool, PeerError> {
         let Kind::Files(paths, loaded) = self.0.as_ref() else { return Ok(false) };
         let files = read(paths).await?;
@@ -143,10 +130,6 @@ async fn read(paths: &CertificatePaths) -> Result<Files, PeerError> {
 
 fn lock(loaded: &Mutex<Loaded>) -> parking_lot::MutexGuard<'_, Loaded> {
     loaded.lock()
-}
-
-pub(crate) fn refused(what: String) -> PeerError {
-    PeerError::new(ErrorKind::Credentials(what))
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::future::Future;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -14,7 +15,6 @@ use tokio_rustls::TlsConnector;
 
 use crate::address::{Address, Resolver};
 use crate::body::Outgoing;
-use crate::client::ClientOptions;
 use crate::connection::{
     CONNECTION_WINDOW_BYTES, MAX_FRAME_BYTES, MAX_HEADER_BYTES, STREAM_WINDOW_BYTES, reason,
 };
@@ -26,6 +26,33 @@ use crate::time::after;
 
 /// Most addresses of one name that are tried.
 pub const MAX_RESOLVED: usize = 8;
+
+/// How to connect. The defaults fit members in one region.
+#[derive(Debug, Clone)]
+pub struct ClientOptions {
+    /// Timeout of one attempt, from the name to HTTP/2.
+    pub connect_timeout: Duration,
+    /// Wait after the first failed attempt. It doubles with each further failure, and is shortened at random by at most half.
+    pub backoff: Duration,
+    /// Longest wait between attempts.
+    pub backoff_max: Duration,
+    /// How often a silent peer is pinged. A dead one is noticed within this time and `ping_timeout` together.
+    pub ping_interval: Duration,
+    /// How long the answer to a ping may take.
+    pub ping_timeout: Duration,
+}
+
+impl Default for ClientOptions {
+    fn default() -> Self {
+        Self {
+            connect_timeout: Duration::from_secs(3),
+            backoff: Duration::from_millis(50),
+            backoff_max: Duration::from_secs(2),
+            ping_interval: Duration::from_secs(1),
+            ping_timeout: Duration::from_secs(2),
+        }
+    }
+}
 
 pub(crate) struct Dialer {
     pub(crate) endpoint: Endpoint,

@@ -234,6 +234,11 @@ impl PeerError {
     }
 }
 
+/// The error for a secret or certificate files that cannot be used.
+pub(crate) fn refused(what: String) -> PeerError {
+    PeerError::new(ErrorKind::Credentials(what))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -84,10 +84,11 @@ mod tls;
 
 pub use address::{Address, Resolver, Resolving, SystemResolver};
 pub use body::{Body, Payload};
-pub use client::{Call, Channel, Class, ClientOptions, MAX_UNHELD, Peers, Reply};
+pub use certificates::CertificatePaths;
+pub use client::{Call, Channel, Class, MAX_UNHELD, Peers, Reply};
 pub use connection::{MAX_MESSAGE_BYTES, MAX_PATH_BYTES};
-pub use credentials::{CertificatePaths, Credentials, MIN_SECRET_BYTES};
-pub use dial::MAX_RESOLVED;
+pub use credentials::{Credentials, MIN_SECRET_BYTES};
+pub use dial::{ClientOptions, MAX_RESOLVED};
 pub use endpoint::Endpoint;
 pub use error::{ErrorKind, PeerError, Refusal};
 pub use identity::{LocalMember, MAX_NAME_BYTES, MemberName, PeerIdentity, Protocol};

@@ -11,8 +11,7 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, DigitallySignedStruct, ServerConfig, SignatureScheme};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 
-use crate::credentials::refused;
-use crate::error::PeerError;
+use crate::error::{PeerError, refused};
 
 /// Keeps connections of members from being mistaken for those of another protocol whose certificates come from the same
 /// authority.
