@@ -3,10 +3,11 @@
 mod cluster;
 mod members;
 mod queries;
+mod start;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,25 +24,20 @@ use inquisitor_journal::{
     Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal, JournalError, Outline,
 };
 use openraft::ServerState;
-use openraft::error::{InitializeError, RaftError};
-use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use self::start::{Parts, initialize};
 use crate::backup::Backup;
 use crate::cluster::config::ConductorConfig;
-use crate::cluster::forward::Forwarder;
 use crate::cluster::identity::{Identity, Layout};
-use crate::cluster::network::Network;
-use crate::cluster::node::{Node, Running};
-use crate::cluster::propose::Proposer;
-use crate::cluster::read_index::ReadIndex;
+use crate::cluster::node::Node;
 use crate::cluster::steps;
 use crate::command::change::{self, Proposal};
 use crate::command::facts::number;
 use crate::command::logged;
 use crate::error::{ConductorError, Result, chain};
-use crate::log::{RaftLog, Shared, compact};
-use crate::raft::{Member, Raft};
+use crate::log::{RaftLog, Shared};
+use crate::raft::Member;
 use crate::state::head::has_applied;
 use crate::state::machine::StateMachine;
 use crate::state::store::StateStore;
@@ -50,7 +46,6 @@ use crate::state::usage::{Meter, Usage};
 use crate::state::{list, read, snapshot};
 use crate::storage::blobs::{Blobs, sync_dir};
 use crate::storage::blocking::blocking;
-use crate::storage::database::LITTLE;
 use crate::storage::volume::Volume;
 
 /// How long opening waits for a single member to lead and to apply its log. At most a few thousand batches are applied
@@ -62,9 +57,6 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a sweep waits until the log is applied.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Bytes of the log that may stay for members that are behind, however small the state is.
-const KEPT_LOG_BYTES: u64 = 64 << 20;
 
 /// A plan with more steps, or a finding with more moments, is encoded on a blocking thread: it takes about a millisecond.
 const LARGE: usize = 250;
@@ -89,40 +81,6 @@ struct Opened {
     identity: Identity,
     blobs: Blobs,
     files: Layout,
-}
-
-/// What Raft is started with.
-struct Parts {
-    config: Arc<openraft::Config>,
-    log_store: RaftLog,
-    machine: StateMachine,
-    /// The directory in which snapshots are received.
-    snapshots: PathBuf,
-}
-
-impl Parts {
-    /// Starts Raft under the id that the disk acts under.
-    async fn start(self, node: &Node) -> Result<()> {
-        let id = node.identity().node_id;
-        if node.links.is_some() {
-            self.log_store.act_as(id);
-        }
-        let log = self.log_store.shared();
-        let network = Network { id, links: node.links.clone(), log: log.clone() };
-        let raft = Raft::new(id, self.config, network, self.log_store, self.machine)
-            .await
-            .map_err(|error| ConductorError::Consensus(format!("cannot start: {error}")))?;
-        let mut tasks = JoinSet::new();
-        let state = node.state.clone();
-        tasks.spawn(relieve_volume(state.clone()));
-        let shortening = compact::keep_short(raft.clone(), log.clone(), move || most_kept(&state));
-        tasks.spawn(shortening.map(drop));
-        let proposer = Proposer::start(raft.clone());
-        let rounds = ReadIndex::start(id, raft.clone(), node.links.clone());
-        let forwarder = node.links.clone().map(|links| Forwarder::start(id, links));
-        node.start(Running { id, raft, proposer, rounds, forwarder, _tasks: tasks }, log);
-        Ok(())
-    }
 }
 
 impl Conductor {
@@ -302,37 +260,6 @@ impl Conductor {
     }
 }
 
-/// Bytes of the log that stay for members that are behind. Beyond the size of the state, a snapshot is less to send. The log
-/// must not fill a small volume either.
-fn most_kept(state: &StateStore) -> u64 {
-    let room = Volume::of(state.file().path()).map_or(u64::MAX, |volume| volume.free / 8);
-    state.file().size().unwrap_or(0).max(KEPT_LOG_BYTES).min(room)
-}
-
-/// While the volume is too full for new work, gives it the space of removed rows. Only for a small state: nobody can read
-/// while it is moved. Never returns.
-async fn relieve_volume(state: Arc<StateStore>) {
-    const MOVED_ONLINE: u64 = 64 << 20;
-    loop {
-        tokio::time::sleep(Duration::from_secs(10)).await;
-        let state = state.clone();
-        let relieve = move || {
-            let volume = Volume::of(state.file().path())?;
-            // A write that does not fit would stop this member.
-            if volume.obstacle().is_some() && volume.free >= LITTLE + state.unflushed_bytes() as u64 {
-                state.flush()?;
-                if state.row_bytes()?.all <= MOVED_ONLINE {
-                    state.compact_if_wasteful()?;
-                }
-            }
-            Ok(())
-        };
-        if let Err(error) = blocking(relieve).await {
-            tracing::warn!(error = chain(&error), "free space of the state could not be given back");
-        }
-    }
-}
-
 /// Opens what is on the disk. Blocking.
 fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
     let layout = Layout::prepare(data_dir)?;
@@ -423,15 +350,6 @@ async fn lead(node: &Node) -> Result<()> {
             .map_err(|error| failed("this member leads and cannot commit", &error))?;
     }
     Ok(())
-}
-
-/// Writes the first membership.
-async fn initialize(raft: &Raft, members: BTreeMap<u64, Member>) -> Result<()> {
-    match raft.initialize(members).await {
-        // Not allowed: the cluster has begun in the meantime, which is as good.
-        Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
-        Err(error) => Err(ConductorError::Consensus(format!("cannot begin the cluster: {error}"))),
-    }
 }
 
 fn is_large(command: &Command) -> bool {

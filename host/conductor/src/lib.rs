@@ -49,7 +49,7 @@ pub use error::ConductorError;
 pub use inquisitor_peer::{
     Address, CertificatePaths, Credentials, PeerError, Resolver, Resolving, SystemResolver,
 };
-pub use state::apply::Gathered;
+pub use state::apply::progress::Gathered;
 pub use state::list::{InquiryFilter, InquiryState, MAX_PAGE_SCAN, Page, Summary, SummaryStage};
 pub use state::read::{Attempted, MAX_PAGE, StoredFinding};
 pub use state::record::Removed;

@@ -11,7 +11,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use uuid::Uuid;
 
-use super::{Parts, initialize};
+use super::start::{Parts, initialize};
 use crate::cluster::claims::Claims;
 use crate::cluster::config::ClusterConfig;
 use crate::cluster::forming::{self, Beginning};

@@ -20,7 +20,7 @@ use crate::cluster::node::Running;
 use crate::command::facts::number;
 use crate::error::{ConductorError, Result};
 use crate::raft::Metrics;
-use crate::state::apply::Gathered;
+use crate::state::apply::progress::Gathered;
 use crate::state::head::Head;
 use crate::state::list::{self, InquiryFilter, Page, Summary};
 use crate::state::read::{self, Attempted, Small, StoredFinding};

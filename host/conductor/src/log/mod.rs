@@ -8,6 +8,7 @@
 
 pub(crate) mod compact;
 mod leading;
+mod tables;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -22,24 +23,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{EntryPayload, OptionalSend, RaftLogReader, ServerState};
 use parking_lot::{Mutex, MutexGuard};
-use redb::{ReadableTable, TableDefinition};
+use redb::ReadableTable;
 use tokio::sync::{oneshot, watch};
 
 use crate::error::{ConductorError, Result};
 use crate::log::leading::Leading;
-use crate::log::writer::{Op, Writer};
+use crate::log::tables::{COMMITTED, ENTRIES, FACTS, PURGED, VOTE};
+use crate::log::writer::{Op, Owner, Writer};
 use crate::raft::{Entry, LogId, ServerMetrics, StorageError, TypeConfig, Vote};
 use crate::storage::blocking::blocking;
 use crate::storage::database::{Commit, Store};
 use crate::storage::encoding::{decode, encode};
 
-/// Entries by index.
-pub(crate) const ENTRIES: TableDefinition<'static, u64, &'static [u8]> = TableDefinition::new("entries");
-/// Vote, purged and committed position, format; by name.
-pub(crate) const FACTS: TableDefinition<'static, &'static str, &'static [u8]> = TableDefinition::new("facts");
-pub(crate) const VOTE: &str = "vote";
-pub(crate) const PURGED: &str = "purged";
-pub(crate) const COMMITTED: &str = "committed";
 const FORMAT_KEY: &str = "format";
 /// Format of the file: of entries and facts, not of the commands in the entries.
 const FORMAT: u32 = 1;
@@ -129,19 +124,6 @@ impl Shared {
     fn recent(&self) -> MutexGuard<'_, Tail> {
         // No code that holds the lock can leave it half changed.
         self.recent.lock()
-    }
-
-    /// Called by the writer thread when entries below `next` are on disk.
-    pub(crate) fn flushed(&self, next: u64) {
-        let mut recent = self.recent();
-        recent.flushed_next = recent.flushed_next.max(next);
-        recent.trim();
-        self.tell(&recent);
-    }
-
-    /// Called by the writer thread when something cannot be written.
-    pub(crate) fn failed(&self, problem: String) {
-        let _before = self.durable.send_replace(Err(problem));
     }
 
     /// Tells waiting tasks which entries are on disk.
@@ -241,6 +223,23 @@ impl Shared {
             entries.append(&mut in_memory);
         }
         Ok(entries)
+    }
+}
+
+impl Owner for Shared {
+    fn store(&self) -> &Store {
+        &self.store
+    }
+
+    fn flushed(&self, next: u64) {
+        let mut recent = self.recent();
+        recent.flushed_next = recent.flushed_next.max(next);
+        recent.trim();
+        self.tell(&recent);
+    }
+
+    fn failed(&self, problem: String) {
+        let _before = self.durable.send_replace(Err(problem));
     }
 }
 

@@ -10,10 +10,10 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::error::{ConductorError, Result, chain};
-use crate::log::{ENTRIES, FACTS, PURGED, Shared};
+use crate::log::tables::{ENTRIES, FACTS, PURGED};
 use crate::raft::TypeConfig;
 use crate::storage::blocking::panicked;
-use crate::storage::database::Commit;
+use crate::storage::database::{Commit, Store};
 
 /// Most operations in one transaction. openraft waits for each of its own, so there are few; the limit bounds the time until
 /// the first is durable.
@@ -40,6 +40,16 @@ impl Op {
     }
 }
 
+/// The log that owns the writer thread: it has the file, and learns the result of each write.
+pub(crate) trait Owner: Send + Sync + 'static {
+    /// The file to write.
+    fn store(&self) -> &Store;
+    /// Called by the writer thread when entries below `next` are on disk.
+    fn flushed(&self, next: u64);
+    /// Called by the writer thread when something cannot be written.
+    fn failed(&self, problem: String);
+}
+
 pub(crate) struct Writer {
     ops: Sender<Op>,
     thread: Mutex<Option<JoinHandle<()>>>,
@@ -47,7 +57,7 @@ pub(crate) struct Writer {
 
 impl Writer {
     /// Starts the thread. It needs `shared` only once there is something to write.
-    pub(crate) fn start(shared: Weak<Shared>) -> Self {
+    pub(crate) fn start(shared: Weak<impl Owner>) -> Self {
         let (ops, queue) = channel();
         let thread = std::thread::Builder::new().name("raft-log".into()).spawn(move || {
             // redb may panic on a damaged file. A leader of others does not wait for its appends, so it must be told.
@@ -78,7 +88,7 @@ impl Writer {
     }
 }
 
-fn run(shared: &Weak<Shared>, queue: &Receiver<Op>) {
+fn run(shared: &Weak<impl Owner>, queue: &Receiver<Op>) {
     let mut waiting: Vec<Op> = Vec::new();
     loop {
         // `waiting` also keeps values that nobody waits for, until something else is written or the thread ends.
@@ -95,7 +105,7 @@ fn run(shared: &Weak<Shared>, queue: &Receiver<Op>) {
         }
         if needed || stop || waiting.len() >= MAX_OPS {
             let Some(shared) = shared.upgrade() else { break };
-            write(&shared, std::mem::take(&mut waiting));
+            write(&*shared, std::mem::take(&mut waiting));
         }
         if stop {
             break;
@@ -104,7 +114,7 @@ fn run(shared: &Weak<Shared>, queue: &Receiver<Op>) {
 }
 
 /// Writes operations in one durable transaction, then tells those who wait.
-fn write(shared: &Shared, ops: Vec<Op>) {
+fn write(shared: &impl Owner, ops: Vec<Op>) {
     let result = transaction(shared, &ops);
     if let Err(error) = &result {
         tracing::error!(error = chain(error), "the log cannot be written; this member stops");
@@ -133,8 +143,8 @@ fn write(shared: &Shared, ops: Vec<Op>) {
     }
 }
 
-fn transaction(shared: &Shared, ops: &[Op]) -> Result<()> {
-    let store = &shared.store;
+fn transaction(shared: &impl Owner, ops: &[Op]) -> Result<()> {
+    let store = shared.store();
     store.write(Commit::Durable, |transaction| {
         let mut entries = transaction.open_table(ENTRIES).map_err(store.error())?;
         let mut facts = transaction.open_table(FACTS).map_err(store.error())?;

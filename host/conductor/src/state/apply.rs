@@ -9,18 +9,22 @@
 mod ending;
 mod gathered;
 mod gating;
+mod inquiries;
 mod once;
+mod outcome;
+pub(crate) mod progress;
 mod pushed;
 mod removal;
 mod steps;
 mod submission;
 
-use bytes::Bytes;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::{Entry, Frontier};
 use uuid::Uuid;
 
 use self::gathered::Place;
+use self::outcome::{Outcome, already_done};
+use self::progress::{Gathered, Progress};
 use crate::command::change::{Change, Proposal};
 use crate::command::entry::{Note, access_entry};
 use crate::command::logged::Logged;
@@ -28,49 +32,8 @@ use crate::error::Result;
 use crate::raft::{CHECKS_REVOCATION, GATHERS_ROUNDS};
 use crate::state::head::CLUSTER;
 use crate::state::keys::{LOWEST_STORED_LEVEL, node_key, numbered_key};
-use crate::state::record::InquiryRow;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
-
-/// What applying carries from one command to the next.
-#[derive(Debug, Clone)]
-pub(crate) struct Progress {
-    /// The ledger's edge, at which entries are appended.
-    pub(crate) ledger: Frontier,
-    /// Sequence number of the next inquiry.
-    pub(crate) next_sequence: u64,
-
-    /// Term of the log entry.
-    pub(crate) term: u64,
-    /// Format of the log entry. An old entry must have the effect that it had when it was new.
-    pub(crate) format: u16,
-    /// Entries that were gathered since this was last emptied, for subscribers.
-    pub(crate) gathered: Vec<Gathered>,
-}
-
-/// An entry about a later round of a continuous inquiry. The ledger gets one entry for many of them.
-#[derive(Debug, Clone)]
-pub struct Gathered {
-    /// The inquiry.
-    pub inquiry: String,
-    /// Canonical bytes of its entry; the index counts within the inquiry.
-    pub entry: Bytes,
-}
-
-/// What became of a change, and what the ledger should say of it beside the change.
-struct Outcome {
-    applied: Applied,
-    /// Whether anything was changed, so that it needs a ledger entry.
-    changed: bool,
-    note: Note,
-}
-
-impl From<Applied> for Outcome {
-    fn from(applied: Applied) -> Self {
-        let changed = matches!(applied, Applied::Done | Applied::Leased(_));
-        Self { applied, changed, note: Note::None }
-    }
-}
 
 /// Applies one command. The result depends only on the rows, the command and the term of its log entry, so it is the same on
 /// every member.
@@ -224,28 +187,4 @@ fn append_to_ledger(rows: &mut RowWriter, ledger: &mut Frontier, entry: &Entry) 
         }
     }
     Ok(())
-}
-
-fn refused(refusal: Refusal) -> Result<Outcome> {
-    Ok(Applied::Refused(refusal).into())
-}
-
-fn done() -> Result<Outcome> {
-    Ok(Applied::Done.into())
-}
-
-fn already_done() -> Result<Outcome> {
-    Ok(Applied::AlreadyDone.into())
-}
-
-fn inquiry_row(rows: &impl ReadRows, inquiry: &str) -> Result<Option<InquiryRow>> {
-    rows.row(Table::Inquiries, inquiry.as_bytes())
-}
-
-fn put_inquiry(rows: &mut RowWriter, inquiry: &str, row: &InquiryRow) -> Result<()> {
-    rows.put_row(Table::Inquiries, inquiry.as_bytes(), row)
-}
-
-fn no_such_inquiry(inquiry: &str) -> Result<Outcome> {
-    refused(Refusal::NoSuchInquiry { inquiry: inquiry.to_owned() })
 }

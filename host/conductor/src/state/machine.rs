@@ -21,7 +21,8 @@ use crate::raft::{
     Answers, COMMAND_FORMAT, Entry, LogId, Snapshot, SnapshotData, SnapshotMeta, StorageError,
     StoredMembership, TypeConfig,
 };
-use crate::state::apply::{Gathered, Progress, apply};
+use crate::state::apply::apply;
+use crate::state::apply::progress::{Gathered, Progress};
 use crate::state::file::FileReader;
 use crate::state::head::{FORMAT, HEAD, Head, MEMBERSHIP, read_cluster, read_format, read_membership};
 use crate::state::registry::Registry;

@@ -3,8 +3,10 @@
 use bytes::Bytes;
 use inquisitor_journal::Refusal;
 
+use super::inquiries::{inquiry_row, put_inquiry};
+use super::outcome::{Outcome, already_done, done, no_such_inquiry, refused};
+use super::pushed;
 use super::submission::release;
-use super::{Outcome, already_done, done, inquiry_row, no_such_inquiry, pushed, put_inquiry, refused};
 use crate::command::change::Change;
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{inquiry_prefix, step_key};

@@ -7,7 +7,8 @@
 
 use inquisitor_ledger::{Frontier, Hash};
 
-use super::{inquiry_row, steps};
+use super::inquiries::inquiry_row;
+use super::steps;
 use crate::command::change::Change;
 use crate::command::entry::Note;
 use crate::error::Result;

@@ -5,8 +5,8 @@ use inquisitor_journal::policy::{
 };
 use inquisitor_journal::{Applied, Refusal};
 
+use super::outcome::{Outcome, already_done, done, refused};
 use super::submission::tenant_use;
-use super::{Outcome, already_done, done, refused};
 use crate::command::entry::Note;
 use crate::command::facts::TenantFacts;
 use crate::command::parts::digest;

@@ -12,7 +12,8 @@ use std::collections::BTreeMap;
 
 use inquisitor_journal::Refusal;
 
-use super::{Outcome, done, inquiry_row, no_such_inquiry, refused};
+use super::inquiries::inquiry_row;
+use super::outcome::{Outcome, done, no_such_inquiry, refused};
 use crate::error::Result;
 use crate::raft::TRACKS_UNREAD_ROWS;
 use crate::state::keys::{inquiry_prefix, numbered_key};

@@ -3,8 +3,10 @@
 
 use inquisitor_journal::Refusal;
 
+use super::gathered;
+use super::inquiries::inquiry_row;
+use super::outcome::{Outcome, already_done, done, no_such_inquiry, refused};
 use super::submission::count_manifest;
-use super::{Outcome, already_done, done, gathered, inquiry_row, no_such_inquiry, refused};
 use crate::error::Result;
 use crate::state::keys::{inquiry_prefix, numbered_key};
 use crate::state::record::{InquiryStage, Removed};

@@ -2,7 +2,9 @@
 
 use inquisitor_journal::{Applied, Refusal, Token};
 
-use super::{Outcome, already_done, inquiry_row, no_such_inquiry, pushed, put_inquiry, refused};
+use super::inquiries::{inquiry_row, put_inquiry};
+use super::outcome::{Outcome, already_done, no_such_inquiry, refused};
+use super::pushed;
 use crate::command::change::Change;
 use crate::command::entry::Note;
 use crate::command::parts::RepeatedSteps;

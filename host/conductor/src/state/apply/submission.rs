@@ -5,7 +5,9 @@ use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
 
-use super::{Outcome, Progress, already_done, done, inquiry_row, put_inquiry, refused};
+use super::inquiries::{inquiry_row, put_inquiry};
+use super::outcome::{Outcome, already_done, done, refused};
+use super::progress::Progress;
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};

@@ -1,0 +1,37 @@
+//! The outcome of one change, and its common cases.
+
+use inquisitor_journal::{Applied, Refusal};
+
+use crate::command::entry::Note;
+use crate::error::Result;
+
+/// What became of a change, and what the ledger should say of it beside the change.
+pub(super) struct Outcome {
+    pub(super) applied: Applied,
+    /// Whether anything was changed, so that it needs a ledger entry.
+    pub(super) changed: bool,
+    pub(super) note: Note,
+}
+
+impl From<Applied> for Outcome {
+    fn from(applied: Applied) -> Self {
+        let changed = matches!(applied, Applied::Done | Applied::Leased(_));
+        Self { applied, changed, note: Note::None }
+    }
+}
+
+pub(super) fn refused(refusal: Refusal) -> Result<Outcome> {
+    Ok(Applied::Refused(refusal).into())
+}
+
+pub(super) fn done() -> Result<Outcome> {
+    Ok(Applied::Done.into())
+}
+
+pub(super) fn already_done() -> Result<Outcome> {
+    Ok(Applied::AlreadyDone.into())
+}
+
+pub(super) fn no_such_inquiry(inquiry: &str) -> Result<Outcome> {
+    refused(Refusal::NoSuchInquiry { inquiry: inquiry.to_owned() })
+}
