@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::OpenError;
 use crate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
 use crate::description::{Description, MAX_PLACEHOLDER_LINES, Skipped, Zone};
+use crate::error::OpenError;
 use crate::parameters::{position_of, shown};
 use crate::units::Conversion;
 

@@ -10,6 +10,7 @@ pub mod batch;
 pub mod cell;
 mod concatenate;
 pub mod description;
+mod error;
 pub mod file;
 pub mod parameters;
 pub mod reader;
@@ -28,74 +29,8 @@ use crate::file::{Opened, Origin};
 use crate::table::{Format, Table};
 
 pub use crate::concatenate::concatenate;
+pub use crate::error::OpenError;
 pub use crate::units::ucum_of;
-
-/// Why a substrate could not be opened.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum OpenError {
-    /// The manifest's parameters are wrong; all problems at once, at least one.
-    #[error("the substrate's parameters are wrong: {}", ParameterProblem::list(.0))]
-    Parameters(Vec<ParameterProblem>),
-    /// The path is relative and there is no folder that it is relative to.
-    #[error(
-        "the path `{path}` is relative, and this inquiry has no folder that it could be relative to; use an absolute path"
-    )]
-    NoBaseDirectory {
-        /// The path as written.
-        path: String,
-    },
-    /// There is nothing at the path.
-    #[error("there is no file `{path}`")]
-    NotFound {
-        /// The path as resolved.
-        path: String,
-    },
-    /// The path is a directory, a device or a pipe.
-    #[error("`{path}` is {what}, not a file")]
-    NotAFile {
-        /// The path as resolved.
-        path: String,
-        /// What it is.
-        what: &'static str,
-    },
-    /// The file cannot be read now.
-    #[error("cannot read `{path}`: {message}")]
-    Unavailable {
-        /// The path as resolved.
-        path: String,
-        /// What the operating system says.
-        message: String,
-    },
-    /// The file is not as declared.
-    #[error("`{path}`: {message}")]
-    Malformed {
-        /// The path as resolved.
-        path: String,
-        /// Where and why.
-        message: String,
-    },
-    /// The file can be read in several ways, and a parameter has to choose one.
-    #[error("`{path}`: {message}")]
-    Ambiguous {
-        /// The path as resolved.
-        path: String,
-        /// The parameter that settles it.
-        parameter: &'static str,
-        /// The values of the parameter that fit the file; empty if they cannot be listed.
-        choices: Vec<String>,
-        /// The question, with the parameter and its values.
-        message: String,
-        /// The header and the first rows, as in a [`description::Description`].
-        first_lines: Vec<String>,
-    },
-}
-
-impl OpenError {
-    /// Whether another attempt may succeed without a change of the manifest or of the file's content.
-    pub fn is_transient(&self) -> bool {
-        matches!(self, Self::Unavailable { .. } | Self::NotFound { .. })
-    }
-}
 
 /// Opens the text file that a substrate names, relative to `base_dir`. This is only for manifests of this machine's own user. For
 /// other manifests, the caller decides what may be read, opens the file and calls [`read`].

@@ -12,8 +12,8 @@ use inquisitor_manifest::spec::Parameters;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::OpenError;
 use crate::batch::Source;
+use crate::error::OpenError;
 use crate::file::{self, Opened};
 use crate::parameters::{Reader, only, shown};
 

@@ -11,7 +11,7 @@ use encoding_rs::Encoding;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::read::MultiGzDecoder;
 
-use super::MAX_LINE_BYTES;
+use super::limits::MAX_LINE_BYTES;
 
 /// How a file of gzip begins (RFC 1952).
 const GZIP: [u8; 2] = [0x1f, 0x8b];

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::MAX_LINE_BYTES;
 use super::content::Input;
+use super::limits::MAX_LINE_BYTES;
 use super::lines::{Lines, malformed};
 use super::record::{Delimiter, Record};
 use super::shape::Shape;

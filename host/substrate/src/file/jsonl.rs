@@ -9,9 +9,9 @@ use serde::de::{Deserializer, Error as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use super::content::Input;
+use super::limits::{MAX_COLUMNS, SAMPLE_ROWS};
 use super::lines::{Lines, malformed};
 use super::record::Record;
-use super::{MAX_COLUMNS, SAMPLE_ROWS};
 use crate::batch::SourceError;
 use crate::description::Skipped;
 use crate::parameters::shown;

@@ -3,7 +3,7 @@
 use std::io::{self, BufRead, BufReader, ErrorKind};
 
 use super::content::Input;
-use super::{BUFFER_BYTES, MAX_LINE_BYTES};
+use super::limits::{BUFFER_BYTES, MAX_LINE_BYTES};
 use crate::batch::SourceError;
 
 pub(super) struct Lines {

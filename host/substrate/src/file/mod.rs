@@ -11,8 +11,10 @@ mod delimited;
 mod detect;
 mod dialect;
 mod jsonl;
+mod limits;
 mod lines;
 mod options;
+mod origin;
 mod record;
 mod records;
 mod shape;
@@ -20,6 +22,10 @@ mod time;
 mod value;
 
 pub use self::detect::unit_in_name;
+pub use self::limits::{MAX_COLUMNS, MAX_LINE_BYTES, MAX_SKIPPED_ROWS, SAMPLE_ROWS};
+pub use self::origin::Origin;
+pub use self::records::TOPIC;
+
 use std::fs::File;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -29,37 +35,13 @@ use inquisitor_manifest::spec::Parameters;
 use parking_lot::Mutex;
 
 use self::content::{Content, whole_lines};
-use self::detect::Refusal;
+use self::detect::refusal::Refusal;
 use self::dialect::Dialect;
 use self::records::FileRecords;
-use crate::OpenError;
 use crate::batch::{ColumnInfo, Rows, Selection, Source, SourceError};
 use crate::description::Description;
+use crate::error::OpenError;
 use crate::reader::Reader;
-
-/// Rows from which the types of columns are inferred.
-pub const SAMPLE_ROWS: usize = 1000;
-/// Bytes of a line, or of a record with line ends in quotes. Each is held in memory, and longer ones are no table.
-pub const MAX_LINE_BYTES: usize = 1 << 20;
-/// Columns of a file. Each batch holds all that are selected.
-pub const MAX_COLUMNS: usize = 1024;
-/// Lines that `skip_rows` may skip: a preamble, not a position in the data.
-pub const MAX_SKIPPED_ROWS: u64 = 1_000_000;
-/// The column that says where a message of a broker was published.
-pub const TOPIC: &str = "topic";
-/// Bytes read from the operating system at a time; larger brings no speed.
-const BUFFER_BYTES: usize = 64 << 10;
-
-/// Where rows come from. Only a finished file has its times taken as written: the others are compared with the clock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Origin {
-    /// A file that nobody writes to any more.
-    Finished,
-    /// A file to which somebody still appends.
-    Growing,
-    /// Pushed rows, an API, a database or a broker.
-    Live,
-}
 
 /// An open file and how it came to be.
 pub struct Opened<'a> {

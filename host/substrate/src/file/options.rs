@@ -9,11 +9,12 @@ use jiff::fmt::strtime;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
+use super::limits::{MAX_COLUMNS, MAX_SKIPPED_ROWS};
+use super::origin::Origin;
 use super::record::Delimiter;
 use super::time::written::{DateOrder, Written};
 use super::time::zone::NamedZone;
 use super::time::{COUNTS, Format};
-use super::{MAX_COLUMNS, MAX_SKIPPED_ROWS, Origin};
 use crate::batch::ColumnType;
 use crate::parameters::{Reader, check_unit, one_of, position_of, rfc3339, shown};
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::TOPIC;
 use super::cells::{self, Memory};
 use super::dialect::{Column, Dialect, RawRows};
 use super::lines::malformed;
@@ -18,6 +17,9 @@ use crate::description::{ColumnRead, Description, Label, MAX_LABELS, MAX_PLACEHO
 use crate::parameters::{position_of, shown};
 use crate::reader::Records;
 use crate::units::OVERLOAD;
+
+/// The column that says where a message of a broker was published.
+pub const TOPIC: &str = "topic";
 
 /// Bytes of a label that is counted. Longer texts are remarks.
 const MAX_LABEL_BYTES: usize = 256;

@@ -1,12 +1,15 @@
 //! The zone and the start of a file's times, from the options, the header or the preamble.
 
+use super::layout::spaced;
+use super::names;
 use super::order::Votes;
+use super::refusal::Refusal;
+use super::sample::Sample;
 use super::times::Times;
-use super::{Refusal, Sample, names, spaced};
 use crate::description::{Description, Zone, ZoneOrigin};
-use crate::file::Origin;
 use crate::file::delimited::Layout;
 use crate::file::options::{Start, TimeOptions};
+use crate::file::origin::Origin;
 use crate::file::record::Record;
 use crate::file::time::written::{DateOrder, SECOND, Written};
 use crate::file::time::zone::NamedZone;

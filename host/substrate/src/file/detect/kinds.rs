@@ -1,6 +1,6 @@
 //! The decimal mark of a file and the types of its columns, from the first rows.
 
-use super::Sample;
+use super::sample::Sample;
 use crate::batch::ColumnType;
 use crate::file::dialect::Numbers;
 use crate::file::record::Delimiter;

@@ -5,9 +5,10 @@
 
 use std::ops::Range;
 
-use super::{Refusal, names};
-use crate::file::MAX_COLUMNS;
+use super::names;
+use super::refusal::Refusal;
 use crate::file::delimited::{Layout, is_comment, mend_numbers};
+use crate::file::limits::MAX_COLUMNS;
 use crate::file::options::{MAX_UNIT_ROWS, Options};
 use crate::file::record::{Delimiter, Record};
 use crate::file::shape::{Look, Shape};
@@ -492,4 +493,9 @@ impl<'a> Reading<'a> {
             shape: self.shape,
         })
     }
+}
+
+/// The fields of a line of the preamble as one text.
+pub(super) fn spaced(line: &Record) -> String {
+    (0..line.filled()).map(|field| line.text(field)).collect::<Vec<_>>().join(" ")
 }

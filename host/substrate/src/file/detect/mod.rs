@@ -11,6 +11,8 @@ mod kinds;
 mod layout;
 mod names;
 mod order;
+pub(super) mod refusal;
+mod sample;
 mod times;
 mod units;
 
@@ -19,55 +21,25 @@ use std::io::Read as _;
 use std::sync::Arc;
 
 use encoding_rs::Encoding;
-use inquisitor_manifest::ParameterProblem;
 use serde_json::Value;
 
+use self::refusal::Refusal;
+use self::sample::Sample;
 use super::content::Content;
-use super::dialect::{Dialect, RawRows, Syntax};
-use super::jsonl::{self, NESTED, Unknown};
+use super::dialect::{Dialect, Syntax};
+use super::jsonl::{self, Unknown};
+use super::limits::BUFFER_BYTES;
 use super::lines::{Lines, unreadable};
 use super::options::Options;
-use super::record::Record;
-use super::{BUFFER_BYTES, Origin, SAMPLE_ROWS};
-use crate::batch::SourceError;
+use super::origin::Origin;
 use crate::description::Description;
 
 /// Lines and bytes in which the table has to begin, beside those that `skip_rows` skips.
 const HEAD_LINES: usize = 4096;
 const HEAD_BYTES: usize = 1 << 20;
-/// Bytes of memory for the sample. It has fewer rows only if they are very long.
-const SAMPLE_BYTES: usize = 32 << 20;
 /// Lines that a description shows, and characters of each.
 const SHOWN_LINES: usize = 6;
 const SHOWN_CHARACTERS: usize = 240;
-
-/// Why a file cannot be read.
-pub(super) enum Refusal {
-    Parameters(Vec<ParameterProblem>),
-    Unavailable(String),
-    Malformed(String),
-    Question { parameter: &'static str, choices: Vec<String>, message: String },
-}
-
-impl Refusal {
-    fn question(parameter: &'static str, choices: &[&str], message: String) -> Self {
-        Self::Question {
-            parameter,
-            choices: choices.iter().map(|choice| (*choice).to_owned()).collect(),
-            message,
-        }
-    }
-}
-
-impl From<SourceError> for Refusal {
-    fn from(error: SourceError) -> Self {
-        match error {
-            SourceError::Unavailable(message) => Self::Unavailable(message),
-            SourceError::Malformed(message) => Self::Malformed(message),
-            SourceError::NoSuchColumn(_) => Self::Malformed(error.to_string()),
-        }
-    }
-}
 
 /// The encoding of a content that is not decoded yet; `None` is UTF-8.
 pub(super) fn encoding(
@@ -120,7 +92,7 @@ fn syntax(head: &layout::Head, options: &Options, description: &mut Description)
     if options.is_json || (is_open && jsonl::is_object(first)) {
         if !options.is_json {
             parameters.insert("format".to_owned(), "jsonl".into());
-            super::check("rows", parameters, Origin::Finished).map_err(Refusal::Parameters)?;
+            super::options::read("rows", parameters, Origin::Finished).map_err(Refusal::Parameters)?;
         }
         let unknown = if options.columns.is_some() { Unknown::Skipped } else { Unknown::Added };
         return Ok(Syntax::Json { skip_rows, names: options.columns.clone().unwrap_or_default(), unknown });
@@ -172,57 +144,4 @@ fn shown_line(line: &[u8]) -> String {
     let letters =
         text.chars().map(|letter| if letter.is_control() && letter != '\t' { '\u{fffd}' } else { letter });
     letters.take(SHOWN_CHARACTERS).chain(text.chars().nth(SHOWN_CHARACTERS).map(|_| '…')).collect()
-}
-
-/// The fields of a line of the preamble as one text.
-fn spaced(line: &Record) -> String {
-    (0..line.filled()).map(|field| line.text(field)).collect::<Vec<_>>().join(" ")
-}
-
-/// The first rows of a table.
-struct Sample {
-    rows: Vec<Record>,
-    /// The reader behind them, if the table has more.
-    rest: Option<RawRows>,
-}
-
-impl Sample {
-    /// For JSON lines, the members of these rows become the columns.
-    fn read(content: &Content, syntax: &mut Syntax) -> Result<Self, Refusal> {
-        let mut reader = syntax.rows(content.open())?;
-        let (mut rows, mut bytes, mut has_more) = (Vec::new(), 0, true);
-        let mut record = Record::default();
-        while has_more && rows.len() < SAMPLE_ROWS && bytes < SAMPLE_BYTES {
-            has_more = match reader.read(&mut record, &[]) {
-                // The rows before a malformed one are good, and reading them leads to the error.
-                Err(SourceError::Malformed(_))
-                    if !rows.is_empty() && matches!(syntax, Syntax::Delimited(_)) =>
-                {
-                    false
-                }
-                has_more => has_more?,
-            };
-            bytes += record.size();
-            rows.extend(has_more.then(|| record.clone()));
-        }
-        if let (Syntax::Json { names, unknown, .. }, RawRows::Json(reader)) = (syntax, &mut reader) {
-            if reader.names.is_empty() {
-                return Err(Refusal::Malformed("there are no members in the file's first rows".to_owned()));
-            }
-            names.clone_from(&reader.names);
-            rows.iter_mut().for_each(|row| row.resize(names.len()));
-            if *unknown == Unknown::Added {
-                (*unknown, reader.unknown) = (Unknown::Refused, Unknown::Refused);
-            }
-        }
-        Ok(Self { rows, rest: has_more.then_some(reader) })
-    }
-
-    /// The cells of a column that hold something, without surrounding space.
-    fn cells(&self, column: usize) -> impl Iterator<Item = &[u8]> {
-        self.rows
-            .iter()
-            .map(move |row| row.trimmed(column))
-            .filter(|text| !text.is_empty() && *text != NESTED)
-    }
 }

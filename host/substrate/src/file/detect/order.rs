@@ -1,6 +1,6 @@
 //! The order of day, month and year, from the dates themselves.
 
-use super::Refusal;
+use super::refusal::Refusal;
 use crate::file::time::written::{DAY, Date, DateOrder, Written};
 
 /// What the dates seen so far say about each of [`DateOrder::ALL`].

@@ -5,11 +5,13 @@ use std::ops::Range;
 
 use jiff::fmt::strtime;
 
-use super::{Refusal, Sample, names};
+use super::names;
+use super::refusal::Refusal;
+use super::sample::Sample;
 use crate::batch::ColumnType;
-use crate::file::Origin;
 use crate::file::dialect::{Column, Numbers};
 use crate::file::options::TimeOptions;
+use crate::file::origin::Origin;
 use crate::file::time::written::Written;
 use crate::file::time::{Format, has_offset};
 use crate::file::value::{Value, number};

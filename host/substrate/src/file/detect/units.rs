@@ -1,6 +1,8 @@
 //! The units of columns, from wherever a file states them.
 
-use super::{Sample, names};
+use super::layout::spaced;
+use super::names;
+use super::sample::Sample;
 use crate::file::delimited::Layout;
 use crate::file::dialect::Column;
 use crate::file::record::Record;
@@ -35,7 +37,7 @@ pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option
 
 /// The unit of temperatures that the preamble states, as in `Temp unit: C`, or the only one that it mentions.
 pub(super) fn of_preamble(preamble: &[Record]) -> Option<&'static str> {
-    let lines: Vec<String> = preamble.iter().map(super::spaced).collect();
+    let lines: Vec<String> = preamble.iter().map(spaced).collect();
     let stated = |line: &String| {
         let last = line.rsplit([':', '=', ' ']).next().filter(|_| names::mentions_units(line))?;
         units::spelled(last).filter(|unit| units::is_temperature(unit))

@@ -1,5 +1,6 @@
 //! The text of a time as a moment: how it is written or counted, and which clock showed it.
 
+mod offset;
 pub(super) mod written;
 pub(super) mod zone;
 

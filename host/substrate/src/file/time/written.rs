@@ -1,6 +1,6 @@
 //! Dates and times of day as people and programs write them, read in one pass and without a pattern.
 
-use super::zone::offset_of;
+use super::offset::offset_of;
 
 pub(in crate::file) const SECOND: i64 = 1_000_000_000;
 pub(in crate::file) const DAY: i64 = 86_400 * SECOND;

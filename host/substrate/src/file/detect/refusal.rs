@@ -1,0 +1,33 @@
+//! Why the options of a file could not be completed from its content.
+
+use inquisitor_manifest::ParameterProblem;
+
+use crate::batch::SourceError;
+
+/// Why a file cannot be read.
+pub(in crate::file) enum Refusal {
+    Parameters(Vec<ParameterProblem>),
+    Unavailable(String),
+    Malformed(String),
+    Question { parameter: &'static str, choices: Vec<String>, message: String },
+}
+
+impl Refusal {
+    pub(super) fn question(parameter: &'static str, choices: &[&str], message: String) -> Self {
+        Self::Question {
+            parameter,
+            choices: choices.iter().map(|choice| (*choice).to_owned()).collect(),
+            message,
+        }
+    }
+}
+
+impl From<SourceError> for Refusal {
+    fn from(error: SourceError) -> Self {
+        match error {
+            SourceError::Unavailable(message) => Self::Unavailable(message),
+            SourceError::Malformed(message) => Self::Malformed(message),
+            SourceError::NoSuchColumn(_) => Self::Malformed(error.to_string()),
+        }
+    }
+}

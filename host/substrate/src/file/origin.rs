@@ -1,0 +1,12 @@
+//! Whether rows come from a finished file, a growing file or a live source.
+
+/// Where rows come from. Only a finished file has its times taken as written: the others are compared with the clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Origin {
+    /// A file that nobody writes to any more.
+    Finished,
+    /// A file to which somebody still appends.
+    Growing,
+    /// Pushed rows, an API, a database or a broker.
+    Live,
+}
