@@ -9,8 +9,10 @@ use wasmtime::component::ResourceTableError;
 use wasmtime::{PoolConcurrencyLimitError, Store, Trap, WasmBacktrace};
 use wasmtime_wasi::I32Exit;
 
+use crate::ended::Ended;
 use crate::engine::GUEST_STACK;
-use crate::guest::{Guest, MAX_RESOURCES};
+use crate::guest::Guest;
+use crate::handles::MAX_RESOURCES;
 use crate::ticker::{Running, Ticker};
 
 /// How long a guest may go on after cancellation, so that one which asks `cancelled` can return by itself.
@@ -20,11 +22,6 @@ pub(crate) const CANCEL_GRACE: Duration = Duration::from_millis(500);
 const TRAP_FRAMES: usize = 8;
 /// Bytes of a trap's text that are kept.
 const MAX_TRAP_TEXT: usize = 2 << 10;
-
-/// A failure on its way through wasmtime's error type.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub(crate) struct Ended(pub(crate) Failure);
 
 /// A call that is running, from [`begin`] to [`Call::end`].
 pub(crate) struct Call {

@@ -9,16 +9,13 @@ use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store, StoreContextMut, UpdateDeadline};
 
-use crate::call::Ended;
+use crate::ended::Ended;
+use crate::handles::MAX_RESOURCES;
 use crate::limiter::Limiter;
 use crate::logs::Logs;
 use crate::recorder::Recorder;
 use crate::request::{Facts, Limits, Listener, SessionRequest};
-use crate::wasi::Wasi;
-
-/// Host resources (streams, sockets, files, pollables, readers) that a session may hold at once. Programs use a few
-/// dozen. Each takes memory of the host, and perhaps one of its open files.
-pub(crate) const MAX_RESOURCES: usize = 128;
+use crate::wasi::state::Wasi;
 
 /// Handles that the guest's own resource tables may hold at once; they are memory of the host.
 const MAX_HANDLES: usize = 10_000;

@@ -3,8 +3,7 @@
 
 use wasmparser::{Encoding, Parser, Payload};
 
-use crate::error::{LoadError, UnknownImport};
-use crate::{wasi, world_v1};
+use crate::error::LoadError;
 
 /// Bytes of a component at most. Python components have 18 MB, JavaScript ones 12.
 pub(crate) const MAX_COMPONENT_BYTES: usize = 64 << 20;
@@ -12,9 +11,6 @@ pub(crate) const MAX_COMPONENT_BYTES: usize = 64 << 20;
 /// Imports, exports, memories and tables that are looked at; a component with more is refused as malformed. Real ones have
 /// a few dozen.
 const MAX_ITEMS: usize = 10_000;
-
-/// Most unknown imports that are reported, each with the similar name that was probably meant.
-const MAX_UNKNOWN: usize = 20;
 
 /// The size of a page of linear memory.
 const PAGE: u64 = 65_536;
@@ -105,84 +101,9 @@ fn count(items: &mut usize) -> Result<(), LoadError> {
     Ok(())
 }
 
-impl Inspection {
-    /// All that keeps the component from being loaded, the most telling first.
-    pub(crate) fn problems(&self, max_memory: u64, max_table_elements: u64) -> Vec<LoadError> {
-        let mut problems = Vec::new();
-        if let Some(import) = self.imports.iter().find(|name| wasi::is_wasi_03(name)) {
-            problems.push(LoadError::Wasi03 { import: import.clone() });
-        }
-        let unknown: Vec<_> = self
-            .imports
-            .iter()
-            .filter(|name| !wasi::is_wasi_03(name) && !wasi::provides(name) && !world_v1::provides(name))
-            .take(MAX_UNKNOWN)
-            .map(|name| UnknownImport { name: name.clone(), nearest: nearest(name) })
-            .collect();
-        if !unknown.is_empty() {
-            problems.push(LoadError::UnknownImport { imports: unknown });
-        }
-        let missing = world_v1::missing_exports(&self.exports);
-        if !missing.is_empty() {
-            problems.push(LoadError::MissingExport { names: missing });
-        }
-        if self.minimum_memory > max_memory {
-            problems.push(LoadError::MemoryTooLarge { needed: self.minimum_memory, allowed: max_memory });
-        }
-        if self.minimum_table_elements > max_table_elements {
-            problems.push(LoadError::TableTooLarge {
-                needed: self.minimum_table_elements,
-                allowed: max_table_elements,
-            });
-        }
-        problems
-    }
-}
-
-/// The most similar name that the host has, if one is similar enough.
-fn nearest(name: &str) -> Option<String> {
-    // Names much longer than any of ours are not typing errors, and comparing them costs the product of the lengths.
-    if name.len() > 100 {
-        return None;
-    }
-    wasi::interfaces()
-        .chain(world_v1::interfaces())
-        .map(|known| (strsim::damerau_levenshtein(&known, name), known))
-        .filter(|(distance, _)| *distance <= 5)
-        .min()
-        .map(|(_, known)| known)
-}
-
-/// Whether `name` is `interface` in a version that `host` (major, minor) serves. From 1.0 on the major version must be
-/// the same, before 1.0 the minor version too.
-pub(crate) fn serves(name: &str, interface: &str, host: (u64, u64)) -> bool {
-    let Some(version) = name.strip_prefix(interface).and_then(|rest| rest.strip_prefix('@')) else {
-        return false;
-    };
-    match semver::Version::parse(version) {
-        Ok(version) if !version.pre.is_empty() => false,
-        Ok(version) => version.major == host.0 && (host.0 > 0 || version.minor == host.1),
-        Err(_) => false,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn versions_follow_semver() {
-        let interface = "inquisitor:instrument/context";
-        assert!(serves("inquisitor:instrument/context@1.0.0", interface, (1, 0)));
-        assert!(serves("inquisitor:instrument/context@1.7.2", interface, (1, 0)));
-        assert!(!serves("inquisitor:instrument/context@2.0.0", interface, (1, 0)));
-        assert!(!serves("inquisitor:instrument/context@1.1.0-rc.1", interface, (1, 0)));
-        assert!(!serves("inquisitor:instrument/contexts@1.0.0", interface, (1, 0)));
-        assert!(!serves("inquisitor:instrument/context", interface, (1, 0)));
-        assert!(serves("wasi:io/poll@0.2.0", "wasi:io/poll", (0, 2)));
-        assert!(serves("wasi:io/poll@0.2.12", "wasi:io/poll", (0, 2)));
-        assert!(!serves("wasi:io/poll@0.3.0", "wasi:io/poll", (0, 2)));
-    }
 
     #[test]
     fn what_is_no_component_is_named() {
@@ -205,32 +126,6 @@ mod tests {
         let found = inspect(&bytes).unwrap();
         assert_eq!(found.minimum_memory, 4 * PAGE);
         assert_eq!(found.minimum_table_elements, 15);
-    }
-
-    #[test]
-    fn problems_are_named_with_a_hint() {
-        let bytes = wat::parse_str(
-            r#"(component
-                (import "inquisitor:instrument/contxt@1.0.0" (instance))
-                (import "acme:bus/can@0.1.0" (instance))
-                (import "wasi:cli/environment@0.3.0" (instance)))"#,
-        )
-        .unwrap();
-        let problems = inspect(&bytes).unwrap().problems(1 << 30, 1000);
-        assert_eq!(problems[0], LoadError::Wasi03 { import: "wasi:cli/environment@0.3.0".to_owned() });
-        assert_eq!(
-            problems[1],
-            LoadError::UnknownImport {
-                imports: vec![
-                    UnknownImport {
-                        name: "inquisitor:instrument/contxt@1.0.0".to_owned(),
-                        nearest: Some("inquisitor:instrument/context@1.0.0".to_owned()),
-                    },
-                    UnknownImport { name: "acme:bus/can@0.1.0".to_owned(), nearest: None },
-                ]
-            }
-        );
-        assert!(matches!(&problems[2], LoadError::MissingExport { names } if names.len() == 2));
     }
 
     proptest::proptest! {

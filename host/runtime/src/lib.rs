@@ -10,6 +10,7 @@
 //! | module | its one job |
 //! |---|---|
 //! | `inspect` | what a component says of itself before anything is compiled |
+//! | `compatibility`, `version` | whether this host can load it |
 //! | `compile`, `child` | compiling in a child process with limits: the host's end and the child's |
 //! | `shipped` | compiled code that came with the host |
 //! | `aot`, `deserialize` | compiled code on disk, and the only `unsafe` of the crate, which maps it |
@@ -25,17 +26,21 @@ mod budget;
 mod call;
 mod check;
 mod child;
+mod compatibility;
 mod compile;
 mod config;
 mod contract;
 mod description;
 mod deserialize;
+mod ended;
 mod engine;
 mod error;
 mod guest;
+mod handles;
 mod inspect;
 mod kept;
 mod limiter;
+mod loaded;
 mod logs;
 mod plugin;
 mod recorder;
@@ -44,6 +49,7 @@ mod runtime;
 mod session;
 mod shipped;
 mod ticker;
+mod version;
 mod wasi;
 mod world_v1;
 

@@ -5,16 +5,13 @@ use std::sync::Arc;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::{Failure, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
-use tokio::sync::Semaphore;
-use wasmtime::Engine;
 
 use crate::description::Description;
 use crate::guest::{self, Guest};
 use crate::kept::Kept;
+use crate::loaded::Loaded;
 use crate::request::{Report, SessionRequest};
 use crate::session::{Session, SessionEnd};
-use crate::ticker::Ticker;
-use crate::world_v1;
 
 /// Connections of a session that is left open. One with more is closed and opened anew for the next step: some guests
 /// make a connection for each observation and close none.
@@ -23,26 +20,6 @@ const MAX_CONNECTIONS: usize = 8;
 /// A loaded plugin; clones share it.
 #[derive(Clone)]
 pub struct Plugin(pub(crate) Arc<Loaded>);
-
-/// What a plugin and its sessions share.
-pub(crate) struct Loaded {
-    pub(crate) digest_hex: String,
-    pub(crate) description: Description,
-    pub(crate) pre: world_v1::Pre,
-    pub(crate) engine: Engine,
-    pub(crate) ticker: Ticker,
-    pub(crate) slots: Arc<Semaphore>,
-    /// The most that any session gets, whatever it asks for.
-    pub(crate) caps: Caps,
-}
-
-/// The host's own bounds on the limits of a session.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Caps {
-    pub(crate) memory: u64,
-    pub(crate) table_elements: u64,
-    pub(crate) instances: u32,
-}
 
 impl std::fmt::Debug for Plugin {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

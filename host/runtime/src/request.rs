@@ -11,8 +11,7 @@ use inquisitor_substrate::batch::Source;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
-use crate::guest::MAX_RESOURCES;
-use crate::wasi::FEW_SOCKETS;
+use crate::handles::{FEW_SOCKETS, MAX_RESOURCES};
 
 /// Everything that a session may use. It has nothing else.
 #[derive(Clone)]

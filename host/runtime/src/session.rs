@@ -14,8 +14,8 @@ use crate::call::{self, Call, Outcome};
 use crate::description::Calibration;
 use crate::guest::Guest;
 use crate::kept::Kept;
+use crate::loaded::Loaded;
 use crate::logs::attribute;
-use crate::plugin::Loaded;
 use crate::request::SessionRequest;
 use crate::world_v1;
 

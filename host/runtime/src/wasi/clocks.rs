@@ -6,7 +6,7 @@ use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::clocks::{monotonic_clock, wall_clock};
 use wasmtime_wasi::p2::{DynPollable, Pollable, subscribe};
 
-use crate::call::Ended;
+use crate::ended::Ended;
 use crate::guest::Guest;
 
 /// What both clocks claim as their resolution. A constant, so that it is the same wherever the component runs.

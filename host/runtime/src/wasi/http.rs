@@ -7,9 +7,8 @@ use http_body_util::{BodyExt, Limited};
 use inquisitor_net::http::{Body, HttpError, Timeouts, send};
 use inquisitor_net::{Gate, LookupError};
 use sha2::{Digest, Sha256};
-use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpCtxView, WasiHttpHooks, WasiHttpView};
+use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpHooks};
 
-use crate::guest::Guest;
 use crate::recorder::{NetworkAnswers, push_answer};
 
 /// Bytes of one answer's body to a guest. It is streamed: what the guest has not read yet is not in the host's memory.
@@ -17,12 +16,6 @@ const MAX_BODY: usize = 64 << 20;
 
 /// Bytes of a request's body that are taken from the guest at once.
 const CHUNK: usize = 64 << 10;
-
-impl WasiHttpView for Guest {
-    fn http(&mut self) -> WasiHttpCtxView<'_> {
-        WasiHttpCtxView { hooks: &mut self.wasi.http_gate, table: &mut self.table, ctx: &mut self.wasi.http }
-    }
-}
 
 /// The gate, in the form in which wasmtime's HTTP calls it.
 pub(crate) struct HttpGate {

@@ -9,34 +9,22 @@ mod clocks;
 pub(crate) mod http;
 mod random;
 mod readable;
+mod socket_gate;
 mod sockets;
+pub(crate) mod state;
 mod tls;
 
-use std::collections::HashMap;
-use std::sync::Arc;
-
-use http::HttpGate;
-use inquisitor_folder::confine::FolderGrant;
-use inquisitor_net::{Gate, Grants};
 use wasmtime::component::{HasData, HasSelf, Linker, ResourceTable};
 use wasmtime_wasi::cli::{WasiCli, WasiCliView};
 use wasmtime_wasi::filesystem::{WasiFilesystem, WasiFilesystemView};
 use wasmtime_wasi::p2::bindings as p2;
 use wasmtime_wasi::sockets::{WasiSockets, WasiSocketsView};
-use wasmtime_wasi::{WasiCtx, WasiCtxView, WasiView};
+use wasmtime_wasi::{WasiCtxView, WasiView};
 use wasmtime_wasi_http::p2::bindings as p2_http;
-use wasmtime_wasi_http::{WasiHttp, WasiHttpCtx, WasiHttpView};
+use wasmtime_wasi_http::{WasiHttp, WasiHttpCtxView, WasiHttpView};
 
 use crate::guest::Guest;
-use crate::inspect::serves;
-use crate::recorder::Recorder;
-pub(crate) use sockets::FEW_SOCKETS;
-
-/// Bytes of random data in one call. Programs ask for seeds and keys; for more they can call again.
-const MAX_RANDOM_BYTES: u64 = 64 << 10;
-
-/// Bytes of the headers of one request that a guest makes. They are held by the host.
-const MAX_HEADER_BYTES: usize = 16 << 10;
+use crate::version::serves;
 
 /// The interfaces of WASI 0.2 that link.
 const INTERFACES: [&str; 29] = [
@@ -90,75 +78,15 @@ pub(crate) fn is_wasi_03(import: &str) -> bool {
             .is_some_and(|version| (version.major, version.minor) == (0, 3))
 }
 
-/// The WASI state of one session.
-pub(crate) struct Wasi {
-    gate: Arc<Gate>,
-    /// Sockets, made when the guest first uses them: most guests never do, and making them costs as much as a small
-    /// observation.
-    context: Option<WasiCtx>,
-    http: WasiHttpCtx,
-    http_gate: HttpGate,
-    /// The name that each lookup in progress asks for, by its resource.
-    lookups: HashMap<u32, String>,
-}
-
-impl Wasi {
-    pub(crate) fn new(grants: Grants, recorder: &Recorder) -> Self {
-        // A replay reaches nothing outside: what the earlier session did there is not in its record.
-        let grants = if recorder.replays() { Grants::default() } else { grants };
-        let gate = Arc::new(Gate::new(grants));
-        let http_gate = HttpGate::new(Arc::clone(&gate), recorder.network());
-        let mut http = WasiHttpCtx::new();
-        http.set_field_size_limit(MAX_HEADER_BYTES);
-        Self { gate, context: None, http, http_gate, lookups: HashMap::new() }
-    }
-
-    pub(crate) fn begin(&mut self) {
-        self.gate.begin();
-    }
-
-    /// What was refused last in this step. An instrument may fail only in the call after that.
-    pub(crate) fn last_denied(&self) -> Option<String> {
-        self.gate.last_denied()
-    }
-
-    /// Why the host could not speak TLS in the running call.
-    pub(crate) fn tls_failure(&self) -> Option<String> {
-        self.gate.tls_failure()
-    }
-
-    pub(crate) fn denials(&self) -> Vec<String> {
-        self.gate.denials()
-    }
-
-    pub(crate) fn forget_denials(&self) {
-        self.gate.forget_denials();
-    }
-
-    /// The path of a writable folder whose disk is full, not counting the part that is kept free.
-    pub(crate) fn full_disk(&self, kept: Option<u64>) -> Option<&str> {
-        let mut folders = self.gate.grants().files.iter().filter(|folder| !folder.read_only);
-        folders.find(|granted| !granted.folder.has_room(kept)).map(|granted| granted.path.as_str())
-    }
-
-    /// Whether the guest reached something outside that no record holds.
-    pub(crate) fn reached_out(&self) -> bool {
-        self.gate.reached_out()
-    }
-
-    fn folders(&self) -> Vec<FolderGrant> {
-        self.gate.grants().files.clone()
-    }
-
-    fn context(&mut self) -> &mut WasiCtx {
-        let gate = &self.gate;
-        self.context.get_or_insert_with(|| sockets::allow(&mut WasiCtx::builder(), gate).build())
-    }
-}
-
 impl WasiView for Guest {
     fn ctx(&mut self) -> WasiCtxView<'_> {
         WasiCtxView { ctx: self.wasi.context(), table: &mut self.table }
+    }
+}
+
+impl WasiHttpView for Guest {
+    fn http(&mut self) -> WasiHttpCtxView<'_> {
+        WasiHttpCtxView { hooks: &mut self.wasi.http_gate, table: &mut self.table, ctx: &mut self.wasi.http }
     }
 }
 

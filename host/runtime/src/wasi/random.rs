@@ -4,9 +4,11 @@ use inquisitor_journal::Failure;
 use rand::Rng;
 use wasmtime_wasi::p2::bindings::random::{insecure, insecure_seed, random};
 
-use super::MAX_RANDOM_BYTES;
-use crate::call::Ended;
+use crate::ended::Ended;
 use crate::guest::Guest;
+
+/// Bytes of random data in one call. Programs ask for seeds and keys; for more they can call again.
+const MAX_RANDOM_BYTES: u64 = 64 << 10;
 
 impl Guest {
     fn random_bytes(&mut self, length: u64) -> wasmtime::Result<Vec<u8>> {

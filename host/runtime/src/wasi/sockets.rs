@@ -1,66 +1,15 @@
 //! `wasi:sockets`: TCP to what was granted, names of what was granted, and no UDP. A guest can always make a socket.
 //! The refusal comes when it connects, and so can name the address.
 
-use std::net::SocketAddr;
-use std::sync::Arc;
-
-use inquisitor_net::Gate;
 use wasmtime::component::Resource;
-use wasmtime_wasi::WasiCtxBuilder;
 use wasmtime_wasi::p2::bindings::sockets::ip_name_lookup::{self, ResolveAddressStream};
 use wasmtime_wasi::p2::bindings::sockets::network::{self, ErrorCode, IpAddress, IpAddressFamily, Network};
 use wasmtime_wasi::p2::bindings::sockets::{tcp_create_socket, udp_create_socket};
 use wasmtime_wasi::p2::{DynPollable, SocketError, SocketResult, TcpSocket, UdpSocket};
-use wasmtime_wasi::sockets::{SocketAddrUse, WasiSocketsView};
+use wasmtime_wasi::sockets::WasiSocketsView;
 
 use crate::guest::Guest;
-
-/// Sockets that a session may hold at once. Each is a file descriptor of the host.
-const MAX_SOCKETS: usize = 32;
-/// The same if the session may connect none of them. They then only serve to name the address that was refused.
-pub(crate) const FEW_SOCKETS: usize = 2;
-
-/// Set up sockets behind the gate.
-pub(super) fn allow<'a>(builder: &'a mut WasiCtxBuilder, gate: &Arc<Gate>) -> &'a mut WasiCtxBuilder {
-    let gate = Arc::clone(gate);
-    builder.allow_tcp(true).allow_udp(true).allow_ip_name_lookup(true).socket_addr_check(
-        move |address, used_for| {
-            let allowed = check(&gate, address, used_for);
-            Box::pin(async move { allowed })
-        },
-    )
-}
-
-fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
-    match used_for {
-        SocketAddrUse::TcpConnect if gate.allows_tcp(address) => match gate.refusal(address) {
-            None => {
-                gate.reach_out();
-                true
-            }
-            Some(why) => {
-                gate.deny_reserved("tcp", &address.to_string(), why);
-                false
-            }
-        },
-        // The system binds to any address and port before it connects. Nobody can reach the guest through that.
-        SocketAddrUse::TcpBind | SocketAddrUse::UdpBind
-            if address.ip().is_unspecified() && address.port() == 0 =>
-        {
-            true
-        }
-        // Dropped without a note: the guest asked for nothing.
-        SocketAddrUse::UdpReceive => false,
-        SocketAddrUse::TcpConnect | SocketAddrUse::TcpAccept => refuse(gate, "tcp", address),
-        SocketAddrUse::TcpBind | SocketAddrUse::TcpListen => refuse(gate, "tcp-listen", address),
-        SocketAddrUse::UdpBind | SocketAddrUse::UdpSend => refuse(gate, "udp", address),
-    }
-}
-
-fn refuse(gate: &Gate, protocol: &str, address: SocketAddr) -> bool {
-    gate.deny(&format!("{protocol} {address}"));
-    false
-}
+use crate::handles::{FEW_SOCKETS, MAX_SOCKETS};
 
 impl Guest {
     /// Whether another socket may be made. Counted over what is there, so that closing one makes room.

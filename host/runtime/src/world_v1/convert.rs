@@ -7,7 +7,7 @@ use inquisitor_journal::Failure;
 use inquisitor_journal::text::escape;
 
 use super::bindings::exports::inquisitor::instrument::metadata;
-use super::own::types;
+use super::bindings::inquisitor::instrument::types;
 use crate::contract;
 use crate::description::{Capability, Description, Lifecycle, Quantity};
 use crate::inspect::Inspection;

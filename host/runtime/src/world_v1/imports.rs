@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use inquisitor_journal::LogLevel;
 
-use super::own::{context, state, types};
-use crate::call::Ended;
+use super::bindings::inquisitor::instrument::{context, state, types};
+use crate::ended::Ended;
 use crate::guest::Guest;
 use crate::logs::{self, MAX_ATTRIBUTES};
 use crate::recorder::wall_now;

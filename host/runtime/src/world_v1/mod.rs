@@ -1,8 +1,11 @@
 //! Everything that depends on the world `inquisitor:instrument/instrument-plugin@1.0.0`. Another world gets a module of
 //! its own beside this one, with the same few entry points: [`link`], [`provides`], [`missing_exports`] and [`Pre`].
 
+#[allow(missing_docs, unreachable_pub)]
+mod bindings;
 mod convert;
 mod imports;
+mod reader;
 mod substrate;
 
 use inquisitor_findings::reading::Observation;
@@ -13,26 +16,8 @@ use wasmtime::component::{HasSelf, InstancePre, Linker, ResourceAny};
 use crate::contract;
 use crate::description::{Calibration, Description};
 use crate::guest::Guest;
-use crate::inspect::{Inspection, serves};
-
-#[allow(missing_docs, unreachable_pub)]
-mod bindings {
-    wasmtime::component::bindgen!({
-        path: "../../wit/1.0.0",
-        world: "instrument-plugin",
-        imports: {
-            "inquisitor:instrument/substrate.columns": async | trappable,
-            "inquisitor:instrument/substrate.[static]rows.open": async | trappable,
-            "inquisitor:instrument/substrate.[method]rows.next": async | trappable,
-            default: trappable,
-        },
-        exports: { default: async },
-        require_store_data_send: true,
-        with: {
-            "inquisitor:instrument/substrate.rows": crate::world_v1::substrate::Reader,
-        },
-    });
-}
+use crate::inspect::Inspection;
+use crate::version::serves;
 
 use bindings::exports::inquisitor::instrument::instrument::Step;
 use bindings::inquisitor::instrument as own;

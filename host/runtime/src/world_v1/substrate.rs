@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use inquisitor_journal::Failure;
 use inquisitor_substrate::batch::{
-    Batch, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Rows, Scalar, Selection, Source, SourceError,
+    Batch, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source, SourceError,
 };
 use wasmtime::component::Resource;
 
-use super::own::substrate::{self, SubstrateError};
-use super::own::types::Value;
-use crate::call::Ended;
+use super::bindings::inquisitor::instrument::substrate::{self, SubstrateError};
+use super::bindings::inquisitor::instrument::types::Value;
+use super::reader::Reader;
+use crate::ended::Ended;
 use crate::guest::Guest;
 
 /// Most columns, and most conditions, of one selection. The guest chooses how many it asks for; a source has few.
@@ -18,14 +19,6 @@ const MAX_SELECTED: usize = 4_096;
 
 /// Progress is reported from this row on. Fewer rows are read in an instant.
 const FIRST_REPORTED_ROW: u64 = 100_000;
-
-/// A reader that a guest holds. `rows` is `None` while a blocking read has them. If the call is dropped meanwhile it
-/// stays `None`, but then the session is over too.
-#[allow(unreachable_pub)] // The generated bindings re-export it.
-pub struct Reader {
-    rows: Option<Box<dyn Rows>>,
-    may_block: bool,
-}
 
 type Answer<T> = wasmtime::Result<Result<T, SubstrateError>>;
 

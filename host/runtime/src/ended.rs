@@ -1,0 +1,8 @@
+//! The error by which the host ends a call of a guest.
+
+use inquisitor_journal::Failure;
+
+/// A failure on its way through wasmtime's error type.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(crate) struct Ended(pub(crate) Failure);

@@ -1,0 +1,10 @@
+//! How many resources of the host a session may hold at once.
+
+/// Host resources (streams, sockets, files, pollables, readers) that a session may hold at once. Programs use a few
+/// dozen. Each takes memory of the host, and perhaps one of its open files.
+pub(crate) const MAX_RESOURCES: usize = 128;
+
+/// Sockets that a session may hold at once. Each is a file descriptor of the host.
+pub(crate) const MAX_SOCKETS: usize = 32;
+/// The same if the session may connect none of them. They then only serve to name the address that was refused.
+pub(crate) const FEW_SOCKETS: usize = 2;

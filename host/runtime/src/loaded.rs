@@ -1,0 +1,30 @@
+//! The compiled component and the limits that a plugin shares with its sessions.
+
+use std::sync::Arc;
+
+use tokio::sync::Semaphore;
+use wasmtime::Engine;
+
+use crate::description::Description;
+use crate::ticker::Ticker;
+use crate::world_v1;
+
+/// What a plugin and its sessions share.
+pub(crate) struct Loaded {
+    pub(crate) digest_hex: String,
+    pub(crate) description: Description,
+    pub(crate) pre: world_v1::Pre,
+    pub(crate) engine: Engine,
+    pub(crate) ticker: Ticker,
+    pub(crate) slots: Arc<Semaphore>,
+    /// The most that any session gets, whatever it asks for.
+    pub(crate) caps: Caps,
+}
+
+/// The host's own bounds on the limits of a session.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Caps {
+    pub(crate) memory: u64,
+    pub(crate) table_elements: u64,
+    pub(crate) instances: u32,
+}

@@ -1,0 +1,50 @@
+//! Decides which addresses the sockets of a guest may use.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use inquisitor_net::Gate;
+use wasmtime_wasi::WasiCtxBuilder;
+use wasmtime_wasi::sockets::SocketAddrUse;
+
+/// Set up sockets behind the gate.
+pub(super) fn allow<'a>(builder: &'a mut WasiCtxBuilder, gate: &Arc<Gate>) -> &'a mut WasiCtxBuilder {
+    let gate = Arc::clone(gate);
+    builder.allow_tcp(true).allow_udp(true).allow_ip_name_lookup(true).socket_addr_check(
+        move |address, used_for| {
+            let allowed = check(&gate, address, used_for);
+            Box::pin(async move { allowed })
+        },
+    )
+}
+
+fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
+    match used_for {
+        SocketAddrUse::TcpConnect if gate.allows_tcp(address) => match gate.refusal(address) {
+            None => {
+                gate.reach_out();
+                true
+            }
+            Some(why) => {
+                gate.deny_reserved("tcp", &address.to_string(), why);
+                false
+            }
+        },
+        // The system binds to any address and port before it connects. Nobody can reach the guest through that.
+        SocketAddrUse::TcpBind | SocketAddrUse::UdpBind
+            if address.ip().is_unspecified() && address.port() == 0 =>
+        {
+            true
+        }
+        // Dropped without a note: the guest asked for nothing.
+        SocketAddrUse::UdpReceive => false,
+        SocketAddrUse::TcpConnect | SocketAddrUse::TcpAccept => refuse(gate, "tcp", address),
+        SocketAddrUse::TcpBind | SocketAddrUse::TcpListen => refuse(gate, "tcp-listen", address),
+        SocketAddrUse::UdpBind | SocketAddrUse::UdpSend => refuse(gate, "udp", address),
+    }
+}
+
+fn refuse(gate: &Gate, protocol: &str, address: SocketAddr) -> bool {
+    gate.deny(&format!("{protocol} {address}"));
+    false
+}

@@ -1,0 +1,82 @@
+//! The state that WASI keeps for one session. The other files of this folder implement the interfaces on it.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use inquisitor_folder::confine::FolderGrant;
+use inquisitor_net::{Gate, Grants};
+use wasmtime_wasi::WasiCtx;
+use wasmtime_wasi_http::WasiHttpCtx;
+
+use super::http::HttpGate;
+use super::socket_gate;
+use crate::recorder::Recorder;
+
+/// Bytes of the headers of one request that a guest makes. They are held by the host.
+const MAX_HEADER_BYTES: usize = 16 << 10;
+
+/// The WASI state of one session.
+pub(crate) struct Wasi {
+    pub(super) gate: Arc<Gate>,
+    /// Sockets, made when the guest first uses them: most guests never do, and making them costs as much as a small
+    /// observation.
+    context: Option<WasiCtx>,
+    pub(super) http: WasiHttpCtx,
+    pub(super) http_gate: HttpGate,
+    /// The name that each lookup in progress asks for, by its resource.
+    pub(super) lookups: HashMap<u32, String>,
+}
+
+impl Wasi {
+    pub(crate) fn new(grants: Grants, recorder: &Recorder) -> Self {
+        // A replay reaches nothing outside: what the earlier session did there is not in its record.
+        let grants = if recorder.replays() { Grants::default() } else { grants };
+        let gate = Arc::new(Gate::new(grants));
+        let http_gate = HttpGate::new(Arc::clone(&gate), recorder.network());
+        let mut http = WasiHttpCtx::new();
+        http.set_field_size_limit(MAX_HEADER_BYTES);
+        Self { gate, context: None, http, http_gate, lookups: HashMap::new() }
+    }
+
+    pub(crate) fn begin(&mut self) {
+        self.gate.begin();
+    }
+
+    /// What was refused last in this step. An instrument may fail only in the call after that.
+    pub(crate) fn last_denied(&self) -> Option<String> {
+        self.gate.last_denied()
+    }
+
+    /// Why the host could not speak TLS in the running call.
+    pub(crate) fn tls_failure(&self) -> Option<String> {
+        self.gate.tls_failure()
+    }
+
+    pub(crate) fn denials(&self) -> Vec<String> {
+        self.gate.denials()
+    }
+
+    pub(crate) fn forget_denials(&self) {
+        self.gate.forget_denials();
+    }
+
+    /// The path of a writable folder whose disk is full, not counting the part that is kept free.
+    pub(crate) fn full_disk(&self, kept: Option<u64>) -> Option<&str> {
+        let mut folders = self.gate.grants().files.iter().filter(|folder| !folder.read_only);
+        folders.find(|granted| !granted.folder.has_room(kept)).map(|granted| granted.path.as_str())
+    }
+
+    /// Whether the guest reached something outside that no record holds.
+    pub(crate) fn reached_out(&self) -> bool {
+        self.gate.reached_out()
+    }
+
+    pub(super) fn folders(&self) -> Vec<FolderGrant> {
+        self.gate.grants().files.clone()
+    }
+
+    pub(super) fn context(&mut self) -> &mut WasiCtx {
+        let gate = &self.gate;
+        self.context.get_or_insert_with(|| socket_gate::allow(&mut WasiCtx::builder(), gate).build())
+    }
+}

@@ -1,0 +1,11 @@
+//! The resource through which a guest reads rows.
+
+use inquisitor_substrate::batch::Rows;
+
+/// A reader that a guest holds. `rows` is `None` while a blocking read has them. If the call is dropped meanwhile it
+/// stays `None`, but then the session is over too.
+#[allow(unreachable_pub)] // The generated bindings re-export it.
+pub struct Reader {
+    pub(super) rows: Option<Box<dyn Rows>>,
+    pub(super) may_block: bool,
+}
