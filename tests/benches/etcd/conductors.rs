@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use inquisitor_conductor::{ClusterConfig, Conductor, ConductorConfig, Credentials};
 use inquisitor_journal::policy::{Bounds, Origin};
-use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 
 use crate::PAYLOAD_BYTES;
