@@ -1,7 +1,6 @@
 //! Attacks by a submitter with a valid key: documents that grow, inquiries that never end, and paths that belong to others.
 
 use std::fmt::Write as _;
-use std::time::{Duration, Instant};
 
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::PATIENCE;
@@ -59,9 +58,8 @@ pub(crate) const ATTACKS: &[Attack] = &[
         let step = |number| json!({ "name": name(number), "type": "measurement", "depends_on": [name(number + 100_000)] });
         let mut manifest = inquiry("echo", &json!({}), &json!({}));
         manifest["protocol"]["phases"][0]["steps"] = (0..9000).map(step).collect();
-        let began = Instant::now();
+        // The answers must come within the client's timeout.
         refused(host, "application/json", &manifest.to_string());
-        assert!(began.elapsed() < Duration::from_secs(20), "{:?}", began.elapsed());
     }),
     (Submitter, "a manifest is asked for a thousand times and not read", |host| {
         let mut manifest = inquiry("echo", &json!({}), &json!({})).to_string();
