@@ -317,6 +317,18 @@ tests:
       - {eval_time: 20m, alertname: InquisitorManifestsInvalid, exp_alerts: []}
       - {eval_time: 50m, alertname: InquisitorManifestsInvalid, exp_alerts: [{exp_labels: {severity: info, job: inquisitor, namespace: n}}]}
 
+  - name: an alarm receiver fails briefly, then for long and under two leaders, and recovers
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_alarm_receivers_failing{job="inquisitor", instance="m0", namespace="n"}', values: '1x2 0x6 1x9 0x19'}
+      - {series: 'inquisitor_alarm_receivers_failing{job="inquisitor", instance="m1", namespace="n"}', values: '0x19 1x9 0x9'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: InquisitorAlarmReceiverFails, exp_alerts: []}
+      - {eval_time: 14m, alertname: InquisitorAlarmReceiverFails, exp_alerts: []}
+      - {eval_time: 16m, alertname: InquisitorAlarmReceiverFails, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor, namespace: n}}]}
+      - {eval_time: 21m, alertname: InquisitorAlarmReceiverFails, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor, namespace: n}}]}
+      - {eval_time: 31m, alertname: InquisitorAlarmReceiverFails, exp_alerts: []}
+
   - name: declared manifests that are broken or do not run
     interval: 1m
     input_series:

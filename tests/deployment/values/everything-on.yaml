@@ -37,6 +37,7 @@ service:
   port: 443
   annotations: {example.org/a: b}
   loadBalancerSourceRanges: [192.0.2.0/24]
+externalUrl: https://inquisitor.example.org
 ingress:
   enabled: true
   className: nginx

@@ -243,6 +243,10 @@ http:
 
 ## Network
 
+# -- Address at which people reach the cluster, such as `https://inquisitor.example.org`. Notices of alarms link to this address.
+# If empty, the links point to `localhost`.
+externalUrl: ""
+
 service:
   # -- `ClusterIP`, `LoadBalancer` or `NodePort`. Turn on TLS before you expose the Service.
   type: ClusterIP

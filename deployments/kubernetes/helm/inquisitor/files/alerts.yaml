@@ -204,6 +204,15 @@ groups:
           summary: "{{ $value }} plugins fail again and again"
           description: For a quarter of an hour, the host has called them only now and then, to see whether they work.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorpluginleftalone
+      - alert: InquisitorAlarmReceiverFails
+        expr: max by (job, namespace) (inquisitor_alarm_receivers_failing{job="inquisitor"}) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} alarm receivers do not accept their notices"
+          description: An alarm may have reached nobody. The leader's log names the inquiry, the receiver and the reason.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitoralarmreceiverfails
       - alert: InquisitorBackupOld
         expr: time() - (max by (job, namespace) (inquisitor_last_backup_timestamp_seconds{job="inquisitor"}) > 0) > 172800
         for: 1h

@@ -54,6 +54,9 @@ ARTIFACT_DIR: "/app/artifacts"
 RAFT_LISTEN: "0.0.0.0:4321"
 RAFT_REJOIN: "true"
 STRICT_READINESS: "true"
+{{- with .Values.externalUrl }}
+EXTERNAL_URL: {{ . | quote }}
+{{- end }}
 {{- if .Values.api.enabled }}
 MAX_STEPS: {{ int .Values.api.maxStepsOnMembers | quote }}
 {{- end }}
