@@ -37,6 +37,7 @@ pub(crate) struct Settings {
     pub(crate) serial_port: Vec<SerialPort>,
     pub(crate) own_name: Vec<String>,
     pub(crate) allow_origin: Vec<Origin>,
+    pub(crate) external_url: Option<String>,
     pub(crate) manifest_dir: Option<PathBuf>,
     pub(crate) substrate_dir: Option<PathBuf>,
     pub(crate) raft_node_id: Option<String>,

@@ -4,6 +4,7 @@ mod cluster;
 mod members;
 mod queries;
 mod start;
+mod threads;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -20,8 +21,10 @@ pub use queries::{RaftStatus, StoreSizes};
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
+use inquisitor_journal::thread::ThreadChange;
 use inquisitor_journal::{
     Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal, JournalError, Outline,
+    ThreadStore,
 };
 use inquisitor_peer::WorkerHandler;
 use openraft::ServerState;
@@ -369,6 +372,7 @@ fn is_large(command: &Command) -> bool {
         Command::Update { finding, .. } | Command::Conclude { finding, .. } => {
             finding.estimates.iter().map(|estimate| estimate.course.len()).sum::<usize>() > LARGE
         }
+        Command::Thread { change, .. } => matches!(change, ThreadChange::ClosePeriod(_)),
         Command::Authorized { change, .. } => is_large(change),
         _ => false,
     }
@@ -453,6 +457,10 @@ impl Journal for Conductor {
     async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {
         let inquiry = inquiry.to_owned();
         Ok(self.read(move |store| read::behind(store, &inquiry)).await?)
+    }
+
+    fn threads(&self) -> Result<&dyn ThreadStore, JournalError> {
+        Ok(self)
     }
 }
 

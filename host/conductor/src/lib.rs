@@ -55,5 +55,6 @@ pub use state::read::{Attempted, MAX_PAGE, StoredFinding};
 pub use state::record::Removed;
 pub use state::registry::Registry;
 pub use state::sweep::{MIN_SWEEP_AGE, Swept};
+pub use state::threads::{AlarmFilter, Unsettled};
 pub use state::usage::Usage;
 pub use storage::volume::Volume;

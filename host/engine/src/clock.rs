@@ -6,7 +6,6 @@ pub(crate) enum Clock {
     /// The system's clock, so that every member means the same moment.
     Wall,
     /// The timer's clock, which begins at `epoch`. Tests can pause it.
-    #[cfg(test)]
     Timer { epoch: i64, start: tokio::time::Instant },
 }
 
@@ -15,9 +14,8 @@ impl Clock {
     pub(crate) fn now(&self) -> i64 {
         match self {
             Self::Wall => inquisitor_journal::now(),
-            #[cfg(test)]
             Self::Timer { epoch, start } => {
-                epoch + i64::try_from(start.elapsed().as_nanos()).expect("a test of less than 292 years")
+                epoch.saturating_add(i64::try_from(start.elapsed().as_nanos()).unwrap_or(i64::MAX))
             }
         }
     }

@@ -13,6 +13,7 @@ use crate::clock::Clock;
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
+use crate::periods::{RunningPeriod, running_period};
 use crate::placement::Pool;
 use crate::submit::{Intake, Submission, Submitted};
 
@@ -31,6 +32,12 @@ impl Engine {
         artifact_root: Option<PathBuf>,
     ) -> Self {
         Self::with_driver(Driver::new(journal, executor, artifact_root, Clock::Wall))
+    }
+
+    /// An engine for simulations. Its schedule follows Tokio's clock, which a test can pause, and it is `now` at this moment.
+    pub fn simulated(journal: Arc<dyn Journal>, executor: Arc<LocalExecutor>, now: i64) -> Self {
+        let clock = Clock::Timer { epoch: now, start: tokio::time::Instant::now() };
+        Self::with_driver(Driver::new(journal, executor, None, clock))
     }
 
     pub(crate) fn with_driver(driver: Driver) -> Self {
@@ -70,6 +77,24 @@ impl Engine {
     /// If the journal cannot store the inquiry, or a component is no longer installed.
     pub async fn submit(&self, submission: Submission) -> Result<Submitted, EngineError> {
         self.intake.submit(submission).await
+    }
+
+    /// The slots for steps on all hosts together. Only the leader knows those of other hosts.
+    pub fn step_slots(&self) -> usize {
+        self.pool().step_slots(self.executor().offered_slots())
+    }
+
+    /// Draws the finding of the period that is running, and renders the report with this file name. The result is `None` unless the
+    /// inquiry runs and has periods. Any member can do this, and nothing is stored.
+    ///
+    /// # Errors
+    /// If the journal cannot be read, or the finding takes too long.
+    pub async fn running_period(
+        &self,
+        id: &str,
+        report: Option<String>,
+    ) -> Result<Option<RunningPeriod>, EngineError> {
+        running_period(&self.driver.concluder, id, report).await
     }
 
     /// Runs an inquiry from its current state to its end, and returns it. An inquiry that is handed back or has already ended is

@@ -55,6 +55,12 @@ pub enum EngineError {
         /// What the panic said.
         message: String,
     },
+    /// The readings or the finding of a period cannot be read or made.
+    #[error("a period: {message}")]
+    Period {
+        /// What is wrong.
+        message: String,
+    },
     /// A report could not be rendered.
     #[error("report `{name}`: {message}")]
     Report {

@@ -13,6 +13,7 @@
 //! | `submit` | `Intake` | makes a new inquiry durable |
 //! | `drive` | `Driver` | takes one inquiry from its current state to its end |
 //! | `continuous` | `Updates` | observes in rounds, and updates the finding |
+//! | `periods` | `Keeper` | archives readings, and closes each period with a finding and reports |
 //! | `conclude` | `Concluder`, `Notifier` | draws findings, delivers reports, and sends notices |
 //! | `run` | `Run` | orders the steps of one inquiry, and leases, retries and records each |
 //! | `history` | `History` | holds the readings that a finding is drawn from |
@@ -28,17 +29,20 @@ mod engine;
 mod error;
 mod files;
 mod history;
+mod periods;
 pub mod placement;
 mod run;
 mod signals;
 mod submit;
 #[cfg(test)]
 mod testing;
+pub mod webhook;
 
 pub use self::conclude::outcomes;
 pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
+pub use self::periods::{RunningPeriod, read_chunk};
 pub use self::run::next_attempt;
 pub use self::submit::{Submission, Submitted};

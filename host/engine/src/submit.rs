@@ -8,6 +8,7 @@ use std::time::Duration;
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_journal::policy::{Access, Bounds, Origin};
 use inquisitor_journal::recent::RecentDigests;
+use inquisitor_journal::thread::Takeover;
 use inquisitor_journal::{Applied, Command, InquiryId, Journal, JournalError, now};
 use inquisitor_manifest::plan::Plan;
 
@@ -35,6 +36,8 @@ pub struct Submission {
     pub origin: Origin,
     /// As in [`Command::Submit`].
     pub idempotency_key: Option<String>,
+    /// The running inquiry that this one takes over from.
+    pub takeover: Option<Takeover>,
     /// The decision that allowed it, if one was needed.
     pub access: Option<Access>,
 }
@@ -49,6 +52,7 @@ impl Submission {
             bounds: Bounds::of_host(),
             origin: Origin::Local,
             idempotency_key: None,
+            takeover: None,
             access: None,
         }
     }
@@ -103,6 +107,7 @@ impl Intake {
             bounds: Box::new(submission.bounds),
             origin: submission.origin,
             idempotency_key: submission.idempotency_key,
+            takeover: submission.takeover,
             at,
         };
         let command = match submission.access {

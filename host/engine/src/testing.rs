@@ -12,8 +12,6 @@ use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_testing::{EPOCH, MemoryJournal};
 
 pub(crate) use self::sandbox::runtime;
-use crate::clock::Clock;
-use crate::drive::Driver;
 use crate::engine::Engine;
 
 /// An engine on a journal in memory whose schedule follows the paused clock.
@@ -28,6 +26,5 @@ pub(crate) fn engine_of(
 ) -> (Arc<MemoryJournal>, Engine) {
     let executor =
         LocalExecutor::new(journal.clone(), runtime, Arc::new(catalogue), ExecutorConfig::new("test"));
-    let clock = Clock::Timer { epoch: EPOCH, start: tokio::time::Instant::now() };
-    (journal.clone(), Engine::with_driver(Driver::new(journal, Arc::new(executor), None, clock)))
+    (journal.clone(), Engine::simulated(journal, Arc::new(executor), EPOCH))
 }

@@ -17,7 +17,8 @@ use crate::course::thin;
 use crate::derived;
 use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
 use crate::finding::{
-    Decision, Finding, InstrumentSummary, LatestReading, Silence, Spot, Undetermined, Verdict,
+    Decision, Finding, InstrumentSummary, LatestReading, RequirementFinding, Silence, Spot, Undetermined,
+    Verdict,
 };
 use crate::groups::group;
 use crate::quantity_units;
@@ -35,7 +36,7 @@ use crate::witnesses::listed;
 ///
 /// Never fails: what cannot be determined is listed as undetermined, with the reason.
 pub fn conclude(plan: &Plan, observed: &[Observed], failures: &[StepFailure]) -> Finding {
-    draw(plan, observed, failures, None, &Memory::default(), &NEVER).0
+    draw(plan, observed, failures, None, &Memory::default(), None, &NEVER).0
 }
 
 /// Draw the finding of a running inquiry. `observed` holds its latest readings, `memory` a summary of the earlier ones.
@@ -47,7 +48,7 @@ pub fn conclude_running(
     clock: Clock,
     memory: &Memory,
 ) -> (Finding, Memory) {
-    draw(plan, observed, failures, Some(clock), memory, &NEVER)
+    draw(plan, observed, failures, Some(clock), memory, None, &NEVER)
 }
 
 /// Like [`conclude_running`], or like [`conclude`] without a `clock`. `memory` then has only the losses. `None` if `stop` was
@@ -60,20 +61,39 @@ pub fn conclude_unless(
     clock: Option<Clock>,
     memory: &Memory,
 ) -> Option<(Finding, Memory)> {
-    let drawn = draw(plan, observed, failures, clock, memory, stop);
+    let drawn = draw(plan, observed, failures, clock, memory, None, stop);
     // After a stop, some axioms were not applied, so the finding is wrong.
     (!stop.load(Ordering::Relaxed)).then_some(drawn)
+}
+
+/// Draws the finding of one period. The requirements of `plan` have its start and its end, and `own` has its readings.
+///
+/// Requirements are judged on `with_lead_in`, which also has the readings of the [`lead_in`](crate::lead_in) before the period.
+/// `memory` has only the data that were not read. The result is `None` if `stop` was set.
+pub fn conclude_period(
+    stop: &AtomicBool,
+    plan: &Plan,
+    own: &[Observed],
+    with_lead_in: &[Observed],
+    memory: &Memory,
+) -> Option<Finding> {
+    let (longer, _) = draw(plan, with_lead_in, &[], None, memory, None, stop);
+    let judged = Some(longer.requirements).filter(|judged| !judged.is_empty());
+    let (finding, _) = draw(plan, own, &[], None, memory, judged, stop);
+    (!stop.load(Ordering::Relaxed)).then_some(finding)
 }
 
 /// Never set: for callers that do not stop a finding.
 static NEVER: AtomicBool = AtomicBool::new(false);
 
+/// `answered` replaces the answers to the requirements.
 fn draw(
     plan: &Plan,
     observed: &[Observed],
     failures: &[StepFailure],
     clock: Option<Clock>,
     memory: &Memory,
+    answered: Option<Vec<RequirementFinding>>,
     stop: &AtomicBool,
 ) -> (Finding, Memory) {
     let total: usize = observed.iter().map(|one| one.observation.len()).sum();
@@ -147,7 +167,7 @@ fn draw(
         exclusion_counts: judged.counts(&table),
         estimates: Vec::new(),
         undetermined,
-        requirements,
+        requirements: answered.unwrap_or(requirements),
         derived,
         silent: clock.map(|clock| silent(plan, &table, clock, memory)).unwrap_or_default(),
         losses: losses.listed(),

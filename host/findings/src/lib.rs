@@ -17,6 +17,7 @@
 //! | `estimate` | what a quantity was, and what its uncertainty is made of |
 //! | [`arbitration`] | combines instruments; one file for each method, each a pure function |
 //! | [`requirements`] | decides whether a quantity stayed within its limits all the time |
+//! | [`alarm`] | alarms, acknowledgements and pauses |
 //! | [`loss`] | data that existed and were not read |
 //! | [`belief`] | the probability of a state over time |
 //! | `derived` | quantities that are calculated from others |
@@ -30,6 +31,7 @@
 //! Uncertainties are standard uncertainties (k = 1) in the sense of the GUM (JCGM 100:2008), whose clauses are cited where
 //! they are applied; times are nanoseconds since the Unix epoch.
 
+pub mod alarm;
 pub mod analysis;
 pub mod answer;
 pub mod arbitration;
@@ -66,9 +68,9 @@ pub mod units;
 mod witnesses;
 
 pub use axioms::language::check_expression;
-pub use conclude::{conclude, conclude_running, conclude_unless};
+pub use conclude::{conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
 pub use reading::StepFailure;
-pub use requirements::{Clock, Memory};
+pub use requirements::{Clock, Memory, lead_in};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use units::{check_conversion, check_unit};

@@ -10,6 +10,7 @@ use crate::inquiry::{Abort, Token};
 use crate::policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
 use crate::readings::MAX_JSON_READINGS;
 use crate::record::StepRecord;
+use crate::thread::{Takeover, ThreadChange};
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -33,6 +34,8 @@ pub enum Command {
         origin: Origin,
         /// The same manifest under the same key of the same tenant makes no second inquiry.
         idempotency_key: Option<String>,
+        /// The running inquiry that ends with this submission, and whose thread the new one continues.
+        takeover: Option<Takeover>,
         /// Nanoseconds since the Unix epoch.
         at: i64,
     },
@@ -205,6 +208,15 @@ pub enum Command {
         /// Nanoseconds since the Unix epoch.
         at: i64,
     },
+    /// Change the alarms, pauses or periods of an inquiry's thread.
+    Thread {
+        /// The inquiry.
+        inquiry: InquiryId,
+        /// The change.
+        change: ThreadChange,
+        /// Nanoseconds since the Unix epoch.
+        at: i64,
+    },
 }
 
 impl Command {
@@ -213,6 +225,8 @@ impl Command {
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Authorized { change, .. } => change.format(),
+            Self::Thread { .. } | Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
+            Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
             Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,
             Self::Submit { plan, .. } if plan.needs_format_5() => DataFormat::V5,
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
@@ -271,7 +285,7 @@ pub enum Refusal {
     },
     /// Another manifest of the same id is running for this tenant.
     #[error(
-        "another manifest with the id `{id}` is running as inquiry {inquiry}; cancel it first or choose another id"
+        "another manifest with the id `{id}` is running as inquiry {inquiry}; cancel it first, choose another id, or take over from it with `inquisitor submit --replace`"
     )]
     ManifestIdInUse {
         /// The manifest's id.
@@ -396,5 +410,31 @@ pub enum Refusal {
     StepsMissing {
         /// Position of the first one.
         step: usize,
+    },
+    /// Only a running continuous inquiry of the same tenant can be taken over from.
+    #[error("nothing can take over from inquiry {inquiry}: it is not continuous, or it is already ending")]
+    CannotTakeOver {
+        /// The predecessor that was asked for.
+        inquiry: InquiryId,
+    },
+    /// There is no such alarm.
+    #[error("there is no alarm {alarm}")]
+    NoSuchAlarm {
+        /// The id asked for.
+        alarm: u64,
+    },
+    /// An alarm is acknowledged once.
+    #[error("{by} has already acknowledged alarm {alarm}")]
+    Acknowledged {
+        /// The alarm.
+        alarm: u64,
+        /// The name of the key that acknowledged it.
+        by: String,
+    },
+    /// There is no such pause, or it is over.
+    #[error("there is no pause {pause} that has not ended")]
+    NoSuchPause {
+        /// The id asked for.
+        pause: u64,
     },
 }

@@ -21,8 +21,10 @@ impl DataFormat {
     pub const V5: Self = Self(5);
     /// Adds steps that must not be repeated.
     pub const V6: Self = Self(6);
+    /// Adds alarms, pauses, periods and takeovers.
+    pub const V7: Self = Self(7);
     /// The newest format that this program reads.
-    pub const NEWEST: Self = Self::V6;
+    pub const NEWEST: Self = Self::V7;
 }
 
 impl std::fmt::Display for DataFormat {

@@ -6,6 +6,7 @@
 //!
 //! Start with [`Journal`] and [`Command`]. [`execution`] describes how an attempt reaches the executor that runs it.
 
+pub mod archive;
 mod call;
 mod command;
 pub mod events;
@@ -20,6 +21,7 @@ pub mod recent;
 mod record;
 pub mod rounds;
 pub mod text;
+pub mod thread;
 mod traits;
 
 pub use self::call::{LogLevel, LogLine, Transcript, Usage};
@@ -30,7 +32,7 @@ pub use self::ids::{BlobDigest, InlineReports, InquiryId, MAX_BLOB_BYTES};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::readings::{DecodeError, Encoding, MAX_JSON_READINGS, decode_readings, encode_readings};
 pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
-pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError};
+pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, ThreadStore};
 
 /// The current time as commands and records have it: nanoseconds since the Unix epoch. It saturates in the year 2262.
 pub fn now() -> i64 {

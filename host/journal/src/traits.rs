@@ -1,13 +1,18 @@
 //! The traits that the conductor implements. The conductor turns each [`Command`] into a committed, deterministic change, and
 //! callers only learn whether the change was accepted.
 
+use std::ops::Range;
+
 use async_trait::async_trait;
+use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Applied, Command};
 use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InquiryId};
 use crate::inquiry::{Inquiry, Outline};
+use crate::record::StepRecord;
+use crate::thread::{Chunk, Link, OpenReadings, Period, PeriodFinding, Thread};
 
 /// Size and root of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -100,4 +105,59 @@ pub trait Journal: AttemptStore {
         let _ = inquiry;
         Ok(Vec::new())
     }
+
+    /// The alarms, pauses and periods.
+    ///
+    /// # Errors
+    /// If this journal does not support [`Command::Thread`].
+    fn threads(&self) -> Result<&dyn ThreadStore, JournalError> {
+        Err(JournalError::Invalid("this journal keeps no alarms and no periods".to_owned()))
+    }
+}
+
+/// Reads [threads](crate::thread). Each method takes the id of any inquiry of the thread. Times are nanoseconds since the Unix
+/// epoch.
+#[async_trait]
+pub trait ThreadStore: Send + Sync {
+    /// The place of the inquiry in its thread, and the state of that thread.
+    async fn thread(&self, inquiry: &str) -> Result<(Link, Thread), JournalError>;
+
+    /// The inquiry without its steps and its interim finding.
+    async fn definition(&self, inquiry: &str) -> Result<Option<Inquiry>, JournalError>;
+
+    /// The standing of each topic, and the pauses that end after `since`.
+    async fn watch(&self, inquiry: &str, since: i64) -> Result<Watch, JournalError>;
+
+    /// The alarms and pauses that concern the time from `from` to `until`, oldest first.
+    async fn log(
+        &self,
+        inquiry: &str,
+        from: i64,
+        until: i64,
+    ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError>;
+
+    /// The final records of the next few rounds of a step, from round `first` on. Empty if there are no more.
+    async fn rounds(
+        &self,
+        inquiry: &str,
+        step: usize,
+        first: u32,
+    ) -> Result<Vec<(u32, StepRecord)>, JournalError>;
+
+    /// The archived readings that are in no closed period.
+    async fn open_readings(&self, inquiry: &str) -> Result<OpenReadings, JournalError>;
+
+    /// At most `limit` closed periods whose ends lie in `ends`, newest first.
+    async fn periods(
+        &self,
+        inquiry: &str,
+        ends: Range<i64>,
+        limit: usize,
+    ) -> Result<Vec<Period>, JournalError>;
+
+    /// The finding of the period that ends at `until`.
+    async fn period_finding(&self, inquiry: &str, until: i64) -> Result<Option<PeriodFinding>, JournalError>;
+
+    /// The readings of the period that ends at `until`, unless they were removed.
+    async fn period_readings(&self, inquiry: &str, until: i64) -> Result<Option<Chunk>, JournalError>;
 }

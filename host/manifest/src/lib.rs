@@ -10,6 +10,7 @@
 //! with its place, and every stage goes on after one, so that an author sees all mistakes at once.
 
 mod catalogue;
+mod changes;
 mod check;
 mod compile;
 mod diagnostic;
@@ -38,6 +39,7 @@ pub use catalogue::{
     Catalogue, ParameterOwner, PluginInfo, PluginReference, Quantity, ReferenceError, ResolveError, Selector,
     WantedCapability, resolve_among,
 };
+pub use changes::changes;
 pub use compile::compiler::MAX_EDGES;
 pub use compile::{Validated, compile, validate, validate_parsed};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};

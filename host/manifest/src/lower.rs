@@ -11,12 +11,13 @@ use crate::check::{read_duration, read_seconds, read_size};
 use crate::pattern::{self, unique};
 use crate::shape::Spelling;
 use crate::spec::{
-    AddedHeaders, Allowance, Analysis, Arbitration, Artifact, ArtifactFormat, Axiom, Belief, Calibration,
-    CalibrationPoint, Capabilities, Center, CharacterFormat, DEFAULT_BAUD, DEFAULT_RISK,
-    DEFAULT_TRANSITION_TIME, DecisionRule, Derived, Destination, Execution, Falsification, FileGrant,
-    Instrument, KineticBound, Limits, MAX_HISTORY, MAX_WORKERS, Manifest, Metadata, NamedFile, Notice,
-    Parameters, Phase, Protocol, ProtocolKind, Reporting, Requirement, SerialPort, StateRange,
-    StatisticalTest, Step, Substrate, Trust, Visualization, WarningLimits,
+    AddedHeaders, AlarmRule, Allowance, Analysis, Arbitration, Artifact, ArtifactFormat, Axiom, Belief,
+    Calendar, Calibration, CalibrationPoint, Capabilities, Center, CharacterFormat, DEFAULT_BAUD,
+    DEFAULT_REMIND, DEFAULT_RISK, DEFAULT_TRANSITION_TIME, DecisionRule, Derived, Destination, Execution,
+    Falsification, FileGrant, Instrument, KineticBound, Limits, MAX_HISTORY, MAX_WORKERS, Manifest, Metadata,
+    Monitoring, NamedFile, Notice, Parameters, Phase, Protocol, ProtocolKind, Receiver, Reporting,
+    Requirement, SerialPort, StateRange, StatisticalTest, Step, Substrate, Trust, Visualization,
+    WarningLimits,
 };
 use crate::tree::At;
 use crate::units;
@@ -63,6 +64,7 @@ pub(crate) fn manifest(body: At<'_>, resource: Option<At<'_>>, digest: &str) -> 
         analysis: analysis(body.get("analysis")),
         reporting: reporting(body.get("reporting")),
         notify: items(body.get("notify")).filter_map(notice).collect(),
+        monitoring: monitoring(body),
         limits: limits(body.get("limits")),
         capabilities: capabilities(body.get("capabilities")),
     };
@@ -114,6 +116,22 @@ fn parameters(at: At<'_>) -> Parameters {
 
 fn notice(at: At<'_>) -> Option<Notice> {
     Some(Notice { url: text(at, "url")?, secret: text(at, "secret"), verdicts: texts(at, "verdicts") })
+}
+
+/// Any field about alarms or periods turns monitoring on.
+fn monitoring(body: At<'_>) -> Option<Monitoring> {
+    let is_asked = body.get("alarms").or(body.get("period")).is_some()
+        || items(body.get("requirements")).any(|at| at.get("alarm").is_some());
+    let receiver = |at| {
+        let kind = word_of(at, "type").unwrap_or_default();
+        Some(Receiver { kind, url: text(at, "url")?, secret: text(at, "secret") })
+    };
+    let calendar = word_of(body, "period").zip(text(body, "time_zone"));
+    is_asked.then(|| Monitoring {
+        remind: body.at(&["alarms", "remind"]).and_then(read_duration).unwrap_or(DEFAULT_REMIND),
+        receivers: items(body.at(&["alarms", "notify"])).filter_map(receiver).collect(),
+        calendar: calendar.map(|(length, time_zone)| Calendar { length, time_zone }),
+    })
 }
 
 fn metadata(body: Option<At<'_>>, resource: Option<At<'_>>) -> Metadata {
@@ -328,6 +346,10 @@ fn requirement(at: At<'_>, taken: &mut BTreeSet<String>) -> Option<Requirement> 
         min: number(at, "min"),
         max: number(at, "max"),
         warning: at.get("warning").map(|at| WarningLimits { min: number(at, "min"), max: number(at, "max") }),
+        alarm: at.get("alarm").map(|at| AlarmRule {
+            delay: at.get("delay").and_then(read_duration),
+            hysteresis: number(at, "hysteresis"),
+        }),
         of: word_of(at, "of"),
         instruments: texts(at, "instruments"),
         from: instant(at, "from"),

@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::spec::{
-    Analysis, Arbitration, ArtifactFormat, Belief, Calibration, Capabilities, Derived, Execution,
-    Falsification, Limits, Notice, Parameters, PreflightCheck, Reporting, Requirement, SentContent,
-    Substrate,
+    Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
+    Execution, Falsification, Limits, Monitoring, Notice, Parameters, PreflightCheck, Receiver, Reporting,
+    Requirement, SETTLING_ROUNDS, SentContent, Substrate,
 };
 
 /// A compiled inquiry.
@@ -59,6 +59,9 @@ pub struct Plan {
     /// Who is told of the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notify: Vec<Notice>,
+    /// Alarms and periods. A plan with this field needs data format 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub monitoring: Option<Monitoring>,
     /// Limits of each call.
     pub limits: Limits,
     /// Access asked for all instruments.
@@ -157,6 +160,30 @@ impl Plan {
         self.steps.iter().any(|step| step.at_most_once)
     }
 
+    /// How the record is divided into periods, if it is.
+    pub fn calendar(&self) -> Option<&Calendar> {
+        self.monitoring.as_ref()?.calendar.as_ref()
+    }
+
+    /// The systems that get notices of alarms.
+    pub fn receivers(&self) -> &[Receiver] {
+        self.monitoring.as_ref().map_or(&[], |monitoring| &monitoring.receivers)
+    }
+
+    /// The longest probe interval in nanoseconds, or 0 if there is none.
+    pub fn longest_interval(&self) -> u64 {
+        self.instruments.values().filter_map(|planned| planned.probe_interval).max().unwrap_or(0)
+    }
+
+    /// Nanoseconds after which a reading has arrived, and no axiom can exclude it any more.
+    pub fn settling(&self) -> u64 {
+        let frozen = self.falsification.axioms.iter().filter_map(|axiom| match axiom {
+            Axiom::Frozen { longest, .. } => Some(*longest),
+            _ => None,
+        });
+        frozen.fold(self.longest_interval().saturating_mul(SETTLING_ROUNDS.into()), u64::max)
+    }
+
     /// Whether a requirement speaks of a quantity.
     pub fn is_required(&self, quantity: &str) -> bool {
         self.requirements.iter().any(|asked| asked.quantity == quantity)
@@ -231,7 +258,8 @@ impl Plan {
         let source = self.sources().filter_map(|source| Some((source.authority()?, source.is_of_http())));
         let notices = self.notify.iter().filter_map(|notice| Some((notice.authority()?, true)));
         let stores = self.reporting.destinations.iter().filter_map(|store| Some((store.authority()?, true)));
-        for (authority, is_of_http) in source.chain(notices).chain(stores) {
+        let receivers = self.receivers().iter().filter_map(|receiver| Some((receiver.authority()?, true)));
+        for (authority, is_of_http) in source.chain(notices).chain(receivers).chain(stores) {
             let asked = if is_of_http { &mut all.http } else { &mut all.tcp };
             if !asked.contains(&authority) {
                 asked.push(authority);

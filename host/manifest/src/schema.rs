@@ -183,6 +183,7 @@ fn text(rule: TextRule) -> Value {
         | TextRule::Version
         | TextRule::Date
         | TextRule::Drift
+        | TextRule::TimeZone
         | TextRule::Plugin
         | TextRule::AbsolutePath
         | TextRule::PortName

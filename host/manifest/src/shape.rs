@@ -53,6 +53,8 @@ pub(crate) enum TextRule {
     Date,
     /// A change over time, as `0.05/a`.
     Drift,
+    /// An IANA time zone, or an offset from UTC.
+    TimeZone,
     /// A plugin: `name`, `name@version` or `name@sha256:…`.
     Plugin,
     /// Where a plugin comes from, such as `internal`.

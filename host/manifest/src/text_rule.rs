@@ -4,7 +4,7 @@ use crate::diagnostic::{nearest, quote};
 use crate::shape::{MAX_NAME, TextRule};
 use crate::spec::{
     AMAZON, BROKERS, CharacterFormat, DATABASES, FORMAT_RULE, HTTP, PORT_NAME_RULE, Schemes, authority,
-    is_port_name, server,
+    is_port_name, server, time_zone_named,
 };
 use crate::{secret, units};
 
@@ -47,6 +47,8 @@ impl TextRule {
                     "write a number, `/`, and `a`, `mo`, `d` or `h`, as `0.05/a`",
                 ),
             },
+            Self::TimeZone if time_zone_named(text).is_some() => Ok(()),
+            Self::TimeZone => fault("is not a time zone", "write a name such as `Europe/Berlin` or `UTC`"),
             Self::Plugin => match text.parse::<crate::PluginReference>() {
                 Ok(_) => Ok(()),
                 Err(error) => fault(
@@ -125,6 +127,7 @@ impl TextRule {
             | Self::Unit
             | Self::Expression
             | Self::Provider
+            | Self::TimeZone
             | Self::Time => None,
             Self::Date => Some("^[0-9]{4}-[0-9]{2}-[0-9]{2}"),
             Self::Drift => Some("^[0-9.eE+-]+ */ *(a|mo|d|h)$"),

@@ -10,7 +10,7 @@ use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, Requir
 use serde::Serialize;
 
 use crate::times::Times;
-use crate::{ReportError, ReportInput, SOFTWARE, StepOutcome, kind_name};
+use crate::{AlarmLog, ReportError, ReportInput, SOFTWARE, StepOutcome, kind_name};
 
 /// What every report begins with, and the parts that its kind adds.
 #[derive(Serialize)]
@@ -36,6 +36,8 @@ struct Report<'a> {
     evidence: Option<Evidence<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     details: Option<Details<'a>>,
+    #[serde(flatten)]
+    log: Option<&'a AlarmLog>,
     provenance: Provenance<'a>,
 }
 
@@ -153,6 +155,7 @@ pub(crate) fn write(
             tests: &finding.tests,
             observations: &finding.observations,
         }),
+        log: input.log,
         provenance: Provenance {
             inquiry: input.inquiry,
             submitted: format::time(input.submitted),

@@ -29,6 +29,7 @@ mod text;
 mod times;
 mod verdict;
 
+use inquisitor_findings::alarm::{Alarm, Pause};
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
@@ -111,6 +112,20 @@ pub struct ReportInput<'a> {
     pub checkpoint: Option<(u64, &'a str)>,
     /// How each step ended, in the plan's order.
     pub steps: &'a [StepOutcome],
+    /// The alarms and pauses, if the inquiry has alarms.
+    pub log: Option<&'a AlarmLog>,
+}
+
+/// The alarms and pauses of the time that a report covers.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct AlarmLog {
+    /// The name of the period, if the report is about one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
+    /// The alarms, oldest first.
+    pub alarms: Vec<Alarm>,
+    /// The pauses.
+    pub pauses: Vec<Pause>,
 }
 
 /// What the summary for a terminal is made of.
@@ -155,7 +170,9 @@ pub fn render(
 ) -> Result<Vec<u8>, ReportError> {
     let options = parameters::artifact(&artifact.parameters).map_err(ReportError::Parameters)?;
     let title = options.title.as_deref().unwrap_or(&input.plan.name);
-    let times = Times::of(input.steps, options.time_zone);
+    let period = input.log.and_then(|log| log.period.as_deref());
+    let title = &period.map_or_else(|| title.to_owned(), |period| format!("{title}, {period}"));
+    let times = Times::of_report(input, options.time_zone);
     let document = |attached| Report::new(input, numbers, &times, attached).write(artifact.kind, title);
     match artifact.format {
         ArtifactFormat::Json => json::write(artifact.kind, title, input, &times),

@@ -5,8 +5,6 @@ use inquisitor_manifest::spec::Parameters;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
-use crate::times::zone_named;
-
 #[derive(Debug, Default)]
 pub(crate) struct ArtifactOptions {
     /// Title in place of the manifest's name.
@@ -17,7 +15,7 @@ pub(crate) struct ArtifactOptions {
 
 pub(crate) fn artifact(parameters: &Parameters) -> Result<ArtifactOptions, Vec<ParameterProblem>> {
     let mut reader = Reader::new(parameters, &["title", "time_zone"]);
-    let time_zone = reader.text("time_zone").map(|name| zone_named(&name));
+    let time_zone = reader.text("time_zone").map(|name| inquisitor_manifest::spec::time_zone_named(&name));
     if matches!(time_zone, Some(None)) {
         reader.problem("time_zone", "must be a zone such as Europe/Berlin, or an offset such as +02:00");
     }

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use inquisitor_findings::files::Zone;
-use jiff::fmt::temporal::DateTimeParser;
+use inquisitor_manifest::spec::time_zone_named;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 
-use crate::StepOutcome;
+use crate::{ReportInput, StepOutcome};
 
 const MILLISECOND: i64 = 1_000_000;
 const SECOND: i64 = 1000 * MILLISECOND;
@@ -28,14 +28,14 @@ enum Written {
     All,
 }
 
-/// A name of the IANA database, or an offset such as `+02:00`.
-pub(crate) fn zone_named(name: &str) -> Option<TimeZone> {
-    DateTimeParser::new().parse_time_zone(name).ok()
-}
-
 impl Times {
     pub(crate) fn utc() -> Self {
         Self { zone: TimeZone::UTC, written: Written::None }
+    }
+
+    /// The times of a report. If the inquiry has periods, their zone is the default.
+    pub(crate) fn of_report(input: &ReportInput<'_>, wanted: Option<TimeZone>) -> Self {
+        Self::of(input.steps, wanted.or_else(|| time_zone_named(&input.plan.calendar()?.time_zone)))
     }
 
     /// The zone is `wanted`, or else the only one that the files have, or else UTC. If no file has a zone, the times stay as
@@ -55,7 +55,7 @@ impl Times {
             Zone::NoTimes | Zone::OwnOffset => None,
         };
         let names: BTreeSet<String> = zones().filter_map(name).collect();
-        let only = names.first().filter(|_| names.len() == 1).and_then(|name| zone_named(name));
+        let only = names.first().filter(|_| names.len() == 1).and_then(|name| time_zone_named(name));
         Self { zone: wanted.or(only).unwrap_or(TimeZone::UTC), written }
     }
 
@@ -189,7 +189,7 @@ mod tests {
     const START: i64 = 1_774_742_400 * SECOND;
 
     fn in_zone(name: &str) -> Times {
-        Times::of(&[], zone_named(name))
+        Times::of(&[], time_zone_named(name))
     }
 
     #[test]

@@ -35,6 +35,8 @@ pub struct ServerConfig {
     pub substrate_dir: Option<PathBuf>,
     /// Further names of this host or its cluster. Instruments are kept away from their addresses.
     pub own_names: Vec<String>,
+    /// The address at which people reach this host or its cluster. Notices of alarms link to it.
+    pub external_url: Option<url::Url>,
     /// Origins whose pages may call this host from a browser.
     pub origins: Vec<Origin>,
     /// Bytes of an uploaded component.
@@ -84,6 +86,7 @@ impl ServerConfig {
             artifact_dir: None,
             substrate_dir: None,
             own_names: Vec::new(),
+            external_url: None,
             origins: Vec::new(),
             max_plugin_bytes: 64 << 20,
             max_body_bytes: 8 << 20,
@@ -103,6 +106,18 @@ impl ServerConfig {
         let ephemeral = "the data directory lies on the container's own file system, and is lost with the container; mount a volume \
                          at DATA_DIR";
         self.is_data_ephemeral.then(|| ephemeral.to_owned()).into_iter().collect()
+    }
+
+    /// The address of a path of this host, for a link. Without `external_url`, the link works only on the host's own machine.
+    pub(crate) fn link(&self, path: &str) -> String {
+        let scheme = if self.tls.is_some() { "https" } else { "http" };
+        match &self.external_url {
+            Some(url) => format!("{}{path}", url.as_str().trim_end_matches('/')),
+            None if self.http_listen.ip().is_unspecified() => {
+                format!("{scheme}://localhost:{}{path}", self.http_listen.port())
+            }
+            None => format!("{scheme}://{}{path}", self.http_listen),
+        }
     }
 
     /// The folder that file substrates are read from: `substrate_dir`, or else `manifest_dir`.

@@ -282,6 +282,8 @@ impl From<Refusal> for Problem {
             | Refusal::NoSuchStep { .. }
             | Refusal::NoSuchTenant { .. }
             | Refusal::NoSuchKey { .. }
+            | Refusal::NoSuchAlarm { .. }
+            | Refusal::NoSuchPause { .. }
             | Refusal::NoSuchPlugin { .. } => Kind::NotFound,
             Refusal::KeyRevoked { .. } => Kind::Unauthorized,
             Refusal::IdempotencyKeyReused { .. } => Kind::IdempotencyKeyReused,

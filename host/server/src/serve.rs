@@ -108,7 +108,8 @@ async fn run(config: ServerConfig, mut parts: Parts, shutdown: impl Future<Outpu
     let yielding = Yielding::start().map_err(ServerError::Threads)?;
     parts.executor.low_priority = yielding.handle();
     let (new_tunnels, tunnels) = mpsc::channel(WAITING_TUNNELS);
-    let app = build(config, parts, new_tunnels)?;
+    // With port 0, links need the port that the system chose.
+    let app = build(ServerConfig { http_listen: address, ..config }, parts, new_tunnels)?;
 
     let (stop, stopping) = watch::channel(false);
     let server = tokio::spawn(listen::run(listening, tunnels, api::service(app.clone()), stopping));

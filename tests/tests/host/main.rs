@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod alarms;
 mod awkward;
 mod backup;
 mod check;
@@ -15,11 +16,13 @@ mod engine;
 mod examples;
 mod exports;
 mod formats;
+mod fridge;
 mod installed;
 mod large;
 mod manual;
 mod metrics;
 mod mqtt;
+mod periods;
 mod pods;
 mod python;
 mod relay;

@@ -16,6 +16,7 @@ Examples:
   inquisitor submit inquiry.yaml
   inquisitor submit inquiry.yaml --watch                     # until it has ended, with its finding
   inquisitor submit nightly.yaml --idempotency-key nightly-2026-11-24
+  inquisitor submit fridge.yaml --replace                    # a changed limit, or a newer plugin
   inquisitor submit inquiry.yaml --dry-run                   # would the host take it?
 
 Exit codes: 0 accepted, or verified with --watch; 1 error, 2 usage, 3 inconclusive, 4 falsified.")]
@@ -35,6 +36,10 @@ pub(crate) struct Submit {
     /// A second submission under the same key is the first one. [default: one drawn for this call]
     #[arg(long, value_name = "KEY", conflicts_with = "dry_run")]
     pub(crate) idempotency_key: Option<String>,
+
+    /// Take over from the running continuous inquiry with the same manifest id. Its alarms and periods go on in the new one.
+    #[arg(long, conflicts_with = "dry_run")]
+    pub(crate) replace: bool,
 
     /// Check the manifest as the host would, and submit nothing.
     #[arg(long)]

@@ -6,6 +6,7 @@ pub(crate) mod client;
 pub(crate) mod context;
 pub(crate) mod example;
 pub(crate) mod ledger;
+pub(crate) mod monitoring;
 pub(crate) mod plugin;
 pub(crate) mod plugin_sources;
 pub(crate) mod remote;
@@ -23,6 +24,7 @@ use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
 use ledger::Ledger;
+use monitoring::{AlarmCommand, PauseCommand, PeriodCommand};
 use plugin::Plugin;
 use plugin_sources::PluginSources;
 use remote::Remote;
@@ -155,6 +157,15 @@ pub(crate) enum Command {
     Serve(Box<Serve>),
     Submit(Submit),
     Inquiry(InquiryArgs),
+    /// List and acknowledge the alarms of continuous inquiries.
+    #[command(subcommand)]
+    Alarm(AlarmCommand),
+    /// Plan times without alarms, such as for cleaning or calibration.
+    #[command(subcommand)]
+    Pause(PauseCommand),
+    /// Fetch the daily, weekly or monthly findings and reports of a continuous inquiry.
+    #[command(subcommand)]
+    Period(PeriodCommand),
     /// Write, build, check and try instruments, and put them on a host.
     #[command(subcommand)]
     Plugin(Plugin),

@@ -222,6 +222,10 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "ORIGIN", env = "ALLOW_ORIGIN", value_delimiter = ',')]
     pub(crate) allow_origin: Vec<Origin>,
 
+    /// The address at which people reach this host, as `https://inquisitor.example.com`. Notices of alarms link to it.
+    #[arg(long, value_name = "URL", env = "EXTERNAL_URL", value_hint = ValueHint::Url)]
+    pub(crate) external_url: Option<String>,
+
     /// Secrets that were in the environment when the host was started. See [`crate::environment`].
     #[arg(skip)]
     pub(crate) taken: BTreeMap<String, Secret>,

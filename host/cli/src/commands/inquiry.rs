@@ -1,13 +1,13 @@
 //! `inquisitor inquiry`: inquiries of a host, and what they found.
 
 use std::fmt::Write as _;
-use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use inquisitor_findings::format::significant;
 use inquisitor_report::{Audience, printable};
+use inquisitor_server::api::alarms::Alarm;
 use inquisitor_server::api::artifacts::Artifacts;
 use inquisitor_server::api::inquiries::{
     FindingDocument, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary, StepLogs,
@@ -23,15 +23,15 @@ use crate::args::client::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemov
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
 use crate::client::{Client, Following, HostEvent};
-use crate::commands::watch;
+use crate::commands::{alarm, download, watch};
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
 use crate::{exit, input, print};
 
-/// Largest artifact in bytes.
-const MAX_ARTIFACT: u64 = 1 << 30;
 /// Readings that are printed by default.
 const READINGS: u64 = 50;
+/// Alarms that `show` prints.
+const ALARMS: u64 = 20;
 
 pub(crate) async fn run(
     global: &Global,
@@ -119,7 +119,13 @@ async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<()> 
         return print::document(global.output, &answer.value);
     }
     let details: InquiryDetails = answer.typed()?;
-    print::text(&described(&details))?;
+    let alarms = match details.has_alarms {
+        true => {
+            client.items(&["v1", "alarms"], &[("inquiry", id.to_owned())], Some(ALARMS)).await?.typed()?
+        }
+        false => Vec::new(),
+    };
+    print::text(&described(&details, &alarms))?;
     let interim = details.interim.as_ref().map(|interim| &interim.finding);
     if let Some(finding) = details.finding.as_ref().or(interim) {
         let note = if details.finding.is_none() { "\nThe finding so far:\n" } else { "" };
@@ -129,8 +135,8 @@ async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<()> 
     Ok(())
 }
 
-fn described(details: &InquiryDetails) -> String {
-    let inquiry = &details.inquiry;
+fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
+    let (inquiry, predecessor) = (&details.inquiry, details.predecessor.as_ref());
     let origin = match &inquiry.origin {
         InquiryOrigin::Local => "the command line of the host".to_owned(),
         InquiryOrigin::Key { key } => format!("key {key}"),
@@ -147,6 +153,10 @@ fn described(details: &InquiryDetails) -> String {
         ("tags", inquiry.tags.join(", ")),
         ("asked by", origin),
         ("submitted", time(&inquiry.submitted)),
+        ("replaces", predecessor.map(|one| one.id.clone()).unwrap_or_default()),
+        ("changes", predecessor.map(|one| one.changes.join("; ")).unwrap_or_default()),
+        ("replaced by", details.successor.clone().unwrap_or_default()),
+        ("period", details.period.clone().unwrap_or_default()),
         ("ended", inquiry.ended.as_deref().map(time).unwrap_or_default()),
         ("missed", if inquiry.missed > 0 { format!("{} rounds", inquiry.missed) } else { String::new() }),
         ("artifacts", details.artifacts.join(", ")),
@@ -172,10 +182,20 @@ fn described(details: &InquiryDetails) -> String {
     }
     let mut plugins = Table::new(&["instrument", "plugin", "version"]);
     for (id, instrument) in &details.instruments {
-        plugins.row([id, &instrument.plugin, &instrument.version]);
+        let newer = instrument
+            .newer_version
+            .as_ref()
+            .map(|newer| format!(" ({newer} is installed)"))
+            .unwrap_or_default();
+        plugins.row([id, &instrument.plugin, &format!("{}{newer}", instrument.version)]);
     }
+    let alarms = if alarms.is_empty() {
+        String::new()
+    } else {
+        format!("{}\n\n", alarm::table(alarms).text("").trim_end())
+    };
     format!(
-        "{head}\n{}{}\n\n{}\n",
+        "{head}\n{}{alarms}{}\n\n{}\n",
         states(details),
         plugins.text("no instruments").trim_end(),
         steps.text("no steps")
@@ -434,7 +454,8 @@ async fn artifacts(global: &Global, client: &Client, id: &str, dir: Option<&Path
     if let Some(dir) = dir {
         std::fs::create_dir_all(dir).with_context(|| format!("cannot make the folder {}", dir.display()))?;
         for artifact in &artifacts.items {
-            fetch(client, id, &artifact.name, dir).await?;
+            let route = ["v1", "inquiries", id, "artifacts", &artifact.name];
+            download::to_file(client, &route, &download::within(dir, &artifact.name)?).await?;
         }
     }
     print::result(global.output, &answer.value, || {
@@ -444,57 +465,4 @@ async fn artifacts(global: &Global, client: &Client, id: &str, dir: Option<&Path
         }
         Ok(table.text("no artifacts"))
     })
-}
-
-/// Whether a name chosen by a host is a plain file name: no path to another folder, no hidden file that programs read
-/// by themselves, as `.bashrc`.
-fn is_plain_name(name: &str) -> bool {
-    Path::new(name).file_name() == Some(name.as_ref())
-        && !name.starts_with('.')
-        && !name.contains(['/', '\\'])
-        && printable(name) == name
-}
-
-/// Download an artifact into a folder, under its own name.
-async fn fetch(client: &Client, id: &str, name: &str, dir: &Path) -> anyhow::Result<()> {
-    if !is_plain_name(name) {
-        bail!("the host has an artifact `{}`, which is no name of a file", printable(name));
-    }
-    download(client, id, name, &dir.join(name)).await
-}
-
-/// Download an artifact to `path`. The file appears only when it is complete.
-pub(super) async fn download(client: &Client, id: &str, name: &str, path: &Path) -> anyhow::Result<()> {
-    let request = client.request(Method::GET, &["v1", "inquiries", id, "artifacts", name], &[])?;
-    let mut response = client.open(&request).await?;
-    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let cannot = || format!("cannot write {}", path.display());
-    let mut file = tempfile::NamedTempFile::new_in(dir).with_context(cannot)?;
-    let mut size = 0;
-    while let Some(chunk) = client.chunk(&mut response).await? {
-        size += chunk.len() as u64;
-        if size > MAX_ARTIFACT {
-            bail!("the artifact `{name}` is larger than {}", print::bytes(MAX_ARTIFACT));
-        }
-        file.write_all(&chunk).with_context(cannot)?;
-    }
-    file.persist(path).with_context(cannot)?;
-    print::note(&format!("wrote {}", path.display()));
-    Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_artifact_is_a_file_in_the_folder_and_no_other() {
-        for name in ["report.md", "Übersicht 1.svg", "-x"] {
-            assert!(is_plain_name(name), "{name}");
-        }
-        for name in ["", ".", "..", "../a", "/a", "a/b", "a/", "a\\b", ".bashrc", "a\u{1b}[2J", "a\nb", "a\0"]
-        {
-            assert!(!is_plain_name(name), "{name:?}");
-        }
-    }
 }

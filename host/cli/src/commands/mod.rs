@@ -1,15 +1,19 @@
 //! One file for each subcommand.
 
+mod alarm;
 mod async_runtime;
 mod backup;
 mod check;
 mod completions;
 mod context;
+mod download;
 mod example;
 mod inquiry;
 mod key;
 mod ledger;
 mod man;
+mod pause;
+mod period;
 mod plugin;
 mod policy;
 mod raft;
@@ -46,6 +50,9 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Serve(serve) => block_on(serve::run(global, settings, serve))?,
         Command::Submit(submit) => block_on(submit::run(global, settings, remote, submit))?,
         Command::Inquiry(args) => block_on(inquiry::run(global, settings, remote, args))?,
+        Command::Alarm(command) => block_on(alarm::run(global, settings, remote, command))?,
+        Command::Pause(command) => block_on(pause::run(global, settings, remote, command))?,
+        Command::Period(command) => block_on(period::run(global, settings, remote, command))?,
         Command::Tenant(args) => block_on(tenant::run(global, settings, remote, args))?,
         Command::Policy(command) => block_on(policy::run(global, settings, remote, command))?,
         Command::Key(args) => block_on(key::run(global, settings, remote, args))?,

@@ -41,8 +41,11 @@ pub(crate) async fn run(
             Err(error) => refused(global, &manifest, error),
         };
     }
+    let query = Vec::from_iter(args.replace.then(|| ("replace", "true".to_owned())));
     let sent =
-        match send(global, &client, &manifest, &files, args.idempotency_key.clone(), args.quiet).await? {
+        match send(global, &client, &manifest, &files, args.idempotency_key.clone(), &query, args.quiet)
+            .await?
+        {
             Ok(sent) => sent,
             Err(refused) => return Ok(refused),
         };
@@ -72,10 +75,11 @@ pub(super) async fn send(
     manifest: &input::Text,
     files: &Files,
     idempotency_key: Option<String>,
+    query: &[(&str, String)],
     quiet: bool,
 ) -> anyhow::Result<Result<Sent, ExitCode>> {
     let key = idempotency_key.unwrap_or_else(|| uuid::Uuid::new_v4().to_string());
-    let request = with_files(request(client, manifest, &["v1", "inquiries"], &[])?, manifest, files)?;
+    let request = with_files(request(client, manifest, &["v1", "inquiries"], query)?, manifest, files)?;
     let answer = match client.answer(&request.header(HeaderName::from_static("idempotency-key"), &key)?).await
     {
         Ok(answer) => answer,
@@ -95,6 +99,10 @@ pub(super) async fn send(
     }
     if !submitted.warnings.is_empty() {
         print::note(&rendered(manifest, submitted.warnings, print::color_stderr(global)));
+    }
+    if let Some(predecessor) = submitted.predecessor.filter(|_| !quiet) {
+        print::note(&printable(&format!("took over from inquiry {}", predecessor.id)));
+        predecessor.changes.iter().for_each(|change| print::note(&printable(&format!("  {change}"))));
     }
     let is_replayed = answer.header("idempotent-replayed") == Some("true");
     if is_replayed {

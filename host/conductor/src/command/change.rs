@@ -11,6 +11,7 @@
 
 use bytes::Bytes;
 use inquisitor_journal::policy::{Access, KeyRecord, PluginRecord};
+use inquisitor_journal::thread::{Takeover, ThreadChange};
 use inquisitor_journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
 use serde::{Deserialize, Serialize};
@@ -28,7 +29,7 @@ use crate::storage::encoding::{encode, last_if_there};
 pub const MAX_COMMAND_BYTES: usize = 32 << 20;
 
 /// What is proposed: a change, the decision that allowed it, or both. Both are recorded together or not at all.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Proposal {
     /// A change that nobody had to allow.
     Plain(Change),
@@ -41,7 +42,7 @@ pub(crate) enum Proposal {
 }
 
 /// A command as the log stores it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Change {
     Submit {
         inquiry: String,
@@ -54,6 +55,8 @@ pub(crate) enum Change {
         bounds: Bytes,
         origin: OriginRow,
         at: i64,
+        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+        takeover: Option<Takeover>,
     },
     Lease {
         inquiry: String,
@@ -153,6 +156,11 @@ pub(crate) enum Change {
         inquiry: String,
         at: i64,
     },
+    Thread {
+        inquiry: String,
+        change: ThreadChange,
+        at: i64,
+    },
 }
 
 impl Proposal {
@@ -206,6 +214,7 @@ impl Change {
                 bounds,
                 origin,
                 idempotency_key,
+                takeover,
                 at,
                 ..
             } => {
@@ -230,7 +239,17 @@ impl Change {
                     content: Hash::digest(&content).0,
                     idempotency: key,
                 });
-                Self::Submit { inquiry, plan: plan_json, facts, manifest, base_dir, bounds, origin, at }
+                Self::Submit {
+                    inquiry,
+                    plan: plan_json,
+                    facts,
+                    manifest,
+                    base_dir,
+                    bounds,
+                    origin,
+                    at,
+                    takeover,
+                }
             }
             Command::Lease { inquiry, step, round, attempt, executor, at } => {
                 Self::Lease { inquiry, step: number("step", step)?, round, attempt, executor, at }
@@ -275,6 +294,7 @@ impl Change {
             Command::RemoveInquiry { inquiry, rule, at } => Self::RemoveInquiry { inquiry, rule, at },
             Command::RemoveReadings { inquiry, rule, at } => Self::RemoveReadings { inquiry, rule, at },
             Command::CloseRounds { inquiry, at } => Self::CloseRounds { inquiry, at },
+            Command::Thread { inquiry, change, at } => Self::Thread { inquiry, change, at },
         })
     }
 
@@ -297,6 +317,7 @@ impl Change {
             | Self::InstallPlugin { at, .. }
             | Self::RemovePlugin { at, .. }
             | Self::Push { at, .. }
+            | Self::Thread { at, .. }
             | Self::RemoveInquiry { at, .. }
             | Self::RemoveReadings { at, .. } => *at,
         }
@@ -313,6 +334,7 @@ impl Change {
             | Self::Conclude { inquiry, .. }
             | Self::Abort { inquiry, .. }
             | Self::Push { inquiry, .. }
+            | Self::Thread { inquiry, .. }
             | Self::CloseRounds { inquiry, .. }
             | Self::RemoveInquiry { inquiry, .. }
             | Self::RemoveReadings { inquiry, .. } => Some(inquiry),
@@ -353,6 +375,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
             .filter(|digest| !inline.contains_key(*digest))
             .collect(),
         Command::InstallPlugin { plugin, .. } => vec![&plugin.digest],
+        Command::Thread { change, .. } => change.blobs(),
         Command::Authorized { change, .. } => blobs(change),
         Command::Lease { .. }
         | Command::Update { .. }
@@ -405,6 +428,7 @@ mod tests {
                 bounds: bytes(b"{}"),
                 origin: OriginRow::Declared("f".into()),
                 at: -1,
+                takeover: None,
             },
             Change::Lease { inquiry: q(), step: 1, round: 4, attempt: 2, executor: "e".into(), at: i64::MAX },
             Change::Record {
@@ -506,6 +530,50 @@ mod tests {
     fn the_encoding_is_that_of_format_1() {
         let encoded: Vec<String> = proposals().iter().map(|one| hex::encode(one.encode().unwrap())).collect();
         insta::assert_snapshot!(encoded.join("\n"));
+    }
+
+    #[test]
+    fn the_encoding_of_threads_is_that_of_format_7() {
+        use inquisitor_findings::alarm::{
+            AlarmCause, Closing, Incident, Pause, Signature, Topic, Transition,
+        };
+        use inquisitor_journal::thread::{Chunk, ChunkData, Delivery};
+
+        let topic = Topic { requirement: "r".into(), subject: "s".into(), cause: AlarmCause::Below };
+        let (quantity, unit) = ("t".into(), "K".into());
+        let incident = Incident {
+            topic: topic.clone(),
+            quantity,
+            unit,
+            limit: Some(2.0),
+            value: None,
+            since: 3,
+            raised: 4,
+        };
+        let signature = Signature { key: "k".into(), name: "n".into(), reason: "why".into(), at: 5 };
+        let chunk = Some(Chunk { readings: 2, bytes: 1, data: ChunkData::Inline(vec![9]) });
+        let changes = [
+            ThreadChange::Alarm(Transition::Open(incident)),
+            ThreadChange::Alarm(Transition::Close(topic, Closing { until: 6, value: Some(2.5) })),
+            ThreadChange::Acknowledge { alarm: 7, signature: signature.clone() },
+            ThreadChange::Notified {
+                alarm: 7,
+                receiver: "ab".into(),
+                delivery: Delivery { last: 8, is_closed: true },
+            },
+            ThreadChange::Settled { alarm: 7 },
+            ThreadChange::Pause(Pause { id: 0, from: 1, until: 2, subjects: vec!["s".into()], signature }),
+            ThreadChange::EndPause { pause: 3 },
+            ThreadChange::Archive { batch: 1, archived: [(2, 3)].into(), chunk },
+            ThreadChange::Delivered { until: 4 },
+            ThreadChange::Expire { before: 5, only_readings: true, rule: "r".into() },
+        ];
+        let encode = |change| {
+            hex::encode(
+                Proposal::Plain(Change::Thread { inquiry: "q".into(), change, at: 1 }).encode().unwrap(),
+            )
+        };
+        insta::assert_snapshot!(changes.map(encode).join("\n"));
     }
 
     #[test]

@@ -86,6 +86,9 @@ impl Change {
             }
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. } => check_tenant(tenant)?,
             Self::CreateKey { key, .. } => check_key(key)?,
+            Self::Thread { change, .. } => {
+                change.blobs().into_iter().try_for_each(|blob| check_digest("a blob's digest", blob))?;
+            }
             Self::InstallPlugin { plugin, .. } => check_plugin(plugin)?,
             Self::Push { rows, .. } if rows.is_empty() || rows.len() > MAX_PUSH_BYTES => {
                 refuse(format!("{} bytes of rows; 1 to {MAX_PUSH_BYTES} are pushed at once", rows.len()))?;

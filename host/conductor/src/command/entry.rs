@@ -1,6 +1,9 @@
 //! What the ledger says of each command: small values, and digests of what is large. Never the hash of a key's secret.
 
+use inquisitor_findings::alarm::{Signature, Transition};
+use inquisitor_journal::BlobDigest;
 use inquisitor_journal::policy::Access;
+use inquisitor_journal::thread::{ChunkData, ThreadChange};
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
 use serde_json::{Map, Value, json};
 
@@ -22,6 +25,8 @@ pub(crate) enum Note {
         /// Root of the tree over their entries.
         root: Hash,
     },
+    /// The id of the alarm that was opened or closed.
+    Alarm(u64),
     /// What was removed together with a tenant.
     Removed { keys: u64, plugins: u64 },
 }
@@ -55,9 +60,8 @@ impl Change {
     /// The ledger entry of this change. `term` is that of the log entry, the first half of a lease's token.
     pub(crate) fn ledger_entry(&self, index: u64, term: u64, note: &Note) -> Entry {
         let (kind, body) = match self {
-            Self::Submit { facts, manifest, origin, .. } => (
-                "inquiry-submitted",
-                json!({
+            Self::Submit { facts, manifest, origin, takeover, .. } => {
+                let mut body = json!({
                     "plan": Hash(facts.plan),
                     "manifest": manifest,
                     "manifest_id": facts.manifest_id,
@@ -67,8 +71,14 @@ impl Change {
                     "steps": facts.steps,
                     "continuous": facts.rounds.is_some(),
                     "origin": origin.text(),
-                }),
-            ),
+                });
+                if let Some(takeover) = takeover {
+                    body["predecessor"] = json!(takeover.predecessor);
+                    body["changes"] = json!(takeover.changes);
+                }
+                ("inquiry-submitted", body)
+            }
+            Self::Thread { change, .. } => thread_entry(change, index, note),
             Self::Lease { step, round, attempt, executor, .. } => (
                 "step-leased",
                 json!({
@@ -112,10 +122,7 @@ impl Change {
                 json!({
                     "finding": Hash::digest(finding),
                     "verdict": verdict,
-                    "artifacts": artifacts
-                        .iter()
-                        .map(|(name, digest)| json!({ "name": name, "digest": digest }))
-                        .collect::<Vec<_>>(),
+                    "artifacts": artifact_list(artifacts),
                 }),
             ),
             Self::Abort { reason, name, .. } => {
@@ -163,6 +170,79 @@ impl Change {
         };
         entry(kind, self.at(), self.inquiry().unwrap_or_default(), index, body)
     }
+}
+
+/// The ledger has no fractions, so values are texts.
+fn thread_entry(change: &ThreadChange, index: u64, note: &Note) -> (&'static str, Value) {
+    let text = |number: Option<f64>| number.map(|number| number.to_string());
+    let signed = |mut body: Value, Signature { key, name, reason, .. }: &Signature| {
+        (body["key"], body["name"], body["reason"]) = (json!(key), json!(name), json!(reason));
+        body
+    };
+    match change {
+        ThreadChange::Alarm(Transition::Open(incident)) => (
+            "alarm-opened",
+            json!({
+                "alarm": index,
+                "requirement": incident.topic.requirement,
+                "subject": incident.topic.subject,
+                "cause": incident.topic.cause,
+                "value": text(incident.value),
+                "limit": text(incident.limit),
+                "unit": incident.unit,
+                "since": rfc3339(incident.since),
+                "raised": rfc3339(incident.raised),
+            }),
+        ),
+        ThreadChange::Alarm(Transition::Close(_, closing)) => {
+            let alarm = if let Note::Alarm(alarm) = note { *alarm } else { index };
+            (
+                "alarm-closed",
+                json!({ "alarm": alarm, "until": rfc3339(closing.until), "value": text(closing.value) }),
+            )
+        }
+        ThreadChange::Acknowledge { alarm, signature } => {
+            ("alarm-acknowledged", signed(json!({ "alarm": alarm }), signature))
+        }
+        ThreadChange::Pause(pause) => {
+            let (from, until) = (rfc3339(pause.from), rfc3339(pause.until));
+            let body = json!({ "pause": index, "from": from, "until": until, "subjects": pause.subjects });
+            ("pause-planned", signed(body, &pause.signature))
+        }
+        ThreadChange::EndPause { pause } => ("pause-ended", json!({ "pause": pause })),
+        ThreadChange::ClosePeriod(closed) => {
+            let period = &closed.period;
+            let readings = match &closed.readings.data {
+                ChunkData::Inline(bytes) => Hash::digest(bytes).to_string(),
+                ChunkData::Blob(digest) => digest.clone(),
+            };
+            let body = json!({
+                "period": period.name,
+                "from": rfc3339(period.from),
+                "until": rfc3339(period.until),
+                "judged_by": period.inquiry,
+                "verdict": period.verdict,
+                "finding": Hash::digest(closed.finding.json.as_bytes()),
+                "readings": readings,
+                "count": period.readings,
+                "artifacts": artifact_list(&period.artifacts),
+            });
+            ("period-closed", body)
+        }
+        ThreadChange::Expire { before, only_readings, rule } => {
+            let kind = if *only_readings { "period-readings-removed" } else { "periods-removed" };
+            (kind, json!({ "before": rfc3339(*before), "rule": rule }))
+        }
+        // These get no entry.
+        ThreadChange::Notified { .. }
+        | ThreadChange::Settled { .. }
+        | ThreadChange::Archive { .. }
+        | ThreadChange::Delivered { .. } => ("", json!({})),
+    }
+}
+
+fn artifact_list(artifacts: &[(String, BlobDigest)]) -> Value {
+    artifacts.iter().map(|(name, digest)| json!({ "name": name, "digest": digest })).collect()
 }
 
 fn tenant_body(tenant: &TenantFacts) -> Value {

@@ -18,7 +18,7 @@ use crate::error::{ConductorError, Result};
 pub(crate) type RequestId = [u8; 16];
 
 /// A proposal as the log stores it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Logged {
     /// `Some` if applying the proposal twice would do harm.
     pub(crate) request: Option<RequestId>,
@@ -96,6 +96,7 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
             | Command::Record { .. }
             | Command::Update { .. }
             | Command::CloseRounds { .. }
+            | Command::Thread { .. }
             | Command::Cancel { .. }
             | Command::Conclude { .. }
             | Command::Abort { .. }
@@ -108,7 +109,7 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
 /// Submissions and pushed rows do not wait; linearizable reads find them anyway.
 pub(crate) fn waits_until_applied(command: &Command) -> bool {
     match command {
-        Command::Submit { .. } | Command::Push { .. } => false,
+        Command::Submit { takeover: None, .. } | Command::Push { .. } => false,
         Command::Authorized { change, .. } => waits_until_applied(change),
         _ => true,
     }

@@ -4,7 +4,7 @@
 //! - `submission`: taking an inquiry in; `steps`: leases and records; `ending`: findings and ends.
 //! - `gathered`: one ledger entry a minute for a continuous inquiry; `removal`: what retention removes.
 //! - `gating`: tenants, keys and uploaded plugins; `once`: commands that may arrive twice; `pushed`: rows that wait for
-//!   instruments.
+//!   instruments; `threads`: alarms, pauses, periods and takeovers.
 
 mod ending;
 mod gathered;
@@ -17,7 +17,9 @@ mod pushed;
 mod removal;
 mod steps;
 mod submission;
+mod threads;
 
+use inquisitor_journal::thread::ThreadChange;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::{Entry, Frontier};
 use uuid::Uuid;
@@ -92,9 +94,29 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
         let entry = access_entry(access, change.inquiry().unwrap_or_default(), index);
         append_to_ledger(rows, &mut progress.ledger, &entry)?;
     }
+    apply_and_tell(rows, progress, change)
+}
+
+/// Applies a change and records it, together with the changes that it entails.
+fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Applied> {
+    // Before the end, because the end is the last entry that the inquiry writes.
+    if let Change::Conclude { inquiry, at, .. } | Change::Abort { inquiry, at, .. } = change {
+        for transition in threads::left_open(rows, inquiry, *at)? {
+            let change = ThreadChange::Alarm(transition);
+            apply_and_tell(rows, progress, &Change::Thread { inquiry: inquiry.clone(), change, at: *at })?;
+        }
+    }
     let outcome = apply_change(rows, progress, change)?;
-    if outcome.changed {
-        tell(rows, progress, change, &outcome.note)?;
+    if !outcome.changed {
+        return Ok(outcome.applied);
+    }
+    tell(rows, progress, change, &outcome.note)?;
+    if let Change::Submit { inquiry, takeover: Some(takeover), at, .. } = change {
+        let cancel = Change::Cancel { inquiry: takeover.predecessor.clone(), at: *at };
+        apply_change(rows, progress, &cancel)?;
+        let mut entry = cancel.ledger_entry(progress.ledger.size(), progress.term, &Note::None);
+        entry.body.insert("successor".to_owned(), inquiry.as_str().into());
+        append_to_ledger(rows, &mut progress.ledger, &entry)?;
     }
     Ok(outcome.applied)
 }
@@ -159,6 +181,9 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         Change::InstallPlugin { plugin, .. } => gating::install_plugin(rows, plugin),
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_deref()),
         Change::Push { inquiry, rows: pushed, .. } => pushed::push(rows, inquiry, pushed, progress.format),
+        Change::Thread { inquiry, change, at } => {
+            threads::change(rows, inquiry, change, progress.ledger.size(), *at)
+        }
         Change::RemoveInquiry { inquiry, rule, at } => removal::remove(rows, inquiry, rule, *at),
         Change::RemoveReadings { inquiry, rule, at } => removal::remove_readings(rows, inquiry, rule, *at),
     }

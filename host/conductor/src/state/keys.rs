@@ -1,6 +1,9 @@
 //! The keys of the applied state's rows. They sort as the reads need them. Numbers are big-endian. Keys that belong to a
 //! text begin with the text and a zero byte, which no such text contains.
 
+use inquisitor_findings::alarm::{Pause, Topic};
+use inquisitor_ledger::Hash;
+
 use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result};
 
@@ -44,6 +47,21 @@ pub(crate) fn numbered_key(texts: &[&str], number: u64) -> Vec<u8> {
     let mut key = text_key(texts);
     key.extend_from_slice(&number.to_be_bytes());
     key
+}
+
+/// Key of a row of a thread that ends at a time. Times before 1970 count as 1970.
+pub(crate) fn timed_key(thread: &str, time: i64) -> Vec<u8> {
+    numbered_key(&[thread], u64::try_from(time).unwrap_or(0))
+}
+
+pub(crate) fn pause_key(thread: &str, pause: &Pause) -> Vec<u8> {
+    [timed_key(thread, pause.until).as_slice(), &pause.id.to_be_bytes()].concat()
+}
+
+/// Key of a topic. Names come from manifests and may be long, so the key has their digest.
+pub(crate) fn topic_key(thread: &str, topic: &Topic) -> Vec<u8> {
+    let names = text_key(&[&topic.requirement, &topic.subject, topic.cause.name()]);
+    [text_key(&[thread]).as_slice(), &Hash::digest(&names).0].concat()
 }
 
 /// Prefix of the keys of all inquiries that use a plugin: those of one tenant, or all.

@@ -87,11 +87,24 @@ pub(crate) fn small_inquiry(store: &StateStore, id: &str) -> Result<Small> {
     Ok(Small::Read(Some(Box::new(whole(&view, id, row)?))))
 }
 
+/// The inquiry without its steps and its interim finding.
+pub(crate) fn definition(store: &StateStore, id: &str) -> Result<Option<Inquiry>> {
+    let view = View::new(store)?;
+    let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else { return Ok(None) };
+    let status =
+        if row.stage == InquiryStage::Running { Status::Running } else { standing(&view, id, &row.stage)?.1 };
+    defined(&view, id, row, status).map(Some)
+}
+
 fn whole(view: &View, id: &str, row: InquiryRow) -> Result<Inquiry> {
+    let (interim, status) = standing(view, id, &row.stage)?;
+    Ok(Inquiry { interim, steps: steps(view, id)?, ..defined(view, id, row, status)? })
+}
+
+fn defined(view: &View, id: &str, row: InquiryRow, status: Status) -> Result<Inquiry> {
     let plan: PlanRow = view
         .row(Table::Plans, id.as_bytes())?
         .ok_or_else(|| ConductorError::damaged("the state", format!("inquiry {id} has no plan")))?;
-    let (interim, status) = standing(view, id, &row.stage)?;
     Ok(Inquiry {
         id: id.to_owned(),
         plan: decode_json("a plan", &plan.plan)?,
@@ -101,9 +114,9 @@ fn whole(view: &View, id: &str, row: InquiryRow) -> Result<Inquiry> {
         origin: row.origin.into(),
         submitted: row.submitted,
         cancel_requested: row.cancel_requested,
-        interim,
+        interim: None,
         status,
-        steps: steps(view, id)?,
+        steps: BTreeMap::new(),
     })
 }
 

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use inquisitor_findings::alarm::{Standing, Topic};
+use inquisitor_journal::thread::Delivery;
 use inquisitor_journal::{BlobDigest, InlineReports, InquiryId};
 use serde::{Deserialize, Serialize};
 
@@ -190,6 +192,17 @@ pub(crate) struct GatheredRow {
     pub(crate) verdict: String,
     pub(crate) verdict_at: i64,
 }
+
+/// The latest alarm of a topic.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct TopicRow {
+    pub(crate) topic: Topic,
+    pub(crate) standing: Standing,
+    pub(crate) alarm: u64,
+}
+
+/// What each receiver has accepted of an alarm's notices, by the digest of its address.
+pub(crate) type OutboxRow = BTreeMap<String, Delivery>;
 
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use inquisitor_journal::policy::PluginRecord;
+use inquisitor_journal::thread::{Chunk, PeriodFinding};
 
 use crate::command::parts::{Digest, digest};
 use crate::error::Result;
@@ -24,6 +25,15 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<Digest>> {
         },
         Table::Records => decode::<RecordRow>("a record", row)?.blobs,
         Table::Plugins => vec![digest(&decode::<PluginRecord>("a plugin", row)?.digest)?],
+        Table::Chunks | Table::PeriodReadings => decode::<Chunk>("a chunk", row)?
+            .blob()
+            .into_iter()
+            .map(|blob| digest(blob))
+            .collect::<Result<_>>()?,
+        Table::PeriodFindings => {
+            let finding: PeriodFinding = decode("the finding of a period", row)?;
+            finding.blobs.iter().map(|blob| digest(blob)).collect::<Result<_>>()?
+        }
         _ => Vec::new(),
     })
 }

@@ -148,7 +148,7 @@ pub(crate) struct RowWriter {
 impl RowWriter {
     pub(crate) fn new(view: View) -> Self {
         let counts = view.recent.counts();
-        Self { view, written: Default::default(), counts, hasher: Sha256::new() }
+        Self { view, written: std::array::from_fn(|_| Written::new()), counts, hasher: Sha256::new() }
     }
 
     /// Writes a row and counts it into the entry's hash.

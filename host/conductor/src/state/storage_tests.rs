@@ -71,6 +71,7 @@ fn submission(inquiry: &str) -> Bytes {
         bounds: Bytes::from_static(b"{}"),
         origin: OriginRow::Local,
         at: 1,
+        takeover: None,
     };
     Proposal::Plain(change).encode().unwrap()
 }

@@ -82,6 +82,30 @@ pub(crate) enum Table {
     Gathered = 30,
     /// How far the ledger has these entries; by id.
     GatheredUntil = 31,
+    /// The places of inquiries in their threads; by id. An inquiry without a row is alone in its thread.
+    Links = 32,
+    /// The states of threads; by thread.
+    Threads = 33,
+    /// Alarms; by their id.
+    Alarms = 34,
+    /// Which alarms a thread has: no values; by thread and alarm.
+    ThreadAlarms = 35,
+    /// The latest alarm of each topic; by thread, requirement, subject and cause.
+    Topics = 36,
+    /// The alarms that are open or unacknowledged: no values; by alarm.
+    Attention = 37,
+    /// The alarms that may still send notices, with what each receiver has accepted; by alarm.
+    Outbox = 38,
+    /// Pauses; by thread, end and id.
+    Pauses = 39,
+    /// Archived readings that are in no closed period; by thread and number.
+    Chunks = 40,
+    /// Closed periods; by thread and end.
+    Periods = 41,
+    /// Their findings; by thread and end.
+    PeriodFindings = 42,
+    /// Their readings; by thread and end.
+    PeriodReadings = 43,
 }
 
 impl Table {
@@ -101,7 +125,10 @@ impl Table {
 
     /// Whether the values are compressed in the file and in snapshots.
     pub(crate) fn is_compressed(self) -> bool {
-        matches!(self, Self::Plans | Self::Ends | Self::Records | Self::Ledger | Self::Manifests)
+        matches!(
+            self,
+            Self::Plans | Self::Ends | Self::Records | Self::Ledger | Self::Manifests | Self::PeriodFindings
+        )
     }
 
     /// The value of a row as the file or a snapshot has it.

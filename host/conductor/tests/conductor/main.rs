@@ -20,3 +20,4 @@ mod reference;
 mod rounds;
 mod support;
 mod sweep;
+mod threads;

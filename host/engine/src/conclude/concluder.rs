@@ -6,11 +6,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use inquisitor_executor::{Guarded, LocalExecutor};
-use inquisitor_findings::finding::{RequirementFinding, SubjectState, Verdict};
+use inquisitor_findings::finding::{SubjectState, Verdict};
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_journal::thread::ThreadChange;
 use inquisitor_journal::{Command, Failure, Inquiry, Journal, JournalError, now};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_report::ReportInput;
+use inquisitor_report::{AlarmLog, ReportInput};
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::StopOnDrop;
 use tokio::sync::mpsc;
@@ -29,18 +30,33 @@ use crate::signals::{Signals, Stop};
 /// The longest that drawing a finding may take. There is no partial finding, because its content must not depend on speed.
 const DEADLINE: Duration = Duration::from_secs(600);
 
-/// The result of an update: the history if it is in memory, and the verdict with its time and the present states unless the
-/// finding was given up.
-pub(crate) type Drawn = (Option<Box<History>>, Option<(Verdict, i64, Vec<SubjectState>)>);
+/// Pauses that ended longer ago than this are not looked at, in nanoseconds. It only matters for readings that arrive so late.
+const PAUSES_MATTER: i64 = 31 * 86_400_000_000_000;
+
+/// The result of an update.
+pub(crate) struct Drawn {
+    /// The history, if it is in memory.
+    pub(crate) history: Option<Box<History>>,
+    /// `None` if the finding was given up.
+    pub(crate) updated: Option<Updated>,
+}
+
+/// An interim finding that was committed.
+pub(crate) struct Updated {
+    pub(crate) verdict: Verdict,
+    /// Nanoseconds since the Unix epoch.
+    pub(crate) at: i64,
+    pub(crate) states: Vec<SubjectState>,
+}
 
 /// Draws the findings of all inquiries that this host drives.
 pub(crate) struct Concluder {
-    journal: Arc<dyn Journal>,
-    executor: Arc<LocalExecutor>,
-    destinations: Destinations,
+    pub(crate) journal: Arc<dyn Journal>,
+    pub(crate) executor: Arc<LocalExecutor>,
+    pub(crate) destinations: Destinations,
     /// Slots for drawing findings. That work cannot be interrupted to let other work run.
     pub(crate) slots: Shares,
-    clock: Clock,
+    pub(crate) clock: Clock,
 }
 
 impl Concluder {
@@ -107,7 +123,13 @@ impl Concluder {
             }
         };
         let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
-        let occasion = Occasion { now: self.clock.now(), has_ended: true, behind };
+        let occasion = Occasion { now: self.clock.now(), has_ended: true, behind, watch: None };
+        let log = match inquiry.plan.monitoring.is_some() && is_continuous {
+            true => Some(self.alarm_log(id, None, inquiry.submitted, i64::MAX).await?),
+            false => None,
+        };
+        // A successor has the same destinations, and must not overwrite these reports.
+        let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
         let checkpoint = self.journal.checkpoint().await?;
         let outcomes = outcomes(&inquiry);
         let (id, submitted, plan) = (inquiry.id.clone(), inquiry.submitted, inquiry.plan.clone());
@@ -124,8 +146,9 @@ impl Concluder {
                 submitted,
                 checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),
                 steps: &outcomes,
+                log: log.as_ref(),
             };
-            let done = render(&input, &Numbers::new(&plan, history.observed(), stop), &rendered);
+            let done = render(&input, &Numbers::new(&plan, history.observed(), stop), |_| true, &rendered);
             (!stop.load(Ordering::Relaxed)).then(|| done.map(|()| finding))
         };
         let keep = reports::store(self.journal.as_ref(), reports);
@@ -143,9 +166,9 @@ impl Concluder {
         let written = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
-            written = self.destinations.deliver(&inquiry, &kept) => written,
+            written = self.destinations.deliver(&inquiry, &kept, subfolder) => written,
         };
-        let KeptReports { artifacts, inline } = kept;
+        let KeptReports { artifacts, inline, .. } = kept;
         let command = Command::Conclude {
             inquiry: inquiry.id.clone(),
             finding: Box::new(finding),
@@ -159,6 +182,18 @@ impl Concluder {
             }
             committed => committed.and(written).map(|()| None),
         }
+    }
+
+    /// The alarms and pauses for a report. `until` is exclusive.
+    pub(crate) async fn alarm_log(
+        &self,
+        id: &str,
+        period: Option<String>,
+        from: i64,
+        until: i64,
+    ) -> Result<AlarmLog, EngineError> {
+        let (alarms, pauses) = self.journal.threads()?.log(id, from, until).await?;
+        Ok(AlarmLog { period, alarms, pauses })
     }
 
     /// Tells the crash guard that a finding is drawn from now on. An error ends the inquiry.
@@ -195,7 +230,7 @@ impl Concluder {
         };
         let (stored, held) = tokio::select! {
             ready = waits => ready?,
-            () = stop.cancelled() => return Ok(Ok((history, None))),
+            () = stop.cancelled() => return Ok(Ok(Drawn { history, updated: None })),
         };
         let held = match held {
             Ok(held) => held,
@@ -207,17 +242,29 @@ impl Concluder {
                 Box::new(read_history(self.journal.as_ref(), stored.as_ref().unwrap_or(inquiry), true).await?)
             }
         };
-        let occasion = Occasion { now: self.clock.now(), has_ended: false, behind };
+        let watch = match plan.monitoring {
+            Some(_) => {
+                Some(self.journal.threads()?.watch(&inquiry.id, self.clock.now() - PAUSES_MATTER).await?)
+            }
+            None => None,
+        };
+        let occasion = Occasion { now: self.clock.now(), has_ended: false, behind, watch };
         let draw = move |stop: &AtomicBool| {
             // Held until the thread is done, also if nobody waits for it any more: its memory is taken so long.
             let _held = held;
             let finding = history.conclude(&plan, occasion, stop);
             (history, finding)
         };
-        let (history, finding) = self.draw(draw, stop.cancelled()).await?;
-        let Some(finding) = finding else { return Ok(Ok((Some(history), None))) };
+        let (mut history, finding) = self.draw(draw, stop.cancelled()).await?;
+        let Some(finding) = finding else { return Ok(Ok(Drawn { history: Some(history), updated: None })) };
+        // Before the summary can be stored: the next driver replays only the readings after it.
+        for transition in std::mem::take(&mut history.transitions) {
+            let (inquiry, change) = (inquiry.id.clone(), ThreadChange::Alarm(transition));
+            let command = Command::Thread { inquiry, change, at: self.clock.now() };
+            commit(self.journal.as_ref(), "opening or closing an alarm", command).await?;
+        }
         let verdict = finding.verdict;
-        let states = finding.requirements.iter().flat_map(RequirementFinding::states).collect();
+        let states = finding.states().collect();
         let at = now();
         let command = Command::Update { inquiry: inquiry.id.clone(), finding: Box::new(finding), at };
         match commit(self.journal.as_ref(), "keeping a finding", command).await {
@@ -226,11 +273,11 @@ impl Concluder {
             }
             accepted => accepted?,
         };
-        Ok(Ok((Some(history), Some((verdict, at, states)))))
+        Ok(Ok(Drawn { history: Some(history), updated: Some(Updated { verdict, at, states }) }))
     }
 
     /// Runs blocking work. Its flag tells it to give up: at `stop`, after [`DEADLINE`], or when this future is dropped.
-    async fn draw<T: Send + 'static>(
+    pub(crate) async fn draw<T: Send + 'static>(
         &self,
         work: impl FnOnce(&AtomicBool) -> T + Send + 'static,
         stop: impl Future<Output = ()>,
@@ -255,7 +302,7 @@ impl Concluder {
 }
 
 /// Memory in bytes that the recorded readings of all steps take while a finding is drawn from them.
-fn readings_memory(inquiry: &Inquiry) -> usize {
+pub(crate) fn readings_memory(inquiry: &Inquiry) -> usize {
     let records = inquiry
         .steps
         .values()

@@ -34,7 +34,7 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const MAX_WAIT: Duration = Duration::from_secs(30);
 
 /// Delivers the reports of all inquiries.
-pub(super) struct Destinations {
+pub(crate) struct Destinations {
     store: Arc<dyn AttemptStore>,
     egress: Egress,
     memory: Memory,
@@ -51,15 +51,25 @@ impl Destinations {
         }
     }
 
-    /// Write the reports to every destination. One that fails keeps them from no other.
+    /// Write the reports to every destination, or to a subfolder of each. One that fails keeps them from no other.
     ///
     /// # Errors
     /// The first destination that cannot be written to. Its path is as in the manifest: the resolved one may hold a secret.
-    pub(super) async fn deliver(&self, inquiry: &Inquiry, reports: &KeptReports) -> Result<(), EngineError> {
+    pub(crate) async fn deliver(
+        &self,
+        inquiry: &Inquiry,
+        reports: &KeptReports,
+        subfolder: Option<&str>,
+    ) -> Result<(), EngineError> {
         let of_all =
             |message| EngineError::Destination { path: "reporting.destinations".to_owned(), message };
-        let mut destinations: Vec<(usize, &Destination)> =
-            inquiry.plan.reporting.destinations.iter().enumerate().collect();
+        let mut places = inquiry.plan.reporting.destinations.clone();
+        for Destination::File { path, .. } | Destination::S3 { path, .. } in &mut places {
+            if let Some(subfolder) = subfolder {
+                *path = format!("{}/{subfolder}", path.trim_end_matches('/'));
+            }
+        }
+        let mut destinations: Vec<(usize, &Destination)> = places.iter().enumerate().collect();
         let mut all = Ok(());
         let mut left = DELIVERY;
         for (name, digest) in &reports.artifacts {

@@ -4,8 +4,8 @@ mod concluder;
 mod deliver;
 mod notify;
 mod outcomes;
-mod reports;
+pub(crate) mod reports;
 
-pub(crate) use self::concluder::{Concluder, Drawn};
+pub(crate) use self::concluder::{Concluder, Drawn, Updated, readings_memory};
 pub(crate) use self::notify::{NOTICE_TIMEOUT, News, Notices, Notifier};
 pub use self::outcomes::outcomes;

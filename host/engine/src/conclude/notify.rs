@@ -1,5 +1,4 @@
-//! Notices of verdicts: a signed POST to the addresses that the manifest names, in the form of Standard Webhooks
-//! (<https://github.com/standard-webhooks/standard-webhooks>).
+//! Notices of verdicts: a signed POST to the addresses that the manifest names.
 //!
 //! A notice is sent after the verdict is committed, and retried for an hour until the receiver accepts it. The next driver of
 //! a continuous inquiry sends the last verdict again under the same id. A host that shuts down makes its last attempts at
@@ -8,13 +7,8 @@
 use std::error::Error;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
-use hmac::{Hmac, KeyInit as _, Mac as _};
-use http::header::{CONTENT_TYPE, USER_AGENT};
-use http::{Request, StatusCode};
+use http::StatusCode;
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_manifest::spec::Notice;
@@ -24,10 +18,11 @@ use inquisitor_resources::threads::Threads;
 use inquisitor_sources::Host;
 use parking_lot::Mutex;
 use serde_json::json;
-use sha2::Sha256;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+
+use crate::webhook;
 
 /// Timeout of each part of an attempt.
 pub(crate) const NOTICE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -41,13 +36,6 @@ const WAITS: [Duration; 6] = [
 ];
 /// The waits once the host shuts down. They are few, so that a receiver that is gone does not hold up every restart for long.
 const LAST_WAITS: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
-/// Decodes keys as the reference library for Python does, with or without padding.
-const KEY_BASE64: GeneralPurpose = GeneralPurpose::new(
-    &base64::alphabet::STANDARD,
-    GeneralPurposeConfig::new()
-        .with_decode_padding_mode(DecodePaddingMode::Indifferent)
-        .with_decode_allow_trailing_bits(true),
-);
 /// Most notices under way of all tenants together, and how many each tenant may always have.
 const MAX_NOTICES: usize = 1000;
 const MIN_NOTICES: usize = 50;
@@ -231,68 +219,8 @@ impl Prepared {
     }
 
     async fn send(&self) -> Result<StatusCode, Failure> {
-        let invalid = |message| Failure::Failed { message };
-        let now = jiff::Timestamp::now().as_second();
-        let mut request = Request::post(&self.url)
-            .header(CONTENT_TYPE, "application/json")
-            .header(USER_AGENT, concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
-            .header("webhook-id", &self.id)
-            .header("webhook-timestamp", now);
-        if let Some(key) = &self.key {
-            request = request
-                .header("webhook-signature", signature(key, &self.id, now, &self.body).map_err(invalid)?);
-        }
-        let request = request.body(self.body.clone()).map_err(|error| invalid(error.to_string()))?;
+        let request = webhook::request(&self.url, self.key.as_deref(), &self.id, self.body.clone())?;
         let answer = self.egress.send(self.grants.clone(), request, NOTICE_TIMEOUT).await?;
         Ok(answer.head.status())
-    }
-}
-
-/// The signatures of a notice. After the prefix `whsec_`, a key is in Base64. Without the prefix, some receivers take the key as it
-/// is and the reference libraries decode it, so the notice is signed in both ways. A receiver accepts any signature that matches.
-fn signature(key: &str, id: &str, at: i64, body: &[u8]) -> Result<String, String> {
-    let decode = |key: &str| KEY_BASE64.decode(key.split_whitespace().collect::<String>());
-    if let Some(key) = key.strip_prefix("whsec_") {
-        return sign(&decode(key).map_err(|_| "the key behind `whsec_` is no Base64")?, id, at, body);
-    }
-    let plain = sign(key.as_bytes(), id, at, body)?;
-    match decode(key) {
-        Ok(decoded) if !decoded.is_empty() => Ok(format!("{plain} {}", sign(&decoded, id, at, body)?)),
-        _ => Ok(plain),
-    }
-}
-
-fn sign(key: &[u8], id: &str, at: i64, body: &[u8]) -> Result<String, String> {
-    let mut mac = Hmac::<Sha256>::new_from_slice(key).map_err(|error| error.to_string())?;
-    mac.update(format!("{id}.{at}.").as_bytes());
-    mac.update(body);
-    Ok(format!("v1,{}", BASE64_STANDARD.encode(mac.finalize().into_bytes())))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The example of the specification's reference libraries.
-    #[test]
-    fn a_signature_is_that_of_the_standard() {
-        let signed = signature(
-            "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
-            "msg_p5jXN8AQM9LWM0D4loKWxJek",
-            1_614_265_330,
-            br#"{"test": 2432232314}"#,
-        );
-        assert_eq!(signed.unwrap(), "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
-    }
-
-    #[test]
-    fn a_key_without_the_prefix_signs_as_text_and_as_base64() {
-        let signed = |key: &str| signature(key, "id", 1, b"{}").unwrap();
-        let with = |key: &str| sign(key.as_bytes(), "id", 1, b"{}").unwrap();
-        for key in ["c2VjcmV0cw==", "c2VjcmV0cw", "c2VjcmV0cw==\n"] {
-            assert_eq!(signed(key), format!("{} {}", with(key), with("secrets")));
-            assert_eq!(signed(&format!("whsec_{key}")), with("secrets"));
-        }
-        assert_eq!(signed("no base64!"), with("no base64!"));
     }
 }

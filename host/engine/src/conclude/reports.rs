@@ -10,26 +10,29 @@ use tokio::sync::mpsc;
 use crate::error::EngineError;
 
 /// A report: file name and bytes.
-pub(super) type Report = (String, Vec<u8>);
+pub(crate) type Report = (String, Vec<u8>);
 
 /// Bytes of all reports of an inquiry that are kept with its finding. The others are blobs.
 const MAX_INLINE_REPORT_BYTES: usize = 32 << 10;
 
 /// The reports of an inquiry, as the journal keeps them.
 #[derive(Default)]
-pub(super) struct KeptReports {
+pub(crate) struct KeptReports {
     /// File names and digests.
-    pub(super) artifacts: Vec<(String, BlobDigest)>,
-    pub(super) inline: InlineReports,
+    pub(crate) artifacts: Vec<(String, BlobDigest)>,
+    pub(crate) inline: InlineReports,
+    /// The size of all of them.
+    pub(crate) bytes: u64,
 }
 
 /// Stores the reports as they arrive. If the journal fails, `reports` is dropped, so the rendering thread does not wait for ever.
-pub(super) async fn store(
+pub(crate) async fn store(
     journal: &dyn Journal,
     mut reports: mpsc::Receiver<Report>,
 ) -> Result<KeptReports, EngineError> {
     let (mut kept, mut room) = (KeptReports::default(), MAX_INLINE_REPORT_BYTES);
     while let Some((name, bytes)) = reports.recv().await {
+        kept.bytes += bytes.len() as u64;
         let digest = if bytes.len() <= room
             && let Ok(text) = str::from_utf8(&bytes)
         {
@@ -45,33 +48,36 @@ pub(super) async fn store(
     Ok(kept)
 }
 
-/// Every artifact and chart that the manifest asks for, in its order. Ends early when nobody takes them any more.
-pub(super) fn render(
+/// The file names of all artifacts and charts that a plan asks for, in its order.
+pub(crate) fn names(plan: &Plan) -> Vec<String> {
+    let artifacts =
+        plan.reporting.artifacts.iter().map(|one| inquisitor_report::file_name(one.kind, one.format));
+    let charts = plan.analysis.visualizations.iter().map(|one| inquisitor_report::chart_file_name(one.kind));
+    let mut names = Vec::new();
+    for name in artifacts.chain(charts) {
+        names.push(unused(&names, &name));
+    }
+    names
+}
+
+/// Renders the artifacts and charts whose names are wanted. Ends early when nobody takes them any more.
+pub(crate) fn render(
     input: &ReportInput<'_>,
     numbers: &Numbers<'_>,
+    is_wanted: impl Fn(&str) -> bool,
     to: &mpsc::Sender<Report>,
 ) -> Result<(), EngineError> {
-    let plan: &Plan = input.plan;
-    let mut names = Vec::new();
-    let mut hand_over = |name: &str, bytes: Vec<u8>| {
-        let name = unused(&names, name);
-        names.push(name.clone());
-        to.blocking_send((name, bytes)).is_ok()
-    };
-    for artifact in &plan.reporting.artifacts {
-        let name = inquisitor_report::file_name(artifact.kind, artifact.format);
-        let bytes = inquisitor_report::render(artifact, input, numbers)
-            .map_err(|error| EngineError::Report { name: name.clone(), message: error.to_string() })?;
-        if !hand_over(&name, bytes) {
-            return Ok(());
-        }
-    }
-    for visualization in &plan.analysis.visualizations {
-        let name = inquisitor_report::chart_file_name(visualization.kind);
-        let chart = inquisitor_report::chart(visualization, input, numbers)
-            .map_err(|error| EngineError::Report { name: name.clone(), message: error.to_string() })?;
-        if !hand_over(&name, chart.svg.into_bytes()) {
-            return Ok(());
+    let (artifacts, charts) = (&input.plan.reporting.artifacts, &input.plan.analysis.visualizations);
+    for (position, name) in names(input.plan).into_iter().enumerate().filter(|(_, name)| is_wanted(name)) {
+        let bytes = match artifacts.get(position) {
+            Some(artifact) => inquisitor_report::render(artifact, input, numbers),
+            None => inquisitor_report::chart(&charts[position - artifacts.len()], input, numbers)
+                .map(|chart| chart.svg.into_bytes()),
+        };
+        let bytes =
+            bytes.map_err(|error| EngineError::Report { name: name.clone(), message: error.to_string() })?;
+        if to.blocking_send((name, bytes)).is_err() {
+            break;
         }
     }
     Ok(())

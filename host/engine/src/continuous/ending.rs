@@ -109,7 +109,7 @@ async fn drain_deadline(run: &Run<'_>) {
             run.pool.until_offered().await;
         }
         let is_full = tokio::time::timeout(DRAIN_TIMEOUT, run.executor.disk().filled()).await.is_ok();
-        if !is_full && run.executor.offered_slots() + run.pool.capacity().slots > 0 {
+        if !is_full && run.pool.step_slots(run.executor.offered_slots()) > 0 {
             return;
         }
     }

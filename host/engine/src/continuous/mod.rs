@@ -6,9 +6,15 @@ mod observe;
 mod tests;
 mod updates;
 
+use std::sync::Arc;
+
+use futures::FutureExt as _;
+use tokio_util::sync::CancellationToken;
+
 use self::updates::Updates;
 use crate::conclude::{Concluder, Notices};
 use crate::error::EngineError;
+use crate::periods::Keeper;
 use crate::run::{Progress, Run};
 use crate::signals::Stop;
 
@@ -19,11 +25,26 @@ pub(crate) async fn work(
     concluder: &Concluder,
     notices: &Notices<'_>,
 ) -> Result<Option<Stop>, EngineError> {
+    let keeper = Keeper::new(concluder, run.inquiry).await?;
     let first_rounds = run.ready_steps(progress, |step| !ending::is_final_step(step));
     let updates = Updates::new(run, concluder, notices);
-    match observe::observe(run, progress, first_rounds, updates).await? {
-        Stop::Asked | Stop::TimedOut => ending::end(run, progress).await,
-        Stop::HandedBack => ending::hand_over(run, progress).await.map(|()| Some(Stop::HandedBack)),
-        stop => Ok(Some(stop)),
+    let stop = tokio::select! {
+        biased;
+        stop = observe::observe(run, progress, first_rounds, updates, &keeper).boxed() => stop?,
+        error = keeper.keep().boxed() => return Err(error),
+    };
+    let stop = match stop {
+        Stop::Asked | Stop::TimedOut => ending::end(run, progress).await?,
+        Stop::HandedBack => ending::hand_over(run, progress).await.map(|()| Some(Stop::HandedBack))?,
+        stop => Some(stop),
+    };
+    if stop.is_none() && run.inquiry.plan.monitoring.is_some() {
+        // The last rounds may open or close an alarm. If this finding fails, the final one fails too, and says why.
+        let plan = Arc::new(run.inquiry.plan.clone());
+        let _ = concluder.update(run.inquiry, plan, None, CancellationToken::new()).boxed().await?;
     }
+    if stop != Some(Stop::HandedBack) {
+        keeper.finish().boxed().await?;
+    }
+    Ok(stop)
 }

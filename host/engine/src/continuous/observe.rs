@@ -15,6 +15,7 @@ use super::updates::Updates;
 use crate::commit::commit;
 use crate::error::EngineError;
 use crate::history::Added;
+use crate::periods::Keeper;
 use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
 use crate::signals::{Stop, past};
 
@@ -31,6 +32,7 @@ pub(super) async fn observe(
     progress: &mut Progress,
     mut first_rounds: ReadySteps,
     mut updates: Updates<'_>,
+    keeper: &Keeper<'_>,
 ) -> Result<Stop, EngineError> {
     let mut running = RunningSteps::new();
     let plan = &run.inquiry.plan;
@@ -60,6 +62,7 @@ pub(super) async fn observe(
                 Due::Now(_) if running.len() >= run.workers() || updates.must_precede(position) => {
                     continue;
                 }
+                Due::Now(_) if keeper.holds_back(position, progress.of_step(position).round) => continue,
                 Due::Now(round) => round,
             };
             let Some(rounds) = waiting.remove(&position) else { continue };
@@ -131,6 +134,7 @@ pub(super) async fn observe(
             }
             () = tokio::time::sleep(wake) => {}
             () = past(possible) => {}
+            () = keeper.made_room() => {}
             () = past(closes) => {
                 closes = None;
                 let (inquiry, at) = (run.inquiry.id.clone(), inquisitor_journal::now());

@@ -5,12 +5,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_findings::finding::{RequirementFinding, State, SubjectState};
+use inquisitor_findings::finding::{State, SubjectState};
 use inquisitor_journal::events::Event;
 use inquisitor_manifest::plan::Plan;
 use tokio_util::sync::CancellationToken;
 
-use crate::conclude::{Concluder, Drawn, News, Notices};
+use crate::conclude::{Concluder, Drawn, News, Notices, Updated};
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::history::load::keep_history;
@@ -58,8 +58,7 @@ impl<'a> Updates<'a> {
         let plan = Arc::new(run.inquiry.plan.clone());
         let now = tokio::time::Instant::now();
         let shortest = plan.steps.iter().filter_map(|step| plan.probe_interval(step)).min().unwrap_or(0);
-        let judged = run.inquiry.interim.iter().flat_map(|interim| &interim.finding.requirements);
-        let states = judged.flat_map(RequirementFinding::states);
+        let states = run.inquiry.interim.iter().flat_map(|interim| interim.finding.states());
         Self {
             states: states.map(|one| ((one.requirement, one.subject), one.present.state)).collect(),
             longest_wait: Duration::from_nanos(shortest.saturating_mul(QUIET_INTERVALS)),
@@ -120,11 +119,11 @@ impl<'a> Updates<'a> {
         let drawn = drawing.await;
         self.drawing = None;
         self.next = self.begun + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(UPDATE_SHARE));
-        let (history, verdict) = match drawn? {
+        let Drawn { history, updated } = match drawn? {
             Ok(drawn) => drawn,
             Err(stop) => return Ok(Some(stop)),
         };
-        if let Some((verdict, at, states)) = verdict {
+        if let Some(Updated { verdict, at, states }) = updated {
             self.announce(states);
             run.emit(Event::Updated { verdict });
             self.notices.send(&News { verdict, at, is_last: false }).detach_all();

@@ -139,6 +139,21 @@ async fn round(
     record: &StepRecord,
 ) -> Result<Round, EngineError> {
     let step = &plan.steps[position];
+    Ok(Round {
+        position,
+        number,
+        outcome: outcome(journal, step, record).await?,
+        broken_at: failed_on_rows(plan, step, record).then_some(record.started),
+        reported: reported(plan, step, record, number),
+    })
+}
+
+/// The readings of a record, or why it has none.
+pub(crate) async fn outcome(
+    journal: &dyn Journal,
+    step: &PlannedStep,
+    record: &StepRecord,
+) -> Result<Result<Observed, String>, EngineError> {
     let outcome = match &record.result {
         StepResult::Failed(failure) => Err(failure.to_string()),
         StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
@@ -152,17 +167,10 @@ async fn round(
             })?)
         }
     };
-    let outcome = outcome.map(|observation| Observed {
+    Ok(outcome.map(|observation| Observed {
         instrument: step.action.instrument().unwrap_or_default().to_owned(),
         step: step.name.clone(),
         time: record.data_written.map_or(record.started, |written| written.min(record.started)),
         observation,
-    });
-    Ok(Round {
-        position,
-        number,
-        outcome,
-        broken_at: failed_on_rows(plan, step, record).then_some(record.started),
-        reported: reported(plan, step, record, number),
-    })
+    }))
 }

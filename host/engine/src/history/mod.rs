@@ -10,6 +10,7 @@ use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_findings::alarm::{Transition, Watch};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::reading::Observed;
@@ -63,6 +64,8 @@ pub(crate) struct Occasion {
     pub(crate) has_ended: bool,
     /// From [`load::behind`].
     pub(crate) behind: Vec<usize>,
+    /// The state of the alarms, if this finding opens and closes any.
+    pub(crate) watch: Option<Watch>,
 }
 
 /// Rounds that are kept, each step's oldest first.
@@ -97,6 +100,8 @@ pub(crate) struct History {
     memory: Memory,
     /// Whether the journal lacks the current `memory`.
     is_news: bool,
+    /// The alarms that open and close with the last finding.
+    pub(crate) transitions: Vec<Transition>,
     /// The host's memory that the history occupies between two findings.
     _share: Option<Share>,
 }
@@ -126,6 +131,7 @@ impl History {
             since,
             memory: Memory::default(),
             is_news: false,
+            transitions: Vec::new(),
             _share: None,
         }
     }
@@ -275,18 +281,17 @@ impl History {
     pub(crate) fn conclude(
         &mut self,
         plan: &Plan,
-        Occasion { now, has_ended, behind }: Occasion,
+        Occasion { now, has_ended, behind, watch }: Occasion,
         stop: &AtomicBool,
     ) -> Option<Finding> {
         self.note_unjudged(plan, &behind);
         let failures = self.failures(plan);
-        self.memory.recoverable = Losses::default();
-        for (instrument, loss) in self.losses.values().filter_map(|step| step.recoverable.as_ref()) {
-            self.memory.recoverable.add(instrument, loss.clone());
-        }
+        self.memory.recoverable = self.recoverable();
+        self.memory.watch = watch;
         let clock = self.since.map(|since| Clock { since, now, has_ended });
-        let (finding, next) =
+        let (finding, mut next) =
             inquisitor_findings::conclude_unless(stop, plan, &self.observed, &failures, clock, &self.memory)?;
+        self.transitions = std::mem::take(&mut next.transitions);
         let Some(since) = self.since else { return Some(finding) };
         // Replace the summary when the next one covers a third more of the time that the kept rounds span. That is seldom enough
         // for the journal, and early enough that no round is forgotten first. More than a third may never settle in a short
@@ -305,6 +310,24 @@ impl History {
             self.is_news = true;
         }
         Some(finding)
+    }
+
+    fn recoverable(&self) -> Losses {
+        let mut recoverable = Losses::default();
+        for (instrument, loss) in self.losses.values().filter_map(|step| step.recoverable.as_ref()) {
+            recoverable.add(instrument, loss.clone());
+        }
+        recoverable
+    }
+
+    /// A summary that has only the data that were not read.
+    pub(crate) fn unread(mut self, plan: &Plan, behind: &[usize]) -> Memory {
+        self.note_unjudged(plan, behind);
+        let mut unread = Memory::default();
+        unread.losses = self.recoverable();
+        unread.losses.merge(&self.memory.losses);
+        (unread.lost, unread.behind) = (self.memory.lost, self.memory.behind);
+        unread
     }
 
     /// Tell the summary about data that reached the host and that no finding can see.

@@ -140,6 +140,11 @@ impl Pool {
         self.state().offers.keys().cloned().collect()
     }
 
+    /// The slots of all executors together with the `own` ones of this host.
+    pub(crate) fn step_slots(&self, own: usize) -> usize {
+        own + self.capacity().slots
+    }
+
     /// The slots of the other executors, and the demand for slots.
     pub fn capacity(&self) -> Capacity {
         Capacity { slots: self.state().slots(), waiting: Arc::strong_count(&self.waiting) - 1 }

@@ -2,12 +2,14 @@
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod bridge;
 #[allow(dead_code, reason = "the conductor's tests use the rest")]
 #[path = "../../../conductor/tests/conductor/cluster/harness.rs"]
 mod harness;
 #[allow(dead_code, reason = "the conductor's tests use the rest")]
 #[path = "../../../conductor/tests/conductor/cluster/net.rs"]
 mod net;
+mod seasons;
 mod steps;
 #[path = "../../../conductor/tests/conductor/support/mod.rs"]
 mod support;

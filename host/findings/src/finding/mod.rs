@@ -56,6 +56,13 @@ pub struct Finding {
     pub observations: Vec<Categorical>,
 }
 
+impl Finding {
+    /// The present state of each requirement and subject. Empty unless the inquiry is running.
+    pub fn states(&self) -> impl Iterator<Item = SubjectState> {
+        self.requirements.iter().flat_map(RequirementFinding::states)
+    }
+}
+
 /// How many excluded readings a finding lists one by one; the rest are counted.
 pub const MAX_LISTED_EXCLUSIONS: usize = 1000;
 

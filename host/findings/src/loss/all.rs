@@ -81,6 +81,12 @@ impl Losses {
         }
     }
 
+    /// Keeps only the losses that touch this span of time.
+    pub fn retain_between(&mut self, from: i64, until: i64) {
+        self.0.values_mut().for_each(|spans| spans.retain(|span| span.loss.touches(from, until)));
+        self.0.retain(|_, spans| !spans.is_empty());
+    }
+
     /// Whether there is no loss.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()

@@ -39,7 +39,7 @@ pub(super) fn follow(
     stop: &AtomicBool,
     mut each: impl FnMut(&Sample),
 ) {
-    let (period, limits) = (tallies.period, tallies.limits);
+    let (period, limits) = (tallies.followed(), tallies.limits);
     let mut cursors: Vec<Vec<_>> = groups.iter().map(|group| group.cursors(period)).collect();
     let is_seen = |cursors: &[Vec<Cursor<'_, '_, '_>>]| {
         let seeing = |cursors: &[Cursor<'_, '_, '_>]| cursors.iter().filter(|one| one.sees(period)).count();
@@ -77,7 +77,9 @@ pub(super) fn follow(
         let uncertainty = uncertainty(parts.iter().flatten());
         let sample = Sample { time, value, uncertainty: uncertainty.max(0.0) };
         tallies.push(sample, !uncertainty.is_nan(), may_be_seen);
-        each(&sample);
+        if time >= tallies.period.from {
+            each(&sample);
+        }
     }
     if was_lost || !is_seen(&cursors) {
         tallies.all.gap(period.until);

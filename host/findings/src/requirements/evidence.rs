@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{Axiom, SETTLING_ROUNDS};
 
 use super::memory::{Clock, Memory};
 use crate::axioms;
@@ -59,14 +58,7 @@ impl Evidence<'_, '_> {
     /// The time before which no axiom can exclude a reading any more; `None` if the inquiry is not running.
     fn settled(&self) -> Option<i64> {
         let clock = self.clock?;
-        let frozen = self.plan.falsification.axioms.iter().filter_map(|axiom| match axiom {
-            Axiom::Frozen { longest, .. } => Some(*longest),
-            _ => None,
-        });
-        let frozen = frozen.max().unwrap_or(0);
-        let intervals = self.plan.instruments.values().filter_map(|planned| planned.probe_interval);
-        let settling = intervals.max().unwrap_or(0).saturating_mul(u64::from(SETTLING_ROUNDS));
-        Some(clock.now.saturating_sub_unsigned(settling.max(frozen)).max(clock.since))
+        Some(clock.now.saturating_sub_unsigned(self.plan.settling()).max(clock.since))
     }
 
     /// The memory with what the readings add to it, apart from the courses.

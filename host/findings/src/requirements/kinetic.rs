@@ -34,6 +34,11 @@ impl Kinetic {
         Self { buckets: VecDeque::new(), worst: [0.0; 3], since }
     }
 
+    /// Forgets the highest mean so far, and keeps the window that is open.
+    pub(super) fn without_past_windows(self) -> Self {
+        Self { worst: [0.0; 3], ..self }
+    }
+
     pub(super) fn segment(&mut self, limits: &Limits, of: KineticLimit, from: Sample, to: Sample) {
         let size = i64::try_from((of.window / BUCKETS).max(1)).unwrap_or(i64::MAX);
         let whole = seconds(from.time.abs_diff(to.time));

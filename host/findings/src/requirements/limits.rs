@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, DecisionRule, Requirement};
 
 use super::sample::Sample;
@@ -26,6 +27,8 @@ pub(super) struct Limits {
     pub(super) risk: Option<f64>,
     /// The guard band in standard uncertainties.
     pub(super) guard: f64,
+    /// How far a value must be back within a limit to close an alarm, if the requirement says.
+    pub(super) hysteresis: Option<f64>,
 }
 
 /// Limits on one side. On the lower side all values are negated, so that more is always worse.
@@ -99,6 +102,11 @@ impl Limits {
             allowances: asked.allow.iter().map(permitted).collect(),
             kinetic: Vec::new(),
             kelvin: if needs_kelvin { Some(kelvin?) } else { kelvin.ok().filter(|_| is_temperature) },
+            hysteresis: asked
+                .alarm
+                .and_then(|rule| rule.hysteresis)
+                .zip(min.or(max))
+                .map(|(width, limit)| (convert.value(limit + width) - convert.value(limit)).abs()),
             risk,
             guard: risk.map_or(0.0, |risk| coverage::quantile(1.0 - risk, f64::INFINITY)),
         };
@@ -120,6 +128,17 @@ impl Limits {
     /// The side whose limit a value lies beyond.
     pub(super) fn beyond(&self, value: f64) -> Option<&SideLimits> {
         self.sides.iter().find(|side| side.turned(value) > side.limit)
+    }
+
+    /// How long an excursion to this value may last, in nanoseconds: the `per_excursion` of the mildest allowance that covers it.
+    pub(super) fn permitted_time(&self, side: &SideLimits, value: f64) -> u64 {
+        let begun = || side.spells.iter().filter(|spell| spell.beyond < side.turned(value));
+        let level =
+            begun().map(|spell| spell.beyond).reduce(f64::max).filter(|_| side.turned(value) <= side.ceiling);
+        let covering = begun()
+            .filter(|spell| Some(spell.beyond) == level)
+            .map(|spell| &self.allowances[spell.allowance]);
+        covering.filter_map(|one| one.per_excursion.or(one.either)).min().unwrap_or(0)
     }
 
     /// Whether a sample is inside the limits by at least its guard band.
@@ -144,6 +163,17 @@ impl Limits {
         let kelvin = self.kelvin.as_ref().map_or(0.0, |kelvin| kelvin.value(value));
         if kelvin > 0.0 { (-ACTIVATION / kelvin).exp() } else { 0.0 }
     }
+}
+
+/// How far the course is followed before the start of a period, in nanoseconds: a day, or twice the longest duration that is
+/// measured across that start. It is 0 for a plan without periods.
+pub fn lead_in(plan: &Plan) -> u64 {
+    const DAY: u64 = 86_400_000_000_000;
+    let allowances = plan.requirements.iter().flat_map(|asked| &asked.allow);
+    let durations =
+        allowances.flat_map(|one| [one.per_excursion, one.longest, one.kinetic.map(|bound| bound.window)]);
+    let longest = durations.flatten().fold(plan.settling(), u64::max);
+    plan.calendar().map_or(0, |_| longest.saturating_mul(2).max(DAY))
 }
 
 /// The mean kinetic temperature for a mean of [`Limits::activity`], in the given unit.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::tally::Tally;
+use crate::alarm::{Transition, Watch};
 use crate::axioms::Judged;
 use crate::belief::Departures;
 use crate::dissent::Dissenters;
@@ -67,6 +68,12 @@ pub struct Memory {
     /// Instruments with rows that a round failed to read, and that still wait. Set anew for each finding.
     #[serde(skip)]
     pub behind: BTreeSet<String>,
+    /// The state of the alarms, if the inquiry has alarms. Set anew for each finding.
+    #[serde(skip)]
+    pub watch: Option<Watch>,
+    /// In the memory that a finding returns, the alarms that open and close with that finding.
+    #[serde(skip)]
+    pub transitions: Vec<Transition>,
 }
 
 impl Memory {

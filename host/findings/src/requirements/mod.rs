@@ -10,6 +10,7 @@
 //! | `lost` | which losses count against a requirement |
 //! | `tally`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
+//! | `alarms` | which alarms open and close |
 //! | `figures`, `sentences`, `advice`, `remarks` | put the result into the finding |
 //! | `memory`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
@@ -18,6 +19,7 @@
 //! more. Later readings are judged anew each time.
 
 mod advice;
+mod alarms;
 mod combined;
 mod decision;
 mod evidence;
@@ -39,13 +41,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Method, Requirement, Subject};
 
+use self::alarms::Alarms;
 pub(crate) use self::evidence::Evidence;
 use self::limits::Limits;
+pub use self::limits::lead_in;
 pub use self::memory::{Clock, Memory};
 use self::record::{Kind, Record};
 use self::sentences::Telling;
 use self::subject::{Judge, Judged};
-use self::tally::{Period, Tally};
+use self::tally::{Period, Recent, Tally};
+use crate::alarm::Transition;
 use crate::answer::Scale;
 use crate::arbitration;
 use crate::derived::formula::Formula;
@@ -68,7 +73,8 @@ pub(crate) fn judge(
     let (mut findings, mut remarks) = (Vec::new(), Vec::new());
     for asked in &evidence.plan.requirements {
         let courses = next.courses.entry(asked.id.clone()).or_default();
-        let (mut finding, own) = evidence.requirement(asked, memory, next.settled, courses);
+        let (mut finding, own) =
+            evidence.requirement(asked, memory, next.settled, courses, &mut next.transitions);
         let is_running = evidence.clock.is_some_and(|clock| !clock.has_ended);
         let never_read = Present { state: State::NoData, since: finding.from };
         for subject in &mut finding.subjects {
@@ -77,6 +83,9 @@ pub(crate) fn judge(
         let new: Vec<String> = own.into_iter().filter(|remark| !remarks.contains(remark)).collect();
         remarks.extend(new);
         findings.push(finding);
+    }
+    if let Some((watch, clock)) = memory.watch.as_ref().zip(evidence.clock) {
+        next.transitions.extend(alarms::unwatched(evidence.plan, &findings, watch, clock.now));
     }
     (findings, remarks, next)
 }
@@ -97,13 +106,14 @@ impl<'t, 'a> Input<'t, 'a> {
 }
 
 impl<'t, 'a: 't> Evidence<'t, 'a> {
-    /// The finding of a requirement, and remarks on its records.
+    /// The finding of a requirement, and remarks on its records. Its alarms are added to `transitions`.
     fn requirement(
         &self,
         asked: &'t Requirement,
         memory: &'t Memory,
         settled: Option<i64>,
         courses: &mut BTreeMap<String, Tally>,
+        transitions: &mut Vec<Transition>,
     ) -> (RequirementFinding, Vec<String>) {
         let derived = self.plan.derived.iter().find(|derived| derived.quantity == asked.quantity);
         let formula = self.formulas.get(asked.quantity.as_str());
@@ -150,6 +160,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             Err(error) => {
                 finding.unit = finding.written_unit.take().unwrap_or(finding.unit);
                 finding.subjects.push(unanswered(CONSENSUS, error.to_string()));
+                transitions.extend(self.alarms(asked, memory, &finding, &[], None));
                 return (finding, Vec::new());
             }
         };
@@ -202,7 +213,28 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let records: Vec<&Record<'_, '_>> =
             subjects.iter().flat_map(|judged| judged.records.iter().copied()).collect();
         let remarks = remarks::of(asked, &finding, &records, period);
+        transitions.extend(self.alarms(asked, memory, &finding, &subjects, Some(&limits)));
         (finding, remarks)
+    }
+
+    /// The alarms that open and close. A subject that could not be judged counts as silent.
+    fn alarms(
+        &self,
+        asked: &Requirement,
+        memory: &Memory,
+        finding: &RequirementFinding,
+        judged: &[Judged<'_, '_, '_>],
+        limits: Option<&Limits>,
+    ) -> Vec<Transition> {
+        let Some(watch) = &memory.watch else { return Vec::new() };
+        let (alarms, silent) = (Alarms { plan: self.plan, asked, finding, watch }, Recent::default());
+        let courses = judged.iter().filter_map(|one| one.recent.as_ref()).chain(std::iter::repeat(&silent));
+        finding
+            .subjects
+            .iter()
+            .zip(courses)
+            .flat_map(|(one, recent)| alarms.of(&one.subject, recent, limits))
+            .collect()
     }
 
     fn input(&self, asked: &'t Requirement, memory: &'t Memory, quantity: &'t str) -> Input<'t, 'a> {

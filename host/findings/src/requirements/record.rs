@@ -98,8 +98,9 @@ impl<'t, 'a> Record<'t, 'a> {
                 (true, false) => Kind::Rows,
                 (true, true) => Kind::Untimed,
             };
+            let is_repeated = clock.is_some() || plan.calendar().is_some();
             let probe_interval =
-                clock.and(plan.instruments.get(id).and_then(|planned| planned.probe_interval));
+                plan.instruments.get(id).and_then(|planned| planned.probe_interval).filter(|_| is_repeated);
             let interval = probe_interval.or(trace.sampling_interval).or(shortest);
             let by_default = interval.map_or(LONGEST_GAP, |interval| interval.saturating_mul(INTERVALS_SEEN));
             Self {

@@ -7,12 +7,12 @@ use inquisitor_manifest::spec::{Extent, Requirement};
 use super::combined::{self, Group};
 use super::decision::{self, Cause, decide};
 use super::evidence::Evidence;
-use super::limits::Limits;
+use super::limits::{Limits, lead_in};
 use super::lost::{self, Member};
 use super::memory::Memory;
 use super::record::{Excluded, Kind, Record};
 use super::sample::Sample;
-use super::tally::{Period, Tallies, Tally};
+use super::tally::{Period, Recent, Tallies, Tally};
 use super::untimely::Judging;
 use crate::course::Thinning;
 use crate::derived::formula::Formula;
@@ -38,6 +38,7 @@ pub(super) struct Judged<'r, 't, 'a> {
     pub(super) name: String,
     pub(super) period: Period,
     pub(super) tally: Tally,
+    pub(super) recent: Option<Recent>,
     pub(super) causes: Vec<Cause>,
     pub(super) records: Vec<&'r Record<'t, 'a>>,
     /// The first excluded reading beyond the limits, or the first of those that may be true.
@@ -65,7 +66,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(record) = record {
             // A summary cannot take unseen time back, so it gets no loss that may still be recovered.
             let for_good = lost::counting(&self.memory.losses, self.asked, id);
-            for value in record.values(tallies.period) {
+            for value in record.values(tallies.followed()) {
                 let may_be_seen = !lost::is_between(&for_good, tallies.all.until, value.time);
                 tallies.push(value.sample(), !value.own.is_nan(), may_be_seen);
                 // Repeats that differ may hide a reading beyond a limit in their mean.
@@ -204,7 +205,19 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let earlier = self.courses.get(name).cloned().unwrap_or_else(|| Tally::new(self.limits, period.from));
         // Readings may be so rare that the kept rounds have none.
         let max_gap = records.iter().map(|record| record.max_gap).max().or(self.asked.max_gap).unwrap_or(0);
-        Tallies { limits: self.limits, period, max_gap, kept: earlier.clone(), all: earlier }
+        let Evidence { plan, clock, .. } = *self.evidence;
+        let has_lead_in = clock.is_none() && self.asked.from.is_some();
+        Tallies {
+            limits: self.limits,
+            period,
+            max_gap,
+            lead_from: period.from.saturating_sub_unsigned(if has_lead_in { lead_in(plan) } else { 0 }),
+            lead: None,
+            is_joined: plan.calendar().is_some(),
+            recent: self.memory.watch.as_ref().map(|_| Recent::after(&earlier, max_gap)),
+            kept: earlier.clone(),
+            all: earlier,
+        }
     }
 
     /// Under `period: recorded`, an end that the requirement leaves open is that of the time which all records cover.
@@ -279,7 +292,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             });
         }
         tallies.end();
-        let Tallies { period, kept, all: tally, .. } = tallies;
+        let Tallies { period, kept, all: tally, recent, .. } = tallies;
         self.courses.insert(name.to_owned(), kept);
         let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
         Judged {
@@ -287,6 +300,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             period,
             causes: decision::causes(self.limits, &tally),
             tally,
+            recent,
             records,
             excluded: of_period.min_by_key(|one| (!one.may_be_true, one.time)).copied(),
             silent: Vec::new(),

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::kinetic::Kinetic;
 use super::limits::{Limits, SideLimits};
-use super::sample::{MEASURED, SHIFTS, Sample, seconds};
+use super::sample::{MEASURED, SHIFTS, Sample, part, seconds};
 use super::sums::Sums;
 use crate::dissent::Dissenters;
 use crate::finding::{Excursion, Gap, MAX_STRETCHES, Present, State};
@@ -34,6 +34,32 @@ pub(super) struct Tallies<'l> {
     pub(super) kept: Tally,
     /// Up to the end of the period.
     pub(super) all: Tally,
+    /// The start of the time that is followed. If that is before the period, excursions and windows go on across its start.
+    pub(super) lead_from: i64,
+    /// The summary of the time before the period.
+    pub(super) lead: Option<Tally>,
+    /// Whether the period follows another one, so that a gap across its start is measured whole.
+    pub(super) is_joined: bool,
+    /// The samples for alarms, if the inquiry has alarms.
+    pub(super) recent: Option<Recent>,
+}
+
+/// The part of a course after the last sample of a summary. It includes samples that came too late for the summary.
+#[derive(Debug, Default)]
+pub(super) struct Recent {
+    /// The last sample of the summary.
+    pub(super) before: Option<Sample>,
+    /// For each side, the start of the excursion that lasted at that sample.
+    pub(super) beyond_since: Vec<Option<i64>>,
+    pub(super) samples: Vec<Sample>,
+    pub(super) max_gap: u64,
+}
+
+impl Recent {
+    pub(super) fn after(summary: &Tally, max_gap: u64) -> Self {
+        let beyond_since = summary.sides.iter().map(|side| side.open.map(|(_, open)| open.from)).collect();
+        Self { before: summary.last, beyond_since, samples: Vec::new(), max_gap }
+    }
 }
 
 impl Tallies<'_> {
@@ -50,16 +76,42 @@ impl Tallies<'_> {
 
     /// Adds the next sample. `may_be_seen` is false if the time before it is unseen, however short it is.
     pub(super) fn push(&mut self, sample: Sample, states_accuracy: bool, may_be_seen: bool) {
-        let (limits, max_gap) = (self.limits, if may_be_seen { self.max_gap } else { 0 });
-        self.at(sample.time, |tally| {
-            let previous = tally.last.filter(|last| last.time == tally.until);
+        let lead_last = self.lead.as_ref().and_then(|lead| lead.last).filter(|_| self.is_joined);
+        let is_far = lead_last.is_some_and(|last| last.time.abs_diff(sample.time) > self.max_gap);
+        let (limits, max_gap) = (self.limits, if may_be_seen && !is_far { self.max_gap } else { 0 });
+        let add = |tally: &mut Tally, before: Option<Sample>| {
+            let previous = tally.last.filter(|last| last.time == tally.until).or(before);
             let is_seen = tally.reach(sample.time, max_gap);
             tally.push(limits, previous.filter(|_| is_seen), sample, states_accuracy);
+        };
+        if sample.time < self.period.from {
+            return add(self.lead.get_or_insert_with(|| Tally::new(limits, sample.time)), None);
+        }
+        let before = self.lead.take().and_then(|lead| {
+            let is_near = |last: &Sample| last.time.abs_diff(sample.time) <= max_gap;
+            let last = lead.last.filter(|last| is_near(last) && self.all.until == self.period.from);
+            self.all.go_on_from(lead, last.is_some());
+            last
         });
+        self.at(sample.time, |tally| add(tally, before));
+        if let Some(recent) = &mut self.recent
+            && recent.before.is_none_or(|before| before.time < sample.time)
+        {
+            recent.samples.push(sample);
+        }
+    }
+
+    /// The period together with the time before it that is followed too.
+    pub(super) fn followed(&self) -> Period {
+        Period { from: self.lead_from, ..self.period }
     }
 
     /// Passes a moment that was seen, but has no agreed value.
     pub(super) fn skip(&mut self, time: i64, may_be_seen: bool) {
+        if let Some(lead) = &mut self.lead {
+            lead.last = None;
+            lead.interrupt();
+        }
         let max_gap = if may_be_seen { self.max_gap } else { 0 };
         self.at(time, |tally| {
             tally.reach(time, max_gap);
@@ -191,6 +243,18 @@ impl Tally {
             sides: limits.sides.iter().map(side).collect(),
             kinetic: vec![Kinetic::new(from); limits.kinetic.len()],
             ..Self::default()
+        }
+    }
+
+    /// Takes over the moving windows of the time before the period, and its lasting excursions if the course `is_unbroken`.
+    /// Totals begin anew.
+    fn go_on_from(&mut self, lead: Self, is_unbroken: bool) {
+        self.kinetic = lead.kinetic.into_iter().map(Kinetic::without_past_windows).collect();
+        for (side, before) in self.sides.iter_mut().zip(lead.sides).filter(|_| is_unbroken) {
+            side.open = before.open;
+            for (spell, before) in side.spells.iter_mut().flatten().zip(before.spells.iter().flatten()) {
+                spell.current = before.current;
+            }
         }
     }
 
@@ -350,12 +414,4 @@ fn above([a, b]: [f64; 2]) -> Option<(f64, f64)> {
         (true, false) => Some((0.0, a / (a - b))),
         (false, true) => Some((-a / (b - a), 1.0)),
     }
-}
-
-/// A share of a length of time, in nanoseconds.
-fn part(length: u64, share: f64) -> u64 {
-    // A share lies between 0 and 1.
-    #[allow(clippy::cast_precision_loss, clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-    let part = (length as f64 * share).round() as u64;
-    part.min(length)
 }

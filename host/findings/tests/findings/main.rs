@@ -8,6 +8,7 @@
 )]
 
 mod advice;
+mod alarms;
 mod common;
 mod coverage;
 mod derived;
@@ -19,6 +20,7 @@ mod forgetting;
 mod hidden;
 mod loss;
 mod nist;
+mod periods;
 mod reference;
 mod requirements;
 mod rule;

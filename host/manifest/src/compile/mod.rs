@@ -70,6 +70,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
         analysis,
         reporting: manifest.reporting.clone(),
         notify: manifest.notify.clone(),
+        monitoring: manifest.monitoring.clone(),
         limits: manifest.limits.clone(),
         capabilities: manifest.capabilities.clone(),
     });

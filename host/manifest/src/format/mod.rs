@@ -2,6 +2,7 @@
 
 mod access;
 mod common;
+mod monitoring;
 mod questions;
 mod reports;
 mod sources;
@@ -11,6 +12,7 @@ use self::common::{
     ANY, ANY_ITEM, ANY_NUMBER, MAX_DECLARATIONS, MAX_REQUIREMENTS, NAME, NAME_ITEM, NOT_NEGATIVE, POSITIVE,
     closed, list_of, object, optional, required,
 };
+use self::monitoring::{ALARMS, PERIOD_LENGTHS};
 use self::questions::{ARBITRATION, BELIEF, DERIVED_ITEM, FALSIFICATION, REQUIREMENT_ITEM};
 use self::reports::{ANALYSIS, REPORTING};
 use self::sources::{NOTICE_ITEM, SOURCE, SUBSTRATE};
@@ -117,6 +119,17 @@ pub(crate) static BODY: Object = object(
         optional("analysis", Shape::Object(&ANALYSIS), "Statistical tests and charts."),
         optional("reporting", Shape::Object(&REPORTING), "Artifacts to write."),
         optional("notify", list_of(&NOTICE_ITEM, MAX_NOTICES), "Who is told of the verdict."),
+        optional("alarms", Shape::Object(&ALARMS), "Turns alarms on, and says where their notices go."),
+        optional(
+            "period",
+            Shape::Words(&PERIOD_LENGTHS),
+            "Gives a continuous inquiry a finding and reports for each day, week or month.",
+        ),
+        optional(
+            "time_zone",
+            Shape::Text(TextRule::TimeZone),
+            "The time zone of the periods, as `Europe/Berlin`.",
+        ),
         optional("limits", Shape::Object(&LIMITS), "Limits of each call of an instrument."),
         optional("capabilities", Shape::Object(&CAPABILITIES), "Access that the instruments get."),
     ],

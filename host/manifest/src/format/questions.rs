@@ -4,6 +4,7 @@ use super::common::{
     ANY_NUMBER, MAX_DECLARATIONS, MAX_REQUIREMENTS, MAX_STATES, NAME, NAME_ITEM, POSITIVE, PROBABILITY,
     PROBABILITY_ITEM, closed, list_of, object, optional, required,
 };
+use super::monitoring::ALARM;
 use crate::shape::{Field, Form, Forms, Object, Shape, TextRule, Words};
 use crate::spec::MAX_INSTRUMENTS;
 
@@ -115,6 +116,7 @@ static REQUIREMENT: Object = Object {
             Shape::Object(&WARNING),
             "Inner limits for the present state of a continuous inquiry.",
         ),
+        optional("alarm", Shape::Object(&ALARM), "When its alarms open and close."),
         optional(
             "of",
             Shape::Words(&SUBJECTS),

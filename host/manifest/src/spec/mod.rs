@@ -3,6 +3,7 @@
 //! These types hold only what has been checked; [`crate::parse`] is the way in.
 
 mod access;
+mod monitoring;
 mod questions;
 mod reports;
 mod serial;
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 pub use self::access::*;
+pub use self::monitoring::*;
 pub use self::questions::*;
 pub use self::reports::*;
 pub use self::serial::*;
@@ -72,6 +74,9 @@ pub struct Manifest {
     pub reporting: Reporting,
     /// Who is told of the verdict.
     pub notify: Vec<Notice>,
+    /// Alarms and periods, if the manifest asks for either.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub monitoring: Option<Monitoring>,
     /// Limits of each call of an instrument.
     pub limits: Limits,
     /// Access that the inquiry asks for on behalf of its instruments.

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::monitoring::AlarmRule;
+
 /// Axioms that readings must satisfy.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Falsification {
@@ -126,6 +128,9 @@ pub struct Requirement {
     /// Inner limits, beyond which the present state is a warning. No verdict depends on them, so older members may ignore them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<WarningLimits>,
+    /// When its alarms open and close.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alarm: Option<AlarmRule>,
     /// Whether it must hold at each instrument or for their consensus. `None` only if a single instrument measures
     /// the quantity.
     pub of: Option<Subject>,

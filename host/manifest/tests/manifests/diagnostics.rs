@@ -405,3 +405,34 @@ fn a_mistake_in_a_long_line_is_shown_with_what_is_around_it() {
     assert!(shown.len() < 1500, "{shown}");
     insta::assert_snapshot!(shown);
 }
+
+#[test]
+fn alarms_and_periods_say_what_they_need() {
+    let continuous = good_but("id: t,", "id: t, probeInterval: 1min,");
+    let with = |lines: &str| only(&format!("{continuous}{lines}\n")).message;
+    assert_eq!(
+        only(&good_with("period: day\ntime_zone: UTC")).message,
+        "`period` is for continuous inquiries, and this one runs once"
+    );
+    assert_eq!(with("period: day"), "a period begins at midnight, so it needs a time zone");
+    assert_eq!(with("time_zone: UTC"), "`time_zone` has no effect without `period`");
+    assert_eq!(with("alarms: {}"), "no alarm can open without a requirement");
+    assert_eq!(
+        with(
+            "requirements: [{ quantity: temperature, unit: Cel, min: 2, max: 8, alarm: { hysteresis: 6 } }]"
+        ),
+        "no value within the limits would close the alarm"
+    );
+}
+
+#[test]
+fn the_changes_of_a_plan_quote_limits_but_no_parameters() {
+    let plan = |text: String, max: u8| {
+        let text = format!("{text}requirements: [{{ id: r, quantity: temperature, unit: Cel, max: {max} }}]");
+        validate("m.yaml", &text, &Installed::new()).plan.unwrap()
+    };
+    let changes =
+        inquisitor_manifest::changes(&plan(GOOD.into(), 8), &plan(good_but("channel: 1", "channel: 3"), 7));
+    assert!(changes.contains(&"requirements.r.max: 8 → 7".to_owned()), "{changes:?}");
+    assert!(changes.len() > 1 && changes.iter().all(|line| !line.contains('3')), "{changes:?}");
+}

@@ -131,6 +131,8 @@ fn every_field_of_the_schema_is_known_to_the_parser_and_the_other_way_round() {
     let definitions = schema["$defs"].as_object().unwrap();
     let everything = changed(as_json(EVERYTHING), "/manifest/instruments/0/capabilities", json!({}));
     let everything = changed(everything, "/manifest/requirements/0/warning", json!({}));
+    let everything = changed(everything, "/manifest/requirements/0/alarm", json!({}));
+    let everything = changed(everything, "/manifest/alarms", json!({ "notify": [{ "url": "http://hook" }] }));
     let mut seen = 0;
     let places = [
         ("manifest", "/manifest"),
@@ -157,6 +159,9 @@ fn every_field_of_the_schema_is_known_to_the_parser_and_the_other_way_round() {
         ("calibration-point", "/manifest/instruments/1/calibration/points/0"),
         ("requirement", "/manifest/requirements/0"),
         ("warning", "/manifest/requirements/0/warning"),
+        ("alarm", "/manifest/requirements/0/alarm"),
+        ("alarms", "/manifest/alarms"),
+        ("receiver", "/manifest/alarms/notify/0"),
         ("allowance", "/manifest/requirements/0/allow/0"),
         ("kinetic-bound", "/manifest/requirements/0/allow/0/mean_kinetic_temperature"),
         ("decision", "/manifest/requirements/0/decision"),

@@ -201,7 +201,7 @@ mod tests {
     fn moments_are_round_on_the_local_clock() {
         // 2026-01-01T00:00:00Z.
         const START: i64 = 1_767_225_600_000_000_000;
-        let berlin = Times::of(&[], times::zone_named("Europe/Berlin"));
+        let berlin = Times::of(&[], inquisitor_manifest::spec::time_zone_named("Europe/Berlin"));
         let of = |length: f64| {
             labels(TimeAxis::new(START, START + (length * 1e9) as i64, 0.0, 1.0).ticks(&berlin))
         };

@@ -81,8 +81,8 @@ impl<'a> Limits<'a> {
                 subjects.flat_map(|subject| &subject.excursions).map(|one| (one.from, one.until));
             let spans = merged(x, excursions);
             if !spans.is_empty() {
-                let label =
-                    if decision == Decision::Conforms { "permitted excursion" } else { "beyond a limit" };
+                let is_permitted = decision == Decision::Conforms && !self.asked.allowances.is_empty();
+                let label = if is_permitted { "permitted excursion" } else { "beyond a limit" };
                 frame.explain(Key::Area(ink_of(decision), 2.0 * SHADE), label);
             }
             let areas = spans.into_iter().map(|(left, right)| rectangle((left, top), (right, bottom)));

@@ -95,7 +95,7 @@ pub fn chart(
     input: &ReportInput<'_>,
     numbers: &Numbers<'_>,
 ) -> Result<Chart, ReportError> {
-    let (title, drawing) = draw(visualization, input.finding, numbers, &Times::of(input.steps, None))?;
+    let (title, drawing) = draw(visualization, input.finding, numbers, &Times::of_report(input, None))?;
     Ok(Chart { svg: drawing.svg(&title), title })
 }
 

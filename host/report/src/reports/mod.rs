@@ -1,5 +1,6 @@
 //! What each report contains.
 
+mod alarms;
 mod belief;
 mod budget;
 mod evidence;
@@ -81,6 +82,7 @@ impl<'a, 'n> Report<'a, 'n> {
         self.estimates();
         self.derived();
         self.observations();
+        self.alarms();
         self.other_reasons(false);
         self.provenance();
     }
@@ -94,6 +96,7 @@ impl<'a, 'n> Report<'a, 'n> {
         self.derived();
         self.charts()?;
         self.explanations();
+        self.alarms();
         self.rules();
         self.other_reasons(true);
         self.contributions();
@@ -119,6 +122,7 @@ impl<'a, 'n> Report<'a, 'n> {
         self.derived();
         self.observations();
         self.explanations();
+        self.alarms();
         self.excluded();
         self.exclusions_beyond_limits();
         self.steps("Steps with problems", |step| !step.is_completed() || step.message.is_some());

@@ -7,6 +7,7 @@
     reason = "a panic is how a test fails"
 )]
 
+mod alarms;
 mod charts;
 mod common;
 mod console;

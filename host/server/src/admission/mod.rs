@@ -4,12 +4,15 @@
 //! 2. [`submit`](fn@submit) checks the role, the tenant's policy, its quota and its rate, and then commits the inquiry.
 //!    [`report`] lists what it would refuse, and stores nothing.
 
+pub(crate) mod alarms;
 mod authorize;
 mod files;
 mod submit;
+mod takeover;
 mod validate;
 
 pub(crate) use authorize::admit_bytes;
 pub(crate) use files::SentFiles;
 pub(crate) use submit::{Submitted, cancel, report, submit};
+pub(crate) use takeover::Replaces;
 pub(crate) use validate::{Draft, Validation, validate};

@@ -9,6 +9,7 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
 
 use super::authorize::{admit, review};
+use super::takeover::{Replaces, takeover};
 use super::validate::Validation;
 use crate::app::App;
 use crate::clock::now;
@@ -31,6 +32,7 @@ pub(crate) async fn submit(
     validation: Validation,
     origin: Origin,
     idempotency_key: Option<String>,
+    replaces: Replaces,
 ) -> Result<Submitted> {
     let bytes = validation.bytes();
     let Validation { tenant, validated: Validated { parsed, plan, diagnostics }, files } = validation;
@@ -49,17 +51,21 @@ pub(crate) async fn submit(
         return repeat(app, earlier, &files).await;
     }
     let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
+    let takeover = takeover(app, &tenant, &plan, replaces).await?;
+    let predecessor = takeover.as_ref().map(|takeover| takeover.predecessor.clone());
     let mut inquiry = inquiries::new_inquiry(&plan, &tenant, origin.clone());
     for blob in blobs {
         app.conductor.put_blob(blob).await?;
     }
     let (base_dir, access) = (app.config.base_dir().map(Path::to_owned), Some(permit.into_access()));
-    let submission = Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, access };
+    let submission =
+        Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, takeover, access };
     let submitted = app.execution.engine.submit(submission).await?;
     if submitted.earlier {
         return repeat(app, submitted.inquiry, &files).await;
     }
     app.execution.dispatcher.wake(&submitted.inquiry);
+    predecessor.inspect(|predecessor| app.execution.dispatcher.cancel(predecessor));
     (inquiry.id, inquiry.submitted) = (submitted.inquiry, rfc3339(submitted.at));
     Ok(Submitted::Created(Box::new(inquiry)))
 }

@@ -1,21 +1,18 @@
 //! The reports of an inquiry.
-//!
-//! Their text comes from untrusted manifests and plugins. So browsers get a report as a download and sandboxed: no scripts,
-//! no requests, no guessing of its type.
 
 use std::sync::Arc;
 
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
-use http::{HeaderMap, HeaderValue, StatusCode, header};
+use http::{HeaderMap, StatusCode, header};
 use inquisitor_report::media_type;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::auth::Caller;
 use super::binary::Binary;
+use super::download;
 use super::extract::{NoQuery, Path, has_already};
-use super::large;
 use super::problems::OfSomething;
 use crate::app::App;
 use crate::problem::{Problem, Result, shortened};
@@ -26,10 +23,6 @@ pub use crate::queries::inquiries::{Artifact, Artifacts};
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(artifact))
 }
-
-/// Browsers may only show an artifact, with its inline styles and `data:` images.
-const POLICY: &str =
-    "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
 /// List the reports of an inquiry. There are none before it is concluded.
 #[utoipa::path(
@@ -79,40 +72,5 @@ async fn artifact(
     }
     let turn = app.budgets.large_response(principal.sees()).await?;
     let bytes = app.conductor.artifact(&id, &digest).await?;
-    let headers = [
-        (header::CONTENT_TYPE, HeaderValue::from_static(media_type(&name))),
-        (header::CONTENT_LENGTH, HeaderValue::from(bytes.len())),
-        (header::CONTENT_DISPOSITION, disposition(&name)),
-        (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)),
-        (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
-    ];
-    Ok((tag, headers, large::body(turn, bytes.into())).into_response())
-}
-
-/// Tells browsers to save the report under its name. All but plain characters become `_`.
-fn disposition(name: &str) -> HeaderValue {
-    let plain: String = name
-        .chars()
-        .map(|one| if one.is_ascii_alphanumeric() || "-_.".contains(one) { one } else { '_' })
-        .collect();
-    HeaderValue::try_from(format!("attachment; filename=\"{plain}\""))
-        .unwrap_or(HeaderValue::from_static("attachment"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_report_is_saved_under_a_plain_name() {
-        assert_eq!(disposition("report-2.md"), "attachment; filename=\"report-2.md\"");
-        assert_eq!(disposition("a\"\r\nb/ü"), "attachment; filename=\"a___b__\"");
-    }
-
-    #[test]
-    fn the_type_follows_the_ending_and_is_never_guessed() {
-        assert_eq!(media_type("a.html"), "text/html; charset=utf-8");
-        assert_eq!(media_type("a.html.exe"), "application/octet-stream");
-        assert_eq!(media_type("html"), "application/octet-stream");
-    }
+    Ok((tag, download::response(turn, &name, media_type(&name), bytes)).into_response())
 }

@@ -4,11 +4,13 @@
 //! Each file has a function `routes`, and `guarded` merges them. `openapi.json` is made from the same declarations, so every
 //! route is described.
 
+pub mod alarms;
 pub mod artifacts;
 mod auth;
 mod backup;
 mod binary;
 mod consistency;
+mod download;
 pub mod events;
 mod extract;
 pub mod inquiries;
@@ -20,6 +22,8 @@ pub mod ledger;
 pub mod manifests;
 mod measurements;
 pub mod ops;
+pub mod pauses;
+pub mod periods;
 pub mod plugins;
 mod problems;
 pub mod raft;
@@ -69,6 +73,9 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(rows::routes())
         .merge(measurements::routes())
         .merge(artifacts::routes())
+        .merge(alarms::routes())
+        .merge(pauses::routes())
+        .merge(periods::routes())
         .merge(events::routes())
         .merge(ledger::routes())
         .merge(manifests::routes())
@@ -228,6 +235,7 @@ fn operation_id(method: &str, path: &str) -> String {
     tags(
         (name = "plugins", description = "Components that measure."),
         (name = "inquiries", description = "Questions, and what became of them."),
+        (name = "monitoring", description = "Alarms, pauses and periods of continuous inquiries."),
         (name = "ledger", description = "The record of everything that was decided, with proofs."),
         (name = "manifests", description = "The directory of declared manifests."),
         (name = "tenants", description = "Those who share the host, and what each may do."),

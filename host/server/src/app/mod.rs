@@ -57,15 +57,8 @@ pub(crate) struct Execution {
     pub(crate) workers: Workers,
 }
 
-/// What to tell users while [`Execution::step_slots`] is zero.
+/// What to tell users while [`Engine::step_slots`] is zero.
 pub(crate) const NO_SLOTS: &str = "no host takes steps; start a worker, or raise MAX_STEPS on the members";
-
-impl Execution {
-    /// For the leader: the slots for steps on all hosts together.
-    pub(crate) fn step_slots(&self) -> usize {
-        self.executor.offered_slots() + self.engine.pool().capacity().slots
-    }
-}
 
 impl App {
     /// Do long work on threads of low priority, when it is the tenant's turn. The slot stays taken until the work is done, even

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
+use super::notices;
 use crate::app::App;
 
 /// Ledger entries read at once.
@@ -30,6 +31,7 @@ pub(crate) async fn follow(app: Arc<App>) {
             () = follow_ledger(&app), if leading => {}
             () = app.conductor.follow_executors(app.execution.engine.pool().as_ref()), if leading => {}
             () = app.execution.workers.lead(), if leading => {}
+            () = notices::follow(&app), if leading => {}
         }
     }
 }

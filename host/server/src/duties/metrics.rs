@@ -92,7 +92,7 @@ async fn sample(app: &App) {
     gauges.voters_reachable.set(gauge(app.conductor.reachable_voters() as u64));
     gauges.data_ephemeral.set(app.config.is_data_ephemeral.into());
     gauges.workers.set(gauge(app.execution.workers.connected().len() as u64));
-    gauges.step_slots.set(gauges.leader.get() * gauge(app.execution.step_slots() as u64));
+    gauges.step_slots.set(gauges.leader.get() * gauge(app.execution.engine.step_slots() as u64));
     gauges.steps_waiting.set(gauge(app.execution.engine.pool().capacity().waiting as u64));
     if app.config.worker_credentials.is_some() {
         app.metrics.member(WORKER_PREFIX);

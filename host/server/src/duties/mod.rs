@@ -4,5 +4,6 @@ pub(crate) mod addresses;
 pub(crate) mod declared;
 pub(crate) mod leadership;
 pub(crate) mod metrics;
+mod notices;
 pub(crate) mod readiness;
 pub(crate) mod retention;

@@ -1,10 +1,11 @@
-//! Removes the inquiries that are past the retention of the host or of their tenant. Only the leader does this, in batches.
+//! Removes the inquiries and periods that are past the retention of the host or of their tenant. Only the leader does this, in batches.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
 use inquisitor_journal::policy::Retention;
+use inquisitor_journal::thread::ThreadChange;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
 
@@ -119,6 +120,21 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
     let removed = propose_all(app, expired.into_iter().map(command)).await?;
     if removed > 0 {
         tracing::info!(tenant, removed, rule = rule(retention), "old inquiries were removed");
+    }
+    for (name, period) in [("inquiries", retention.inquiries), ("readings", retention.readings)] {
+        let Some(period) = period else { continue };
+        let (before, only_readings) = (before(period), name == "readings");
+        let old = run.search(app.conductor.expiring_threads(tenant, before, only_readings)).await?;
+        let change = ThreadChange::Expire {
+            before,
+            only_readings,
+            rule: format!("retention: {name} {}", duration(period)),
+        };
+        propose_all(
+            app,
+            old.into_iter().map(|inquiry| Command::Thread { inquiry, change: change.clone(), at: now() }),
+        )
+        .await?;
     }
     let Some(period) = retention.readings else { return Ok(()) };
     let rule = format!("retention: readings {}", duration(period));

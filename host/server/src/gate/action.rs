@@ -16,6 +16,9 @@ pub(crate) enum Action {
     InquiryRemove,
     /// Rows for an inquiry that takes them.
     InquiryPush,
+    AlarmAcknowledge,
+    /// Planning a pause of alarms, and ending one.
+    AlarmPause,
     LedgerRead,
     ManifestRead,
     TenantRead,
@@ -47,6 +50,8 @@ impl Action {
             InquiryCancel => "inquiry.cancel",
             InquiryRemove => "inquiry.remove",
             InquiryPush => "inquiry.push",
+            AlarmAcknowledge => "alarm.acknowledge",
+            AlarmPause => "alarm.pause",
             LedgerRead => "ledger.read",
             ManifestRead => "manifest.read",
             TenantRead => "tenant.read",
@@ -66,7 +71,9 @@ impl Action {
             PluginUpload | PluginRemove => &[Admin, Operator, Author],
             InquiryRead => &[Admin, Operator, Submitter, Auditor],
             InquiryValidate => &[Admin, Operator, Submitter, Author],
-            InquirySubmit | InquiryCancel | InquiryPush => &[Admin, Operator, Submitter],
+            InquirySubmit | InquiryCancel | InquiryPush | AlarmAcknowledge | AlarmPause => {
+                &[Admin, Operator, Submitter]
+            }
             InquiryRemove => &[Admin, Operator],
             LedgerRead => &[Admin, Operator, Submitter, Auditor],
             ManifestRead => &[Admin, Operator, Auditor],
@@ -87,6 +94,8 @@ impl Action {
                 | InquiryCancel
                 | InquiryRemove
                 | InquiryPush
+                | AlarmAcknowledge
+                | AlarmPause
                 | TenantManage
                 | KeyManage
                 | HostManage

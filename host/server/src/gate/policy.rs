@@ -353,6 +353,10 @@ fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
         add(names_in_text(&notice.url), notice.authority());
         add(names_in_text(notice.secret.as_deref().unwrap_or_default()), notice.authority());
     }
+    for receiver in plan.receivers() {
+        add(names_in_text(&receiver.url), receiver.authority());
+        add(names_in_text(receiver.secret.as_deref().unwrap_or_default()), receiver.authority());
+    }
     for artifact in &plan.reporting.artifacts {
         add(secret::names_in(&artifact.parameters), None);
     }

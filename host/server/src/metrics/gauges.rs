@@ -38,6 +38,7 @@ pub(crate) struct Gauges {
     pub(crate) event_streams: IntGauge,
     pub(crate) longest_stall: IntGauge,
     pub(crate) last_backup: IntGauge,
+    pub(crate) alarm_receivers_failing: IntGauge,
 }
 
 impl Gauges {
@@ -132,6 +133,10 @@ impl Gauges {
             longest_stall: add.gauge(
                 "inquisitor_inquiry_longest_stall_seconds",
                 "The longest time in which one of the inquiries that run once here has begun and ended no step.",
+            )?,
+            alarm_receivers_failing: add.gauge(
+                "inquisitor_alarm_receivers_failing",
+                "Receivers that did not accept the last notice of an alarm; 0 on members that do not lead.",
             )?,
             last_backup: add.gauge(
                 "inquisitor_last_backup_timestamp_seconds",

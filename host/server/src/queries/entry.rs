@@ -43,4 +43,9 @@ pub(crate) struct Body {
     pub(crate) reason: Option<String>,
     pub(crate) action: Option<String>,
     pub(crate) allowed: Option<bool>,
+    pub(crate) alarm: Option<u64>,
+    pub(crate) pause: Option<u64>,
+    pub(crate) period: Option<String>,
+    pub(crate) predecessor: Option<String>,
+    pub(crate) successor: Option<String>,
 }

@@ -3,6 +3,7 @@
 //! Each query asks the gate first, and returns a view or a `Problem`. Queries know no routes, headers or bodies, so the API and
 //! any other front end get the same answers under the same rules.
 
+pub(crate) mod alarms;
 pub(crate) mod entry;
 pub(crate) mod inquiries;
 pub(crate) mod keys;
@@ -10,6 +11,8 @@ pub(crate) mod ledger;
 pub(crate) mod manifests;
 pub(crate) mod measurements;
 pub mod page;
+pub(crate) mod pauses;
+pub(crate) mod periods;
 pub(crate) mod plan;
 pub(crate) mod plugins;
 pub(crate) mod readings;

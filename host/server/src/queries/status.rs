@@ -140,7 +140,7 @@ pub(crate) async fn host(app: &App, principal: &Principal) -> Result<HostStatus>
         running: one.running as u64,
     });
     let mut warnings = app.config.warnings();
-    if app.conductor.leads_in().is_some() && app.execution.step_slots() == 0 {
+    if app.conductor.leads_in().is_some() && app.execution.engine.step_slots() == 0 {
         warnings.push(NO_SLOTS.to_owned());
     }
     Ok(HostStatus {

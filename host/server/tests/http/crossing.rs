@@ -62,6 +62,7 @@ impl Theirs {
         };
         let fill = |thing: &str| {
             let filled = path.replace("{id}", thing).replace("{ref}", thing).replace("{position}", "0");
+            let filled = filled.replace("{pause}", "1").replace("{period}", "current");
             let is_artifact = path.contains("artifacts");
             filled.replace("{name}", if is_artifact { "detailed_report.html" } else { thing })
         };
@@ -110,8 +111,14 @@ async fn nothing_of_another_tenant_is_there() {
                 let Some((of_them, of_nobody)) = theirs.paths(path) else { continue };
                 let ask = async |path: &str| {
                     let request = host.with_key(key, method.clone(), path);
-                    let has_body = method == Method::PUT;
-                    Answer::of(if has_body { request.json(&json!({"policy": {}})) } else { request }).await
+                    let request = match method {
+                        Method::PUT => request.json(&json!({"policy": {}})),
+                        Method::POST if path.ends_with("/pauses") => {
+                            request.json(&json!({"reason": "Cleaning", "until": "2100-01-01T00:00:00Z"}))
+                        }
+                        _ => request,
+                    };
+                    Answer::of(request).await
                 };
                 let (one, other) = (ask(&of_them).await, ask(&of_nobody).await);
                 let name = |filled: &str| filled.split('/').nth(3).unwrap().to_owned();

@@ -21,7 +21,7 @@ use inquisitor_report::{Audience, printable};
 use self::export::Export;
 use self::outputs::Outputs;
 use super::run::{self, Delivery};
-use super::{inquiry, submit, watch};
+use super::{download, submit, watch};
 use crate::args::check::Check;
 use crate::args::remote::Remote;
 use crate::args::{Global, Run};
@@ -80,13 +80,13 @@ pub(crate) async fn run(
             std::fs::File::open(&export.file).with_context(|| format!("cannot read {}", export.shown))?;
         submit::attach(&mut files, outputs.path_in_manifest(&export.file)?, file)?;
     }
-    let id = match submit::send(global, &client, &manifest, &files, None, args.quiet).await? {
+    let id = match submit::send(global, &client, &manifest, &files, None, &[], args.quiet).await? {
         Ok(sent) => sent.id,
         Err(refused) => return Ok(refused),
     };
     let ended = watch::to_its_end(global, &client, &id, args.quiet, Audience::Flags).await?;
     if let Some(((path, _), name)) = outputs.report.as_ref().zip(ended.artifacts.first()) {
-        inquiry::download(&client, &id, name, path).await?;
+        download::to_file(&client, &["v1", "inquiries", &id, "artifacts", name], path).await?;
     }
     Ok(ended.code)
 }

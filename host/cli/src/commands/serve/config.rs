@@ -109,6 +109,7 @@ pub(super) fn effective(
         serial_port: all(&args.serial_port, &settings.serial_port),
         own_name: all(&args.own_name, &settings.own_name),
         allow_origin: all(&args.allow_origin, &settings.allow_origin),
+        external_url: either(&args.external_url, &settings.external_url),
         manifest_dir: either(&args.manifest_dir, &settings.manifest_dir),
         substrate_dir: either(&args.substrate_dir, &settings.substrate_dir),
         raft_node_id: either(&args.raft_node_id, &settings.raft_node_id)
@@ -213,6 +214,7 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
         artifact_dir: effective.artifact_dir.clone(),
         substrate_dir: effective.substrate_dir.clone(),
         own_names: effective.own_name.clone(),
+        external_url: effective.external_url.as_deref().map(external_url).transpose()?,
         origins: effective.allow_origin.clone(),
         max_plugin_bytes: effective.max_plugin_size.map_or(usual.max_plugin_bytes, |size| size.0),
         max_body_bytes: effective.max_body_size.map_or(usual.max_body_bytes, |size| size.0),
@@ -242,6 +244,13 @@ fn checked_key(key: &Secret) -> anyhow::Result<String> {
         );
     }
     Ok(text.to_owned())
+}
+
+fn external_url(text: &str) -> anyhow::Result<reqwest::Url> {
+    let url = reqwest::Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
+    url.ok_or_else(|| {
+        anyhow::anyhow!("--external-url is `{text}`; write it as `https://inquisitor.example.com`")
+    })
 }
 
 #[cfg(test)]

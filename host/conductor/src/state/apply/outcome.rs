@@ -28,6 +28,11 @@ pub(super) fn done() -> Result<Outcome> {
     Ok(Applied::Done.into())
 }
 
+/// The change was made, and is only bookkeeping that the ledger does not need.
+pub(super) fn done_without_entry() -> Result<Outcome> {
+    Ok(Outcome { applied: Applied::Done, changed: false, note: Note::None })
+}
+
 pub(super) fn already_done() -> Result<Outcome> {
     Ok(Applied::AlreadyDone.into())
 }

@@ -8,6 +8,7 @@ use inquisitor_manifest::plan::memory_of;
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::outcome::{Outcome, already_done, done, refused};
 use super::progress::Progress;
+use super::threads;
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};
@@ -34,7 +35,9 @@ pub(super) fn is_there(rows: &impl ReadRows, inquiry: &str, facts: &PlanFacts) -
 }
 
 pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Outcome> {
-    let Change::Submit { inquiry: id, plan, facts, manifest, base_dir, bounds, origin, at } = change else {
+    let Change::Submit { inquiry: id, plan, facts, manifest, base_dir, bounds, origin, at, takeover } =
+        change
+    else {
         return Err(ConductorError::damaged("a command in the log", "it is no submission"));
     };
     if let Some(there) = inquiry_row(rows, id)? {
@@ -47,21 +50,27 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     if let Some(answer) = made_before(rows, facts)? {
         return Ok(answer);
     }
+    let predecessor = takeover.as_ref().map(|takeover| &takeover.predecessor);
+    if let Some(predecessor) = predecessor
+        && !threads::may_take_over(rows, predecessor, &facts.tenant)?
+    {
+        return refused(Refusal::CannotTakeOver { inquiry: predecessor.clone() });
+    }
     let manifest_prefix = text_key(&[&facts.tenant, &facts.manifest_id]);
     let manifest_end = prefix_end(&manifest_prefix);
-    // One is enough: all running inquiries with this manifest id have the same manifest.
+    // The newest is enough: it was checked against the one before it.
     if let Some((_, running)) =
         rows.range(Table::ManifestUse, &manifest_prefix, &manifest_end, 1, true)?.pop()
     {
         let running: MadeRow = decode("a manifest that is in use", &running)?;
         // The same manifest may run several times at once, another one with the same id may not.
-        if running.manifest_digest != facts.manifest_digest {
+        if running.manifest_digest != facts.manifest_digest && predecessor != Some(&running.inquiry) {
             let id = facts.manifest_id.clone();
             return refused(Refusal::ManifestIdInUse { id, inquiry: running.inquiry });
         }
     }
     if let Some(limit) = tenant.limit
-        && tenant.unfinished >= u64::from(limit)
+        && tenant.unfinished >= u64::from(limit) + u64::from(predecessor.is_some())
     {
         let what = format!("inquiries of the tenant `{}` that have not ended", facts.tenant);
         return refused(Refusal::TooMany { what, limit: limit as usize });
@@ -116,6 +125,9 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     if let Some(key) = &facts.idempotency {
         rows.put(Table::Idempotency, key, &made)?;
         rows.put(Table::Idempotency, id.as_bytes(), key)?;
+    }
+    if let Some(takeover) = takeover {
+        threads::take_over(rows, id, takeover)?;
     }
     tenant.unfinished += 1;
     rows.put_row(Table::TenantUse, row.tenant.as_bytes(), &tenant)?;

@@ -11,14 +11,12 @@ async fn a_manifest_that_goes_with_its_submission_can_be_read_on_every_member_an
     let mut cluster = Cluster::three().await;
     let text = "name: cold chain\n";
     let digest = Hash::digest(text.as_bytes()).to_string();
-    let with_text = |inquiry: &str, digest: &str| match submit(inquiry, digest, plan("n", 1)) {
-        Command::Submit {
-            inquiry, plan, manifest, base_dir, bounds, origin, idempotency_key, at, ..
-        } => {
-            let text = Some(text.to_owned());
-            Command::Submit { inquiry, plan, manifest, text, base_dir, bounds, origin, idempotency_key, at }
+    let with_text = |inquiry: &str, digest: &str| {
+        let mut command = submit(inquiry, digest, plan("n", 1));
+        if let Command::Submit { text: sent, .. } = &mut command {
+            *sent = Some(text.to_owned());
         }
-        other => other,
+        command
     };
     let follower = cluster.follower().await;
     for inquiry in ["q", "r"] {

@@ -57,6 +57,7 @@ pub fn plan(name: &str, steps: usize) -> Plan {
         reporting: Reporting::default(),
         limits: Limits::default(),
         notify: Vec::new(),
+        monitoring: None,
         capabilities: Capabilities::default(),
     }
 }
@@ -71,6 +72,7 @@ pub fn submit(inquiry: &str, manifest: &str, plan: Plan) -> Command {
         bounds: Box::new(Bounds::of_host()),
         origin: Origin::Local,
         idempotency_key: None,
+        takeover: None,
         at: 1_000_000_001,
     }
 }
@@ -86,6 +88,7 @@ pub fn submit_as(tenant: &str, inquiry: &str, manifest: &str, plan: Plan, key: O
         bounds: Box::new(Bounds { tenant: tenant.into(), ..Bounds::of_host() }),
         origin: Origin::Key { key: "k".into() },
         idempotency_key: key.map(str::to_owned),
+        takeover: None,
         at: 1_000_000_001,
     }
 }

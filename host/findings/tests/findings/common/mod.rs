@@ -68,6 +68,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         reporting: Reporting::default(),
         limits: Limits::default(),
         notify: Vec::new(),
+        monitoring: None,
         capabilities: Capabilities::default(),
     }
 }
@@ -171,6 +172,7 @@ pub fn storage(of: Subject) -> Requirement {
         }],
         decision: DecisionRule::GuardBand { risk: DEFAULT_RISK },
         warning: None,
+        alarm: None,
         max_loss: None,
     }
 }

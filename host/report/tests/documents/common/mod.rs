@@ -89,6 +89,7 @@ impl Case {
             submitted: START + 4 * DAY,
             checkpoint: Some((14, ROOT)),
             steps: &self.steps,
+            log: None,
         }
     }
 }
@@ -138,6 +139,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         reporting: Reporting::default(),
         limits: Limits::default(),
         notify: Vec::new(),
+        monitoring: None,
         capabilities: Capabilities::default(),
     }
 }
@@ -225,6 +227,7 @@ fn shipment_plan() -> Plan {
         allow: Vec::new(),
         decision: DecisionRule::GuardBand { risk: DEFAULT_RISK },
         warning: None,
+        alarm: None,
         max_loss: None,
     }];
     for (position, (id, planned)) in plan.instruments.iter_mut().enumerate() {

@@ -370,6 +370,11 @@ fn durable(parsed: Entry, names: &Names) -> DurableEvent {
         reason: body.reason,
         action: body.action,
         allowed: body.allowed,
+        alarm: body.alarm,
+        pause: body.pause,
+        period: body.period,
+        predecessor: body.predecessor,
+        successor: body.successor,
     }
 }
 

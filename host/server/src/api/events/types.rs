@@ -55,7 +55,7 @@ pub struct DurableEvent {
     /// SHA-256 of a finding, lower-case hex.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<String>,
-    /// Why the inquiry was aborted, or why something was not allowed.
+    /// Why the inquiry was aborted, why something was not allowed, or the reason of an acknowledgement or a pause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The action that was asked for, such as `inquiry.cancel`.
@@ -64,6 +64,21 @@ pub struct DurableEvent {
     /// Whether it was allowed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub allowed: Option<bool>,
+    /// Id of the alarm that was opened, closed or acknowledged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alarm: Option<u64>,
+    /// Id of the pause that was planned or ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pause: Option<u64>,
+    /// Name of the period that was closed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
+    /// Id of the inquiry that this one takes over from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<String>,
+    /// Id of the inquiry that takes over from this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<String>,
 }
 
 /// A value that was read.

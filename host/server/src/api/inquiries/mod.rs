@@ -30,7 +30,8 @@ use crate::queries::page::Page;
 pub use crate::queries::inquiries::{
     AttemptLogs, BroughtFile, FindingDocument, InquiryDetails, InquiryInstrument, InquiryOrigin,
     InquiryStatus, InquirySummary, InterimFinding, LedgerCheckpoint, LogItem, PlanStep, PlanSummary,
-    Provenance, RequirementState, StepDetails, StepLogs, StepUsage, SubmittedInquiry, ValidationReport,
+    Predecessor, Provenance, RequirementState, StepDetails, StepLogs, StepUsage, SubmittedInquiry,
+    ValidationReport,
 };
 
 use submit::{__path_submit, submit};

@@ -6,6 +6,7 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_journal::ThreadStore as _;
 use inquisitor_journal::policy::Origin;
 use inquisitor_manifest::Severity;
 use serde::Deserialize;
@@ -14,7 +15,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::form::{self, FORM, SubmissionForm};
-use crate::admission::{self, Submitted, Validation};
+use crate::admission::{self, Replaces, Submitted, Validation};
 use crate::api::auth::Caller;
 use crate::api::extract::{self, NoQuery, Query, expect_type};
 use crate::api::problems::Usual;
@@ -39,6 +40,9 @@ pub(super) struct SubmitQuery {
     /// Submit nothing, only validate and plan, as `POST /v1/inquiries/validate` does. But a manifest with mistakes, or a key
     /// that may not submit, gets the same error as a real submission.
     dry_run: Option<bool>,
+    /// Take over from the running continuous inquiry with the same manifest id. That one concludes, and its alarms, pauses and
+    /// periods go on in the new one.
+    replace: Option<bool>,
 }
 
 /// Submit an inquiry.
@@ -71,7 +75,7 @@ pub(super) struct SubmitQuery {
             ("Idempotent-Replayed" = String, description = "`true`"),
         )),
         (status = 404, description = "The manifest names a tenant that is not there.", body = Problem, content_type = "application/problem+json"),
-        (status = 409, description = "Another manifest of the same id is running, or the manifest needs a data format that not all members read yet.", body = Problem, content_type = "application/problem+json"),
+        (status = 409, description = "Another manifest of the same id is running, there is nothing to replace, or the manifest needs a data format that not all members read yet.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The manifest is larger than this host takes.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is said to be no manifest.", body = Problem, content_type = "application/problem+json"),
         (status = 422, description = "The manifest has mistakes, all of them in `errors`; or the idempotency key was used for another manifest.", body = Problem, content_type = "application/problem+json"),
@@ -95,8 +99,9 @@ pub(super) async fn submit(
     let warnings = diagnostics.filter(|one| one.severity == Severity::Warning).cloned().collect();
     let files: Vec<_> = validation.files.iter().map(|(_, file)| file.clone()).collect();
     let origin = Origin::Key { key: principal.key.clone() };
+    let replaces = if query.replace == Some(true) { Replaces::Running } else { Replaces::Nothing };
     let (status, replayed, inquiry) =
-        match admission::submit(&app, &principal, validation, origin, idempotency_key).await? {
+        match admission::submit(&app, &principal, validation, origin, idempotency_key, replaces).await? {
             Submitted::Created(inquiry) => (StatusCode::CREATED, None, *inquiry),
             Submitted::Earlier(id) => {
                 let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
@@ -104,7 +109,8 @@ pub(super) async fn submit(
             }
         };
     let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];
-    let submitted = SubmittedInquiry { inquiry, warnings, file: files.first().cloned(), files };
+    let predecessor = app.conductor.thread(&inquiry.id).await?.0.takeover.map(Into::into);
+    let submitted = SubmittedInquiry { inquiry, predecessor, warnings, file: files.first().cloned(), files };
     Ok((status, location, replayed, Json(submitted)).into_response())
 }
 

@@ -16,6 +16,7 @@ use axum::Json;
 use axum::body::Body;
 use http::HeaderMap;
 use inquisitor_conductor::MAX_PUSH_BYTES;
+use inquisitor_journal::ThreadStore as _;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -55,6 +56,7 @@ struct PushQuery {
 ///
 /// When this is answered, the rows are durable. Every instrument with a `probeInterval` reads them in its next round. A row
 /// without `time` or `timestamp` gets the time of its arrival. JSON lines and CSV are taken whole or not at all.
+/// If another inquiry has taken over, that one gets the rows.
 /// Of the line protocol, every good point is taken. If a point with a declared value cannot be read, the answer is 400, `partial write`.
 #[utoipa::path(
     post,
@@ -86,10 +88,23 @@ async fn push(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<Pushed>> {
-    let (inquiry, permit) = inquiries::look_up(&app, &principal, Action::InquiryPush, &id).await?;
+    let (inquiry, mut permit) = inquiries::look_up(&app, &principal, Action::InquiryPush, &id).await?;
     expect_type(&headers, &Form::TYPES)?;
     let form = Form::of(content_type(&headers)?.as_deref());
     let bytes = extract::body(body, MAX_PUSH_BYTES as u64).await?;
     admit_bytes(&app, &principal, Action::InquiryPush, &inquiry.tenant, bytes.len()).await?;
-    keep(&app, &principal, permit, id, form, query.precision.unwrap_or_default(), bytes).await.map(Json)
+    let precision = query.precision.unwrap_or_default();
+    loop {
+        let newest = app.conductor.thread(&id).await?.1.newest;
+        let kept = keep(&app, &principal, permit, newest.clone(), form, precision, bytes.clone()).await;
+        if !kept.as_ref().is_err_and(|problem| problem.status == 409) {
+            return kept.map(Json);
+        }
+        // A successor may have taken over in the meantime, through another member.
+        app.conductor.linearize().await?;
+        if app.conductor.thread(&id).await?.1.newest == newest {
+            return kept.map(Json);
+        }
+        permit = app.gate.permit(&principal, Action::InquiryPush, &id, Some(&inquiry.tenant)).await?;
+    }
 }

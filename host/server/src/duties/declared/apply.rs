@@ -11,7 +11,7 @@ use super::check::{DECLARED, validate};
 use super::files::Content;
 use super::plan::Wanted;
 use super::scan;
-use crate::admission::{self, Submitted};
+use crate::admission::{self, Replaces, Submitted};
 use crate::app::App;
 use crate::gate::{Action, Principal};
 use crate::problem::{Problem, Result};
@@ -32,7 +32,7 @@ pub(super) async fn cancel(app: &App, principal: &Principal, inquiry: &str, tena
     admission::cancel(app, permit, inquiry).await
 }
 
-/// Read a file again and submit it. `after` is the ended inquiry of the same text that this one follows.
+/// Read a file again and submit it. `after` is the inquiry that this one follows: an ended one of the same text, or its predecessor.
 pub(super) async fn submit(
     app: &Arc<App>,
     principal: &Principal,
@@ -40,6 +40,7 @@ pub(super) async fn submit(
     file: &str,
     wanted: &Wanted,
     after: Option<&str>,
+    replaces: Replaces,
 ) -> Outcome {
     let Content::Bytes(text) = scan::read(directory, file).await else { return Outcome::Changed };
     let validation = validate(app, principal, file, text.into()).await.ok().filter(|validation| {
@@ -48,7 +49,7 @@ pub(super) async fn submit(
     let Some(validation) = validation else { return Outcome::Changed };
     let origin = Origin::Declared { file: file.to_owned() };
     let key = idempotency_key(file, &wanted.digest, after);
-    match admission::submit(app, principal, validation, origin, Some(key)).await {
+    match admission::submit(app, principal, validation, origin, Some(key), replaces).await {
         Ok(Submitted::Created(inquiry)) => Outcome::Submitted { inquiry: inquiry.id, earlier: false },
         Ok(Submitted::Earlier(inquiry)) => Outcome::Submitted { inquiry, earlier: true },
         // These pass: a rate limit, a missing leader, another running inquiry of the same manifest id, a full quota.

@@ -100,6 +100,7 @@ fn summarize(file: &str, text: &[u8], registry: u64, validation: Result<Validati
             let wanted = plan.map(|plan| Wanted {
                 tenant,
                 continuous: plan.is_continuous(),
+                takes_over: plan.monitoring.is_some(),
                 manifest_id: plan.manifest_id,
                 digest: plan.manifest_digest,
             });

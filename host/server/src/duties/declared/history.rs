@@ -33,6 +33,7 @@ pub(super) fn live(summary: &Summary) -> Option<Live> {
         tenant: summary.tenant.clone(),
         manifest_id: summary.manifest_id.clone(),
         digest: summary.manifest_digest.clone(),
+        continuous: summary.continuous,
         stopping: summary.cancel_requested.is_some(),
     })
 }

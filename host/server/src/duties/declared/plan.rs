@@ -4,6 +4,7 @@
 //! - An inquiry that runs once is submitted once for each text, even if it was cancelled.
 //! - A continuous inquiry that was cancelled or failed is submitted again. If it concluded by itself, it is not.
 //! - If the text changes, the inquiry of the old text is ended. The new text is submitted after that end.
+//! - If the new text has alarms or periods, it takes over from a continuous inquiry of the old text instead.
 //! - If the file is removed, its inquiry is ended.
 //! - If the file cannot be used, its inquiry continues.
 //! - A tenant's manifest id belongs to one file: the one whose inquiry runs, or else the first by name.
@@ -20,6 +21,8 @@ pub(super) struct Wanted {
     /// SHA-256 of the text.
     pub(super) digest: String,
     pub(super) continuous: bool,
+    /// Whether it takes over from the inquiry of an earlier text.
+    pub(super) takes_over: bool,
 }
 
 /// An inquiry of a declared file that has not ended.
@@ -30,6 +33,7 @@ pub(super) struct Live {
     pub(super) tenant: String,
     pub(super) manifest_id: String,
     pub(super) digest: String,
+    pub(super) continuous: bool,
     /// Whether somebody asked for its end.
     pub(super) stopping: bool,
 }
@@ -61,6 +65,8 @@ pub(super) enum Standing {
     Ended(InquiryId),
     /// To be submitted now. `after` is an earlier inquiry of the same text, if that ended although it should run.
     Due { after: Option<InquiryId> },
+    /// To be submitted now, as the successor of this inquiry.
+    Replacing(InquiryId),
     /// To be submitted, but not yet: the last try was a short while ago.
     Held,
     /// To be submitted once this inquiry has ended.
@@ -73,7 +79,7 @@ pub(super) enum Standing {
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Plan {
-    /// The state of each file. Those that are [`Standing::Due`] are to be submitted.
+    /// The state of each file. Those that are [`Standing::Due`] or [`Standing::Replacing`] are to be submitted.
     pub(super) files: BTreeMap<String, Standing>,
     /// Inquiries to cancel, with their tenants.
     pub(super) cancel: Vec<(InquiryId, String)>,
@@ -93,7 +99,12 @@ pub(super) fn plan(
     let mut owners: BTreeMap<(&str, &str), &str> = BTreeMap::new();
     let mut kept: BTreeMap<&str, &Live> = BTreeMap::new();
     let mut unwanted: Vec<&Live> = Vec::new();
-    for inquiry in live {
+    // A predecessor that is still ending has no claim on its file.
+    let has_successor =
+        |position: usize| live[position + 1..].iter().any(|later| later.file == live[position].file);
+    for (_, inquiry) in
+        live.iter().enumerate().filter(|(position, one)| !(one.stopping && has_successor(*position)))
+    {
         let wanted = match files.get(&inquiry.file) {
             None => false,
             Some(None) => true,
@@ -121,12 +132,24 @@ pub(super) fn plan(
             None => Standing::Broken(kept.get(file.as_str()).map(|live| live.inquiry.clone())),
             Some(wanted) => match owners.get(&id(&wanted.tenant, &wanted.manifest_id)) {
                 Some(owner) if owner != file => Standing::Duplicate { of: (*owner).to_owned() },
-                _ => {
-                    standing(file, wanted, kept.get(file.as_str()).copied(), &unwanted, last.get(file), held)
-                }
+                _ => match take_predecessor(file, wanted, &mut unwanted, &kept) {
+                    Some(_) if held.contains(file) => Standing::Held,
+                    Some(predecessor) => Standing::Replacing(predecessor.inquiry.clone()),
+                    None => standing(
+                        file,
+                        wanted,
+                        kept.get(file.as_str()).copied(),
+                        &unwanted,
+                        last.get(file),
+                        held,
+                    ),
+                },
             },
         };
-        if matches!(standing, Standing::Due { .. } | Standing::Held | Standing::Waiting(_)) {
+        if matches!(
+            standing,
+            Standing::Due { .. } | Standing::Replacing(_) | Standing::Held | Standing::Waiting(_)
+        ) {
             plan.drift += 1;
         }
         plan.files.insert(file.clone(), standing);
@@ -139,6 +162,20 @@ pub(super) fn plan(
 
 fn id<'a>(tenant: &'a str, manifest: &'a str) -> (&'a str, &'a str) {
     (tenant, manifest)
+}
+
+/// Takes the inquiry that a file's new text replaces out of those that are cancelled. It runs until the takeover succeeds.
+fn take_predecessor<'l>(
+    file: &str,
+    wanted: &Wanted,
+    unwanted: &mut Vec<&'l Live>,
+    kept: &BTreeMap<&str, &Live>,
+) -> Option<&'l Live> {
+    let is_predecessor =
+        |live: &&Live| live.file == file && live.tenant == wanted.tenant && live.continuous && !live.stopping;
+    let position =
+        unwanted.iter().position(is_predecessor).filter(|_| wanted.takes_over && !kept.contains_key(file))?;
+    Some(unwanted.remove(position))
 }
 
 /// The state of a file that can be run and that owns its manifest id.

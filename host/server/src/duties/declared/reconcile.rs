@@ -18,6 +18,7 @@ use super::history::{self, History};
 use super::plan::{self, End, Live, Standing};
 use super::scan::{Scan, scan};
 use super::watch::Watch;
+use crate::admission::Replaces;
 use crate::app::declared::{DeclaredManifest, Directory, State};
 use crate::app::{App, off_thread};
 use crate::clock::now;
@@ -283,12 +284,26 @@ impl Reconciler {
             }
         }
         for (file, standing) in plan.files {
-            let Standing::Due { after } = standing else { continue };
+            let (after, replaces) = match standing {
+                Standing::Due { after } => (after, Replaces::Nothing),
+                Standing::Replacing(predecessor) => {
+                    (Some(predecessor.clone()), Replaces::Declared(predecessor))
+                }
+                _ => continue,
+            };
             let Some(Ok(wanted)) = self.checks.get(&file).map(|checked| checked.wanted.clone()) else {
                 continue;
             };
-            let outcome =
-                apply::submit(&self.app, &principal, &self.directory, &file, &wanted, after.as_deref()).await;
+            let outcome = apply::submit(
+                &self.app,
+                &principal,
+                &self.directory,
+                &file,
+                &wanted,
+                after.as_deref(),
+                replaces,
+            )
+            .await;
             acted |= matches!(outcome, Outcome::Submitted { .. });
             self.take_outcome(&file, &wanted, outcome).await?;
         }
@@ -376,8 +391,10 @@ impl Reconciler {
         match standing {
             Standing::Running(inquiry) => (State::Running, Some(inquiry.clone()), None),
             Standing::Ended(inquiry) => (State::Ended, Some(inquiry.clone()), None),
-            Standing::Due { .. } if leads => (State::Pending, None, Some("it is being submitted".to_owned())),
-            Standing::Due { .. } => {
+            Standing::Due { .. } | Standing::Replacing(_) if leads => {
+                (State::Pending, None, Some("it is being submitted".to_owned()))
+            }
+            Standing::Due { .. } | Standing::Replacing(_) => {
                 (State::Pending, None, Some("not the leader: the leader submits it".to_owned()))
             }
             Standing::Held => (State::Pending, None, self.holds.get(file).map(|hold| hold.message.clone())),

@@ -51,6 +51,7 @@ fn plan() -> Plan {
         derived: Vec::new(),
         belief: None,
         notify: Vec::new(),
+        monitoring: None,
         analysis: Analysis::default(),
         reporting: Reporting::default(),
         limits: Limits { memory: Some(2 << 20), fuel: None, wall: Some(1_000) },

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::finding::{Finding, State, Verdict};
+use inquisitor_journal::thread::Takeover;
 use inquisitor_manifest::Diagnostic;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -72,6 +73,9 @@ pub struct SubmittedInquiry {
     /// The inquiry.
     #[serde(flatten)]
     pub inquiry: InquirySummary,
+    /// The inquiry that it took over from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<Predecessor>,
     /// Warnings about the manifest.
     pub warnings: Vec<Diagnostic>,
     /// Every file that came with the manifest, as it arrived, sorted by path.
@@ -80,6 +84,22 @@ pub struct SubmittedInquiry {
     /// The first of `files`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<BroughtFile>,
+}
+
+/// The inquiry that another one took over from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Predecessor {
+    /// Its id.
+    pub id: String,
+    /// A line for each difference between the two, as the ledger has them.
+    #[schema(example = json!(["requirements.storage.max: 8 → 7"]))]
+    pub changes: Vec<String>,
+}
+
+impl From<Takeover> for Predecessor {
+    fn from(Takeover { predecessor, changes }: Takeover) -> Self {
+        Self { id: predecessor, changes }
+    }
 }
 
 /// A file that came with a manifest.
@@ -144,6 +164,9 @@ pub struct InquiryInstrument {
     pub plugin: String,
     /// The plugin's version.
     pub version: String,
+    /// The newest installed version of the plugin, if that is newer and the inquiry still runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub newer_version: Option<String>,
     /// SHA-256 of the component, lower-case hex.
     pub digest: String,
     /// Seconds between two observations in a continuous inquiry.
@@ -186,6 +209,18 @@ pub struct InquiryDetails {
     /// The present state of each requirement and subject, while a continuous inquiry runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub states: Vec<RequirementState>,
+    /// Whether it opens alarms.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_alarms: bool,
+    /// The length and the time zone of its periods, such as `day, Europe/Berlin`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
+    /// The inquiry that it took over from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<Predecessor>,
+    /// Id of the inquiry that took over from it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<String>,
     /// Names of its reports.
     pub artifacts: Vec<String>,
     /// Instruments by id.

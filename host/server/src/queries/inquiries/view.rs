@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use inquisitor_conductor::{Removed, Summary, SummaryStage};
 use inquisitor_engine::{Engine, next_attempt, outcomes};
-use inquisitor_findings::finding::RequirementFinding;
+use inquisitor_executor::catalogue::View;
 use inquisitor_journal::{Abort, Attached, Inquiry, Status, StepRecord, StepResult, StepState};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_manifest::spec::Calendar;
+use semver::Version;
 
 use super::state::RequirementState;
 use super::types::{
@@ -85,9 +87,13 @@ pub(super) fn details(
 ) -> InquiryDetails {
     let obstacle = obstacle(engine, leads).filter(|_| inquiry.status == Status::Running);
     let step_details = steps(engine, &inquiry, obstacle, now());
-    let instruments = instruments(&inquiry.plan);
-    let judged = inquiry.interim.iter().flat_map(|interim| &interim.finding.requirements);
-    let states: Vec<RequirementState> = judged.flat_map(RequirementFinding::states).map(Into::into).collect();
+    let mut instruments = instruments(&inquiry.plan);
+    if inquiry.status == Status::Running {
+        let installed = engine.executor().catalogue().visible_to(&inquiry.bounds.tenant);
+        instruments.values_mut().for_each(|one| one.newer_version = newer_version(&installed, one));
+    }
+    let states = inquiry.interim.iter().flat_map(|interim| interim.finding.states());
+    let states: Vec<RequirementState> = states.map(Into::into).collect();
     summary.state = states.iter().map(|one| one.state).max();
     let interim =
         inquiry.interim.map(|interim| InterimFinding { finding: interim.finding, at: rfc3339(interim.at) });
@@ -98,6 +104,13 @@ pub(super) fn details(
         finding: None,
         interim,
         states,
+        has_alarms: inquiry.plan.monitoring.is_some(),
+        period: inquiry
+            .plan
+            .calendar()
+            .map(|Calendar { length, time_zone }| format!("{length:?}, ").to_lowercase() + time_zone),
+        predecessor: None,
+        successor: None,
         artifacts: Vec::new(),
         instruments,
         step_details,
@@ -183,12 +196,20 @@ fn instruments(plan: &Plan) -> BTreeMap<String, InquiryInstrument> {
             let view = InquiryInstrument {
                 plugin: instrument.plugin.clone(),
                 version: instrument.version.clone(),
+                newer_version: None,
                 digest: instrument.digest.clone(),
                 probe_interval_seconds: instrument.probe_interval.map(seconds),
             };
             (id.clone(), view)
         })
         .collect()
+}
+
+fn newer_version(installed: &View, instrument: &InquiryInstrument) -> Option<String> {
+    let own = Version::parse(&instrument.version).ok()?;
+    let named = installed.installed().filter(|one| one.info.name == instrument.plugin);
+    let newest = named.filter_map(|one| Version::parse(&one.info.version).ok()).max()?;
+    (newest > own).then(|| newest.to_string())
 }
 
 fn seconds(nanoseconds: u64) -> f64 {
@@ -219,7 +240,7 @@ fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
     if engine.executor().disk().is_full() {
         return Some("instruments wait, because the disk of this host is almost full");
     }
-    (leads && engine.executor().offered_slots() + engine.pool().capacity().slots == 0).then_some(NO_SLOTS)
+    (leads && engine.step_slots() == 0).then_some(NO_SLOTS)
 }
 
 /// Steps as they stand at `now`, in nanoseconds since the Unix epoch. `of_host` says why none of them can go on.

@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use inquisitor_conductor::{Summary, SummaryStage};
+use inquisitor_conductor::{AlarmFilter, Summary, SummaryStage};
+use inquisitor_manifest::plan::Plan;
 
 use super::plan::from_plan;
 use crate::app::{App, off_thread};
@@ -40,12 +41,25 @@ pub(crate) async fn text(app: &App, principal: &Principal, tenant: Option<&str>)
 
 async fn write(app: &App, tenant: &str) -> Result<Bytes> {
     let mut exposition = Exposition::new(tenant);
+    let (mut alarms, mut next) = (Vec::new(), Some(u64::MAX));
+    while let Some(before) = next {
+        let filter = AlarmFilter { tenant: Some(tenant.to_owned()), ..AlarmFilter::default() };
+        let page = app.conductor.alarms(filter, before, usize::MAX).await?;
+        alarms.extend(page.items);
+        next = page.next;
+    }
     for shown in choose(app.conductor.recent(tenant, LOOKED_AT).await?) {
         let finding = app.conductor.finding(&shown.inquiry.id).await?;
-        let intervals = match shown.is_observed() {
-            true => from_plan(app, &shown.inquiry.id, series::intervals).await?.unwrap_or_default(),
-            false => Vec::new(),
+        let of_plan = |plan: Plan| (plan.monitoring.is_some(), series::intervals(plan));
+        let (has_alarms, intervals) = match shown.is_observed() {
+            true => from_plan(app, &shown.inquiry.id, of_plan).await?.unwrap_or_default(),
+            false => Default::default(),
         };
+        if has_alarms {
+            exposition
+                .add_alarms(&shown.inquiry.manifest_id, &alarms)
+                .map_err(|error| Problem::internal(&error))?;
+        }
         // Findings may be large.
         exposition =
             off_thread(move || exposition.add(&shown, finding.as_ref(), &intervals).map(|()| exposition))

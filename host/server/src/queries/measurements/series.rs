@@ -8,6 +8,7 @@ use inquisitor_findings::finding::{
     Verdict,
 };
 use inquisitor_journal::policy::Quota;
+use inquisitor_journal::thread::StoredAlarm;
 use inquisitor_manifest::plan::Plan;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
@@ -61,6 +62,8 @@ families! {
         "Always 1; the present state of a subject of a running inquiry: ok, warning, alarm or no_data.";
     STATE_TIME: "inquisitor_requirement_state_timestamp_seconds" ["requirement", "subject"]
         "Unix time at which the present state began.";
+    ALARMS: "inquisitor_alarms" ["status"]
+        "Alarms of a running inquiry that are open, and those that are unacknowledged. An alarm can be both.";
     LIMIT: "inquisitor_requirement_limit" ["requirement", "limit", "quantity", "unit"]
         "The least (min) and the greatest (max) value that a requirement allows.";
     MARGIN: "inquisitor_requirement_margin" ["requirement", "subject", "quantity", "unit"]
@@ -132,6 +135,22 @@ impl Exposition {
         let finding: Finding = serde_json::from_slice(&stored.json)?;
         of.set(&FINDING_TIME, &[], seconds(stored.at))?;
         of.finding(&finding)
+    }
+
+    /// Adds the counts of a manifest's alarms that need attention.
+    pub(super) fn add_alarms(
+        &mut self,
+        manifest: &str,
+        alarms: &[StoredAlarm],
+    ) -> Result<(), ExpositionError> {
+        let own = || alarms.iter().filter(|one| one.manifest_id == manifest).map(|one| &one.alarm);
+        let mut of = ManifestSeries { exposition: self, inquiry: manifest };
+        of.set(&ALARMS, &["open"], own().filter(|alarm| alarm.closing.is_none()).count() as f64)?;
+        of.set(
+            &ALARMS,
+            &["unacknowledged"],
+            own().filter(|alarm| alarm.acknowledgement.is_none()).count() as f64,
+        )
     }
 
     /// The text for Prometheus, with what the tenant has `stored` and may store.

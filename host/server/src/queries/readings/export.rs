@@ -58,7 +58,7 @@ impl Export {
 
     async fn lines(&mut self) -> Result<Option<Bytes>> {
         self.app.gate.check_holds(&self.principal)?;
-        let mut out = writer();
+        let mut out = csv_writer();
         let mut written = 0;
         let failed = |error: csv::Error| Problem::internal(&error);
         if std::mem::take(&mut self.head) {
@@ -90,13 +90,13 @@ impl Export {
 
 /// Spreadsheets read a text that begins with one of these characters as a formula, even if it is quoted, and a formula can
 /// send the rest of the table elsewhere. A leading apostrophe marks it as text.
-fn no_formula(cell: String) -> String {
+pub(crate) fn no_formula(cell: String) -> String {
     let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r']) && cell.parse::<f64>().is_err();
     if is_formula { format!("'{cell}") } else { cell }
 }
 
 /// Everything but numbers is quoted, so that a text stays a text.
-fn writer() -> csv::Writer<Vec<u8>> {
+pub(crate) fn csv_writer() -> csv::Writer<Vec<u8>> {
     csv::WriterBuilder::new()
         .quote_style(csv::QuoteStyle::NonNumeric)
         .terminator(csv::Terminator::CRLF)
@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn what_is_no_number_is_quoted_in_csv() {
         let mut reader = reader(observation());
-        let mut out = writer();
+        let mut out = csv_writer();
         while let Some(item) = reader.next(&exclusions()) {
             out.write_record(cells(&item)).unwrap();
         }

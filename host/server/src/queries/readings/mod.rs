@@ -21,6 +21,7 @@ use crate::problem::{BodyProblem, Problem, Result};
 use export::Export;
 use reader::{Content, Exclusions, Parts, Reader, Selection};
 
+pub(crate) use export::{csv_writer, no_formula};
 pub(crate) use reader::json;
 
 pub use types::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};

@@ -3,7 +3,13 @@ use proptest::prelude::*;
 use super::*;
 
 fn wanted(digest: &str, manifest_id: &str, continuous: bool) -> Wanted {
-    Wanted { tenant: "default".into(), manifest_id: manifest_id.into(), digest: digest.into(), continuous }
+    Wanted {
+        tenant: "default".into(),
+        manifest_id: manifest_id.into(),
+        digest: digest.into(),
+        continuous,
+        takes_over: false,
+    }
 }
 
 fn live(inquiry: &str, file: &str, digest: &str, manifest_id: &str) -> Live {
@@ -13,6 +19,7 @@ fn live(inquiry: &str, file: &str, digest: &str, manifest_id: &str) -> Live {
         tenant: "default".into(),
         manifest_id: manifest_id.into(),
         digest: digest.into(),
+        continuous: true,
         stopping: false,
     }
 }
@@ -34,6 +41,20 @@ fn a_new_file_is_submitted() {
     let plan = simple(&one("a.yaml", Some(wanted("1", "x", false))), &[], &BTreeMap::new());
     assert_eq!(plan.files["a.yaml"], Standing::Due { after: None });
     assert_eq!(plan.drift, 1);
+}
+
+#[test]
+fn a_text_with_alarms_takes_over_and_its_predecessor_runs_until_then() {
+    let files = one("a.yaml", Some(Wanted { takes_over: true, ..wanted("2", "x", true) }));
+    let old = live("old", "a.yaml", "1", "x");
+    let due = simple(&files, std::slice::from_ref(&old), &BTreeMap::new());
+    assert_eq!((&due.files["a.yaml"], due.cancel.len()), (&Standing::Replacing("old".into()), 0));
+    let held = plan(&files, std::slice::from_ref(&old), &BTreeMap::new(), &["a.yaml".to_owned()].into());
+    assert_eq!((&held.files["a.yaml"], held.cancel.len()), (&Standing::Held, 0));
+    // The text was changed back and forth, and its first inquiry is still ending.
+    let ending = Live { stopping: true, digest: "2".into(), ..old };
+    let done = simple(&files, &[ending, live("new", "a.yaml", "2", "x")], &BTreeMap::new());
+    assert_eq!((&done.files["a.yaml"], done.cancel.len()), (&Standing::Running("new".into()), 0));
 }
 
 #[test]
@@ -227,6 +248,7 @@ impl World {
             self.submissions.push(submission);
             self.next += 1;
             self.live.push(Live {
+                continuous: true,
                 inquiry: self.next.to_string(),
                 file: file.clone(),
                 tenant: wanted.tenant,

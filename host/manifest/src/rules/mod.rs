@@ -1,5 +1,9 @@
 //! Checks how values fit together: names are unique, references lead somewhere, ranges are not empty.
 
+mod belief;
+mod monitoring;
+mod requirements;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, nearest, quote};
@@ -72,6 +76,7 @@ impl<'m> Rules<'m> {
             self.trusted(instrument, &path);
         }
         self.requirements(body, path);
+        self.monitoring(body, path);
         self.calibrations(body, path);
         if let Some(at) = body.get("belief") {
             self.belief(at, &path.key("belief"));
@@ -392,115 +397,6 @@ impl<'m> Rules<'m> {
         }
     }
 
-    /// Report requirements that contradict themselves.
-    fn requirements(&mut self, body: At<'_>, path: &Path<'_>) {
-        let Some(list) = body.get("requirements") else { return };
-        let path = path.key("requirements");
-        let mut ids: HashMap<&str, At<'_>> = HashMap::new();
-        for (index, requirement) in list.items().enumerate() {
-            let path = path.index(index);
-            if let Some((at, id)) = requirement.get("id").and_then(|at| Some((at, at.text()?))) {
-                match ids.get(id) {
-                    Some(first) => self.duplicate(at, *first, &path.key("id"), "requirement id", id),
-                    None => {
-                        ids.insert(id, at);
-                    }
-                }
-            }
-            self.range(requirement, &path);
-            self.groups(requirement, "instruments", &path);
-            self.period(requirement, &path);
-            self.recorded_period(requirement, &path);
-            self.allowances(requirement, &path);
-            self.warning(requirement, &path);
-            if let Some(rule) = requirement.at(&["decision", "rule"])
-                && rule.text() == Some("simple_acceptance")
-                && let Some(risk) = requirement.at(&["decision", "risk"])
-            {
-                let path = path.key("decision");
-                let message = "`risk` has no effect: simple acceptance does not bound it".to_owned();
-                let help = Some("leave it out, or write `rule: guard_band`".to_owned());
-                self.push(risk, Code::IgnoredField, &path.key("risk"), message, help);
-            }
-        }
-    }
-
-    fn period(&mut self, requirement: At<'_>, path: &Path<'_>) {
-        let instant = |key| {
-            let at = requirement.get(key)?;
-            Some((at, crate::units::instant(at.text()?)?))
-        };
-        let (Some((from_at, from)), Some((until_at, until))) = (instant("from"), instant("until")) else {
-            return;
-        };
-        if until <= from {
-            let message = "the period ends before it begins";
-            let span = until_at.span();
-            let found = Diagnostic::new(until_at.source(), Code::Conflict, span, path.key("until"), message);
-            self.diagnostics.push(found.related(from_at.source(), from_at.span(), "it begins here"));
-        }
-    }
-
-    /// A continuous inquiry is judged from its submission on, whatever its instruments have recorded.
-    fn recorded_period(&mut self, requirement: At<'_>, path: &Path<'_>) {
-        let Some(at) = requirement.get("period").filter(|at| at.text() == Some("recorded")) else { return };
-        if self.manifest.instruments.iter().any(|instrument| instrument.probe_interval.is_some()) {
-            let message = "`recorded` is for finished records, and this inquiry is continuous".to_owned();
-            let help = "leave out `period`, or every `probeInterval`".to_owned();
-            self.push(at, Code::Conflict, &path.key("period"), message, Some(help));
-        }
-    }
-
-    /// Warning limits must lie within the requirement's limits, and only a continuous inquiry has a present state.
-    fn warning(&mut self, requirement: At<'_>, path: &Path<'_>) {
-        let Some(warning) = requirement.get("warning") else { return };
-        let path = path.key("warning");
-        self.range(warning, &path);
-        let limit = |name| requirement.get(name).and_then(At::number);
-        for field in ["min", "max"] {
-            let Some((at, value)) = warning.get(field).and_then(|at| Some((at, at.number()?))) else {
-                continue;
-            };
-            if limit("min").is_some_and(|min| value <= min) || limit("max").is_some_and(|max| value >= max) {
-                let message = format!("the warning limit {value} is not inside the requirement's limits");
-                let help = "write a value between the requirement's `min` and `max`".to_owned();
-                self.push(at, Code::Conflict, &path.key(field), message, Some(help));
-            }
-        }
-        if self.manifest.instruments.iter().all(|instrument| instrument.probe_interval.is_none()) {
-            let message = "`warning` has no effect: only a continuous inquiry has a present state".to_owned();
-            let help = "leave it out, or give an instrument a probeInterval".to_owned();
-            self.push(warning, Code::IgnoredField, &path, message, Some(help));
-        }
-    }
-
-    /// A permitted excursion must lead out of the required range; otherwise it permits nothing.
-    fn allowances(&mut self, requirement: At<'_>, path: &Path<'_>) {
-        let Some(list) = requirement.get("allow") else { return };
-        let path = path.key("allow");
-        for (index, allowance) in list.items().enumerate() {
-            let path = path.index(index);
-            let is_precise = ["per_excursion", "in_total"].iter().any(|field| allowance.get(field).is_some());
-            if let Some(at) = allowance.get("for").filter(|_| is_precise) {
-                let message = "`for` does not say which duration it limits".to_owned();
-                let help = "write `per_excursion` or `in_total` in its place".to_owned();
-                self.push(at, Code::Conflict, &path.key("for"), message, Some(help));
-            }
-            for (field, limit, beyond) in [("up_to", "max", 1.0), ("down_to", "min", -1.0)] {
-                let Some(at) = allowance.get(field) else { continue };
-                let Some(bound) = at.number() else { continue };
-                let message = match requirement.get(limit).and_then(At::number) {
-                    Some(limit_value) if beyond * (bound - limit_value) > 0.0 => continue,
-                    Some(limit_value) => {
-                        format!("{field} {bound} permits nothing: {limit} is {limit_value} already")
-                    }
-                    None => format!("{field} {bound} permits nothing: the requirement has no {limit}"),
-                };
-                self.push(at, Code::Conflict, &path.key(field), message, None);
-            }
-        }
-    }
-
     fn calibrations(&mut self, body: At<'_>, path: &Path<'_>) {
         let Some(list) = body.get("instruments") else { return };
         let path = path.key("instruments");
@@ -543,91 +439,6 @@ impl<'m> Rules<'m> {
                 "nobody knows how far it has drifted without the `date` of the calibration".to_owned();
             let help = Some("add `date`".to_owned());
             self.push(drift, Code::MissingField, &path.key("drift"), message, help);
-        }
-    }
-
-    fn belief(&mut self, at: At<'_>, path: &Path<'_>) {
-        let Some(states_at) = at.get("states") else { return };
-        let mut states: Vec<&str> = Vec::new();
-        for (index, state) in states_at.items().enumerate() {
-            let Some(name) = state.text() else { continue };
-            let states_path = path.key("states");
-            if states.contains(&name) {
-                let first = states_at.items().find(|at| at.text() == Some(name)).unwrap_or(state);
-                self.duplicate(state, first, &states_path.index(index), "state", name);
-            } else if name == "quantity" {
-                let message =
-                    "`quantity` cannot be the name of a state: `observe` has a field of that name".to_owned();
-                self.push(state, Code::Conflict, &states_path.index(index), message, None);
-            } else {
-                states.push(name);
-            }
-        }
-        if let Some(observe) = at.get("observe") {
-            self.observed(observe, &path.key("observe"), &states);
-        }
-        if let Some(transition) = at.get("transition") {
-            self.transition(transition, &path.key("transition"), &states);
-        }
-    }
-
-    fn unknown_state(&mut self, at: At<'_>, path: &Path<'_>, states: &[&str]) -> bool {
-        let name = at.key_text();
-        if states.contains(&name) {
-            return false;
-        }
-        let message = format!("{} is not among the states", quote(name));
-        let found = Diagnostic::new(at.source(), Code::UnknownState, at.key_span(), path, message);
-        self.diagnostics.push(found.help(suggest(name, states.iter().copied())));
-        true
-    }
-
-    fn observed(&mut self, observe: At<'_>, path: &Path<'_>, states: &[&str]) {
-        for entry in observe.entries().filter(|entry| entry.key_text() != "quantity") {
-            let path = path.key(entry.key_text());
-            self.unknown_state(entry, &path, states);
-            self.range(entry, &path);
-        }
-        let without: Vec<&str> =
-            states.iter().copied().filter(|state| observe.get(state).is_none()).collect();
-        if without.len() > 1 {
-            let message = format!(
-                "the states {} have no range, so nothing tells them apart",
-                crate::diagnostic::list(without.iter().copied()).replace(" or ", " and ")
-            );
-            let help =
-                "give a range to every state but at most one, which is what lies outside of the others"
-                    .to_owned();
-            self.push(observe, Code::UnobservedState, path, message, Some(help));
-        }
-    }
-
-    fn transition(&mut self, transition: At<'_>, path: &Path<'_>, states: &[&str]) {
-        /// Room for the rounding of sums such as 0.1 + 0.2 + 0.7.
-        const ROUNDING: f64 = 1e-9;
-        for row in transition.entries() {
-            let from = row.key_text();
-            let path = path.key(from);
-            if self.unknown_state(row, &path, states) {
-                continue;
-            }
-            let mut sum = 0.0;
-            for entry in row.entries() {
-                let path = path.key(entry.key_text());
-                if entry.key_text() == from {
-                    let message =
-                        "the probability to stay is what the row leaves; it is not given".to_owned();
-                    self.push(entry, Code::Conflict, &path, message, Some("leave it out".to_owned()));
-                } else if !self.unknown_state(entry, &path, states) {
-                    sum += entry.number().unwrap_or_default();
-                }
-            }
-            // A probability outside 0 to 1 is already reported.
-            let each_right = row.entries().filter_map(At::number).all(|value| (0.0..=1.0).contains(&value));
-            if each_right && sum > 1.0 + ROUNDING {
-                let message = format!("the probabilities of leaving {} sum to {sum}, above 1", quote(from));
-                self.push(row, Code::OutOfRange, &path, message, None);
-            }
         }
     }
 

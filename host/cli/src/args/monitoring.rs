@@ -1,0 +1,125 @@
+//! The commands for alarms, pauses and periods.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args, Subcommand, ValueHint};
+
+use crate::quantity::Period;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum AlarmCommand {
+    List(AlarmList),
+    /// Show one alarm.
+    Show {
+        /// Id of the alarm.
+        id: String,
+    },
+    /// Acknowledge alarms. The ledger and the reports record who did so, when and why.
+    #[command(
+        alias = "acknowledge",
+        after_help = "Example:\n  inquisitor alarm ack 412 --reason 'Door left open, stock checked'"
+    )]
+    Ack {
+        /// Ids of the alarms.
+        #[arg(value_name = "ID", required = true)]
+        ids: Vec<String>,
+        /// What happened, and what was done about it.
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+}
+
+/// List the alarms that are open or unacknowledged, newest first.
+#[derive(Debug, Args)]
+pub(crate) struct AlarmList {
+    /// Only those of this inquiry, its predecessors and its successors.
+    #[arg(long, value_name = "ID")]
+    pub(crate) inquiry: Option<String>,
+    /// Only those of this tenant.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) tenant: Option<String>,
+    /// Also list those that are closed and acknowledged.
+    #[arg(long)]
+    pub(crate) all: bool,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PauseCommand {
+    Add(PauseAdd),
+    /// List the pauses of an inquiry.
+    List {
+        /// Id of the inquiry.
+        id: String,
+    },
+    /// End a pause now, or call off one that has not begun.
+    End {
+        /// Id of the inquiry.
+        id: String,
+        /// Id of the pause.
+        pause: u64,
+    },
+}
+
+/// Plan a pause. No alarm opens during it, but its readings are judged like all others.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  inquisitor pause add ID --for 45min --reason Cleaning
+  inquisitor pause add ID --from 2027-01-04T08:00+01:00 --until 2027-01-04T10:00+01:00 --instrument shelf --reason Calibration")]
+#[command(group(ArgGroup::new("end").required(true).args(["until", "length"])))]
+pub(crate) struct PauseAdd {
+    /// Id of the inquiry.
+    pub(crate) id: String,
+    /// When it begins, with the offset from UTC. [default: now]
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    pub(crate) from: Option<jiff::Timestamp>,
+    /// When it ends, with the offset from UTC.
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    pub(crate) until: Option<jiff::Timestamp>,
+    /// How long it lasts.
+    #[arg(long = "for", value_name = "DURATION")]
+    pub(crate) length: Option<Period>,
+    /// Pause only the alarms of this instrument. Repeatable.
+    #[arg(long, value_name = "ID")]
+    pub(crate) instrument: Vec<String>,
+    /// Why there are to be no alarms.
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) reason: String,
+}
+
+fn moment(text: &str) -> Result<jiff::Timestamp, &'static str> {
+    text.parse().map_err(|_| "write the date, the time and the offset from UTC, as in 2027-01-04T16:00+01:00")
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PeriodCommand {
+    /// List the closed periods of an inquiry, newest first.
+    List {
+        /// Id of the inquiry.
+        id: String,
+    },
+    /// Print the finding of a period.
+    ///
+    /// Exits 0 if it is verified, 3 if inconclusive, 4 if falsified.
+    Show(WhichPeriod),
+    /// Fetch the reports of a period.
+    #[command(after_help = "Example:\n  inquisitor period reports ID 2026-03-29 --dir reports")]
+    Reports {
+        #[command(flatten)]
+        which: WhichPeriod,
+        /// The folder in which a subfolder with the period's name is made.
+        #[arg(long, value_name = "DIR", default_value = ".", value_hint = ValueHint::DirPath)]
+        dir: PathBuf,
+    },
+    /// Print all readings of a period as comma-separated values.
+    Readings(WhichPeriod),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct WhichPeriod {
+    /// Id of the inquiry.
+    pub(crate) id: String,
+    /// Name of a closed period, or `current` for the one that runs.
+    #[arg(default_value = "current")]
+    pub(crate) period: String,
+}

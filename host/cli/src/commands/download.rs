@@ -1,0 +1,67 @@
+//! Downloads reports from a host into files.
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, bail};
+use inquisitor_report::printable;
+use reqwest::Method;
+
+use crate::client::Client;
+use crate::print;
+
+/// Largest artifact in bytes.
+const MAX_ARTIFACT: u64 = 1 << 30;
+
+/// Whether a name chosen by a host is a plain file name: no path to another folder, no hidden file that programs read
+/// by themselves, as `.bashrc`.
+fn is_plain_name(name: &str) -> bool {
+    Path::new(name).file_name() == Some(name.as_ref())
+        && !name.starts_with('.')
+        && !name.contains(['/', '\\'])
+        && printable(name) == name
+}
+
+/// The path of a file in a folder, under a name that a host chose.
+pub(super) fn within(dir: &Path, name: &str) -> anyhow::Result<PathBuf> {
+    if !is_plain_name(name) {
+        bail!("the host has an artifact `{}`, which is no name of a file", printable(name));
+    }
+    Ok(dir.join(name))
+}
+
+/// Downloads the answer of a route to `path`. The file appears only when it is complete.
+pub(super) async fn to_file(client: &Client, route: &[&str], path: &Path) -> anyhow::Result<()> {
+    let request = client.request(Method::GET, route, &[])?;
+    let mut response = client.open(&request).await?;
+    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let cannot = || format!("cannot write {}", path.display());
+    let mut file = tempfile::NamedTempFile::new_in(dir).with_context(cannot)?;
+    let mut size = 0;
+    while let Some(chunk) = client.chunk(&mut response).await? {
+        size += chunk.len() as u64;
+        if size > MAX_ARTIFACT {
+            bail!("{} would be larger than {}", path.display(), print::bytes(MAX_ARTIFACT));
+        }
+        file.write_all(&chunk).with_context(cannot)?;
+    }
+    file.persist(path).with_context(cannot)?;
+    print::note(&format!("wrote {}", path.display()));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_artifact_is_a_file_in_the_folder_and_no_other() {
+        for name in ["report.md", "Übersicht 1.svg", "-x"] {
+            assert!(is_plain_name(name), "{name}");
+        }
+        for name in ["", ".", "..", "../a", "/a", "a/b", "a/", "a\\b", ".bashrc", "a\u{1b}[2J", "a\nb", "a\0"]
+        {
+            assert!(!is_plain_name(name), "{name:?}");
+        }
+    }
+}

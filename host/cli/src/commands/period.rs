@@ -1,0 +1,106 @@
+//! `inquisitor period`.
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use inquisitor_report::{Audience, Summary};
+use inquisitor_server::api::periods::{Period, PeriodDetails};
+use reqwest::Method;
+
+use super::download;
+use crate::args::monitoring::{PeriodCommand, WhichPeriod};
+use crate::args::remote::Remote;
+use crate::args::{Global, Output};
+use crate::client::Client;
+use crate::settings::Settings;
+use crate::table::{Table, time};
+use crate::{exit, print};
+
+pub(crate) async fn run(
+    global: &Global,
+    settings: &Settings,
+    remote: &Remote,
+    command: &PeriodCommand,
+) -> anyhow::Result<ExitCode> {
+    let client = Client::new(remote, settings)?;
+    match command {
+        PeriodCommand::List { id } => {
+            let list = client.items(&["v1", "inquiries", id, "periods"], &[], None).await?;
+            let none = "no period has closed; `inquisitor period show ID` prints the one that runs";
+            print::result(global.output, &list.items, || Ok(table(&list.typed()?).text(none)))?;
+        }
+        PeriodCommand::Show(which) => return show(global, &client, which).await,
+        PeriodCommand::Reports { which, dir } => reports(global, &client, which, dir).await?,
+        PeriodCommand::Readings(WhichPeriod { id, period }) => {
+            let request =
+                client.request(Method::GET, &["v1", "inquiries", id, "periods", period, "readings"], &[])?;
+            let mut response = client.open(&request).await?;
+            while let Some(chunk) = client.chunk(&mut response).await? {
+                print::strangers(&chunk)?;
+            }
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn table(periods: &[Period]) -> Table {
+    let mut table =
+        Table::new(&["period", "verdict", "readings", "alarms", "from", "until"]).right(2).right(3);
+    for period in periods {
+        let [readings, alarms] = [period.readings, period.alarms].map(|count| count.to_string());
+        table.row([
+            &period.name,
+            &print::word(&period.verdict),
+            &readings,
+            &alarms,
+            &time(&period.from),
+            &time(&period.until),
+        ]);
+    }
+    table
+}
+
+async fn show(
+    global: &Global,
+    client: &Client,
+    WhichPeriod { id, period }: &WhichPeriod,
+) -> anyhow::Result<ExitCode> {
+    let answer = client.get(&["v1", "inquiries", id, "periods", period], &[]).await?;
+    let PeriodDetails { period, finding } = answer.typed()?;
+    if global.output == Output::Text {
+        let name = format!("Period {}", period.name);
+        let summary = Summary {
+            inquiry: &period.inquiry,
+            name: &name,
+            belief: None,
+            finding: &finding,
+            checkpoint: None,
+            steps: &[],
+        };
+        print::finding(global, &summary, Audience::Manifest)?;
+    } else {
+        print::document(global.output, &answer.value)?;
+    }
+    Ok(exit::of(finding.verdict))
+}
+
+async fn reports(
+    global: &Global,
+    client: &Client,
+    WhichPeriod { id, period }: &WhichPeriod,
+    dir: &Path,
+) -> anyhow::Result<()> {
+    let found: Period = client.get(&["v1", "inquiries", id, "periods", period], &[]).await?.typed()?;
+    // A report of the running period must not replace the final one later, or be taken for it.
+    let dir = download::within(
+        dir,
+        &if found.name == *period { found.name.clone() } else { format!("{}-so-far", found.name) },
+    )?;
+    std::fs::create_dir_all(&dir).with_context(|| format!("cannot make the folder {}", dir.display()))?;
+    for name in &found.artifacts {
+        let route = ["v1", "inquiries", id, "periods", period, "artifacts", name];
+        download::to_file(client, &route, &download::within(&dir, name)?).await?;
+    }
+    if global.output == Output::Text { Ok(()) } else { print::document(global.output, &found) }
+}

@@ -1,0 +1,126 @@
+//! Queries about alarms, pauses and periods.
+
+use std::ops::Range;
+
+use async_trait::async_trait;
+use inquisitor_findings::alarm::{Alarm, Pause, Watch};
+use inquisitor_journal::thread::{Chunk, Link, OpenReadings, Period, PeriodFinding, StoredAlarm, Thread};
+use inquisitor_journal::{Inquiry, InquiryId, JournalError, StepRecord, ThreadStore};
+
+use super::Conductor;
+use crate::error::Result;
+use crate::state::list::Page;
+use crate::state::read;
+use crate::state::rows::View;
+use crate::state::table::Table;
+use crate::state::threads::{self, AlarmFilter, Unsettled};
+
+/// Attempts that are read at once. A round has at most ten.
+const ATTEMPTS_AT_ONCE: usize = 256;
+
+impl Conductor {
+    /// One alarm.
+    pub fn alarm(&self, id: u64) -> Result<Option<StoredAlarm>> {
+        self.read_few(|store| threads::alarm(&View::new(store)?, id))
+    }
+
+    /// At most `limit` alarms with ids below `before`, newest first. A page looks at no more than [`crate::MAX_PAGE_SCAN`] alarms.
+    pub async fn alarms(&self, filter: AlarmFilter, before: u64, limit: usize) -> Result<Page<StoredAlarm>> {
+        self.read(move |store| threads::list(&View::new(store)?, &filter, before, limit)).await
+    }
+
+    /// The pauses of an inquiry's thread that end after `since`, in the order of their ends.
+    pub async fn pauses(&self, inquiry: &str, since: i64) -> Result<Vec<Pause>, JournalError> {
+        self.of_inquiry(inquiry, move |view, id| {
+            threads::pauses(view, &threads::link(view, id)?.thread, since)
+        })
+        .await
+    }
+
+    /// The alarms that may still send notices, oldest first.
+    pub async fn unsettled_alarms(&self) -> Result<Vec<Unsettled>> {
+        self.read(|store| threads::unsettled(&View::new(store)?)).await
+    }
+
+    /// The running inquiries of a tenant whose threads have periods, alarms or pauses that ended before a time. With
+    /// `only_readings`, only the readings of periods count.
+    pub async fn expiring_threads(
+        &self,
+        tenant: &str,
+        before: i64,
+        only_readings: bool,
+    ) -> Result<Vec<InquiryId>> {
+        let tenant = tenant.to_owned();
+        self.read(move |store| threads::expiring(&View::new(store)?, &tenant, before, only_readings)).await
+    }
+
+    async fn of_inquiry<T: Send + 'static>(
+        &self,
+        inquiry: &str,
+        read: impl FnOnce(&View, &str) -> Result<T> + Send + 'static,
+    ) -> Result<T, JournalError> {
+        let inquiry = inquiry.to_owned();
+        Ok(self.read(move |store| read(&View::new(store)?, &inquiry)).await?)
+    }
+}
+
+#[async_trait]
+impl ThreadStore for Conductor {
+    async fn thread(&self, inquiry: &str) -> Result<(Link, Thread), JournalError> {
+        Ok(self.read_few(|store| threads::link_and_thread(&View::new(store)?, inquiry))?)
+    }
+
+    async fn definition(&self, inquiry: &str) -> Result<Option<Inquiry>, JournalError> {
+        let inquiry = inquiry.to_owned();
+        Ok(self.read(move |store| read::definition(store, &inquiry)).await?)
+    }
+
+    async fn watch(&self, inquiry: &str, since: i64) -> Result<Watch, JournalError> {
+        self.of_inquiry(inquiry, move |view, id| threads::watch(view, id, since)).await
+    }
+
+    async fn log(
+        &self,
+        inquiry: &str,
+        from: i64,
+        until: i64,
+    ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
+        self.of_inquiry(inquiry, move |view, id| threads::log(view, id, from, until)).await
+    }
+
+    async fn rounds(
+        &self,
+        inquiry: &str,
+        step: usize,
+        first: u32,
+    ) -> Result<Vec<(u32, StepRecord)>, JournalError> {
+        let attempts = self.attempts(inquiry, step, first..=u32::MAX, ATTEMPTS_AT_ONCE, false).await?;
+        Ok(attempts.into_iter().filter(|one| one.is_final).map(|one| (one.round, one.record)).collect())
+    }
+
+    async fn open_readings(&self, inquiry: &str) -> Result<OpenReadings, JournalError> {
+        self.of_inquiry(inquiry, threads::open_readings).await
+    }
+
+    async fn periods(
+        &self,
+        inquiry: &str,
+        ends: Range<i64>,
+        limit: usize,
+    ) -> Result<Vec<Period>, JournalError> {
+        self.of_inquiry(inquiry, move |view, id| {
+            threads::periods(view, &threads::link(view, id)?.thread, &ends, limit)
+        })
+        .await
+    }
+
+    async fn period_finding(&self, inquiry: &str, until: i64) -> Result<Option<PeriodFinding>, JournalError> {
+        self.of_inquiry(inquiry, move |view, id| threads::of_period(view, Table::PeriodFindings, id, until))
+            .await
+    }
+
+    async fn period_readings(&self, inquiry: &str, until: i64) -> Result<Option<Chunk>, JournalError> {
+        self.of_inquiry(inquiry, move |view, id| threads::of_period(view, Table::PeriodReadings, id, until))
+            .await
+    }
+}

@@ -1,0 +1,173 @@
+//! Opens, closes and acknowledges alarms, and plans pauses.
+
+use inquisitor_findings::alarm::{Alarm, Closing, Incident, Pause, Signature, Standing, Transition};
+use inquisitor_journal::thread::{Delivery, Link, MAX_PAUSES, StoredAlarm};
+use inquisitor_journal::{Applied, Refusal};
+
+use crate::command::entry::Note;
+use crate::error::Result;
+use crate::state::apply::inquiries::inquiry_row;
+use crate::state::apply::outcome::{Outcome, already_done, done, done_without_entry, refused};
+use crate::state::keys::{numbered_key, pause_key, topic_key};
+use crate::state::record::{InquiryRow, InquiryStage, OutboxRow, TopicRow};
+use crate::state::rows::{ReadRows, RowWriter};
+use crate::state::table::Table;
+use crate::state::threads;
+
+pub(super) fn transition(
+    rows: &mut RowWriter,
+    (inquiry, row): (&str, &InquiryRow),
+    link: &Link,
+    transition: &Transition,
+    entry: u64,
+    at: i64,
+) -> Result<Outcome> {
+    let (Transition::Close(topic, _) | Transition::Open(Incident { topic, .. })) = transition;
+    let key = topic_key(&link.thread, topic);
+    let latest: Option<TopicRow> = rows.row(Table::Topics, &key)?;
+    // If the successor has ended first, nothing would close an alarm that its predecessor opens.
+    let newest = inquiry_row(rows, &threads::thread(rows, &link.thread)?.newest)?;
+    let is_watched = newest.is_some_and(|newest| newest.stage == InquiryStage::Running);
+    let (stored, standing) = match (transition, latest) {
+        (Transition::Open(incident), latest)
+            if is_watched
+                && latest.as_ref().is_none_or(|latest| {
+                    !latest.standing.is_open && latest.standing.at < incident.raised
+                }) =>
+        {
+            rows.put(Table::ThreadAlarms, &numbered_key(&[&link.thread], entry), &[])?;
+            rows.put_row(Table::Outbox, &entry.to_be_bytes(), &OutboxRow::new())?;
+            let alarm = Alarm {
+                id: entry,
+                inquiry: inquiry.to_owned(),
+                opened: at,
+                incident: incident.clone(),
+                closing: None,
+                acknowledgement: None,
+            };
+            let (tenant, thread, manifest_id) =
+                (row.tenant.clone(), link.thread.clone(), row.manifest_id.clone());
+            (
+                StoredAlarm { tenant, thread, manifest_id, alarm },
+                Standing { is_open: true, at: incident.raised },
+            )
+        }
+        // After a takeover, only the successor's limits can close an alarm. A closing without a reading needs no later time.
+        (Transition::Close(_, closing), Some(latest))
+            if latest.standing.is_open
+                && link.successor.is_none()
+                && (closing.value.is_none() || latest.standing.at < closing.until) =>
+        {
+            let Some(mut stored) = threads::alarm(rows, latest.alarm)? else { return already_done() };
+            let until = closing.until.max(latest.standing.at);
+            stored.alarm.closing = Some(Closing { until, ..*closing });
+            (stored, Standing { is_open: false, at: until })
+        }
+        _ => return already_done(),
+    };
+    let alarm = stored.alarm.id;
+    rows.put_row(Table::Topics, &key, &TopicRow { topic: topic.clone(), standing, alarm })?;
+    put(rows, &stored)?;
+    Ok(Outcome { applied: Applied::Done, changed: true, note: Note::Alarm(alarm) })
+}
+
+/// The closings of the alarms that nobody watches once this inquiry has ended.
+pub(in crate::state::apply) fn left_open(
+    rows: &impl ReadRows,
+    inquiry: &str,
+    at: i64,
+) -> Result<Vec<Transition>> {
+    let Some(link) = rows.row::<Link>(Table::Links, inquiry.as_bytes())? else { return Ok(Vec::new()) };
+    let topics: Vec<TopicRow> = threads::all(rows, Table::Topics, &link.thread)?;
+    let open = topics.into_iter().filter(|row| row.standing.is_open);
+    Ok(open.map(|row| Transition::Close(row.topic, Closing { until: at, value: None })).collect())
+}
+
+pub(super) fn acknowledge(rows: &mut RowWriter, alarm: u64, signature: &Signature) -> Result<Outcome> {
+    let Some(mut stored) = threads::alarm(rows, alarm)? else {
+        return refused(Refusal::NoSuchAlarm { alarm });
+    };
+    if let Some(earlier) = stored.alarm.acknowledgement.replace(signature.clone()) {
+        // A client may repeat its request if the answer was lost.
+        let is_same = (&earlier.key, &earlier.reason) == (&signature.key, &signature.reason);
+        return if is_same {
+            already_done()
+        } else {
+            refused(Refusal::Acknowledged { alarm, by: earlier.name })
+        };
+    }
+    put(rows, &stored)?;
+    done()
+}
+
+fn put(rows: &mut RowWriter, stored: &StoredAlarm) -> Result<()> {
+    let key = stored.alarm.id.to_be_bytes();
+    rows.put_row(Table::Alarms, &key, stored)?;
+    if stored.alarm.needs_attention() {
+        rows.put(Table::Attention, &key, &[])
+    } else {
+        rows.delete(Table::Attention, &key)
+    }
+}
+
+/// Removes the alarms of a thread that pass a filter, and returns their number.
+pub(super) fn remove(rows: &mut RowWriter, thread: &str, passes: impl Fn(&Alarm) -> bool) -> Result<usize> {
+    let alarms = threads::alarms_of(rows, thread, passes)?;
+    for alarm in &alarms {
+        rows.delete(Table::ThreadAlarms, &numbered_key(&[thread], alarm.id))?;
+        for table in [Table::Alarms, Table::Attention, Table::Outbox] {
+            rows.delete(table, &alarm.id.to_be_bytes())?;
+        }
+    }
+    Ok(alarms.len())
+}
+
+pub(super) fn notified(
+    rows: &mut RowWriter,
+    alarm: u64,
+    receiver: &str,
+    delivery: Delivery,
+) -> Result<Outcome> {
+    let Some(mut row) = rows.row::<OutboxRow>(Table::Outbox, &alarm.to_be_bytes())? else {
+        return already_done();
+    };
+    row.insert(receiver.to_owned(), delivery);
+    rows.put_row(Table::Outbox, &alarm.to_be_bytes(), &row)?;
+    done_without_entry()
+}
+
+pub(super) fn settle(rows: &mut RowWriter, alarm: u64) -> Result<Outcome> {
+    rows.delete(Table::Outbox, &alarm.to_be_bytes())?;
+    done_without_entry()
+}
+
+pub(super) fn pause(
+    rows: &mut RowWriter,
+    thread: &str,
+    pause: &Pause,
+    entry: u64,
+    at: i64,
+) -> Result<Outcome> {
+    if threads::pauses(rows, thread, at)?.len() >= MAX_PAUSES {
+        return refused(Refusal::TooMany {
+            what: "pauses that have not ended".to_owned(),
+            limit: MAX_PAUSES,
+        });
+    }
+    let pause = Pause { id: entry, ..pause.clone() };
+    rows.put_row(Table::Pauses, &pause_key(thread, &pause), &pause)?;
+    done()
+}
+
+/// A pause that has not begun is removed. The ledger keeps both entries.
+pub(super) fn end_pause(rows: &mut RowWriter, thread: &str, id: u64, at: i64) -> Result<Outcome> {
+    let Some(pause) = threads::pauses(rows, thread, at)?.into_iter().find(|pause| pause.id == id) else {
+        return refused(Refusal::NoSuchPause { pause: id });
+    };
+    rows.delete(Table::Pauses, &pause_key(thread, &pause))?;
+    if pause.from < at {
+        let pause = Pause { until: at, ..pause };
+        rows.put_row(Table::Pauses, &pause_key(thread, &pause), &pause)?;
+    }
+    done()
+}

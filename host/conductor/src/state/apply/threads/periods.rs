@@ -1,0 +1,94 @@
+//! Keeps archived readings, and closes periods.
+
+use std::collections::BTreeMap;
+
+use inquisitor_journal::thread::{Chunk, ClosedPeriod, Link, Period};
+
+use crate::error::Result;
+use crate::state::apply::outcome::{Outcome, already_done, done, done_without_entry};
+use crate::state::keys::{numbered_key, text_key, timed_key};
+use crate::state::rows::{ReadRows as _, RowWriter};
+use crate::state::table::Table;
+use crate::state::threads;
+use crate::storage::encoding::decode;
+
+pub(super) fn archive(
+    rows: &mut RowWriter,
+    inquiry: &str,
+    link: Link,
+    batch: u64,
+    archived: &BTreeMap<usize, u32>,
+    chunk: Option<&Chunk>,
+) -> Result<Outcome> {
+    if link.batches != batch {
+        return already_done();
+    }
+    if let Some(chunk) = chunk {
+        let mut thread = threads::thread(rows, &link.thread)?;
+        rows.put_row(Table::Chunks, &numbered_key(&[&link.thread], thread.next_chunk), chunk)?;
+        thread.next_chunk += 1;
+        thread.open_readings += chunk.readings;
+        rows.put_row(Table::Threads, link.thread.as_bytes(), &thread)?;
+    }
+    rows.put_row(
+        Table::Links,
+        inquiry.as_bytes(),
+        &Link { batches: batch + 1, archived: archived.clone(), ..link },
+    )?;
+    done_without_entry()
+}
+
+pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Result<Outcome> {
+    let ClosedPeriod { period, finding, readings, chunks_until, rest } = closed;
+    let mut thread = threads::thread(rows, id)?;
+    if thread.closed.as_ref().is_some_and(|(_, until)| *until > period.from) {
+        return already_done();
+    }
+    let (first, end) = (text_key(&[id]), numbered_key(&[id], *chunks_until));
+    for (key, chunk) in rows.range(Table::Chunks, &first, &end, usize::MAX, false)? {
+        thread.open_readings =
+            thread.open_readings.saturating_sub(decode::<Chunk>("a chunk", &chunk)?.readings);
+        rows.delete(Table::Chunks, &key)?;
+    }
+    // The rest is older than the chunks that were added meanwhile, so it takes the last number that is free now.
+    if let Some(number) = chunks_until.checked_sub(1) {
+        rows.put_row(Table::Chunks, &numbered_key(&[id], number), rest)?;
+        thread.open_readings += rest.readings;
+    }
+    let key = timed_key(id, period.until);
+    rows.put_row(Table::Periods, &key, period)?;
+    rows.put_row(Table::PeriodFindings, &key, finding)?;
+    rows.put_row(Table::PeriodReadings, &key, readings)?;
+    thread.closed = Some((period.name.clone(), period.until));
+    rows.put_row(Table::Threads, id.as_bytes(), &thread)?;
+    done()
+}
+
+pub(super) fn delivered(rows: &mut RowWriter, id: &str, until: i64) -> Result<Outcome> {
+    let mut thread = threads::thread(rows, id)?;
+    thread.delivered = thread.delivered.max(until);
+    rows.put_row(Table::Threads, id.as_bytes(), &thread)?;
+    done_without_entry()
+}
+
+/// Removes the periods of a thread that pass a filter, or only their readings. Returns how many periods changed.
+pub(super) fn remove(
+    rows: &mut RowWriter,
+    thread: &str,
+    only_readings: bool,
+    passes: impl Fn(&Period) -> bool,
+) -> Result<usize> {
+    let mut periods: Vec<Period> = threads::all(rows, Table::Periods, thread)?;
+    periods.retain(|period| passes(period) && (!only_readings || period.readings_bytes.is_some()));
+    for period in &periods {
+        let key = timed_key(thread, period.until);
+        rows.delete(Table::PeriodReadings, &key)?;
+        if only_readings {
+            rows.put_row(Table::Periods, &key, &Period { readings_bytes: None, ..period.clone() })?;
+        } else {
+            rows.delete(Table::Periods, &key)?;
+            rows.delete(Table::PeriodFindings, &key)?;
+        }
+    }
+    Ok(periods.len())
+}

@@ -1,0 +1,242 @@
+//! Reads threads: their links, alarms, pauses and periods.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use inquisitor_findings::alarm::{Alarm, Pause, Watch};
+use inquisitor_journal::InquiryId;
+use inquisitor_journal::thread::{Chunk, Delivery, Link, OpenReadings, Period, StoredAlarm, Thread};
+use serde::de::DeserializeOwned;
+
+use crate::error::{ConductorError, Result};
+use crate::state::keys::{number_of, numbered_key, prefix_end, text_key, timed_key, topic_key};
+use crate::state::list::{MAX_PAGE_SCAN, Page};
+use crate::state::record::{MadeRow, TopicRow};
+use crate::state::rows::{ReadRows, View};
+use crate::state::table::{Row, Table};
+use crate::storage::encoding::decode;
+
+/// About how many bytes an alarm takes, for quotas.
+const ALARM_BYTES: u64 = 400;
+
+/// Which alarms to list.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct AlarmFilter {
+    /// Only those of this tenant.
+    pub tenant: Option<String>,
+    /// Only those of this inquiry's thread.
+    pub inquiry: Option<InquiryId>,
+    /// Whether alarms that are both closed and acknowledged are listed too.
+    pub all: bool,
+}
+
+/// An alarm that may still send notices.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Unsettled {
+    /// The alarm.
+    pub stored: StoredAlarm,
+    /// What each receiver has accepted, by the digest of its address.
+    pub deliveries: BTreeMap<String, Delivery>,
+    /// Whether its topic has had no later alarm.
+    pub is_latest: bool,
+}
+
+pub(crate) fn link(rows: &impl ReadRows, inquiry: &str) -> Result<Link> {
+    let alone = || Link {
+        thread: inquiry.to_owned(),
+        takeover: None,
+        successor: None,
+        batches: 0,
+        archived: BTreeMap::new(),
+    };
+    Ok(rows.row(Table::Links, inquiry.as_bytes())?.unwrap_or_else(alone))
+}
+
+/// `id` is that of the thread.
+pub(crate) fn thread(rows: &impl ReadRows, id: &str) -> Result<Thread> {
+    let new = || Thread {
+        newest: id.to_owned(),
+        inquiries: 1,
+        next_chunk: 0,
+        open_readings: 0,
+        closed: None,
+        delivered: 0,
+    };
+    Ok(rows.row(Table::Threads, id.as_bytes())?.unwrap_or_else(new))
+}
+
+pub(crate) fn link_and_thread(rows: &impl ReadRows, inquiry: &str) -> Result<(Link, Thread)> {
+    let link = link(rows, inquiry)?;
+    let thread = thread(rows, &link.thread)?;
+    Ok((link, thread))
+}
+
+fn decoded<T: DeserializeOwned>(table: Table, rows: Vec<Row>) -> Result<Vec<T>> {
+    rows.into_iter().map(|(_, row)| decode(table.into(), &row)).collect()
+}
+
+/// All rows of a thread in a table.
+pub(crate) fn all<T: DeserializeOwned>(rows: &impl ReadRows, table: Table, thread: &str) -> Result<Vec<T>> {
+    decoded(table, rows.starting_with(table, &text_key(&[thread]), usize::MAX)?)
+}
+
+pub(crate) fn alarm(rows: &impl ReadRows, id: u64) -> Result<Option<StoredAlarm>> {
+    rows.row(Table::Alarms, &id.to_be_bytes())
+}
+
+/// The alarm whose id is the end of a key.
+fn indexed(rows: &impl ReadRows, key: &[u8]) -> Result<StoredAlarm> {
+    let id = number_of(key)?;
+    alarm(rows, id)?.ok_or_else(|| ConductorError::damaged("the state", format!("alarm {id} is missing")))
+}
+
+/// The alarms of a thread that pass a filter, oldest first.
+pub(crate) fn alarms_of(
+    rows: &impl ReadRows,
+    thread: &str,
+    passes: impl Fn(&Alarm) -> bool,
+) -> Result<Vec<Alarm>> {
+    let keys = rows.starting_with(Table::ThreadAlarms, &text_key(&[thread]), usize::MAX)?;
+    let alarms = keys.iter().map(|(key, _)| Ok(indexed(rows, key)?.alarm));
+    alarms.filter(|alarm| alarm.as_ref().map_or(true, &passes)).collect()
+}
+
+/// The pauses of a thread that end after `since`, in the order of their ends.
+pub(crate) fn pauses(rows: &impl ReadRows, thread: &str, since: i64) -> Result<Vec<Pause>> {
+    let (from, to) = (timed_key(thread, since.saturating_add(1)), prefix_end(&text_key(&[thread])));
+    decoded(Table::Pauses, rows.range(Table::Pauses, &from, &to, usize::MAX, false)?)
+}
+
+pub(crate) fn watch(view: &View, inquiry: &str, since: i64) -> Result<Watch> {
+    let thread = link(view, inquiry)?.thread;
+    let topics: Vec<TopicRow> = all(view, Table::Topics, &thread)?;
+    let standings = topics.into_iter().map(|row| (row.topic, row.standing)).collect();
+    Ok(Watch { standings, pauses: pauses(view, &thread, since)? })
+}
+
+pub(crate) fn log(view: &View, inquiry: &str, from: i64, until: i64) -> Result<(Vec<Alarm>, Vec<Pause>)> {
+    let thread = link(view, inquiry)?.thread;
+    let mut pauses = pauses(view, &thread, from)?;
+    pauses.retain(|pause| pause.from < until.min(pause.until));
+    Ok((alarms_of(view, &thread, |alarm| alarm.concerns(from, until))?, pauses))
+}
+
+/// A page of alarms with ids below `before`, newest first.
+pub(crate) fn list(
+    view: &View,
+    filter: &AlarmFilter,
+    before: u64,
+    limit: usize,
+) -> Result<Page<StoredAlarm>> {
+    let thread =
+        filter.inquiry.as_deref().map(|inquiry| link(view, inquiry)).transpose()?.map(|link| link.thread);
+    let (table, from, to) = match (&thread, filter.all) {
+        (Some(thread), true) => (Table::ThreadAlarms, text_key(&[thread]), numbered_key(&[thread], before)),
+        (None, true) => (Table::Alarms, Vec::new(), before.to_be_bytes().to_vec()),
+        (_, false) => (Table::Attention, Vec::new(), before.to_be_bytes().to_vec()),
+    };
+    let keys = view.range(table, &from, &to, MAX_PAGE_SCAN + 1, true)?;
+    let mut page = Page { items: Vec::new(), next: None };
+    for (scanned, (key, _)) in keys.iter().enumerate() {
+        if page.items.len() == limit || scanned == MAX_PAGE_SCAN {
+            page.next = Some(number_of(key)? + 1);
+            break;
+        }
+        let stored = indexed(view, key)?;
+        if filter.tenant.as_ref().is_none_or(|tenant| *tenant == stored.tenant)
+            && thread.as_ref().is_none_or(|thread| *thread == stored.thread)
+        {
+            page.items.push(stored);
+        }
+    }
+    Ok(page)
+}
+
+/// Oldest first.
+pub(crate) fn unsettled(view: &View) -> Result<Vec<Unsettled>> {
+    let one = |row: Result<Row>| {
+        let (key, deliveries) = row?;
+        let stored = indexed(view, &key)?;
+        let topic: Option<TopicRow> =
+            view.row(Table::Topics, &topic_key(&stored.thread, &stored.alarm.incident.topic))?;
+        let is_latest = topic.is_some_and(|topic| topic.alarm == stored.alarm.id);
+        Ok(Unsettled { stored, deliveries: decode("the notices of an alarm", &deliveries)?, is_latest })
+    };
+    view.iter(Table::Outbox, &[])?.map(one).collect()
+}
+
+pub(crate) fn open_readings(view: &View, inquiry: &str) -> Result<OpenReadings> {
+    let (link, thread) = link_and_thread(view, inquiry)?;
+    Ok(OpenReadings { chunks: all(view, Table::Chunks, &link.thread)?, link, thread })
+}
+
+/// Newest first.
+pub(crate) fn periods(
+    rows: &impl ReadRows,
+    thread: &str,
+    ends: &Range<i64>,
+    limit: usize,
+) -> Result<Vec<Period>> {
+    let (from, to) = (timed_key(thread, ends.start), timed_key(thread, ends.end));
+    decoded(Table::Periods, rows.range(Table::Periods, &from, &to, limit, true)?)
+}
+
+/// The row of the period that ends at `until`.
+pub(crate) fn of_period<T: DeserializeOwned>(
+    view: &View,
+    table: Table,
+    inquiry: &str,
+    until: i64,
+) -> Result<Option<T>> {
+    view.row(table, &timed_key(&link(view, inquiry)?.thread, until))
+}
+
+/// The time before which a thread's rows expire. The newest period stays, because the next one begins with its end.
+pub(crate) fn expiry(thread: &Thread, before: i64) -> i64 {
+    thread.closed.as_ref().map_or(before, |(_, until)| before.min(*until))
+}
+
+/// Whether an alarm is over and answered, and ended before a time.
+pub(crate) fn has_expired(alarm: &Alarm, before: i64) -> bool {
+    !alarm.needs_attention() && alarm.closing.is_some_and(|closing| closing.until < before)
+}
+
+/// The running inquiries of a tenant whose threads have something that ended before a time.
+pub(crate) fn expiring(
+    view: &View,
+    tenant: &str,
+    before: i64,
+    only_readings: bool,
+) -> Result<Vec<InquiryId>> {
+    let mut found = Vec::new();
+    for row in view.iter(Table::ManifestUse, &text_key(&[tenant]))? {
+        let inquiry = decode::<MadeRow>("an unfinished inquiry", &row?.1)?.inquiry;
+        let Some(link) = view.row::<Link>(Table::Links, inquiry.as_bytes())? else { continue };
+        let before = expiry(&thread(view, &link.thread)?, before);
+        let (from, to) = (text_key(&[&link.thread]), timed_key(&link.thread, before));
+        let has_old = |table| Ok::<_, ConductorError>(!view.range(table, &from, &to, 1, false)?.is_empty());
+        let oldest = view.starting_with(Table::ThreadAlarms, &from, 1)?.pop();
+        let oldest = oldest.map(|(key, _)| indexed(view, &key)).transpose()?;
+        let has_old_alarm = oldest.is_some_and(|oldest| has_expired(&oldest.alarm, before));
+        let is_due = match only_readings {
+            true => has_old(Table::PeriodReadings)?,
+            false => has_old(Table::Periods)? || has_old(Table::Pauses)? || has_old_alarm,
+        };
+        found.extend(is_due.then_some(inquiry));
+    }
+    Ok(found)
+}
+
+/// The bytes of a thread, which count for its newest inquiry.
+pub(crate) fn bytes_of(view: &View, inquiry: &str) -> Result<u64> {
+    let Some(link) =
+        view.row::<Link>(Table::Links, inquiry.as_bytes())?.filter(|link| link.successor.is_none())
+    else {
+        return Ok(0);
+    };
+    let periods: Vec<Period> = all(view, Table::Periods, &link.thread)?;
+    let chunks: Vec<Chunk> = all(view, Table::Chunks, &link.thread)?;
+    let alarms = view.iter(Table::ThreadAlarms, &text_key(&[&link.thread]))?.count() as u64;
+    let of_periods = periods.iter().map(|period| period.report_bytes + period.readings_bytes.unwrap_or(0));
+    Ok(of_periods.chain(chunks.iter().map(|chunk| chunk.bytes)).sum::<u64>() + alarms * ALARM_BYTES)
+}

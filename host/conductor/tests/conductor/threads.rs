@@ -1,0 +1,201 @@
+//! Alarms, periods and takeovers in the state.
+
+use std::time::Duration;
+
+use inquisitor_conductor::{AlarmFilter, Conductor, MIN_SWEEP_AGE};
+use inquisitor_findings::alarm::{AlarmCause, Closing, Incident, Signature, Topic, Transition};
+use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::thread::{
+    Chunk, ChunkData, ClosedPeriod, Period, PeriodFinding, Takeover, ThreadChange,
+};
+use inquisitor_journal::{Abort, AttemptStore as _, Command, DataFormat, Refusal, ThreadStore as _};
+
+use crate::support::*;
+
+async fn submission(conductor: &Conductor, inquiry: &str, predecessor: Option<&str>) -> Command {
+    let component = conductor.put_blob(b"component".to_vec()).await.unwrap();
+    let mut command = submit(inquiry, &manifest(conductor).await, continuous(10, &component));
+    if let Command::Submit { takeover, plan, .. } = &mut command {
+        *takeover =
+            predecessor.map(|id| Takeover { predecessor: id.into(), changes: vec!["name: changed".into()] });
+        plan.manifest_digest = inquisitor_manifest::digest(inquiry.as_bytes());
+    }
+    command
+}
+
+async fn watching(dir: &tempfile::TempDir) -> Conductor {
+    let conductor = open(&dir.path().join("data")).await;
+    done(&conductor, submission(&conductor, "q", None).await).await;
+    conductor
+}
+
+fn of(inquiry: &str, change: ThreadChange) -> Command {
+    Command::Thread { inquiry: inquiry.into(), change, at: 1_000_000_002 }
+}
+
+fn topic() -> Topic {
+    Topic { requirement: "storage".into(), subject: "shelf".into(), cause: AlarmCause::Above }
+}
+
+fn opens(inquiry: &str, raised: i64) -> Command {
+    let (quantity, unit) = ("temperature".into(), "Cel".into());
+    let incident = Incident {
+        topic: topic(),
+        quantity,
+        unit,
+        limit: Some(8.0),
+        value: Some(9.5),
+        since: raised,
+        raised,
+    };
+    of(inquiry, ThreadChange::Alarm(Transition::Open(incident)))
+}
+
+fn closes(inquiry: &str, until: i64) -> Command {
+    of(inquiry, ThreadChange::Alarm(Transition::Close(topic(), Closing { until, value: Some(5.0) })))
+}
+
+async fn ids(conductor: &Conductor, all: bool) -> Vec<u64> {
+    let page = conductor.alarms(AlarmFilter { all, ..AlarmFilter::default() }, u64::MAX, 10).await.unwrap();
+    page.items.iter().map(|stored| stored.alarm.id).collect()
+}
+
+fn chunk(readings: u64, data: ChunkData) -> Chunk {
+    Chunk { readings, bytes: 1, data }
+}
+
+fn archives(batch: u64, readings: u64) -> Command {
+    of(
+        "q",
+        ThreadChange::Archive {
+            batch,
+            archived: [(0, 7)].into(),
+            chunk: Some(chunk(readings, ChunkData::Inline(vec![1]))),
+        },
+    )
+}
+
+fn period(from: i64, chunks_until: u64, readings: ChunkData) -> Command {
+    let period = Period {
+        name: from.to_string(),
+        inquiry: "q".into(),
+        from,
+        until: from + 100,
+        verdict: Verdict::Verified,
+        readings: 3,
+        alarms: 0,
+        readings_bytes: Some(1),
+        report_bytes: 2,
+        artifacts: Vec::new(),
+    };
+    let finding = PeriodFinding { json: "{}".into(), inline: Default::default(), blobs: Vec::new() };
+    let (readings, rest) = (chunk(3, readings), chunk(2, ChunkData::Inline(vec![2])));
+    of(
+        "q",
+        ThreadChange::ClosePeriod(Box::new(ClosedPeriod { period, finding, readings, chunks_until, rest })),
+    )
+}
+
+#[tokio::test]
+async fn a_transition_that_is_proposed_again_changes_nothing() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(&dir).await;
+    assert_eq!(conductor.format(), DataFormat::V2);
+    already(&conductor, closes("q", 5)).await;
+    done(&conductor, opens("q", 10)).await;
+    already(&conductor, opens("q", 12)).await;
+    done(&conductor, closes("q", 20)).await;
+    already(&conductor, opens("q", 10)).await;
+    done(&conductor, opens("q", 30)).await;
+    already(&conductor, closes("q", 20)).await;
+    assert_eq!((ids(&conductor, true).await, conductor.format()), (vec![3, 1], DataFormat::V7));
+
+    done(&conductor, abort("q", Abort::Cancelled)).await;
+    let last = entries(&conductor, 4).await;
+    assert_eq!([last[0].kind.as_str(), &last[1].kind], ["alarm-closed", "inquiry-aborted"]);
+    assert_eq!((last[0].body["alarm"].as_u64(), last[0].body["value"].is_null()), (Some(3), true));
+}
+
+#[tokio::test]
+async fn an_open_alarm_outlives_the_inquiry_that_opened_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(&dir).await;
+    done(&conductor, opens("q", 10)).await;
+    done(&conductor, submission(&conductor, "next", Some("q")).await).await;
+    let second = submission(&conductor, "other", Some("q")).await;
+    assert_eq!(refusal(&conductor, second).await, Refusal::CannotTakeOver { inquiry: "q".into() });
+    already(&conductor, closes("q", 20)).await;
+    done(&conductor, abort("q", Abort::Cancelled)).await;
+    let remove =
+        |inquiry: &str| Command::RemoveInquiry { inquiry: inquiry.into(), rule: "test".into(), at: 9 };
+    done(&conductor, remove("q")).await;
+
+    done(&conductor, closes("next", 20)).await;
+    assert_eq!(ids(&conductor, false).await, [1]);
+    let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "door".into(), at: 3 };
+    done(&conductor, of("next", ThreadChange::Acknowledge { alarm: 1, signature })).await;
+    assert_eq!((ids(&conductor, false).await, ids(&conductor, true).await), (vec![], vec![1]));
+
+    done(&conductor, abort("next", Abort::Cancelled)).await;
+    done(&conductor, remove("next")).await;
+    assert_eq!((ids(&conductor, true).await, conductor.unsettled_alarms().await.unwrap()), (vec![], vec![]));
+    assert!(conductor.watch("q", 0).await.unwrap().standings.is_empty());
+}
+
+#[tokio::test]
+async fn nobody_takes_over_from_another_tenant() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(&dir).await;
+    done(&conductor, create_tenant("lab", None)).await;
+    let mut command = submission(&conductor, "next", Some("q")).await;
+    if let Command::Submit { bounds, .. } = &mut command {
+        bounds.tenant = "lab".into();
+    }
+    assert_eq!(refusal(&conductor, command).await, Refusal::CannotTakeOver { inquiry: "q".into() });
+}
+
+#[tokio::test]
+async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_is_kept() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(&dir).await;
+    done(&conductor, archives(0, 5)).await;
+    already(&conductor, archives(0, 5)).await;
+    done(&conductor, archives(1, 4)).await;
+    let blob = conductor.put_blob(b"readings".to_vec()).await.unwrap();
+    done(&conductor, period(100, 1, ChunkData::Blob(blob.clone()))).await;
+    already(&conductor, period(100, 2, ChunkData::Inline(Vec::new()))).await;
+    let open = conductor.open_readings("q").await.unwrap();
+    assert_eq!(
+        (Vec::from_iter(open.chunks.iter().map(|chunk| chunk.readings)), open.thread.open_readings),
+        (vec![2, 4], 6)
+    );
+
+    // A member never sweeps a blob that it has stored a moment ago.
+    conductor.shutdown().await;
+    let conductor = crate::support::open(&dir.path().join("data")).await;
+    let sweep = || async {
+        for file in walk(dir.path())
+            .into_iter()
+            .filter(|path| path.to_string_lossy().ends_with(&blob[blob.len() - 32..]))
+        {
+            let long_ago = std::time::SystemTime::now() - MIN_SWEEP_AGE - Duration::from_secs(60);
+            std::fs::File::open(file).unwrap().set_modified(long_ago).unwrap();
+        }
+        conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap().deleted
+    };
+    let expire = || of("q", ThreadChange::Expire { before: 1000, only_readings: true, rule: "test".into() });
+    already(&conductor, expire()).await;
+    assert_eq!(sweep().await, 0, "the newest period keeps its readings");
+    done(&conductor, period(200, 2, ChunkData::Inline(Vec::new()))).await;
+    assert_eq!(conductor.expiring_threads("default", 1000, true).await.unwrap(), ["q"]);
+    done(&conductor, expire()).await;
+    assert!(conductor.expiring_threads("default", 1000, true).await.unwrap().is_empty());
+    assert_eq!((sweep().await, conductor.periods("q", 0..1000, 10).await.unwrap().len()), (1, 2));
+}
+
+fn walk(path: &std::path::Path) -> Vec<std::path::PathBuf> {
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.flat_map(|entry| walk(&entry.unwrap().path())).collect(),
+        Err(_) => vec![path.to_owned()],
+    }
+}

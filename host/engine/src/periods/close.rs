@@ -1,0 +1,96 @@
+//! Closes one period, and delivers the reports of closed periods.
+
+use inquisitor_journal::Command;
+use inquisitor_journal::archive::Archive;
+use inquisitor_journal::thread::{ClosedPeriod, OpenReadings, Period, PeriodFinding, ThreadChange};
+use tokio::sync::mpsc;
+
+use super::chunks::{Encoded, problem};
+use super::draw::{Drawing, DrawnPeriod, draw};
+use super::spans::Span;
+use crate::commit::commit;
+use crate::conclude::Concluder;
+use crate::conclude::reports::{self, KeptReports};
+use crate::error::EngineError;
+
+/// Commits a change in the name of the inquiry that is driven.
+pub(super) async fn change(
+    concluder: &Concluder,
+    id: &str,
+    doing: &'static str,
+    change: ThreadChange,
+) -> Result<(), EngineError> {
+    let command = Command::Thread { inquiry: id.to_owned(), change, at: concluder.clock.now() };
+    commit(concluder.journal.as_ref(), doing, command).await.map(drop)
+}
+
+/// Stores the finding, the reports and the readings of a span. Readings from its end up to `horizon` stay for the next period.
+pub(super) async fn close(
+    concluder: &Concluder,
+    id: &str,
+    span: Span,
+    horizon: i64,
+    remark: Option<String>,
+) -> Result<(), EngineError> {
+    let journal = concluder.journal.as_ref();
+    let OpenReadings { thread, chunks, .. } = journal.threads()?.open_readings(id).await?;
+    let (open, later) = (span.from..horizon, span.until..horizon);
+    let drawing = Drawing { span, chunks, unarchived: Archive::default(), open, remark };
+    let (rendered, reports) = mpsc::channel(1);
+    let (drawn, kept) =
+        tokio::join!(draw(concluder, id, drawing, |_| true, rendered), reports::store(journal, reports));
+    let (DrawnPeriod { period, finding, readings }, KeptReports { artifacts, inline, bytes }) =
+        (drawn?, kept?);
+    let encode = move || {
+        let own = Encoded::of(&readings.filtered(|time| !later.contains(&time)))?;
+        let rest = Encoded::of(&readings.filtered(|time| later.contains(&time)))?;
+        Ok::<_, EngineError>((own, rest, serde_json::to_string(&finding).map_err(problem)?))
+    };
+    let (own, rest, json) =
+        concluder.executor.host().threads.spawn_blocking(encode).await.map_err(problem)??;
+    let (readings, rest) = (own.store(journal).await?, rest.store(journal).await?);
+    let blobs = artifacts
+        .iter()
+        .map(|(_, digest)| digest)
+        .filter(|digest| !inline.contains_key(*digest))
+        .cloned()
+        .collect();
+    let period = Period {
+        readings_bytes: Some(readings.bytes),
+        report_bytes: bytes + json.len() as u64,
+        artifacts,
+        ..period
+    };
+    tracing::info!(period = period.name, verdict = ?period.verdict, readings = period.readings, "a period closes");
+    let finding = PeriodFinding { json, inline, blobs };
+    let closed = ClosedPeriod { period, finding, readings, chunks_until: thread.next_chunk, rest };
+    change(concluder, id, "closing a period", ThreadChange::ClosePeriod(Box::new(closed))).await
+}
+
+/// Writes the reports of the periods that the destinations lack, each into a folder of its own. Reports are committed before they
+/// are delivered, so a second delivery writes the same bytes.
+pub(super) async fn deliver(concluder: &Concluder, id: &str) -> Result<(), EngineError> {
+    let store = concluder.journal.threads()?;
+    let delivered = store.thread(id).await?.1.delivered;
+    let periods = store.periods(id, delivered + 1..i64::MAX, usize::MAX).await?;
+    if periods.is_empty() {
+        return Ok(());
+    }
+    // The present manifest has the present destinations.
+    let inquiry = store.definition(id).await?.ok_or_else(|| EngineError::NoSuchInquiry(id.to_owned()))?;
+    let (mut outcome, mut until) = (Ok(()), None);
+    for period in periods.into_iter().rev() {
+        let Some(PeriodFinding { inline, .. }) = store.period_finding(id, period.until).await? else {
+            continue;
+        };
+        let folder = format!("{}_{}", period.name, period.inquiry);
+        let reports = KeptReports { artifacts: period.artifacts, inline, bytes: period.report_bytes };
+        // The other destinations still get the later periods.
+        outcome = outcome.and(concluder.destinations.deliver(&inquiry, &reports, Some(&folder)).await);
+        until = outcome.is_ok().then_some(period.until).or(until);
+    }
+    if let Some(until) = until {
+        change(concluder, id, "noting a delivery", ThreadChange::Delivered { until }).await?;
+    }
+    outcome
+}

@@ -1,0 +1,86 @@
+//! Finds where the next period begins and ends. A takeover also ends a period, so that one plan judges all of it.
+
+use std::sync::Arc;
+
+use inquisitor_journal::{Inquiry, ThreadStore};
+
+use crate::error::EngineError;
+
+/// A period before it is closed. Times are nanoseconds since the Unix epoch.
+#[derive(Clone)]
+pub(super) struct Span {
+    pub(super) name: String,
+    pub(super) from: i64,
+    /// Exclusive.
+    pub(super) until: i64,
+    /// The inquiry that ran at the time, without its steps.
+    pub(super) inquiry: Arc<Inquiry>,
+}
+
+/// The periods of a thread that are not closed, without end.
+pub(super) struct Spans {
+    /// The inquiries with periods that cover this time, oldest first.
+    inquiries: Vec<Arc<Inquiry>>,
+    /// The name and the end of the period before the next one.
+    last: Option<(String, i64)>,
+}
+
+impl Spans {
+    /// The spans up to this inquiry's own. It is empty if the inquiry has no periods.
+    pub(super) async fn of(store: &dyn ThreadStore, id: &str) -> Result<Self, EngineError> {
+        let last = store.thread(id).await?.1.closed;
+        let (mut inquiries, mut next) = (Vec::new(), Some(id.to_owned()));
+        while let Some(id) = next.take() {
+            let Some(inquiry) = store.definition(&id).await?.filter(|one| one.plan.calendar().is_some())
+            else {
+                break;
+            };
+            if last.as_ref().is_none_or(|(_, until)| *until < inquiry.submitted) {
+                next = store.thread(&id).await?.0.takeover.map(|takeover| takeover.predecessor);
+            }
+            inquiries.insert(0, Arc::new(inquiry));
+        }
+        Ok(Self { inquiries, last })
+    }
+}
+
+impl Iterator for Spans {
+    type Item = Span;
+
+    fn next(&mut self) -> Option<Span> {
+        let first = self.inquiries.first()?.submitted;
+        let from = self.last.as_ref().map_or(first, |(_, until)| first.max(*until));
+        let position = self.inquiries.iter().rposition(|inquiry| inquiry.submitted <= from)?;
+        let inquiry = self.inquiries[position].clone();
+        let (date, end) = inquiry.plan.calendar()?.period_at(from);
+        let until = self.inquiries.get(position + 1).map_or(end, |successor| end.min(successor.submitted));
+        let name = numbered(date, self.last.as_ref().map(|(name, _)| name.as_str()));
+        self.last = Some((name.clone(), until));
+        (from < until).then_some(Span { name, from, until, inquiry })
+    }
+}
+
+/// The date, or the next part of the period before. A change of the time zone may set the date back, and no name may repeat.
+fn numbered(date: String, before: Option<&str>) -> String {
+    let (earlier, part) = before.map_or(("", ""), |before| before.split_once('.').unwrap_or((before, "1")));
+    match part.parse::<u32>() {
+        Ok(part) if earlier.len() == date.len() && *earlier >= *date => format!("{earlier}.{}", part + 1),
+        _ => date,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parts_of_one_day_are_numbered() {
+        let after = |before| numbered("2026-03-29".to_owned(), before);
+        assert_eq!([after(None), after(Some("2026-03-28.2"))], ["2026-03-29", "2026-03-29"]);
+        assert_eq!(
+            [after(Some("2026-03-29")), after(Some("2026-03-29.9"))],
+            ["2026-03-29.2", "2026-03-29.10"]
+        );
+        assert_eq!([after(Some("2026-03-30")), after(Some("2026-W13"))], ["2026-03-30.2", "2026-03-29"]);
+    }
+}

@@ -1,0 +1,130 @@
+//! Lets an engine under a paused clock use a conductor that runs in real time.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use inquisitor_conductor::Conductor;
+use inquisitor_findings::alarm::{Alarm, Pause, Watch};
+use inquisitor_journal::thread::{Chunk, Link, OpenReadings, Period, PeriodFinding, Thread};
+use inquisitor_journal::{
+    Applied, AttemptStore, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal,
+    JournalError, StepRecord, ThreadStore,
+};
+use tokio::runtime::Handle;
+
+/// Runs work on another runtime. A paused clock stands still while a blocking task runs.
+pub(crate) async fn on<T: Send + 'static>(
+    real: &Handle,
+    work: impl Future<Output = T> + Send + 'static,
+) -> T {
+    let real = real.clone();
+    tokio::task::spawn_blocking(move || real.block_on(work)).await.unwrap()
+}
+
+pub(crate) struct Bridge {
+    pub(crate) real: Handle,
+    pub(crate) member: Arc<Conductor>,
+}
+
+#[async_trait]
+impl AttemptStore for Bridge {
+    fn format(&self) -> DataFormat {
+        self.member.format()
+    }
+
+    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
+        let member = self.member.clone();
+        on(&self.real, async move { member.use_format(format).await }).await
+    }
+
+    async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.inquiry(&id).await }).await
+    }
+
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {
+        let member = self.member.clone();
+        on(&self.real, async move { member.put_blob(bytes).await }).await
+    }
+
+    async fn blob(&self, id: &str) -> Result<Vec<u8>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.blob(&id).await }).await
+    }
+}
+
+#[async_trait]
+impl Journal for Bridge {
+    fn threads(&self) -> Result<&dyn ThreadStore, JournalError> {
+        Ok(self)
+    }
+
+    async fn propose(&self, command: Command) -> Result<Applied, JournalError> {
+        let member = self.member.clone();
+        on(&self.real, async move { member.propose(command).await }).await
+    }
+
+    async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {
+        let member = self.member.clone();
+        on(&self.real, async move { member.unfinished().await }).await
+    }
+
+    async fn checkpoint(&self) -> Result<Checkpoint, JournalError> {
+        let member = self.member.clone();
+        on(&self.real, async move { member.checkpoint().await }).await
+    }
+}
+
+#[async_trait]
+impl ThreadStore for Bridge {
+    async fn thread(&self, id: &str) -> Result<(Link, Thread), JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.thread(&id).await }).await
+    }
+
+    async fn definition(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.definition(&id).await }).await
+    }
+
+    async fn watch(&self, id: &str, since: i64) -> Result<Watch, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.watch(&id, since).await }).await
+    }
+
+    async fn log(&self, id: &str, from: i64, until: i64) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.log(&id, from, until).await }).await
+    }
+
+    async fn rounds(
+        &self,
+        id: &str,
+        step: usize,
+        first: u32,
+    ) -> Result<Vec<(u32, StepRecord)>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.rounds(&id, step, first).await }).await
+    }
+
+    async fn open_readings(&self, id: &str) -> Result<OpenReadings, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.open_readings(&id).await }).await
+    }
+
+    async fn periods(&self, id: &str, ends: Range<i64>, limit: usize) -> Result<Vec<Period>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.periods(&id, ends, limit).await }).await
+    }
+
+    async fn period_finding(&self, id: &str, until: i64) -> Result<Option<PeriodFinding>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.period_finding(&id, until).await }).await
+    }
+
+    async fn period_readings(&self, id: &str, until: i64) -> Result<Option<Chunk>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.period_readings(&id, until).await }).await
+    }
+}

@@ -1,0 +1,281 @@
+//! Days and months of four loggers on a simulated clock, on a real cluster whose leaders stop and crash.
+//!
+//! Each logger reads once a minute, and uploads its readings every hour.
+
+#![allow(clippy::print_stdout, reason = "the long run prints what it measured")]
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use inquisitor_engine::{Drive, Engine, read_chunk};
+use inquisitor_executor::{ExecutorConfig, LocalExecutor};
+use inquisitor_findings::alarm::AlarmCause;
+use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::reading::{Observation, Observed, Series};
+use inquisitor_journal::events::Silent;
+use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
+use inquisitor_journal::thread::Period;
+use inquisitor_journal::{
+    AttemptStore as _, Command, Journal as _, StepRecord, StepResult, ThreadStore as _,
+};
+use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_runtime::{Runtime, RuntimeConfig};
+use tokio::runtime::Handle;
+use tokio::time::Instant;
+
+use crate::bridge::{Bridge, on};
+use crate::harness::Cluster;
+use crate::support::submit;
+
+const MINUTE: i64 = 60_000_000_000;
+/// Midnight in Berlin on 27 March 2026. Summer time begins two days later.
+const START: i64 = 1_774_566_000_000_000_000;
+const LOGGERS: [&str; 4] = ["probe", "b", "c", "d"];
+/// In minutes. The incidents repeat after this time.
+const CYCLE: i64 = 4 * 1440;
+/// Logger, cause, first minute and length.
+const INCIDENTS: [(usize, AlarmCause, i64, i64); 5] = [
+    // Across midnight, and shorter than the allowance on either day.
+    (0, AlarmCause::Above, 1420, 45),
+    (1, AlarmCause::Below, 1900, 120),
+    // It hovers around the limit for an hour before it returns.
+    (2, AlarmCause::Above, 3000, 100),
+    (3, AlarmCause::NoData, 3300, 400),
+    (0, AlarmCause::Above, 3900, 600),
+];
+
+fn plan() -> Plan {
+    let others: String = LOGGERS[1..]
+        .iter()
+        .map(|id| format!("  - {{ type: gone, id: {id}, probeInterval: 1h }}\n"))
+        .collect();
+    let questions = "requirements:
+  - { quantity: t, unit: Cel, min: 2, max: 8, of: each_instrument, max_gap: 5min, allow: [{ up_to: 15, per_excursion: 30min }] }
+period: day
+time_zone: Europe/Berlin
+execution: { history: 24 }
+reporting: { artifacts: [{ type: executive_summary }] }";
+    inquisitor_testing::plan(", probeInterval: 1h", &(others + questions))
+}
+
+/// A reading with one decimal. Each logger has a defrost of 20 minutes a day, which the allowance covers.
+fn value(logger: usize, minute: i64) -> Option<f64> {
+    let lasts = |(of, _, first, length): &&(usize, AlarmCause, i64, i64)| {
+        *of == logger && (*first..first + length).contains(&(minute % CYCLE))
+    };
+    let noise =
+        (((minute * 4 + logger as i64) as u64).pow(2).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 62) as i64;
+    let tenths = match INCIDENTS.iter().find(lasts) {
+        Some((_, AlarmCause::NoData, ..)) => return None,
+        Some((_, AlarmCause::Below, ..)) => -20 + noise,
+        Some((2, _, first, _)) if minute % CYCLE >= first + 40 => 79 + 2 * (minute % 2),
+        Some(_) => 120 + noise,
+        None if (800..820).contains(&(minute % 1440)) => 100 + noise,
+        None => 40 + (minute % 40 - 20).abs() + noise,
+    };
+    Some(tenths as f64 / 10.0)
+}
+
+fn readings(logger: usize, minutes: std::ops::RangeInclusive<i64>) -> Observation {
+    let (times, values) =
+        minutes.filter_map(|minute| Some((START + minute * MINUTE, value(logger, minute)?))).unzip();
+    let series = Series {
+        quantity: "t".into(),
+        unit: "Cel".into(),
+        times,
+        values,
+        uncertainties: vec![0.1],
+        confidence: 1.0,
+        attributes: Default::default(),
+    };
+    Observation {
+        readings: Vec::new(),
+        series: Vec::from_iter((!series.values.is_empty()).then_some(series)),
+    }
+}
+
+struct Loggers(Plan);
+
+#[async_trait]
+impl Executor for Loggers {
+    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+        let minute = 60 * i64::from(assignment.round);
+        let observation = match &self.0.steps[assignment.step].action {
+            Action::Observe { instrument, .. } => readings(
+                LOGGERS.iter().position(|id| id == instrument).unwrap(),
+                (minute - 59).max(0)..=minute,
+            ),
+            _ => Observation::default(),
+        };
+        let time = START + minute * MINUTE;
+        Ok(StepRecord::without_call(StepResult::Inline(observation), time, time))
+    }
+}
+
+async fn leader(real: &Handle, cluster: Cluster) -> (Cluster, String) {
+    on(real, async move {
+        let leader = cluster.leader().await;
+        cluster.member(&leader).linearize().await.unwrap();
+        (cluster, leader)
+    })
+    .await
+}
+
+/// Drives the inquiry for these days and a few hours more. Every 29 hours its driver stops, and every other time the leader crashes.
+async fn live(real: &Handle, days: i64) -> (Cluster, Bridge) {
+    let cache = tempfile::tempdir().unwrap();
+    let runtime = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
+    let (mut cluster, mut name) = leader(real, on(real, Cluster::three()).await).await;
+    let bridge =
+        |cluster: &Cluster, name: &str| Bridge { real: real.clone(), member: cluster.members[name].clone() };
+    let mut plan = plan();
+    let blob = bridge(&cluster, &name).put_blob(b"manifest and component".to_vec()).await.unwrap();
+    plan.instruments.values_mut().for_each(|instrument| instrument.digest.clone_from(&blob));
+    let mut submission = submit("it", &blob, plan.clone());
+    if let Command::Submit { at, .. } = &mut submission {
+        *at = START;
+    }
+    bridge(&cluster, &name).propose(submission).await.unwrap();
+    let start = Instant::now();
+    let end = start + Duration::from_secs(days as u64 * 86_400 + 12 * 3600);
+    for is_crash in [false, true].into_iter().cycle().take_while(|_| Instant::now() < end) {
+        let journal = Arc::new(bridge(&cluster, &name));
+        let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new(&name) };
+        let executor = LocalExecutor::new(journal.clone(), runtime.clone(), Arc::default(), config);
+        let engine =
+            Engine::simulated(journal, Arc::new(executor), START + start.elapsed().as_nanos() as i64);
+        engine.pool().offer("loggers", Arc::new(Loggers(plan.clone())), Offer { slots: 100, busy: 0 });
+        let drive = Drive::continuous();
+        let stop = async {
+            // At the full hour, rounds are under way.
+            let hours = start.elapsed().as_secs() / 3600 + 29;
+            tokio::time::sleep_until(end.min(start + Duration::from_secs(hours * 3600))).await;
+            if !is_crash {
+                drive.hand_back.cancel();
+                std::future::pending::<()>().await;
+            }
+        };
+        tokio::select! {
+            biased;
+            driven = engine.drive("it", Arc::new(Silent), drive.clone()) => drop(driven.unwrap()),
+            () = stop => {}
+        }
+        drop(engine);
+        if is_crash {
+            let replace = async move {
+                cluster.kill(&name);
+                cluster.leader().await;
+                cluster.start(&name).await;
+                cluster.formed().await;
+                cluster
+            };
+            (cluster, name) = leader(real, on(real, replace).await).await;
+        }
+        tokio::time::sleep(Duration::from_secs(300)).await;
+        if std::env::var_os("INQUISITOR_SHOW_MEMORY").is_some() {
+            let status = std::fs::read_to_string("/proc/self/status").unwrap();
+            println!(
+                "day {}: {}",
+                start.elapsed().as_secs() / 86_400,
+                status.lines().find(|line| line.starts_with("VmRSS")).unwrap()
+            );
+        }
+    }
+    let last = bridge(&cluster, &name);
+    (cluster, last)
+}
+
+/// What `run` finds in the whole record, with the period's `from` and `until`.
+fn as_run(record: &[Observed], period: &Period) -> Finding {
+    let mut plan = plan();
+    (plan.requirements[0].from, plan.requirements[0].until) = (Some(period.from), Some(period.until - 1));
+    inquisitor_findings::conclude(&plan, record, &[])
+}
+
+async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
+    let mut periods = journal.periods("it", 0..i64::MAX, usize::MAX).await.unwrap();
+    periods.reverse();
+    assert_eq!(periods.len() as i64, days);
+    assert!(periods[0].from == START && periods.windows(2).all(|pair| pair[0].until == pair[1].from));
+    assert_eq!(
+        (periods[2].name.as_str(), periods[2].until - periods[2].from),
+        ("2026-03-29", 23 * 60 * MINUTE)
+    );
+
+    let minutes = (periods.last().unwrap().until - START) / MINUTE;
+    let observed = |(logger, id): (usize, &str)| Observed {
+        instrument: id.to_owned(),
+        step: format!("execution/{id}"),
+        time: START + minutes * MINUTE,
+        observation: readings(logger, 0..=minutes - 1),
+    };
+    let record: Vec<Observed> = LOGGERS.into_iter().enumerate().map(observed).collect();
+    let mut stored = 0;
+    for period in &periods {
+        let json = journal.period_finding("it", period.until).await.unwrap().unwrap().json;
+        let (finding, expected): (Finding, _) =
+            (serde_json::from_str(&json).unwrap(), as_run(&record, period));
+        assert_eq!(
+            (finding.verdict, &finding.requirements),
+            (expected.verdict, &expected.requirements),
+            "{}",
+            period.name
+        );
+        let chunk = journal.period_readings("it", period.until).await.unwrap().unwrap();
+        assert_eq!(read_chunk(journal, chunk).await.unwrap().readings() as u64, period.readings);
+        stored += period.readings_bytes.unwrap();
+    }
+    let count: u64 = periods.iter().map(|period| period.readings).sum();
+    assert_eq!(
+        count,
+        record.iter().map(|one| one.observation.len() as u64).sum::<u64>(),
+        "each reading is in one period"
+    );
+    assert!(stored < 4 * count);
+    let reports: u64 = periods.iter().map(|period| period.report_bytes).sum();
+    println!("{count} readings in {stored} bytes; {reports} bytes of findings and reports");
+
+    let (alarms, _) = journal.log("it", START, START + minutes * MINUTE).await.unwrap();
+    let mut found: Vec<_> = alarms
+        .iter()
+        .map(|alarm| &alarm.incident)
+        .map(|one| ((one.since - START) / MINUTE + 1, one.topic.subject.as_str(), one.topic.cause))
+        .collect();
+    found.sort_unstable();
+    let cycles = (0..minutes).step_by(CYCLE as usize);
+    let all = cycles
+        .flat_map(|cycle| INCIDENTS.map(|(logger, cause, first, _)| (cycle + first, LOGGERS[logger], cause)));
+    assert_eq!(
+        found,
+        all.filter(|(first, ..)| *first <= minutes).collect::<Vec<_>>(),
+        "one alarm for each incident"
+    );
+    periods
+}
+
+fn simulate(days: i64) -> Vec<Period> {
+    let real = tokio::runtime::Runtime::new().unwrap();
+    let paused =
+        tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
+    paused.block_on(async {
+        let (cluster, journal) = live(real.handle(), days).await;
+        let periods = check(&journal, days).await;
+        on(real.handle(), async move { cluster.agree().await }).await;
+        periods
+    })
+}
+
+#[test]
+fn five_days_have_five_findings_and_one_alarm_for_each_incident() {
+    use Verdict::{Falsified, Verified};
+    let verdicts: Vec<Verdict> = simulate(5).iter().map(|period| period.verdict).collect();
+    assert_eq!(verdicts[..4], [Verified, Falsified, Falsified, Falsified]);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn ninety_days_have_ninety_findings_and_one_alarm_for_each_incident() {
+    let periods = simulate(90);
+    assert_eq!(periods[89].name, "2026-06-24");
+}

@@ -1,0 +1,186 @@
+//! Alarms, acknowledgements and pauses. `docs/reference/alarms.md` has the rules.
+//!
+//! The conductor stores these types in postcard, so any change of their fields needs a new data format. All times are
+//! nanoseconds since the Unix epoch.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::format;
+
+/// Why an alarm opens.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AlarmCause {
+    /// Readings are above the upper limit.
+    Above,
+    /// Readings are below the lower limit.
+    Below,
+    /// There are no usable readings.
+    NoData,
+}
+
+impl AlarmCause {
+    /// The name that the API uses.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Above => "above",
+            Self::Below => "below",
+            Self::NoData => "no_data",
+        }
+    }
+}
+
+/// What an alarm is about. A topic has at most one open alarm.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Topic {
+    /// Id of the requirement.
+    pub requirement: String,
+    /// Id of the instrument, `consensus`, or the name of a derived quantity.
+    pub subject: String,
+    /// Why the alarm opens.
+    pub cause: AlarmCause,
+}
+
+/// An excursion or a silence that has outlasted its delay.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Incident {
+    /// What it is about.
+    pub topic: Topic,
+    /// Name of the quantity.
+    pub quantity: String,
+    /// UCUM code of the values.
+    pub unit: String,
+    /// The limit that was crossed; `None` for a silence.
+    pub limit: Option<f64>,
+    /// The reading that raised the alarm, or the last one before a silence.
+    pub value: Option<f64>,
+    /// When the excursion or the silence began.
+    pub since: i64,
+    /// When its delay was over.
+    pub raised: i64,
+}
+
+impl Incident {
+    /// A few words such as `temperature 9.4 °C, above 8 °C`.
+    pub fn in_words(&self) -> String {
+        let (quantity, side) = (&self.quantity, self.topic.cause.name());
+        let Some((value, limit)) = self.value.zip(self.limit) else {
+            return format!("no reading of {quantity}");
+        };
+        // As few digits as tell the value from the limit.
+        let rounded = |digits: usize| format!("{value:.digits$e}").parse().unwrap_or(value);
+        let value = (3..16).map(rounded).find(|rounded| *rounded != limit).unwrap_or(value);
+        let [value, limit] =
+            [value, limit].map(|number| format::with_unit(&format::plain(number), &self.unit));
+        format!("{quantity} {value}, {side} {limit}")
+    }
+}
+
+/// The end of an alarm.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Closing {
+    /// When the alarm ended.
+    pub until: i64,
+    /// The reading that closed it. `None` means that the topic is no longer watched, so the incident may still last.
+    pub value: Option<f64>,
+}
+
+/// An alarm opens or closes.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum Transition {
+    /// An alarm opens.
+    Open(Incident),
+    /// The open alarm of the topic closes.
+    Close(Topic, Closing),
+}
+
+/// Who did something, when and why.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Signature {
+    /// Id of the API key.
+    pub key: String,
+    /// Name of that key.
+    pub name: String,
+    /// The reason in the person's own words.
+    pub reason: String,
+    /// When.
+    pub at: i64,
+}
+
+/// An alarm with all that has happened to it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Alarm {
+    /// The index of the ledger entry that opened it.
+    pub id: u64,
+    /// Id of the inquiry that opened it.
+    pub inquiry: String,
+    /// When the host opened it. That is later than [`Incident::raised`] if the readings arrived late.
+    pub opened: i64,
+    /// What happened.
+    pub incident: Incident,
+    /// `None` while it is open.
+    pub closing: Option<Closing>,
+    /// `None` until somebody acknowledges it.
+    pub acknowledgement: Option<Signature>,
+}
+
+impl Alarm {
+    /// Whether it is open or unacknowledged.
+    pub fn needs_attention(&self) -> bool {
+        self.closing.is_none() || self.acknowledgement.is_none()
+    }
+
+    /// Whether it lasted, opened or was acknowledged between `from` and `until`, which is exclusive.
+    pub fn concerns(&self, from: i64, until: i64) -> bool {
+        let lasted = self.incident.since < until && self.closing.is_none_or(|closing| closing.until >= from);
+        let acknowledged = self.acknowledgement.as_ref().map(|signature| signature.at);
+        lasted || acknowledged.into_iter().chain([self.opened]).any(|at| (from..until).contains(&at))
+    }
+}
+
+/// A planned time without alarms.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pause {
+    /// The index of the ledger entry that planned it.
+    pub id: u64,
+    /// Its start.
+    pub from: i64,
+    /// Its end, exclusive.
+    pub until: i64,
+    /// The subjects that it covers. If this is empty, it covers all.
+    pub subjects: Vec<String>,
+    /// Who planned it, and why.
+    pub signature: Signature,
+}
+
+impl Pause {
+    /// Whether the pause applies to a subject.
+    pub fn covers(&self, subject: &str) -> bool {
+        self.subjects.is_empty() || self.subjects.iter().any(|own| own == subject)
+    }
+
+    /// Whether the pause lasts at this time.
+    pub fn lasts_at(&self, time: i64) -> bool {
+        (self.from..self.until).contains(&time)
+    }
+}
+
+/// The latest transition of a topic. Readings before it open and close nothing, so judging them again does no harm.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Standing {
+    /// Whether the topic has an open alarm.
+    pub is_open: bool,
+    /// When that alarm was raised, or when the last one ended.
+    pub at: i64,
+}
+
+/// What a finding must know to tell which alarms open and close.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct Watch {
+    /// The topics that ever had an alarm.
+    pub standings: BTreeMap<Topic, Standing>,
+    /// The pauses that may matter.
+    pub pauses: Vec<Pause>,
+}

@@ -1,0 +1,193 @@
+//! Decides which alarms open and close. It replays the readings that the summary does not have yet, so it keeps no state.
+
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Requirement;
+
+use super::limits::{Limits, SideLimits};
+use super::sample::Sample;
+use super::tally::Recent;
+use crate::alarm::{AlarmCause, Closing, Incident, Pause, Standing, Topic, Transition, Watch};
+use crate::finding::RequirementFinding;
+use crate::trace::INTERVALS_SEEN;
+use crate::units::Converter;
+
+/// The most alarms that one finding opens for a topic. The last of them also stands for any further incidents.
+const MAX_AT_ONCE: usize = 10;
+
+/// The alarms of one requirement.
+pub(super) struct Alarms<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) asked: &'a Requirement,
+    pub(super) finding: &'a RequirementFinding,
+    pub(super) watch: &'a Watch,
+}
+
+impl Alarms<'_> {
+    /// The transitions of a subject, in the order of time for each topic.
+    pub(super) fn of(&self, subject: &str, recent: &Recent, limits: Option<&Limits>) -> Vec<Transition> {
+        let mut transitions = self.silences(subject, recent);
+        if let Some(limits) = limits {
+            for (side, since) in limits.sides.iter().zip(&recent.beyond_since) {
+                transitions.extend(self.excursions(subject, recent, limits, side, *since));
+            }
+        }
+        transitions
+    }
+
+    fn silences(&self, subject: &str, recent: &Recent) -> Vec<Transition> {
+        let own = self.plan.instruments.get(subject).and_then(|planned| planned.probe_interval);
+        let rounds = own.unwrap_or_else(|| self.plan.longest_interval()).saturating_mul(INTERVALS_SEEN);
+        let delay = self.asked.alarm.and_then(|rule| rule.delay).unwrap_or(0).max(recent.max_gap).max(rounds);
+        let mut topic = self.follow(subject, AlarmCause::NoData);
+        let mut previous = recent.before;
+        for next in recent.samples.iter().copied().map(Some).chain([None]) {
+            let since = previous.map_or(self.finding.from, |previous| previous.time);
+            let due = topic.due(since, delay);
+            let is_new = !topic.standing.is_open && since >= topic.standing.at;
+            if is_new && due < next.map_or(self.finding.until, |next| next.time) {
+                topic.open(since, due, None, previous.map(|previous| previous.value));
+            }
+            if let Some(next) = next.filter(|next| topic.standing.is_open && next.time > topic.standing.at) {
+                topic.close(next);
+            }
+            previous = next;
+        }
+        topic.end()
+    }
+
+    /// `since` is the start of an excursion that lasts before the first sample.
+    fn excursions(
+        &self,
+        subject: &str,
+        recent: &Recent,
+        limits: &Limits,
+        side: &SideLimits,
+        mut since: Option<i64>,
+    ) -> Vec<Transition> {
+        let (cause, limit) =
+            if side.is_upper { (AlarmCause::Above, limits.max) } else { (AlarmCause::Below, limits.min) };
+        let depth = |sample: Sample| side.turned(sample.value) - side.limit;
+        let mut topic = self.follow(subject, cause);
+        let mut previous = recent.before;
+        for &sample in &recent.samples {
+            let crossing =
+                || match previous.filter(|previous| previous.time.abs_diff(sample.time) <= recent.max_gap) {
+                    Some(previous) => previous.time_of_zero(depth(previous), sample, depth(sample)),
+                    None => sample.time,
+                };
+            since = (depth(sample) > 0.0).then(|| since.unwrap_or_else(crossing));
+            previous = Some(sample);
+            if sample.time <= topic.standing.at {
+                continue;
+            }
+            if topic.standing.is_open {
+                if depth(sample) + limits.hysteresis.unwrap_or_else(|| limits.band(&sample)) <= 0.0 {
+                    topic.close(sample);
+                }
+            } else if let Some(since) = since {
+                let delay = self.asked.alarm.and_then(|rule| rule.delay);
+                let due =
+                    topic.due(since, delay.unwrap_or_else(|| limits.permitted_time(side, sample.value)));
+                if due <= sample.time && !topic.pauses.iter().any(|pause| pause.lasts_at(sample.time)) {
+                    topic.open(since, sample.time, limit, Some(sample.value));
+                }
+            }
+        }
+        topic.end()
+    }
+
+    fn follow(&self, subject: &str, cause: AlarmCause) -> Followed<'_> {
+        let topic = Topic { requirement: self.asked.id.clone(), subject: subject.to_owned(), cause };
+        let never = Standing { is_open: false, at: i64::MIN };
+        let mut pauses: Vec<&Pause> =
+            self.watch.pauses.iter().filter(|pause| pause.covers(subject)).collect();
+        pauses.sort_by_key(|pause| pause.from);
+        let standing = self.watch.standings.get(&topic).copied().unwrap_or(never);
+        Followed { finding: self.finding, topic, standing, pauses, transitions: Vec::new() }
+    }
+}
+
+/// One topic while its readings are replayed.
+struct Followed<'a> {
+    finding: &'a RequirementFinding,
+    topic: Topic,
+    standing: Standing,
+    /// In the order of their starts.
+    pauses: Vec<&'a Pause>,
+    transitions: Vec<Transition>,
+}
+
+impl Followed<'_> {
+    /// When a delay that begins at `since` is over. It begins again at the end of each pause that interrupts it.
+    fn due(&self, since: i64, delay: u64) -> i64 {
+        let restart = |start: i64, pause: &&Pause| {
+            let interrupts = pause.from < pause.until && pause.from <= start.saturating_add_unsigned(delay);
+            if interrupts { start.max(pause.until) } else { start }
+        };
+        self.pauses.iter().fold(since, restart).saturating_add_unsigned(delay)
+    }
+
+    fn open(&mut self, since: i64, raised: i64, limit: Option<f64>, value: Option<f64>) {
+        self.standing = Standing { is_open: true, at: raised };
+        self.transitions.push(Transition::Open(Incident {
+            topic: self.topic.clone(),
+            quantity: self.finding.quantity.clone(),
+            unit: self.finding.written_unit.as_ref().unwrap_or(&self.finding.unit).clone(),
+            limit: limit.map(|limit| self.as_written(limit)),
+            value: value.map(|value| self.as_written(value)),
+            since,
+            raised,
+        }));
+    }
+
+    fn close(&mut self, sample: Sample) {
+        self.standing = Standing { is_open: false, at: sample.time };
+        let closing = Closing { until: sample.time, value: Some(self.as_written(sample.value)) };
+        self.transitions.push(Transition::Close(self.topic.clone(), closing));
+    }
+
+    /// A value in the unit of the manifest, without the rounding error of the conversion.
+    fn as_written(&self, value: f64) -> f64 {
+        let written = self.finding.written_unit.as_deref();
+        let Some(converter) =
+            written.and_then(|written| Converter::between(&self.finding.unit, written).ok())
+        else {
+            return value;
+        };
+        format!("{:.11e}", converter.value(value)).parse().unwrap_or(value)
+    }
+
+    fn end(mut self) -> Vec<Transition> {
+        let is_open = |(_, one): &(usize, &Transition)| matches!(one, Transition::Open(_));
+        let last = self.transitions.iter().enumerate().filter(is_open).nth(MAX_AT_ONCE - 1);
+        if let Some((last, _)) = last {
+            let closing = self.transitions.drain(last + 1..).next_back();
+            self.transitions.extend(closing.filter(|_| !self.standing.is_open));
+        }
+        self.transitions
+    }
+}
+
+/// Closes the open alarms whose requirement, limit or subject is gone, or whose requirement has ended.
+pub(super) fn unwatched(
+    plan: &Plan,
+    findings: &[RequirementFinding],
+    watch: &Watch,
+    now: i64,
+) -> Vec<Transition> {
+    let is_watched = |topic: &Topic| {
+        plan.requirements.iter().zip(findings).any(|(asked, finding)| {
+            let has_limit = match topic.cause {
+                AlarmCause::Above => finding.max.is_some(),
+                AlarmCause::Below => finding.min.is_some(),
+                AlarmCause::NoData => true,
+            };
+            asked.id == topic.requirement
+                && has_limit
+                && asked.until.is_none_or(|until| until >= now)
+                && finding.subjects.iter().any(|subject| subject.subject == topic.subject)
+        })
+    };
+    let gone = watch.standings.iter().filter(|(topic, standing)| standing.is_open && !is_watched(topic));
+    gone.map(|(topic, _)| Transition::Close(topic.clone(), Closing { until: now, value: None })).collect()
+}

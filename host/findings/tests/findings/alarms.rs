@@ -1,0 +1,212 @@
+//! When alarms open and close.
+
+use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
+use inquisitor_findings::alarm::{Pause, Signature, Standing, Topic, Transition, Watch};
+use inquisitor_findings::reading::{Observed, Series};
+use inquisitor_findings::{Clock, Memory, conclude_running};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement};
+
+use crate::common::{MINUTE, START, fridge, of_series, plan, record, temperatures};
+
+const HISTORY: usize = 20;
+
+/// A logger that is asked every minute, and whose old rounds are forgotten.
+struct Fridge {
+    plan: Plan,
+    memory: Memory,
+    kept: Vec<Observed>,
+    watch: Watch,
+    /// Cause, the minute at which the alarm was raised, and the minute at which it closed.
+    alarms: Vec<(AlarmCause, i64, Option<i64>)>,
+    summaries: Vec<String>,
+}
+
+impl Fridge {
+    fn new(asked: Requirement) -> Self {
+        let mut plan = plan(&["a"]);
+        plan.requirements = vec![asked];
+        plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE.unsigned_abs()));
+        Self {
+            plan,
+            memory: Memory::default(),
+            kept: Vec::new(),
+            watch: Watch::default(),
+            alarms: Vec::new(),
+            summaries: Vec::new(),
+        }
+    }
+
+    /// A round at this minute that brings these readings, each with its own minute.
+    fn round(&mut self, minute: i64, readings: &[(i64, f64)]) {
+        let now = START + minute * MINUTE;
+        let (times, values): (_, Vec<f64>) =
+            readings.iter().map(|(minute, value)| (START + minute * MINUTE, *value)).unzip();
+        if !values.is_empty() {
+            self.kept.push(Observed {
+                time: now,
+                ..of_series("a", Series { times, ..temperatures(&values, 0.1) })
+            });
+        }
+        self.kept.retain(|round| round.time > now - HISTORY as i64 * MINUTE);
+        self.memory.watch = Some(self.watch.clone());
+        let (_, next) = conclude_running(
+            &self.plan,
+            &self.kept,
+            &[],
+            Clock { since: START, now, has_ended: false },
+            &self.memory,
+        );
+        next.transitions.iter().for_each(|transition| self.apply(transition));
+        self.memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
+    }
+
+    fn apply(&mut self, transition: &Transition) {
+        match transition {
+            Transition::Open(incident) => {
+                self.watch
+                    .standings
+                    .insert(incident.topic.clone(), Standing { is_open: true, at: incident.raised });
+                self.alarms.push((incident.topic.cause, (incident.raised - START) / MINUTE, None));
+                self.summaries.push(incident.in_words());
+            }
+            Transition::Close(topic, closing) => {
+                self.watch.standings.insert(topic.clone(), Standing { is_open: false, at: closing.until });
+                let open =
+                    self.alarms.iter_mut().find(|(cause, _, until)| *cause == topic.cause && until.is_none());
+                open.unwrap().2 = Some((closing.until - START) / MINUTE);
+            }
+        }
+    }
+
+    /// One reading a minute. NaN is a missing one.
+    fn reads(mut self, values: &[f64]) -> Self {
+        for (minute, value) in (0..).zip(values) {
+            self.round(minute, &Vec::from_iter((!value.is_nan()).then_some((minute, *value))));
+        }
+        self
+    }
+}
+
+fn delayed(minutes: i64) -> Requirement {
+    Requirement {
+        alarm: Some(AlarmRule { delay: Some((minutes * MINUTE) as u64), hysteresis: None }),
+        ..fridge()
+    }
+}
+
+fn pause(from: i64, until: i64, subjects: &[&str]) -> Pause {
+    let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: START };
+    let subjects = subjects.iter().map(|subject| (*subject).to_owned()).collect();
+    Pause { id: 1, from: START + from * MINUTE, until: START + until * MINUTE, subjects, signature }
+}
+
+#[test]
+fn each_excursion_opens_one_alarm_and_the_return_closes_it() {
+    let fridge = Fridge::new(fridge()).reads(&record(200, &[(10, 5, 9.0), (60, 70, -2.0), (130, 1, 8.0004)]));
+    assert_eq!(fridge.alarms, [(Above, 10, Some(15)), (Below, 60, Some(130)), (Above, 130, Some(131))]);
+    assert_eq!(fridge.summaries[0], "temperature 9 °C, above 8 °C");
+    assert_eq!(fridge.summaries[2], "temperature 8.0004 °C, above 8 °C");
+}
+
+#[test]
+fn the_delay_may_be_longer_than_the_history() {
+    let values = record(200, &[(10, 55, 11.0), (100, 70, 11.0)]);
+    assert_eq!(Fridge::new(delayed(60)).reads(&values).alarms, [(Above, 160, Some(170))]);
+}
+
+#[test]
+fn an_allowance_is_the_default_delay_for_the_values_that_it_covers() {
+    let defrost =
+        Allowance { up_to: Some(15.0), per_excursion: Some(30 * MINUTE as u64), ..Allowance::default() };
+    let values = record(200, &[(10, 25, 11.0), (50, 40, 11.0), (120, 2, 16.0), (150, 2, 1.0)]);
+    let alarms = Fridge::new(Requirement { allow: vec![defrost], ..fridge() }).reads(&values).alarms;
+    assert_eq!(alarms, [(Above, 80, Some(90)), (Above, 120, Some(122)), (Below, 150, Some(152))]);
+}
+
+#[test]
+fn hysteresis_stops_flapping() {
+    let hovering = |low: f64| {
+        Vec::from_iter((0..60).map(|minute| {
+            if minute >= 40 {
+                5.0
+            } else if minute % 2 == 0 {
+                8.1
+            } else {
+                low
+            }
+        }))
+    };
+    assert_eq!(
+        Fridge::new(fridge()).reads(&hovering(7.9)).alarms,
+        [(Above, 0, Some(40))],
+        "the guard band is 0.16 K"
+    );
+    assert_eq!(Fridge::new(fridge()).reads(&hovering(7.6)).alarms.len(), 20);
+    let wide = Requirement { alarm: Some(AlarmRule { delay: None, hysteresis: Some(0.5) }), ..fridge() };
+    assert_eq!(Fridge::new(wide).reads(&hovering(7.6)).alarms, [(Above, 0, Some(40))]);
+}
+
+#[test]
+fn a_silence_opens_its_own_alarm_and_closes_no_other() {
+    let values = record(200, &[(10, 5, f64::NAN), (40, 20, 9.0), (60, 50, f64::NAN), (110, 5, 9.0)]);
+    assert_eq!(
+        Fridge::new(delayed(10)).reads(&values).alarms,
+        [(Above, 50, Some(115)), (NoData, 69, Some(110))]
+    );
+    let never =
+        Fridge::new(Requirement { instruments: vec!["a".into()], ..delayed(10) }).reads(&[f64::NAN; 30]);
+    assert_eq!(
+        (never.alarms, never.summaries),
+        (vec![(NoData, 10, None)], vec!["no reading of temperature".to_owned()])
+    );
+}
+
+#[test]
+fn an_excursion_in_readings_that_arrive_late_still_opens_an_alarm() {
+    let mut fridge = Fridge::new(delayed(10)).reads(&record(100, &[(20, 80, f64::NAN)]));
+    let backlog: Vec<(i64, f64)> = (0..).zip(record(101, &[(40, 30, 11.0)])).skip(20).collect();
+    fridge.round(100, &backlog);
+    fridge.round(101, &[(101, 5.0)]);
+    assert_eq!(fridge.alarms, [(NoData, 29, Some(30)), (Above, 50, Some(70))]);
+}
+
+#[test]
+fn the_delay_begins_again_after_a_pause() {
+    let values = record(200, &[(20, 30, 12.0), (100, 60, 12.0), (175, 20, f64::NAN)]);
+    let alarms = |pauses| {
+        let mut fridge = Fridge::new(delayed(10));
+        fridge.watch.pauses = pauses;
+        fridge.reads(&values).alarms
+    };
+    assert_eq!(
+        alarms(vec![pause(15, 45, &[]), pause(105, 130, &["a"]), pause(170, 190, &[])]),
+        [(Above, 140, Some(160))]
+    );
+    assert_eq!(alarms(vec![pause(0, 200, &["b"])]).len(), 3);
+}
+
+#[test]
+fn a_flood_of_excursions_opens_ten_alarms() {
+    let mut fridge = Fridge::new(fridge());
+    fridge.round(
+        1000,
+        &Vec::from_iter((0..=1000).map(|minute| (minute, if minute % 2 == 1 { 12.0 } else { 5.0 }))),
+    );
+    fridge.round(1001, &[(1001, 5.0)]);
+    assert_eq!((fridge.alarms.len(), fridge.alarms[9]), (10, (Above, 19, Some(1000))));
+}
+
+#[test]
+fn an_alarm_that_was_carried_over_closes_under_the_new_limits_or_when_nobody_watches_it() {
+    let mut fridge = Fridge::new(Requirement { min: None, ..fridge() });
+    for cause in [Above, Below] {
+        let topic = Topic { requirement: "storage".into(), subject: "a".into(), cause };
+        fridge.watch.standings.insert(topic, Standing { is_open: true, at: START - 5 * MINUTE });
+        fridge.alarms.push((cause, -5, None));
+    }
+    assert_eq!(
+        fridge.reads(&record(10, &[(0, 4, 9.0)])).alarms,
+        [(Above, -5, Some(4)), (Below, -5, Some(0))]
+    );
+}

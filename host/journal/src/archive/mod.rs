@@ -1,0 +1,292 @@
+//! The readings of periods, sorted into columns. [`Archive::encode`] compresses them without loss.
+
+mod encoding;
+
+use std::collections::{BTreeMap, HashMap};
+
+use inquisitor_findings::reading::{Observed, Reading, Series, Value};
+use serde::{Deserialize, Serialize};
+
+pub use self::encoding::ArchiveError;
+
+/// Attributes that state the span of a round's rows. They differ in each round, and a period has its own span.
+const OF_THE_ROUND: [&str; 2] = ["record_from", "record_until"];
+/// The largest integer that a float holds exactly.
+const MAX_EXACT: u64 = 1 << 53;
+
+/// What the entries of a column have in common.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Shape {
+    /// Id of the instrument.
+    pub instrument: String,
+    /// Name of the step.
+    pub step: String,
+    /// Name of the quantity.
+    pub quantity: String,
+    /// UCUM code.
+    pub unit: String,
+    confidence: f64,
+    attributes: BTreeMap<String, Value>,
+    /// Whether the source gives the same rows in many rounds. Equal entries are then one reading.
+    is_read_again: bool,
+    kind: Kind,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum Kind {
+    Numbers,
+    /// Texts, truth values, bytes and very large integers.
+    Others,
+    /// The messages of rounds without readings.
+    Failures,
+}
+
+/// Entries of one shape. Depending on its kind, either `numbers` or `others` is empty.
+#[derive(Debug, Clone, PartialEq)]
+struct Column {
+    shape: Shape,
+    times: Vec<i64>,
+    numbers: Vec<f64>,
+    others: Vec<Value>,
+    /// Empty, or one for each entry.
+    uncertainties: Vec<f64>,
+}
+
+impl Column {
+    fn select(&self, rows: &[usize]) -> Self {
+        fn pick<T: Clone>(all: &[T], rows: &[usize]) -> Vec<T> {
+            rows.iter().filter_map(|row| all.get(*row).cloned()).collect()
+        }
+        Self {
+            shape: self.shape.clone(),
+            times: pick(&self.times, rows),
+            numbers: pick(&self.numbers, rows),
+            others: pick(&self.others, rows),
+            uncertainties: pick(&self.uncertainties, rows),
+        }
+    }
+
+    fn value(&self, row: usize) -> Value {
+        self.others.get(row).cloned().unwrap_or_else(|| Value::Number(self.numbers[row]))
+    }
+
+    /// Equal for columns that can be joined.
+    fn key(&self) -> Vec<u8> {
+        // Writing to memory does not fail.
+        postcard::to_stdvec(&(&self.shape, self.uncertainties.is_empty())).unwrap_or_default()
+    }
+
+    /// The rows in the order of time, without the repetitions of a source that is read again.
+    fn ordered_rows(&self) -> Vec<usize> {
+        let mut rows: Vec<usize> = (0..self.times.len()).collect();
+        if self.shape.is_read_again {
+            rows.sort_by_key(|row| (self.times[*row], self.numbers.get(*row).map(|number| number.to_bits())));
+            rows.dedup_by(|a, b| self.times[*a] == self.times[*b] && self.value(*a) == self.value(*b));
+        } else {
+            rows.sort_by_key(|row| self.times[*row]);
+        }
+        rows
+    }
+}
+
+/// One reading of an archive.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Entry<'a> {
+    /// What was measured, and by which instrument.
+    pub shape: &'a Shape,
+    /// Nanoseconds since the Unix epoch.
+    pub time: i64,
+    /// The value as the instrument gave it.
+    pub value: Value,
+    /// Its standard uncertainty, if the instrument stated one.
+    pub uncertainty: Option<f64>,
+}
+
+/// Readings with their times, and the rounds that failed.
+#[derive(Debug, Clone, Default)]
+pub struct Archive {
+    columns: Vec<Column>,
+    /// The position of each column, by [`Column::key`].
+    positions: HashMap<Vec<u8>, usize>,
+}
+
+impl Archive {
+    /// Adds the readings of a round. Those without a time get that of the round, cut to a millisecond.
+    pub fn add_round(&mut self, observed: Observed, is_read_again: bool) {
+        let Observed { instrument, step, time, observation } = observed;
+        let called = to_millisecond(time);
+        let shape = |kind, quantity, unit, confidence, mut attributes: BTreeMap<String, Value>| {
+            attributes.retain(|name, _| !OF_THE_ROUND.contains(&name.as_str()));
+            let (instrument, step) = (instrument.clone(), step.clone());
+            Shape { instrument, step, quantity, unit, confidence, attributes, is_read_again, kind }
+        };
+        for Reading { quantity, value, unit, uncertainty, confidence, time, attributes } in
+            observation.readings
+        {
+            let is_exact = !matches!(value, Value::Integer(integer) if integer.unsigned_abs() > MAX_EXACT);
+            let (kind, numbers, others) = match value.as_f64().filter(|_| is_exact) {
+                Some(number) => (Kind::Numbers, vec![number], Vec::new()),
+                None => (Kind::Others, Vec::new(), vec![value]),
+            };
+            let (shape, times) =
+                (shape(kind, quantity, unit, confidence, attributes), vec![time.unwrap_or(called)]);
+            self.add(Column { shape, times, numbers, others, uncertainties: Vec::from_iter(uncertainty) });
+        }
+        for Series { quantity, unit, mut times, values, mut uncertainties, confidence, attributes } in
+            observation.series
+        {
+            times.resize(values.len(), called);
+            if let Some(&first) = uncertainties.first() {
+                uncertainties.resize(values.len(), first);
+            }
+            let shape = shape(Kind::Numbers, quantity, unit, confidence, attributes);
+            self.add(Column { shape, times, numbers: values, others: Vec::new(), uncertainties });
+        }
+    }
+
+    /// Adds a round that brought no readings.
+    pub fn add_failure(&mut self, instrument: &str, step: &str, time: i64, message: String) {
+        let shape = Shape {
+            instrument: instrument.to_owned(),
+            step: step.to_owned(),
+            quantity: String::new(),
+            unit: String::new(),
+            confidence: 0.0,
+            attributes: BTreeMap::new(),
+            is_read_again: false,
+            kind: Kind::Failures,
+        };
+        let (times, others) = (vec![to_millisecond(time)], vec![Value::Text(message)]);
+        self.add(Column { shape, times, numbers: Vec::new(), others, uncertainties: Vec::new() });
+    }
+
+    /// Adds all entries of another archive.
+    pub fn extend(&mut self, other: Self) {
+        other.columns.into_iter().for_each(|column| self.add(column));
+    }
+
+    fn add(&mut self, column: Column) {
+        if column.times.is_empty() {
+            return;
+        }
+        let position = *self.positions.entry(column.key()).or_insert(self.columns.len());
+        let Some(known) = self.columns.get_mut(position) else { return self.columns.push(column) };
+        known.times.extend(column.times);
+        known.numbers.extend(column.numbers);
+        known.others.extend(column.others);
+        known.uncertainties.extend(column.uncertainties);
+    }
+
+    /// The entries whose time passes the filter, in the order of time. A row that was read again and again is there once.
+    #[must_use]
+    pub fn filtered(&self, keeps: impl Fn(i64) -> bool) -> Self {
+        let mut kept = Self::default();
+        for column in &self.columns {
+            let mut rows = column.ordered_rows();
+            rows.retain(|row| keeps(column.times[*row]));
+            kept.add(column.select(&rows));
+        }
+        kept
+    }
+
+    /// The entries that `earlier` does not have. Its columns must be in the order of time.
+    #[must_use]
+    pub fn without(&self, earlier: &Self) -> Self {
+        let mut new = Self::default();
+        for column in &self.columns {
+            let known = earlier.positions.get(&column.key()).map(|position| &earlier.columns[*position]);
+            let is_known = |row: usize, known: &Column| {
+                let time = column.times[row];
+                let moment = known.times.partition_point(|own| *own < time)
+                    ..known.times.partition_point(|own| *own <= time);
+                moment.into_iter().any(|own| known.value(own) == column.value(row))
+            };
+            let rows =
+                (0..column.times.len()).filter(|row| !known.is_some_and(|known| is_known(*row, known)));
+            new.add(column.select(&rows.collect::<Vec<_>>()));
+        }
+        new
+    }
+
+    /// Whether it has neither readings nor failed rounds.
+    pub fn is_empty(&self) -> bool {
+        self.columns.is_empty()
+    }
+
+    /// How many readings it has.
+    pub fn readings(&self) -> usize {
+        self.of_readings().map(|column| column.times.len()).sum()
+    }
+
+    fn of_readings(&self) -> impl Iterator<Item = &Column> {
+        self.columns.iter().filter(|column| column.shape.kind != Kind::Failures)
+    }
+
+    /// All readings, column by column.
+    pub fn entries(&self) -> impl Iterator<Item = Entry<'_>> {
+        self.of_readings().flat_map(|column| {
+            column.times.iter().enumerate().map(|(row, time)| Entry {
+                shape: &column.shape,
+                time: *time,
+                value: column.value(row),
+                uncertainty: column.uncertainties.get(row).copied(),
+            })
+        })
+    }
+
+    /// For each step with failed rounds: its name, their number, and the message of the last one.
+    pub fn failures(&self) -> impl Iterator<Item = (&str, usize, &str)> {
+        self.columns.iter().filter_map(|column| match (column.shape.kind, column.others.last()?) {
+            (Kind::Failures, Value::Text(last)) => {
+                Some((column.shape.step.as_str(), column.times.len(), last.as_str()))
+            }
+            _ => None,
+        })
+    }
+
+    /// The readings as one observation for each step.
+    pub fn into_observed(self) -> Vec<Observed> {
+        let mut steps: BTreeMap<(String, String), Observed> = BTreeMap::new();
+        for Column { shape, times, numbers, others, mut uncertainties } in self.columns {
+            let Shape { instrument, step, quantity, unit, confidence, attributes, kind, .. } = shape;
+            if kind == Kind::Failures {
+                continue;
+            }
+            let observed = steps.entry((instrument.clone(), step.clone())).or_insert_with(|| Observed {
+                instrument,
+                step,
+                time: i64::MIN,
+                observation: Default::default(),
+            });
+            observed.time = times.iter().copied().fold(observed.time, i64::max);
+            observed.observation.readings.extend(others.into_iter().enumerate().map(|(row, value)| {
+                Reading {
+                    quantity: quantity.clone(),
+                    value,
+                    unit: unit.clone(),
+                    uncertainty: uncertainties.get(row).copied(),
+                    confidence,
+                    time: Some(times[row]),
+                    attributes: attributes.clone(),
+                }
+            }));
+            if kind == Kind::Numbers {
+                if uncertainties.windows(2).all(|pair| pair[0] == pair[1]) {
+                    uncertainties.truncate(1);
+                }
+                let series =
+                    Series { quantity, unit, times, values: numbers, uncertainties, confidence, attributes };
+                observed.observation.series.push(series);
+            }
+        }
+        steps.into_values().collect()
+    }
+}
+
+/// The nanoseconds of a round's start are noise, and would take more room than its reading.
+fn to_millisecond(time: i64) -> i64 {
+    time - time.rem_euclid(1_000_000)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,98 @@
+use inquisitor_findings::reading::Observation;
+use proptest::prelude::*;
+
+use super::*;
+
+const MINUTE: i64 = 60_000_000_000;
+const START: i64 = 1_800_000_000_000_000_000;
+
+fn round(time: i64, times: Vec<i64>, values: Vec<f64>) -> Observed {
+    let series = Series {
+        quantity: "temperature".into(),
+        unit: "Cel".into(),
+        times,
+        values,
+        uncertainties: vec![0.3 / 3_f64.sqrt()],
+        confidence: 1.0,
+        attributes: [("record_from".to_owned(), Value::Integer(time))].into(),
+    };
+    let observation = Observation { readings: Vec::new(), series: vec![series] };
+    Observed { instrument: "shelf".into(), step: "execution/shelf".into(), time, observation }
+}
+
+fn archive(rounds: impl IntoIterator<Item = Observed>, is_read_again: bool) -> Archive {
+    let mut archive = Archive::default();
+    rounds.into_iter().for_each(|observed| archive.add_round(observed, is_read_again));
+    archive
+}
+
+fn values(archive: &Archive) -> Vec<(i64, Value)> {
+    archive.entries().map(|entry| (entry.time, entry.value)).collect()
+}
+
+proptest! {
+    #[test]
+    fn every_time_and_value_comes_back(
+        rows in prop::collection::vec((any::<i64>(), prop_oneof![
+            prop::num::f64::NORMAL | prop::num::f64::SUBNORMAL,
+            (-100_000_i32..100_000).prop_map(|hundredths| f64::from(hundredths) / 100.0),
+        ]), 0..8),
+    ) {
+        let (times, numbers) = rows.into_iter().unzip();
+        let written = archive([round(START, times, numbers)], false);
+        prop_assert_eq!(Archive::decode(&written.encode().unwrap()).unwrap().columns, written.columns);
+    }
+}
+
+#[test]
+fn texts_large_integers_and_failures_come_back() {
+    let reading = |value| Reading {
+        quantity: "door".into(),
+        value,
+        unit: "1".into(),
+        uncertainty: None,
+        confidence: 1.0,
+        time: Some(START),
+        attributes: BTreeMap::new(),
+    };
+    let readings = vec![reading(Value::Text("open".into())), reading(Value::Integer(i64::MAX))];
+    let observation = Observation { readings, series: Vec::new() };
+    let observed = Observed { observation, ..round(START, Vec::new(), Vec::new()) };
+    let mut written = archive([observed.clone()], false);
+    written.add_failure("shelf", "execution/shelf", START, "no answer".into());
+    let read = Archive::decode(&written.encode().unwrap()).unwrap();
+    assert_eq!(read.failures().collect::<Vec<_>>(), [("execution/shelf", 1, "no answer")]);
+    assert_eq!(read.into_observed(), [observed]);
+}
+
+#[test]
+fn a_day_of_a_polled_logger_takes_less_than_four_bytes_a_reading() {
+    let noise = |minute: i64, salt: i64| (minute * minute * 7919 + salt).wrapping_mul(2_654_435_761) >> 11;
+    let rounds = (0..1440).map(|minute| {
+        let late = noise(minute, 1).rem_euclid(20_000_000);
+        round(
+            START + minute * MINUTE + late,
+            Vec::new(),
+            vec![(40 + noise(minute, 2).rem_euclid(20)) as f64 / 10.0],
+        )
+    });
+    let bytes = archive(rounds, false).encode().unwrap().len();
+    assert!(bytes < 4 * 1440, "{bytes}");
+}
+
+#[test]
+fn a_row_that_is_read_again_counts_once_and_a_repeated_sample_twice() {
+    let rounds = [round(0, vec![1, 2], vec![5.0, 6.0]), round(0, vec![1, 2, 2, 3], vec![5.0, 6.0, 6.5, 7.0])];
+    let numbers =
+        |rows: &[(i64, f64)]| Vec::from_iter(rows.iter().map(|(time, value)| (*time, Value::Number(*value))));
+    let file = archive(rounds.clone(), true).filtered(|_| true);
+    assert_eq!(values(&file), numbers(&[(1, 5.0), (2, 6.0), (2, 6.5), (3, 7.0)]));
+    assert_eq!(values(&file.without(&archive([rounds[0].clone()], true))), numbers(&[(2, 6.5), (3, 7.0)]));
+    assert_eq!(archive(rounds, false).filtered(|_| true).readings(), 6);
+}
+
+#[test]
+fn bytes_that_are_cut_are_refused() {
+    let bytes = archive([round(0, vec![1, 2], vec![5.0, 6.0])], false).encode().unwrap();
+    assert!((0..bytes.len()).all(|length| Archive::decode(&bytes[..length]).is_err()));
+}

@@ -1,0 +1,244 @@
+//! Threads. A thread is a continuous inquiry together with the inquiries that took over from it. Alarms, pauses and periods
+//! belong to the thread, so they go on across a takeover.
+//!
+//! The conductor stores these types in postcard, so any change of their fields needs a new data format. All times are
+//! nanoseconds since the Unix epoch.
+
+use std::collections::BTreeMap;
+
+use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
+use inquisitor_findings::finding::Verdict;
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{BlobDigest, InlineReports, InquiryId};
+
+/// The most pauses of a thread that have not ended.
+pub const MAX_PAUSES: usize = 100;
+
+/// Makes a new inquiry take over from one that runs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Takeover {
+    /// The inquiry that ends.
+    pub predecessor: InquiryId,
+    /// A line for each difference between the two plans.
+    pub changes: Vec<String>,
+}
+
+/// The place of an inquiry in its thread.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Link {
+    /// The id of the thread, which is that of its first inquiry.
+    pub thread: InquiryId,
+    /// How this inquiry began, if it took over from another.
+    pub takeover: Option<Takeover>,
+    /// The inquiry that took over from this one.
+    pub successor: Option<InquiryId>,
+    /// How often rounds of this inquiry were archived.
+    pub batches: u64,
+    /// The last archived round of each step, by position.
+    pub archived: BTreeMap<usize, u32>,
+}
+
+/// The state of a thread.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Thread {
+    /// Its newest inquiry.
+    pub newest: InquiryId,
+    /// How many of its inquiries are stored.
+    pub inquiries: u32,
+    /// The number of the next chunk.
+    pub next_chunk: u64,
+    /// How many readings are in chunks, and so in no closed period.
+    pub open_readings: u64,
+    /// The name and the end of the last closed period.
+    pub closed: Option<(String, i64)>,
+    /// The end of the last period whose reports have reached their destinations.
+    pub delivered: i64,
+}
+
+/// Compressed readings; see [`crate::archive`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Chunk {
+    /// How many readings it has.
+    pub readings: u64,
+    /// Its size.
+    pub bytes: u64,
+    /// Where the bytes are.
+    pub data: ChunkData,
+}
+
+/// Where the bytes of a chunk are.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ChunkData {
+    /// In the state.
+    Inline(Vec<u8>),
+    /// In a blob.
+    Blob(BlobDigest),
+}
+
+impl Chunk {
+    /// The blob that it names, if any.
+    pub fn blob(&self) -> Option<&BlobDigest> {
+        match &self.data {
+            ChunkData::Inline(_) => None,
+            ChunkData::Blob(digest) => Some(digest),
+        }
+    }
+}
+
+/// The readings of a thread that are in no closed period, as they were at one moment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OpenReadings {
+    /// The inquiry that was asked about.
+    pub link: Link,
+    /// Its thread.
+    pub thread: Thread,
+    /// The chunks, oldest first.
+    pub chunks: Vec<Chunk>,
+}
+
+/// A closed period, as lists show it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Period {
+    /// A name such as `2026-03-29`. Later parts of the same day are `2026-03-29.2` and so on.
+    pub name: String,
+    /// The inquiry whose requirements were applied.
+    pub inquiry: InquiryId,
+    /// Its start.
+    pub from: i64,
+    /// Its end, exclusive.
+    pub until: i64,
+    /// The verdict of its finding.
+    pub verdict: Verdict,
+    /// How many readings were judged.
+    pub readings: u64,
+    /// How many alarms its reports list.
+    pub alarms: u64,
+    /// The size of its stored readings; `None` once retention has removed them.
+    pub readings_bytes: Option<u64>,
+    /// The size of its finding and its reports.
+    pub report_bytes: u64,
+    /// The names and digests of its reports.
+    pub artifacts: Vec<(String, BlobDigest)>,
+}
+
+/// The finding of a period, and its small reports.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PeriodFinding {
+    /// The finding as JSON.
+    pub json: String,
+    /// The reports that are no blobs.
+    pub inline: InlineReports,
+    /// The digests of the other reports.
+    pub blobs: Vec<BlobDigest>,
+}
+
+/// All that is stored when a period closes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClosedPeriod {
+    /// The period.
+    pub period: Period,
+    /// Its finding.
+    pub finding: PeriodFinding,
+    /// Its readings.
+    pub readings: Chunk,
+    /// The chunks with a lower number than this are replaced by `readings` and `rest`.
+    pub chunks_until: u64,
+    /// The readings of those chunks that belong to later periods.
+    pub rest: Chunk,
+}
+
+/// An alarm and its owner.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StoredAlarm {
+    /// The tenant.
+    pub tenant: String,
+    /// The id of the thread.
+    pub thread: InquiryId,
+    /// The id of the manifest.
+    pub manifest_id: String,
+    /// The alarm.
+    pub alarm: Alarm,
+}
+
+/// The notices of an alarm that one receiver has accepted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Delivery {
+    /// When it accepted the opening, or the latest reminder.
+    pub last: i64,
+    /// Whether it has accepted the closing.
+    pub is_closed: bool,
+}
+
+/// A change of a thread.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum ThreadChange {
+    /// Open or close an alarm. A transition that is not later than the last one of its topic changes nothing.
+    Alarm(Transition),
+    /// Acknowledge an alarm.
+    Acknowledge {
+        /// Id of the alarm.
+        alarm: u64,
+        /// Who, when and why.
+        signature: Signature,
+    },
+    /// Note that a receiver has accepted a notice.
+    Notified {
+        /// Id of the alarm.
+        alarm: u64,
+        /// A digest of the receiver's address.
+        receiver: String,
+        /// What it has accepted so far.
+        delivery: Delivery,
+    },
+    /// Note that an alarm will send no more notices.
+    Settled {
+        /// Id of the alarm.
+        alarm: u64,
+    },
+    /// Plan a pause. The conductor assigns its id.
+    Pause(Pause),
+    /// End a pause now, or call it off if it has not begun.
+    EndPause {
+        /// Id of the pause.
+        pause: u64,
+    },
+    /// Keep the readings of rounds.
+    Archive {
+        /// [`Link::batches`] before this change. Otherwise nothing changes.
+        batch: u64,
+        /// The new [`Link::archived`].
+        archived: BTreeMap<usize, u32>,
+        /// The readings, if the rounds had any.
+        chunk: Option<Chunk>,
+    },
+    /// Close the next period.
+    ClosePeriod(Box<ClosedPeriod>),
+    /// Note that the destinations have the reports of all periods up to a time.
+    Delivered {
+        /// The end of the last of them.
+        until: i64,
+    },
+    /// Remove the periods, alarms and pauses that ended before a time. The newest period stays.
+    Expire {
+        /// That time.
+        before: i64,
+        /// Whether only the readings of those periods are removed.
+        only_readings: bool,
+        /// By which rule, for the ledger.
+        rule: String,
+    },
+}
+
+impl ThreadChange {
+    /// The blobs that the change names.
+    pub fn blobs(&self) -> Vec<&BlobDigest> {
+        match self {
+            Self::Archive { chunk, .. } => chunk.iter().filter_map(Chunk::blob).collect(),
+            Self::ClosePeriod(closed) => {
+                closed.finding.blobs.iter().chain(closed.readings.blob()).chain(closed.rest.blob()).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Lists the differences between two plans, for the ledger entry of a takeover.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use crate::plan::Plan;
+use crate::spec::Monitoring;
+
+/// The most lines of a list, and the most bytes of a line.
+const MAX_LINES: usize = 40;
+const MAX_LINE: usize = 200;
+
+/// A line for each difference, such as `requirements.storage.max: 8 → 7`.
+///
+/// Only the numbers of requirements, the period and the versions of plugins are quoted. Other fields may hold a password, and nothing can be
+/// removed from the ledger.
+pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
+    let mut lines = Vec::new();
+    compare(&mut Vec::new(), &outline(before), &outline(after), &mut lines);
+    if lines.len() > MAX_LINES {
+        let more = lines.drain(MAX_LINES - 1..).count();
+        lines.push(format!("and {more} more"));
+    }
+    lines.iter_mut().for_each(|line| line.truncate(line.floor_char_boundary(MAX_LINE)));
+    lines
+}
+
+/// The plan with its requirements by id, and without the fields that any edit of the text changes.
+fn outline(plan: &Plan) -> Value {
+    let mut outline = json!(plan);
+    outline["manifest_digest"] = Value::Null;
+    // The manifest has these fields in other places than the plan.
+    outline["monitoring"] = Value::Null;
+    if let Some(Monitoring { remind, receivers, calendar }) = &plan.monitoring {
+        outline["alarms"] = json!({ "remind": remind, "notify": receivers });
+        outline["period"] = json!(calendar.as_ref().map(|calendar| calendar.length));
+        outline["time_zone"] = json!(calendar.as_ref().map(|calendar| &calendar.time_zone));
+    }
+    outline["requirements"] =
+        plan.requirements.iter().map(|asked| (asked.id.clone(), json!(asked))).collect();
+    for id in plan.instruments.keys() {
+        outline["instruments"][id]["script_line"] = Value::Null;
+    }
+    outline
+}
+
+fn compare<'v>(path: &mut Vec<&'v str>, before: &'v Value, after: &'v Value, lines: &mut Vec<String>) {
+    let change = match (before, after) {
+        _ if before == after => return,
+        (Value::Object(old), Value::Object(new)) => {
+            for key in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
+                path.push(key);
+                compare(path, &before[key], &after[key], lines);
+                path.pop();
+            }
+            return;
+        }
+        _ => match (quoted(path, before), quoted(path, after)) {
+            (Some(before), Some(after)) => format!("{before} → {after}"),
+            _ if before.is_null() => "added".to_owned(),
+            _ if after.is_null() => "removed".to_owned(),
+            _ => "changed".to_owned(),
+        },
+    };
+    lines.push(format!("{}: {change}", path.join(".")));
+}
+
+fn quoted(path: &[&str], value: &Value) -> Option<String> {
+    match path {
+        ["requirements", .., "max_gap" | "max_loss" | "delay"] | ["instruments", _, "probe_interval"] => {
+            value.as_u64().map(crate::units::show_duration)
+        }
+        ["requirements", .., "min" | "max" | "hysteresis" | "risk"] => {
+            value.as_f64().map(|number| number.to_string())
+        }
+        ["instruments", _, "plugin" | "version"] | ["period" | "time_zone"] => {
+            value.as_str().map(str::to_owned)
+        }
+        _ => None,
+    }
+}

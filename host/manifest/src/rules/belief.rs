@@ -1,0 +1,93 @@
+//! Checks the states, ranges and transitions of a belief.
+
+use super::Rules;
+use crate::diagnostic::{Code, Diagnostic, quote};
+use crate::text_rule::suggest;
+use crate::tree::{At, Path};
+
+impl Rules<'_> {
+    pub(super) fn belief(&mut self, at: At<'_>, path: &Path<'_>) {
+        let Some(states_at) = at.get("states") else { return };
+        let mut states: Vec<&str> = Vec::new();
+        for (index, state) in states_at.items().enumerate() {
+            let Some(name) = state.text() else { continue };
+            let states_path = path.key("states");
+            if states.contains(&name) {
+                let first = states_at.items().find(|at| at.text() == Some(name)).unwrap_or(state);
+                self.duplicate(state, first, &states_path.index(index), "state", name);
+            } else if name == "quantity" {
+                let message =
+                    "`quantity` cannot be the name of a state: `observe` has a field of that name".to_owned();
+                self.push(state, Code::Conflict, &states_path.index(index), message, None);
+            } else {
+                states.push(name);
+            }
+        }
+        if let Some(observe) = at.get("observe") {
+            self.observed(observe, &path.key("observe"), &states);
+        }
+        if let Some(transition) = at.get("transition") {
+            self.transition(transition, &path.key("transition"), &states);
+        }
+    }
+
+    fn unknown_state(&mut self, at: At<'_>, path: &Path<'_>, states: &[&str]) -> bool {
+        let name = at.key_text();
+        if states.contains(&name) {
+            return false;
+        }
+        let message = format!("{} is not among the states", quote(name));
+        let found = Diagnostic::new(at.source(), Code::UnknownState, at.key_span(), path, message);
+        self.diagnostics.push(found.help(suggest(name, states.iter().copied())));
+        true
+    }
+
+    fn observed(&mut self, observe: At<'_>, path: &Path<'_>, states: &[&str]) {
+        for entry in observe.entries().filter(|entry| entry.key_text() != "quantity") {
+            let path = path.key(entry.key_text());
+            self.unknown_state(entry, &path, states);
+            self.range(entry, &path);
+        }
+        let without: Vec<&str> =
+            states.iter().copied().filter(|state| observe.get(state).is_none()).collect();
+        if without.len() > 1 {
+            let message = format!(
+                "the states {} have no range, so nothing tells them apart",
+                crate::diagnostic::list(without.iter().copied()).replace(" or ", " and ")
+            );
+            let help =
+                "give a range to every state but at most one, which is what lies outside of the others"
+                    .to_owned();
+            self.push(observe, Code::UnobservedState, path, message, Some(help));
+        }
+    }
+
+    fn transition(&mut self, transition: At<'_>, path: &Path<'_>, states: &[&str]) {
+        /// Room for the rounding of sums such as 0.1 + 0.2 + 0.7.
+        const ROUNDING: f64 = 1e-9;
+        for row in transition.entries() {
+            let from = row.key_text();
+            let path = path.key(from);
+            if self.unknown_state(row, &path, states) {
+                continue;
+            }
+            let mut sum = 0.0;
+            for entry in row.entries() {
+                let path = path.key(entry.key_text());
+                if entry.key_text() == from {
+                    let message =
+                        "the probability to stay is what the row leaves; it is not given".to_owned();
+                    self.push(entry, Code::Conflict, &path, message, Some("leave it out".to_owned()));
+                } else if !self.unknown_state(entry, &path, states) {
+                    sum += entry.number().unwrap_or_default();
+                }
+            }
+            // A probability outside 0 to 1 is already reported.
+            let each_right = row.entries().filter_map(At::number).all(|value| (0.0..=1.0).contains(&value));
+            if each_right && sum > 1.0 + ROUNDING {
+                let message = format!("the probabilities of leaving {} sum to {sum}, above 1", quote(from));
+                self.push(row, Code::OutOfRange, &path, message, None);
+            }
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Alarms, their receivers, and the calendar of periods.
+
+use jiff::civil::Date;
+use jiff::fmt::temporal::DateTimeParser;
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ToSpan as _};
+use serde::{Deserialize, Serialize};
+
+use super::{HTTP, authority};
+
+/// `alarms.remind` if the manifest does not say, in nanoseconds.
+pub const DEFAULT_REMIND: u64 = 3_600_000_000_000;
+/// The shortest history of an inquiry with periods. Rounds wait in the history until they are archived.
+pub const MIN_PERIOD_HISTORY: u32 = 16;
+
+/// The settings of a continuous inquiry that opens alarms.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Monitoring {
+    /// Nanoseconds between two reminders of an alarm that nobody has acknowledged.
+    pub remind: u64,
+    /// The systems that get notices of alarms.
+    pub receivers: Vec<Receiver>,
+    /// How the record is divided into periods, if it is.
+    pub calendar: Option<Calendar>,
+}
+
+/// When the alarms of a requirement open and close.
+#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
+pub struct AlarmRule {
+    /// How long an excursion or a silence lasts before its alarm opens, in nanoseconds.
+    pub delay: Option<u64>,
+    /// How far a value must be back within a limit to close the alarm, in the requirement's unit.
+    pub hysteresis: Option<f64>,
+}
+
+/// A system that gets notices of alarms.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Receiver {
+    /// The protocol.
+    #[serde(rename = "type")]
+    pub kind: ReceiverKind,
+    /// The address. It may have secret references.
+    pub url: String,
+    /// The signing key of a webhook, or the bearer token for Alertmanager. It has secret references.
+    pub secret: Option<String>,
+}
+
+impl Receiver {
+    /// `host:port` that the host has to reach.
+    pub fn authority(&self) -> Option<String> {
+        authority(&self.url, HTTP)
+    }
+}
+
+/// The protocol of a receiver.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReceiverKind {
+    /// Standard Webhooks.
+    #[default]
+    Webhook,
+    /// Version 2 of Alertmanager's API.
+    Alertmanager,
+}
+
+/// Divides time into days, weeks or months.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Calendar {
+    /// The length of a period.
+    pub length: PeriodLength,
+    /// A name of the IANA database, or an offset such as `+02:00`.
+    pub time_zone: String,
+}
+
+/// The length of a period.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PeriodLength {
+    /// From midnight to midnight.
+    Day,
+    /// From Monday to Monday, as in ISO 8601.
+    Week,
+    /// From the first of a month to the first of the next.
+    Month,
+}
+
+/// The zone with this IANA name, or with an offset such as `+02:00`.
+pub fn time_zone_named(name: &str) -> Option<TimeZone> {
+    DateTimeParser::new().parse_time_zone(name).ok()
+}
+
+impl Calendar {
+    /// The name of the period that contains `time`, and the start of the next one. Times are nanoseconds since the Unix
+    /// epoch. The name is like `2026-03-29`, `2026-W13` or `2026-03`.
+    pub fn period_at(&self, time: i64) -> (String, i64) {
+        // Validation has checked the name, and the zone database never drops one.
+        let zone = time_zone_named(&self.time_zone).unwrap_or(TimeZone::UTC);
+        let today = zone.to_datetime(Timestamp::from_nanosecond(time.into()).unwrap_or_default()).date();
+        let (format, days): (&str, i8) = match self.length {
+            PeriodLength::Day => ("%Y-%m-%d", 1),
+            PeriodLength::Week => ("%G-W%V", 7 - today.weekday().to_monday_zero_offset()),
+            PeriodLength::Month => ("%Y-%m", today.days_in_month() - today.day() + 1),
+        };
+        let start =
+            |date: Date| i64::try_from(zone.to_timestamp(date.at(0, 0, 0, 0)).ok()?.as_nanosecond()).ok();
+        // A clock that is set back at midnight shows the old date again after the next day has begun.
+        let next = (0..2)
+            .filter_map(|more| start(today.saturating_add((days + more).days())))
+            .find(|next| *next > time);
+        (today.strftime(format).to_string(), next.unwrap_or(i64::MAX))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn period(length: PeriodLength, zone: &str, time: &str) -> (String, String) {
+        let time = time.parse::<Timestamp>().unwrap().as_nanosecond() as i64;
+        let (name, next) = Calendar { length, time_zone: zone.to_owned() }.period_at(time);
+        (name, Timestamp::from_nanosecond(next.into()).unwrap().to_string())
+    }
+
+    #[test]
+    fn periods_follow_the_local_calendar() {
+        use PeriodLength::{Day, Month, Week};
+        for (length, zone, time, name, next) in [
+            (Day, "Europe/Berlin", "2026-03-28T23:00:00Z", "2026-03-29", "2026-03-29T22:00:00Z"),
+            (Day, "Europe/Berlin", "2026-10-24T22:00:00Z", "2026-10-25", "2026-10-25T23:00:00Z"),
+            // Summer time begins at midnight there, so the next day begins at 01:00.
+            (Day, "America/Santiago", "2026-09-05T12:00:00Z", "2026-09-05", "2026-09-06T04:00:00Z"),
+            (Day, "+05:30", "2026-01-01T18:29:59Z", "2026-01-01", "2026-01-01T18:30:00Z"),
+            (Week, "UTC", "2027-01-03T23:59:59Z", "2026-W53", "2027-01-04T00:00:00Z"),
+            (Week, "UTC", "2027-01-04T00:00:00Z", "2027-W01", "2027-01-11T00:00:00Z"),
+            (Month, "America/New_York", "2028-03-01T04:59:59Z", "2028-02", "2028-03-01T05:00:00Z"),
+        ] {
+            assert_eq!(period(length, zone, time), (name.to_owned(), next.to_owned()));
+        }
+    }
+}

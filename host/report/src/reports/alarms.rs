@@ -1,0 +1,81 @@
+//! The alarms with their acknowledgements, and the planned pauses.
+
+use inquisitor_findings::alarm::{Alarm, Pause, Signature};
+
+use super::Report;
+use crate::document::Block;
+use crate::text::{count, sentence};
+
+/// The most alarms that are listed. The others are counted.
+const MAX_ALARMS: usize = 500;
+
+impl Report<'_, '_> {
+    pub(super) fn alarms(&mut self) {
+        let Some(log) = self.input.log else { return };
+        self.heading("Alarms");
+        let unanswered = log.alarms.iter().filter(|alarm| alarm.acknowledgement.is_none()).count();
+        let all = count(log.alarms.len(), "alarm", "alarms");
+        self.blocks.push(Block::Paragraph(match (log.alarms.len(), unanswered) {
+            (0, _) => "There was no alarm.".to_owned(),
+            (_, 0) => format!("{all}, none without an acknowledgement."),
+            _ => format!("{all}, {unanswered} not acknowledged when this report was written."),
+        }));
+        let listed = &log.alarms[..log.alarms.len().min(MAX_ALARMS)];
+        let header =
+            [("Alarm", true), ("Instrument", false), ("Cause", false), ("From", false), ("Until", false)];
+        self.table(&header, listed.iter().map(|alarm| self.alarm_row(alarm)).collect());
+        let more = log.alarms.len() - listed.len();
+        self.note(
+            (more > 0).then(|| format!("{} not listed", count(more, "later one is", "later ones are"))),
+        );
+        let acknowledged = |alarm: &Alarm| {
+            Some(format!(
+                "Alarm {} was acknowledged {}",
+                alarm.id,
+                self.signed(alarm.acknowledgement.as_ref()?)
+            ))
+        };
+        self.list(listed.iter().filter_map(acknowledged).collect());
+        if !log.pauses.is_empty() {
+            self.heading("Pauses");
+            self.list(log.pauses.iter().map(|pause| self.pause(pause)).collect());
+            self.note(["No alarm opens during a pause. Its readings count like all others".to_owned()]);
+        }
+    }
+
+    fn list(&mut self, items: Vec<String>) {
+        self.blocks.extend((!items.is_empty()).then_some(Block::List(items)));
+    }
+
+    fn alarm_row(&self, alarm: &Alarm) -> Vec<String> {
+        let incident = &alarm.incident;
+        let until = alarm.closing.map_or_else(
+            || "still open".to_owned(),
+            |closing| match closing.value {
+                Some(_) => self.second(closing.until),
+                None => format!("{} (no longer watched)", self.second(closing.until)),
+            },
+        );
+        let subject = incident.topic.subject.clone();
+        vec![alarm.id.to_string(), subject, incident.in_words(), self.second(incident.since), until]
+    }
+
+    fn pause(&self, pause: &Pause) -> String {
+        let subjects =
+            if pause.subjects.is_empty() { "all instruments".to_owned() } else { pause.subjects.join(", ") };
+        let (from, until) = (self.second(pause.from), self.second(pause.until));
+        sentence(&format!(
+            "from {from} until {until}, for {subjects}. Planned {}",
+            self.signed(&pause.signature)
+        ))
+    }
+
+    fn signed(&self, Signature { key, name, reason, at }: &Signature) -> String {
+        let key = if key == name { String::new() } else { format!(" (key {key})") };
+        format!("by {name}{key} on {}: “{reason}”", self.second(*at))
+    }
+
+    fn second(&self, time: i64) -> String {
+        self.times.at(time - time.rem_euclid(1_000_000_000))
+    }
+}

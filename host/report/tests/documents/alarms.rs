@@ -1,0 +1,64 @@
+//! Alarms, acknowledgements and pauses in the reports.
+
+use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, Pause, Signature, Topic};
+use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
+use inquisitor_report::{AlarmLog, ReportInput, render};
+
+use crate::common::fridge;
+
+const HOUR: i64 = 3_600_000_000_000;
+
+fn report(format: ArtifactFormat) -> Vec<u8> {
+    let case = fridge();
+    let at = |hours: i64| case.finding.requirements[0].from + hours * HOUR;
+    let signature =
+        |reason: &str| Signature { key: "k7".into(), name: "Ada".into(), reason: reason.into(), at: at(3) };
+    let alarm = |id, cause, limit, closing, acknowledgement| {
+        let topic = Topic { requirement: "storage".into(), subject: "shelf".into(), cause };
+        let (quantity, unit) = ("temperature".into(), "Cel".into());
+        let incident =
+            Incident { topic, quantity, unit, limit, value: Some(9.4), since: at(1), raised: at(2) };
+        Alarm { id, inquiry: "q".into(), opened: at(2), incident, closing, acknowledgement }
+    };
+    let back = Some(Closing { until: at(3), value: Some(5.0) });
+    let log = AlarmLog {
+        period: Some("2026-03-29".into()),
+        alarms: vec![
+            alarm(
+                12,
+                AlarmCause::Above,
+                Some(8.0),
+                back,
+                Some(signature("Door open\n# <script>alert(1)</script>")),
+            ),
+            alarm(15, AlarmCause::NoData, None, None, None),
+        ],
+        pauses: vec![Pause {
+            id: 9,
+            from: at(4),
+            until: at(5),
+            subjects: vec!["shelf".into()],
+            signature: signature("Calibration"),
+        }],
+    };
+    let artifact = Artifact { kind: ArtifactKind::ComplianceReport, format, parameters: Default::default() };
+    render(&artifact, &ReportInput { log: Some(&log), ..case.input() }, &case.numbers()).unwrap()
+}
+
+#[test]
+fn a_report_says_who_answered_each_alarm_when_and_why() {
+    let text = String::from_utf8(report(ArtifactFormat::Markdown)).unwrap();
+    assert!(text.lines().next().unwrap().contains(", 2026-03-29"), "{text}");
+    let sections =
+        text.split("\n## ").filter(|section| section.starts_with("Alarms") || section.starts_with("Pauses"));
+    insta::assert_snapshot!(Vec::from_iter(sections).join("\n"));
+}
+
+#[test]
+fn every_format_has_the_alarms_and_a_reason_stays_text() {
+    let html = String::from_utf8(report(ArtifactFormat::Html)).unwrap();
+    assert!(html.contains("&lt;script&gt;alert(1)") && !html.contains("<script>alert"));
+    let json: serde_json::Value = serde_json::from_slice(&report(ArtifactFormat::Json)).unwrap();
+    assert_eq!([&json["period"], &json["alarms"][0]["acknowledgement"]["name"]], ["2026-03-29", "Ada"]);
+    assert!(report(ArtifactFormat::Pdf).starts_with(b"%PDF"));
+}

@@ -1,0 +1,162 @@
+//! Acknowledges alarms, and plans and ends pauses.
+
+use inquisitor_findings::alarm::{self, Signature};
+use inquisitor_journal::thread::{StoredAlarm, ThreadChange};
+use inquisitor_journal::{Command, ThreadStore as _};
+use inquisitor_manifest::plan::Plan;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::app::App;
+use crate::clock::now;
+use crate::gate::{Action, Principal};
+use crate::problem::{Problem, Result, shortened};
+use crate::queries::alarms::{self, Alarm};
+use crate::queries::inquiries;
+use crate::queries::pauses::Pause;
+use crate::queries::plan::from_plan;
+
+/// The most characters of a reason. It stays in the ledger for ever.
+const MAX_REASON: usize = 1000;
+/// The most subjects that a pause lists.
+const MAX_SUBJECTS: usize = 100;
+/// A client's clock may be this far behind, in nanoseconds.
+const CLOCKS_DIFFER: i64 = 60_000_000_000;
+
+/// An acknowledgement that is to be recorded.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewAcknowledgement {
+    /// What happened, and what was done about it.
+    #[schema(example = "Door left open, stock checked", max_length = 1000)]
+    pub reason: String,
+}
+
+/// A pause that is to be planned.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPause {
+    /// Its start, which must not be in the past. By default it begins now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub from: Option<String>,
+    /// Its end.
+    #[schema(example = "2030-01-01T10:00:00Z", format = DateTime)]
+    pub until: String,
+    /// Why there are to be no alarms.
+    #[schema(example = "Cleaning", max_length = 1000)]
+    pub reason: String,
+    /// The instruments that it covers; also `consensus`, or the name of a derived quantity. By default it covers all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subjects: Vec<String>,
+}
+
+fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
+    let reason = reason.trim().replace("\r\n", "\n");
+    let has_controls = reason.chars().any(|one| one.is_control() && !matches!(one, '\n' | '\t'));
+    if reason.is_empty() || reason.chars().count() > MAX_REASON || has_controls {
+        return Err(Problem::bad_request(format!(
+            "`reason` must have 1 to {MAX_REASON} characters, and no control characters"
+        )));
+    }
+    let name = app
+        .conductor
+        .registry()
+        .key(&principal.key)
+        .map_or_else(|| principal.key.clone(), |key| key.name.clone());
+    Ok(Signature { key: principal.key.clone(), name, reason, at: now() })
+}
+
+pub(crate) async fn acknowledge(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    new: &NewAcknowledgement,
+) -> Result<Alarm> {
+    let (stored, permit) = alarms::look_up(app, principal, Action::AlarmAcknowledge, id).await?;
+    let signature = sign(app, principal, &new.reason)?;
+    let (inquiry, at) = (app.conductor.thread(&stored.thread).await?.1.newest, signature.at);
+    let change = ThreadChange::Acknowledge { alarm: stored.alarm.id, signature };
+    app.gate.commit(permit, Command::Thread { inquiry, change, at }).await?;
+    let acknowledged: Option<StoredAlarm> = app.conductor.alarm(stored.alarm.id)?;
+    Ok(acknowledged.unwrap_or(stored).into())
+}
+
+pub(crate) async fn pause(app: &App, principal: &Principal, id: &str, new: NewPause) -> Result<Pause> {
+    let (_, permit) = inquiries::look_up(app, principal, Action::AlarmPause, id).await?;
+    let signature = sign(app, principal, &new.reason)?;
+    let at = signature.at;
+    let from = new.from.as_deref().map_or(Ok(at), |from| instant("from", from))?;
+    if from < at - CLOCKS_DIFFER {
+        return Err(Problem::bad_request(
+            "a pause cannot begin in the past; to explain an alarm, acknowledge it",
+        ));
+    }
+    let (from, until) = (from.max(at), instant("until", &new.until)?);
+    if until <= from {
+        return Err(Problem::bad_request("the pause must end after its start, and in the future"));
+    }
+    let inquiry = app.conductor.thread(id).await?.1.newest;
+    let subjects = new.subjects.clone();
+    from_plan(app, &inquiry, move |plan| check_subjects(&plan, &subjects))
+        .await?
+        .ok_or_else(|| inquiries::missing(id))??;
+    let change = ThreadChange::Pause(alarm::Pause {
+        id: 0,
+        from,
+        until,
+        subjects: new.subjects,
+        signature: signature.clone(),
+    });
+    app.gate.commit(permit, Command::Thread { inquiry, change, at }).await?;
+    let planned =
+        app.conductor.pauses(id, until - 1).await?.into_iter().find(|pause| pause.signature == signature);
+    planned
+        .map(Into::into)
+        .ok_or_else(|| Problem::conflict("the pause was planned, and somebody has already ended it"))
+}
+
+fn instant(field: &str, text: &str) -> Result<i64> {
+    let time = text.parse::<jiff::Timestamp>().ok().and_then(|time| i64::try_from(time.as_nanosecond()).ok());
+    time.ok_or_else(|| {
+        Problem::bad_request(format!(
+            "`{field}` is `{}`; write a time with its offset, as `2030-01-01T10:00:00+01:00`",
+            shortened(text)
+        ))
+    })
+}
+
+/// A pause of a misspelt instrument would silence nothing.
+fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
+    if plan.monitoring.is_none() {
+        return Err(Problem::conflict(
+            "the inquiry has no alarms to pause; `alarms: {}` in its manifest turns them on",
+        ));
+    }
+    if subjects.len() > MAX_SUBJECTS {
+        return Err(Problem::bad_request(format!(
+            "a pause lists at most {MAX_SUBJECTS} subjects; without a list it covers all"
+        )));
+    }
+    let is_known = |subject: &String| {
+        subject == "consensus"
+            || plan.instruments.contains_key(subject)
+            || plan.derived.iter().any(|one| one.quantity == *subject)
+    };
+    match subjects.iter().find(|subject| !is_known(subject)) {
+        Some(unknown) => Err(Problem::bad_request(format!(
+            "the inquiry has no instrument `{}`; `inquisitor inquiry show` lists them",
+            shortened(unknown)
+        ))),
+        None => Ok(()),
+    }
+}
+
+pub(crate) async fn end_pause(app: &App, principal: &Principal, id: &str, pause: u64) -> Result<()> {
+    let (_, permit) = inquiries::look_up(app, principal, Action::AlarmPause, id).await?;
+    let inquiry = app.conductor.thread(id).await?.1.newest;
+    app.gate
+        .commit(permit, Command::Thread { inquiry, change: ThreadChange::EndPause { pause }, at: now() })
+        .await
+        .map(drop)
+}

@@ -1,0 +1,77 @@
+//! Alarms and their acknowledgements.
+
+use std::sync::Arc;
+
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::auth::Caller;
+use super::extract::{NoQuery, Path, Query};
+use super::json::Json;
+use super::problems::OfSomething;
+use crate::admission;
+use crate::app::App;
+use crate::gate::Action;
+use crate::problem::{Problem, Result};
+use crate::queries::alarms::{self, ListQuery};
+use crate::queries::page::Page;
+
+pub use crate::admission::alarms::NewAcknowledgement;
+pub use crate::queries::alarms::{Alarm, Signature};
+
+pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(show)).routes(routes!(acknowledge))
+}
+
+/// List the alarms that are open or unacknowledged, newest first.
+///
+/// A page looks at a bounded number of alarms, so it may have fewer items than were asked for and still name a next one.
+#[utoipa::path(
+    get, path = "/v1/alarms", tag = "monitoring", params(ListQuery),
+    responses((status = 200, description = "A page of alarms.", body = Page<Alarm>), OfSomething)
+)]
+async fn list(
+    Caller(app, principal): Caller,
+    Query(query): Query<ListQuery>,
+) -> Result<axum::Json<Page<Alarm>>> {
+    alarms::list(&app, &principal, query).await.map(axum::Json)
+}
+
+/// Show an alarm.
+#[utoipa::path(
+    get, path = "/v1/alarms/{id}", tag = "monitoring",
+    params(("id" = u64, Path, description = "Id of the alarm.")),
+    responses((status = 200, description = "The alarm.", body = Alarm), OfSomething)
+)]
+async fn show(
+    Caller(app, principal): Caller,
+    Path(id): Path<String>,
+    _: NoQuery,
+) -> Result<axum::Json<Alarm>> {
+    let (stored, _permit) = alarms::look_up(&app, &principal, Action::InquiryRead, &id).await?;
+    Ok(axum::Json(stored.into()))
+}
+
+/// Acknowledge an alarm.
+///
+/// The ledger and the reports get the key's name, the time and the reason. Reminders stop. No reading and no verdict changes, and
+/// an open alarm stays open.
+#[utoipa::path(
+    post, path = "/v1/alarms/{id}/acknowledge", tag = "monitoring", request_body = NewAcknowledgement,
+    params(("id" = u64, Path, description = "Id of the alarm.")),
+    responses(
+        (status = 200, description = "It is acknowledged.", body = Alarm),
+        (status = 409, description = "It already has another acknowledgement.", body = Problem, content_type = "application/problem+json"),
+        (status = 413, description = "The body is too large.", body = Problem, content_type = "application/problem+json"),
+        (status = 415, description = "The body is not JSON.", body = Problem, content_type = "application/problem+json"),
+        OfSomething,
+    )
+)]
+async fn acknowledge(
+    Caller(app, principal): Caller,
+    Path(id): Path<String>,
+    _: NoQuery,
+    Json(new): Json<NewAcknowledgement>,
+) -> Result<axum::Json<Alarm>> {
+    admission::alarms::acknowledge(&app, &principal, &id, &new).await.map(axum::Json)
+}

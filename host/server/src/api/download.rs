@@ -1,0 +1,55 @@
+//! Sends a report or a table as a file.
+//!
+//! Its text comes from untrusted manifests and plugins. So browsers get it as a download and sandboxed: no scripts, no requests, no
+//! guessing of its type.
+
+use axum::response::{IntoResponse as _, Response};
+use http::{HeaderValue, header};
+use inquisitor_resources::shares::Share;
+
+use super::large;
+
+/// Browsers may only show an artifact, with its inline styles and `data:` images.
+const POLICY: &str =
+    "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
+
+pub(super) fn response(turn: Share, name: &str, media_type: &'static str, bytes: Vec<u8>) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, HeaderValue::from_static(media_type)),
+        (header::CONTENT_LENGTH, HeaderValue::from(bytes.len())),
+        (header::CONTENT_DISPOSITION, disposition(name)),
+        (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)),
+        (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
+    ];
+    (headers, large::body(turn, bytes.into())).into_response()
+}
+
+/// Tells browsers to save the report under its name. All but plain characters become `_`.
+fn disposition(name: &str) -> HeaderValue {
+    let plain: String = name
+        .chars()
+        .map(|one| if one.is_ascii_alphanumeric() || "-_.".contains(one) { one } else { '_' })
+        .collect();
+    HeaderValue::try_from(format!("attachment; filename=\"{plain}\""))
+        .unwrap_or(HeaderValue::from_static("attachment"))
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_report::media_type;
+
+    use super::*;
+
+    #[test]
+    fn a_report_is_saved_under_a_plain_name() {
+        assert_eq!(disposition("report-2.md"), "attachment; filename=\"report-2.md\"");
+        assert_eq!(disposition("a\"\r\nb/ü"), "attachment; filename=\"a___b__\"");
+    }
+
+    #[test]
+    fn the_type_follows_the_ending_and_is_never_guessed() {
+        assert_eq!(media_type("a.html"), "text/html; charset=utf-8");
+        assert_eq!(media_type("a.html.exe"), "application/octet-stream");
+        assert_eq!(media_type("html"), "application/octet-stream");
+    }
+}

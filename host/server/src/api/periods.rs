@@ -1,0 +1,112 @@
+//! The periods of a continuous inquiry.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::response::Response;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::auth::Caller;
+use super::binary::Binary;
+use super::download;
+use super::extract::{NoQuery, Path, Query};
+use super::problems::OfSomething;
+use crate::app::App;
+use crate::problem::Result;
+use crate::queries::page::Page;
+use crate::queries::periods::{self, ListQuery};
+
+pub use crate::queries::periods::{Period, PeriodDetails};
+
+pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new()
+        .routes(routes!(list))
+        .routes(routes!(details))
+        .routes(routes!(report))
+        .routes(routes!(readings))
+}
+
+/// List the closed periods, newest first.
+///
+/// The list includes the periods of the inquiry's predecessors and successors.
+#[utoipa::path(
+    get, path = "/v1/inquiries/{id}/periods", tag = "monitoring",
+    params(("id" = String, Path, description = "Id of the inquiry."), ListQuery),
+    responses((status = 200, description = "A page of periods.", body = Page<Period>), OfSomething)
+)]
+async fn list(
+    Caller(app, principal): Caller,
+    Path(id): Path<String>,
+    Query(query): Query<ListQuery>,
+) -> Result<Json<Page<Period>>> {
+    periods::list(&app, &principal, &id, query).await.map(Json)
+}
+
+/// A period with its finding.
+#[utoipa::path(
+    get, path = "/v1/inquiries/{id}/periods/{period}", tag = "monitoring",
+    params(
+        ("id" = String, Path, description = "Id of the inquiry."),
+        ("period" = String, Path, description = "Name of a closed period, or `current` for the one that runs.", example = "2026-03-29"),
+    ),
+    responses((status = 200, description = "The period.", body = PeriodDetails), OfSomething)
+)]
+async fn details(
+    Caller(app, principal): Caller,
+    Path((id, period)): Path<(String, String)>,
+    _: NoQuery,
+) -> Result<Json<PeriodDetails>> {
+    periods::details(&app, &principal, &id, &period).await.map(Json)
+}
+
+/// A report of a period.
+#[utoipa::path(
+    get, path = "/v1/inquiries/{id}/periods/{period}/artifacts/{name}", tag = "monitoring",
+    params(
+        ("id" = String, Path, description = "Id of the inquiry."),
+        ("period" = String, Path, description = "Name of a closed period, or `current` for the one that runs.", example = "2026-03-29"),
+        ("name" = String, Path, description = "Name of the report.", example = "compliance_report.pdf"),
+    ),
+    responses(
+        (status = 200, description = "The report.", content(
+            (String = "text/markdown"), (String = "text/html"), (Object = "application/json"), (String = "image/svg+xml"), (inline(Binary) = "application/pdf"),
+        )),
+        OfSomething,
+    )
+)]
+async fn report(
+    Caller(app, principal): Caller,
+    Path((id, period, name)): Path<(String, String, String)>,
+    _: NoQuery,
+) -> Result<Response> {
+    let turn = app.budgets.large_response(principal.sees()).await?;
+    let (period, bytes) = periods::report(&app, &principal, &id, &period, &name).await?;
+    Ok(download::response(turn, &format!("{period}_{name}"), inquisitor_report::media_type(&name), bytes))
+}
+
+/// All readings of a period as CSV.
+///
+/// The values are as the instruments gave them, before any calibration. They are sorted by instrument and quantity, then by time.
+#[utoipa::path(
+    get, path = "/v1/inquiries/{id}/periods/{period}/readings", tag = "monitoring",
+    params(
+        ("id" = String, Path, description = "Id of the inquiry."),
+        ("period" = String, Path, description = "Name of a closed period, or `current` for the one that runs.", example = "2026-03-29"),
+    ),
+    responses((status = 200, description = "The readings.", content((String = "text/csv"))), OfSomething)
+)]
+async fn readings(
+    Caller(app, principal): Caller,
+    Path((id, period)): Path<(String, String)>,
+    _: NoQuery,
+) -> Result<Response> {
+    let turn = app.budgets.large_response(principal.sees()).await?;
+    let (period, bytes) = periods::readings(&app, &principal, &id, &period).await?;
+    Ok(download::response(
+        turn,
+        &format!("{period}_readings.csv"),
+        "text/csv; charset=utf-8; header=present",
+        bytes,
+    ))
+}

@@ -1,0 +1,222 @@
+//! Reads the periods of an inquiry: their findings, reports and readings.
+
+use std::fmt::Write as _;
+
+use inquisitor_engine::{RunningPeriod, read_chunk};
+use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_journal::archive::{Archive, Entry};
+use inquisitor_journal::{AttemptStore as _, ThreadStore as _, thread};
+use inquisitor_ledger::rfc3339;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use super::inquiries;
+use super::page::{self, Page};
+use super::readings::{csv_writer, json, no_formula};
+use crate::app::{App, off_thread};
+use crate::gate::Principal;
+use crate::problem::{Problem, Result, shortened};
+
+/// The name under which the period that has not ended is asked for.
+const RUNNING: &str = "current";
+
+/// A period of a continuous inquiry.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Period {
+    /// Its date, such as `2026-03-29`, `2026-W13` or `2026-03`. Later parts of the same period are `2026-03-29.2` and so on.
+    #[schema(example = "2026-03-29")]
+    pub name: String,
+    /// Id of the inquiry whose requirements were applied.
+    pub inquiry: String,
+    /// Its start (RFC 3339).
+    pub from: String,
+    /// Its end, which is the start of the next one (RFC 3339).
+    pub until: String,
+    /// The verdict of its finding.
+    #[schema(value_type = String, example = "VERIFIED")]
+    pub verdict: Verdict,
+    /// How many readings it has.
+    pub readings: u64,
+    /// How many alarms its reports list.
+    pub alarms: u64,
+    /// The bytes that its compressed readings take. It is `null` while the period runs, and after retention has removed them.
+    pub readings_bytes: Option<u64>,
+    /// Names of its reports.
+    pub artifacts: Vec<String>,
+}
+
+impl From<thread::Period> for Period {
+    fn from(period: thread::Period) -> Self {
+        Self {
+            name: period.name,
+            inquiry: period.inquiry,
+            from: rfc3339(period.from),
+            until: rfc3339(period.until),
+            verdict: period.verdict,
+            readings: period.readings,
+            alarms: period.alarms,
+            readings_bytes: period.readings_bytes,
+            artifacts: period.artifacts.into_iter().map(|(name, _)| name).collect(),
+        }
+    }
+}
+
+/// A period with its finding.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct PeriodDetails {
+    /// As in the list.
+    #[serde(flatten)]
+    pub period: Period,
+    /// Its finding.
+    #[schema(value_type = Object)]
+    pub finding: Finding,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ListQuery {
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    limit: Option<usize>,
+    /// `next` of the page before.
+    cursor: Option<String>,
+}
+
+/// A page of closed periods, newest first.
+pub(crate) async fn list(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    query: ListQuery,
+) -> Result<Page<Period>> {
+    inquiries::readable(app, principal, id).await?;
+    let limit = page::limit(query.limit)?;
+    let before = query.cursor.map_or(Ok(i64::MAX), |text| text.parse().map_err(|_| page::bad_cursor()))?;
+    let found = app.conductor.periods(id, 0..before.max(0), limit + 1).await?;
+    Ok(page::of(&found, limit, |period| period.clone().into(), |period| period.until.to_string()))
+}
+
+enum Found {
+    Closed(thread::Period),
+    Running(Box<RunningPeriod>),
+}
+
+/// Finds a closed period by its name. The name `current` draws the running period, and renders `report` for it.
+async fn find(app: &App, principal: &Principal, id: &str, name: &str, report: Option<&str>) -> Result<Found> {
+    inquiries::readable(app, principal, id).await?;
+    let closed = app.conductor.periods(id, 0..i64::MAX, usize::MAX).await?;
+    if let Some(period) = closed.into_iter().find(|period| period.name == name) {
+        return Ok(Found::Closed(period));
+    }
+    if name != RUNNING {
+        let name = shortened(name);
+        return Err(Problem::not_found(format!(
+            "the inquiry has no closed period `{name}`; `inquisitor period list {id}` shows them, and `{RUNNING}` is the one that runs"
+        )));
+    }
+    let newest = app.conductor.thread(id).await?.1.newest;
+    let running = app.execution.engine.running_period(&newest, report.map(str::to_owned)).await?;
+    let none =
+        || Problem::not_found("no period is running: the inquiry has ended, or its manifest has no `period`");
+    running.map(|running| Found::Running(Box::new(running))).ok_or_else(none)
+}
+
+fn removed(period: &thread::Period, what: &str) -> Problem {
+    Problem::not_found(format!(
+        "retention has removed the {what} of the period {}; the ledger keeps the digest",
+        period.name
+    ))
+}
+
+pub(crate) async fn details(app: &App, principal: &Principal, id: &str, name: &str) -> Result<PeriodDetails> {
+    let period = match find(app, principal, id, name, None).await? {
+        Found::Running(running) => {
+            return Ok(PeriodDetails { period: running.period.into(), finding: running.finding });
+        }
+        Found::Closed(period) => period,
+    };
+    let stored =
+        app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(&period, "finding"))?;
+    let finding = off_thread(move || serde_json::from_str(&stored.json)).await?;
+    Ok(PeriodDetails { period: period.into(), finding: finding.map_err(|error| Problem::internal(&error))? })
+}
+
+/// The bytes of a report, and the name of its period.
+pub(crate) async fn report(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    name: &str,
+    report: &str,
+) -> Result<(String, Vec<u8>)> {
+    let missing = |period: &thread::Period| {
+        let mut detail = format!("the period {} has no report `{}`; it has", period.name, shortened(report));
+        for (name, _) in &period.artifacts {
+            let _ = write!(detail, " `{name}`");
+        }
+        Problem::not_found(detail)
+    };
+    let period = match find(app, principal, id, name, Some(report)).await? {
+        Found::Running(running) => {
+            let bytes = running.report.ok_or_else(|| missing(&running.period))?;
+            return Ok((running.period.name, bytes));
+        }
+        Found::Closed(period) => period,
+    };
+    let (_, digest) =
+        period.artifacts.iter().find(|(name, _)| name == report).ok_or_else(|| missing(&period))?;
+    let mut stored =
+        app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(&period, "finding"))?;
+    let bytes = match stored.inline.remove(digest) {
+        Some(text) => text.into_bytes(),
+        None => app.conductor.blob(digest).await?,
+    };
+    Ok((period.name, bytes))
+}
+
+/// All readings of a period as CSV, and the name of the period.
+pub(crate) async fn readings(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    name: &str,
+) -> Result<(String, Vec<u8>)> {
+    let (name, archive) = match find(app, principal, id, name, None).await? {
+        Found::Running(running) => (running.period.name, running.readings),
+        Found::Closed(period) => {
+            let chunk = app
+                .conductor
+                .period_readings(id, period.until)
+                .await?
+                .ok_or_else(|| removed(&period, "readings"))?;
+            (period.name, read_chunk(app.conductor.as_ref(), chunk).await?)
+        }
+    };
+    // A line takes about 80 bytes, and its buffer grows by doubling.
+    let _memory = app.budgets.reading.wait(principal.sees(), (archive.readings() * 160) >> 20).await;
+    let text = app.in_turn(principal, move || csv(&archive)).await?;
+    Ok((name, text.map_err(|error| Problem::internal(&error))?))
+}
+
+fn csv(archive: &Archive) -> std::io::Result<Vec<u8>> {
+    let mut out = csv_writer();
+    out.write_record(["time", "instrument", "quantity", "value", "unit", "uncertainty"])?;
+    for Entry { shape, time, value, uncertainty } in archive.entries() {
+        let value = match json(&value).0 {
+            serde_json::Value::String(text) => text,
+            other => other.to_string(),
+        };
+        let uncertainty = uncertainty.map(|number| number.to_string()).unwrap_or_default();
+        let cells = [
+            rfc3339(time),
+            shape.instrument.clone(),
+            shape.quantity.clone(),
+            value,
+            shape.unit.clone(),
+            uncertainty,
+        ];
+        out.write_record(cells.map(no_formula))?;
+    }
+    out.into_inner().map_err(csv::IntoInnerError::into_error)
+}

@@ -1,0 +1,53 @@
+//! A fridge whose readings a test pushes, for the tests of alarms and periods.
+
+use inquisitor_tests::Ended;
+use inquisitor_tests::server::Server;
+use serde_json::Value;
+
+/// Add `alarms` or `period` to it.
+pub(crate) const FRIDGE: &str = "id: fridge
+name: Vaccine fridge
+substrate: { source: { type: push, parameters: { types: { time: timestamp, temperature: number }, units: { temperature: Cel } } } }
+instruments:
+  - { id: shelf, type: table, probeInterval: 200ms, parameters: { value: temperature, quantity: temperature, accuracy: 0.1 } }
+requirements:
+  - { id: storage, quantity: temperature, unit: Cel, min: 2, max: 8, max_gap: 1h }
+";
+
+pub(crate) fn succeeded(ended: Ended) -> Ended {
+    assert_eq!(ended.code, 0, "{}", ended.stderr);
+    ended
+}
+
+/// Runs a command whose words have no spaces, and returns its JSON.
+pub(crate) fn json(server: &Server, command: &str) -> Value {
+    server.run(command.split(' ').chain(["-o", "json"])).json()
+}
+
+pub(crate) fn submit(server: &Server, manifest: &str, options: &[&str]) -> String {
+    let file = server.file("manifest.yaml", manifest);
+    succeeded(server.run(["submit", file.to_str().unwrap()].iter().chain(options))).stdout.trim().to_owned()
+}
+
+pub(crate) fn push(server: &Server, id: &str, row: &Value) {
+    let rows = server.file("rows.jsonl", &format!("{row}\n"));
+    succeeded(server.run(["inquiry", "push", id, rows.to_str().unwrap()]));
+}
+
+/// Pushes a reading, and waits until a finding has it.
+pub(crate) fn read(server: &Server, id: &str, value: f64) {
+    push(server, id, &serde_json::json!({ "temperature": value }));
+    server.until("the reading", || {
+        let running = json(server, "inquiry list --state running");
+        let shown = json(server, &format!("inquiry show {}", running[0]["id"].as_str()?));
+        (shown["states"][0]["value"] == value).then_some(())
+    });
+}
+
+/// The bodies of the ledger entries of this kind.
+pub(crate) fn entries(server: &Server, kind: &str) -> Vec<Value> {
+    let page: Value =
+        serde_json::from_slice(&server.ask("GET", "/v1/ledger/entries?limit=500", b"").unwrap()).unwrap();
+    let entries = page["items"].as_array().unwrap().iter().map(|item| item.get("entry").unwrap_or(item));
+    entries.filter(|entry| entry["kind"] == kind).map(|entry| entry["body"].clone()).collect()
+}
