@@ -472,6 +472,15 @@ tests:
       - {eval_time: 15m, alertname: InquisitorOutOfLimits, exp_alerts: []}
       - {eval_time: 25m, alertname: InquisitorOutOfLimits, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n, tenant: t, inquiry: room, requirement: storage, subject: a}}]}
 
+  - name: an excursion that begins during a pause
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_requirement_state{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", requirement="storage", subject="a", state="alarm"}', values: '1x20'}
+      - {series: 'inquisitor_alarms{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", status="open"}', values: '0x9 1x10'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: InquisitorOutOfLimits, exp_alerts: []}
+      - {eval_time: 15m, alertname: InquisitorOutOfLimits, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n, tenant: t, inquiry: room, requirement: storage, subject: a}}]}
+
   - name: an inquiry that ended long ago
     interval: 1h
     input_series:

@@ -449,6 +449,7 @@ groups:
       - alert: InquisitorOutOfLimits
         expr: |
           max by (job, namespace, tenant, inquiry, requirement, subject) (inquisitor_requirement_state{job="inquisitor-measurements", state="alarm"})
+            unless on (job, namespace, tenant, inquiry) inquisitor_alarms{job="inquisitor-measurements", status="open"} == 0
         labels:
           severity: critical
         annotations:
