@@ -25,9 +25,20 @@ instruments:
     probeInterval: 2s
     parameters: { baseline: 50, deviation: 0.5, accuracy: 2 }
 
-# All the time since it began. A minute without a reading is one that nobody saw.
 requirements:
-  - { id: storage, quantity: temperature, unit: Cel, min: 2, max: 8, warning: { min: 3, max: 7 }, max_gap: 1min }
+  - id: storage
+    quantity: temperature
+    unit: Cel
+    min: 2
+    max: 8
+    warning: { min: 3, max: 7 }
+    max_gap: 1min
+    # A real room would wait for minutes, so that an open door raises no alarm.
+    alarm: { delay: 3s, hysteresis: 0.5 }
+
+# Each day gets its own finding and reports.
+period: day
+time_zone: Europe/Berlin
 
 execution:
   concurrency: { max_workers: 2 }
@@ -44,3 +55,4 @@ analysis:
 reporting:
   artifacts:
     - { type: executive_summary }
+    - { type: compliance_report, format: pdf }

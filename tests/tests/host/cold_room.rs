@@ -54,6 +54,36 @@ fn a_declared_cold_room_is_observed_until_its_file_is_gone() {
 }
 
 #[test]
+fn a_warm_room_opens_an_alarm_whose_acknowledgement_is_in_the_report_of_the_day() {
+    let declared = tempfile::tempdir().unwrap();
+    let example = std::fs::read_to_string(repository().join("examples/cold-room/inquiry.yaml")).unwrap();
+    let declare = |baseline: &str| {
+        let text = example.replace("baseline: 5,", baseline).replace("format: pdf", "format: markdown");
+        std::fs::write(declared.path().join(".new"), text).unwrap();
+        std::fs::rename(declared.path().join(".new"), declared.path().join("cold-room.yaml")).unwrap();
+    };
+    declare("baseline: 11,");
+    let server = Server::with(&["--manifest-dir", declared.path().to_str().unwrap()]);
+    let alarms = || server.run(["alarm", "list", "--all", "-o", "json"]).json();
+    let alarm = server.until("the alarm", || alarms().get(0).cloned());
+    let warm = inquiries(&server, "running").remove(0);
+    assert_eq!(server.run(["alarm", "ack", &alarm["id"].to_string(), "--reason", "Door left open"]).code, 0);
+
+    // The edited file takes over, and its readings close the alarm.
+    declare("baseline: 5,");
+    server.until("the return", || alarms()[0]["closing_value"].as_f64());
+    let cold = inquiries(&server, "running").remove(0);
+    assert_eq!(server.run(["inquiry", "show", &cold, "-o", "json"]).json()["predecessor"]["id"], warm);
+    let report = server.until("a report with the acknowledgement", || {
+        let periods = server.run(["period", "list", &cold, "-o", "json"]).json();
+        let name = periods[0]["name"].as_str()?;
+        let path = format!("/v1/inquiries/{cold}/periods/{name}/artifacts/compliance_report.md");
+        String::from_utf8(server.ask("GET", &path, b"")?).ok().filter(|text| text.contains("Door left open"))
+    });
+    assert!(report.contains("above 8 °C"), "{report}");
+}
+
+#[test]
 fn an_instrument_that_does_not_answer_keeps_no_other_from_its_rounds() {
     let server = Server::with(&["--plugin", test_component("hostile").to_str().unwrap()]);
     let mut manifest = json!({
