@@ -138,6 +138,7 @@ fn submit(inquiry: String, manifest: String) -> Command {
         requirements: Vec::new(),
         derived: Vec::new(),
         notify: Vec::new(),
+        monitoring: None,
         manifest_id: "load".into(),
         name: "x".repeat(PAYLOAD_BYTES / 2),
         manifest_digest: manifest.clone(),
@@ -174,6 +175,7 @@ fn submit(inquiry: String, manifest: String) -> Command {
         bounds: Box::new(Bounds::of_host()),
         origin: Origin::Local,
         idempotency_key: None,
+        takeover: None,
         at: 1_000_000_001,
     }
 }

@@ -5,14 +5,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use inquisitor_tests::Server;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::meters::{manifest, meters, processor_time};
 
 const INQUIRIES: usize = 10;
 const INSTRUMENTS: usize = 100;
 
-pub(crate) fn observe(folder: &Path, seconds: u64) {
+/// With `is_monitored`, each inquiry also has a requirement, alarms and daily periods.
+pub(crate) fn observe(folder: &Path, seconds: u64, is_monitored: bool) {
     let address = meters(Duration::ZERO).0.to_string();
     let server = Server::release(folder, &[]);
     let allowed = server.run(["tenant", "set", "default", "--allow-tcp", &address]);
@@ -20,8 +21,14 @@ pub(crate) fn observe(folder: &Path, seconds: u64) {
     let read = |path: &str| serde_json::from_slice::<Value>(&server.ask("GET", path, b"").unwrap()).unwrap();
     let ids: Vec<String> = (0..INQUIRIES)
         .map(|number| {
-            let manifest = manifest(number, INSTRUMENTS, &address);
-            let answer = server.ask("POST", "/v1/inquiries", manifest.as_bytes()).unwrap();
+            let mut manifest = manifest(number, INSTRUMENTS, &address);
+            if is_monitored {
+                manifest["requirements"] = json!([{ "quantity": "voltage", "unit": "V", "max": 1000 }]);
+                manifest["alarms"] = json!({});
+                manifest["period"] = json!("day");
+                manifest["time_zone"] = json!("UTC");
+            }
+            let answer = server.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes()).unwrap();
             let submitted: Value = serde_json::from_slice(&answer).unwrap();
             submitted["id"].as_str().unwrap().to_owned()
         })
@@ -46,8 +53,9 @@ pub(crate) fn observe(folder: &Path, seconds: u64) {
     let used = processor_time(server.process()) - used;
     late.sort_by(f64::total_cmp);
     println!(
-        "\n{} meters, each read every second by an instrument of its own, for {seconds} s",
-        INQUIRIES * INSTRUMENTS
+        "\n{} meters, each read every second by an instrument of its own, for {seconds} s{}",
+        INQUIRIES * INSTRUMENTS,
+        if is_monitored { ", with alarms and periods" } else { "" }
     );
     println!(
         "  {:.2} of a processor, {:.0} MiB, {} readings missed, late by {:.0} ms (median) and {:.0} ms (99th of 100)",

@@ -67,7 +67,9 @@ fn main() {
     reads(folder.path(), &extent);
     growth(folder.path(), &extent);
     storage::measure(folder.path(), extent.inquiries);
-    instruments::observe(folder.path(), if short { 5 } else { 60 });
+    for is_monitored in [false, true] {
+        instruments::observe(folder.path(), if short { 5 } else { 60 }, is_monitored);
+    }
 }
 
 fn server(folder: &Path, options: &[&str]) -> Server {

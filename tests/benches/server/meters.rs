@@ -35,18 +35,17 @@ pub(crate) fn meters(delay: Duration) -> (SocketAddr, Arc<AtomicU64>) {
 }
 
 /// An inquiry with this many instruments, each of which reads a meter every second.
-pub(crate) fn manifest(number: usize, instruments: usize, address: &str) -> String {
+pub(crate) fn manifest(number: usize, instruments: usize, address: &str) -> Value {
     let query = json!({ "ask": "READ?", "quantity": "voltage", "unit": "V", "accuracy": 0.1 });
     let parameters = json!({ "address": address, "queries": [query] });
     let instruments: Vec<Value> = (0..instruments)
         .map(|meter| json!({ "type": "scpi", "id": format!("m{meter}"), "probeInterval": "1s", "parameters": parameters }))
         .collect();
-    let manifest = json!({
+    json!({
         "version": "1.0", "id": format!("meters-{number}"), "name": "Meters", "metadata": { "author": "bench" },
         "protocol": { "type": "parallel", "phases": ["execution"] },
         "instruments": instruments, "capabilities": { "tcp": [address] },
-    });
-    manifest.to_string()
+    })
 }
 
 /// CPU time that a process has used, in seconds.

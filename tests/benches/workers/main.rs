@@ -62,7 +62,7 @@ impl Plant {
             self.workers.push(Worker::start(&self.cluster, &format!("w{}", self.workers.len()), &[]));
         }
         while self.inquiries.len() * INSTRUMENTS < instruments {
-            let body = manifest(self.inquiries.len(), INSTRUMENTS, &self.address);
+            let body = manifest(self.inquiries.len(), INSTRUMENTS, &self.address).to_string();
             let headers = [("X-Inquisitor-Key", API_KEY), ("Content-Type", "application/yaml")];
             let request =
                 Request { method: "POST", path: "/v1/inquiries", headers: &headers, body: body.as_bytes() };
