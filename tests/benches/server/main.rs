@@ -62,11 +62,14 @@ fn main() {
         Extent { seconds: 3, inquiries: 10_000, events: 100_000 }
     };
     let folder = tempfile::tempdir().unwrap();
-    start(folder.path());
-    submits(folder.path(), &extent);
-    reads(folder.path(), &extent);
-    growth(folder.path(), &extent);
-    storage::measure(folder.path(), extent.inquiries);
+    // The argument `instruments` leaves out the other parts, which take minutes.
+    if !std::env::args().any(|argument| argument == "instruments") {
+        start(folder.path());
+        submits(folder.path(), &extent);
+        reads(folder.path(), &extent);
+        growth(folder.path(), &extent);
+        storage::measure(folder.path(), extent.inquiries);
+    }
     for is_monitored in [false, true] {
         instruments::observe(folder.path(), if short { 5 } else { 60 }, is_monitored);
     }

@@ -163,3 +163,13 @@ fn a_directory_of_format_6_opens_whole_and_keeps_its_format() {
 fn a_backup_of_format_6_is_restored_whole_and_keeps_its_format() {
     assert_whole(restore(6), 6);
 }
+
+#[test]
+fn a_directory_of_format_7_opens_whole_and_keeps_its_format() {
+    assert_whole(unpack(7), 7);
+}
+
+#[test]
+fn a_backup_of_format_7_is_restored_whole_and_keeps_its_format() {
+    assert_whole(restore(7), 7);
+}

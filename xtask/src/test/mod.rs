@@ -217,7 +217,13 @@ fn slow_checks(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
         part("chart in Kubernetes", || deployment::in_kubernetes(repository, false))?;
     }
     part("long simulations", || {
-        ignored(repository, &["coverage::the_interval_holds_the_truth_in_long_records_too"])
+        ignored(
+            repository,
+            &[
+                "coverage::the_interval_holds_the_truth_in_long_records_too",
+                "seasons::ninety_days_have_ninety_findings_and_one_alarm_for_each_incident",
+            ],
+        )
     })?;
     if left_out.can_run("lints of benchmarks", no_clippy(repository)?)? {
         part("lints of benchmarks", || {
