@@ -23,7 +23,8 @@ pub(crate) fn observe(folder: &Path, seconds: u64, is_monitored: bool) {
         .map(|number| {
             let mut manifest = manifest(number, INSTRUMENTS, &address);
             if is_monitored {
-                manifest["requirements"] = json!([{ "quantity": "voltage", "unit": "V", "max": 1000 }]);
+                manifest["requirements"] =
+                    json!([{ "quantity": "voltage", "unit": "V", "max": 1000, "of": "each_instrument" }]);
                 manifest["alarms"] = json!({});
                 manifest["period"] = json!("day");
                 manifest["time_zone"] = json!("UTC");

@@ -70,7 +70,7 @@ fn main() {
         growth(folder.path(), &extent);
         storage::measure(folder.path(), extent.inquiries);
     }
-    for is_monitored in [false, true] {
+    for is_monitored in [true, false] {
         instruments::observe(folder.path(), if short { 5 } else { 60 }, is_monitored);
     }
 }
