@@ -44,17 +44,14 @@ struct Entry<'a> {
     inquiry: &'a str,
 }
 
-/// Tell the dispatcher of submissions and cancellations that other members accepted. Their handlers cannot reach it.
+/// Tells the dispatcher of all submissions and cancellations. The handlers of other members cannot reach it, and a handler of this
+/// member stops early if its client hangs up.
 async fn follow_ledger(app: &App) {
     let mut sizes = app.conductor.subscribe();
     // The dispatcher itself finds earlier submissions when it starts and resumes.
     let mut next = *sizes.borrow_and_update();
     while sizes.changed().await.is_ok() {
         let size = *sizes.borrow_and_update();
-        if app.conductor.is_alone() {
-            next = size;
-            continue;
-        }
         while next < size {
             match app.conductor.ledger_entries(next, SLICE).await {
                 Ok(entries) if entries.is_empty() => break,
