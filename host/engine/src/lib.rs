@@ -43,6 +43,7 @@ pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
+pub use self::history::load::outcome as observed_in;
 pub use self::periods::{RunningPeriod, read_chunk};
 pub use self::run::next_attempt;
 pub use self::submit::{Submission, Submitted};

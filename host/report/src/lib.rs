@@ -10,7 +10,7 @@
 //!
 //! | module | does |
 //! |---|---|
-//! | `reports`, `json`, `console` | say what each report contains |
+//! | `reports`, `json`, `console`, `overview` | say what each report, the terminal and a page contain |
 //! | `verdict`, `key_figures`, `files`, `times`, `text` | the wording that all of them share |
 //! | `document`, `attachments` | write a report as Markdown, HTML or PDF, and the files within a PDF |
 //! | `chart`, `drawing` | draw charts; the shapes that both SVG and PDF are made from |
@@ -23,6 +23,7 @@ mod drawing;
 mod files;
 mod json;
 mod key_figures;
+mod overview;
 mod parameters;
 mod reports;
 mod text;
@@ -39,12 +40,13 @@ use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, 
 use serde::Serialize;
 
 use crate::attachments::Attachments;
-pub use crate::chart::{Chart, chart, check_chart};
+pub use crate::chart::{Chart, Line, Plot, chart, check_chart};
 pub use crate::console::{Audience, console_summary};
 use crate::document::Properties;
+pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview};
 use crate::reports::Report;
 pub use crate::text::printable;
-use crate::times::Times;
+pub use crate::times::Times;
 
 /// The software and its version, as reports name it.
 pub const SOFTWARE: &str = concat!("Inquisitor ", env!("CARGO_PKG_VERSION"));

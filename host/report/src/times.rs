@@ -15,7 +15,7 @@ const MINUTE: i64 = 60 * SECOND;
 
 /// Writes times, which are given in nanoseconds since the Unix epoch.
 #[derive(Debug, Clone)]
-pub(crate) struct Times {
+pub struct Times {
     zone: TimeZone,
     written: Written,
 }
@@ -33,6 +33,11 @@ impl Times {
         Self { zone: TimeZone::UTC, written: Written::None }
     }
 
+    /// The times of a file that has no zone.
+    pub fn as_written() -> Self {
+        Self { written: Written::All, ..Self::utc() }
+    }
+
     /// The times of a report. If the inquiry has periods, their zone is the default.
     pub(crate) fn of_report(input: &ReportInput<'_>, wanted: Option<TimeZone>) -> Self {
         Self::of(input.steps, wanted.or_else(|| time_zone_named(&input.plan.calendar()?.time_zone)))
@@ -40,14 +45,14 @@ impl Times {
 
     /// The zone is `wanted`, or else the only one that the files have, or else UTC. If no file has a zone, the times stay as
     /// written: nobody knows by how much to move them.
-    pub(crate) fn of(steps: &[StepOutcome], wanted: Option<TimeZone>) -> Self {
+    pub fn of(steps: &[StepOutcome], wanted: Option<TimeZone>) -> Self {
         let zones = || steps.iter().flat_map(|step| &step.files).map(|file| &file.zone);
         let has_other = zones().any(|zone| !matches!(zone, Zone::AsWritten | Zone::NoTimes))
             || steps.iter().any(|step| step.readings > 0 && step.files.is_empty());
         let written = match (zones().any(|zone| *zone == Zone::AsWritten), has_other) {
             (false, _) => Written::None,
             (true, true) => Written::Some,
-            (true, false) => return Self { written: Written::All, ..Self::utc() },
+            (true, false) => return Self::as_written(),
         };
         let name = |zone: &'_ Zone| match zone {
             Zone::Stated(name) | Zone::Given(name) => Some(name.clone()),
@@ -60,7 +65,7 @@ impl Times {
     }
 
     /// Whether the files have no zone, so that times are shown as they were written.
-    pub(crate) fn is_as_written(&self) -> bool {
+    pub fn is_as_written(&self) -> bool {
         self.written == Written::All
     }
 
@@ -79,7 +84,7 @@ impl Times {
     }
 
     /// The zone, and what was assumed about it.
-    pub(crate) fn in_words(&self) -> String {
+    pub fn in_words(&self) -> String {
         match self.written {
             Written::None => self.name(),
             Written::Some => format!("{}; times in files without a zone are taken as UTC", self.name()),
@@ -93,7 +98,7 @@ impl Times {
     }
 
     /// `2 Mar 2026 14:05 CET`. Seconds and milliseconds are shown unless they are zero.
-    pub(crate) fn at(&self, time: i64) -> String {
+    pub fn at(&self, time: i64) -> String {
         self.to_step(time, step_of(time))
     }
 
@@ -108,7 +113,7 @@ impl Times {
     }
 
     /// `2 Mar 2026 08:00 to 5 Mar 2026 08:00 CET`. The day and the zone are not repeated.
-    pub(crate) fn span(&self, from: i64, until: i64) -> String {
+    pub fn span(&self, from: i64, until: i64) -> String {
         if from == until {
             return self.at(from);
         }
@@ -121,7 +126,7 @@ impl Times {
     }
 
     /// A sentence of a finding with its RFC 3339 times made readable. Lines to copy, which stand in backticks, stay as they are.
-    pub(crate) fn local(&self, sentence: &str) -> String {
+    pub fn local(&self, sentence: &str) -> String {
         let mut is_quoted = false;
         let word = |word: &str| {
             let is_line = is_quoted || word.contains('`');

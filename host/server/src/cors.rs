@@ -53,7 +53,7 @@ impl From<Origin> for String {
     }
 }
 
-/// Tells browsers that pages of these origins may call this host. They send a key in a header; there are no cookies. `None`
+/// Tells browsers that pages of these origins may call this host. They send a key in a header, and never the cookie. `None`
 /// if there are no origins.
 pub(crate) fn cross_origin(origins: &[Origin]) -> Option<CorsLayer> {
     if origins.is_empty() {

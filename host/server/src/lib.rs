@@ -1,4 +1,4 @@
-//! The HTTP side of a host: the API under `/v1`, who may use it, metrics, and the directory of declared manifests.
+//! The HTTP side of a host: the API under `/v1`, the pages, who may use them, metrics, and the directory of declared manifests.
 //!
 //! It is everything between a socket and the engine. It runs no steps and keeps no state of its own: lasting state goes
 //! through the conductor.
@@ -6,6 +6,7 @@
 //! # Where to start reading
 //! Each module imports only from those below it in this list.
 //! - `serve`: how a member starts, and how it stops. `worker`: the same for a worker, which passes requests on to members.
+//! - `pages`: what browsers show, from the files in `templates/` and `assets/`.
 //! - `api`: the routes, and their description for `openapi.json`.
 //! - `listen`: sockets, TLS, limits of connections. `duties`: declared manifests, retention, leadership, sampling metrics.
 //! - `admission`: the path from the text of a manifest to an inquiry.
@@ -26,6 +27,7 @@ mod gate;
 mod hub;
 mod listen;
 mod metrics;
+mod pages;
 mod plugins;
 mod problem;
 mod queries;

@@ -30,7 +30,6 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::api;
 use crate::app::caches::Caches;
 use crate::app::declared::Declared;
 use crate::app::{App, Backups, Budgets, Execution};
@@ -47,6 +46,7 @@ use crate::ready::Readiness;
 use crate::systemd::{self, notify};
 use crate::workers::{MemberParts, Workers};
 use crate::yielding::Yielding;
+use crate::{api, pages};
 
 type Result<T, E = ServerError> = std::result::Result<T, E>;
 
@@ -112,7 +112,13 @@ async fn run(config: ServerConfig, mut parts: Parts, shutdown: impl Future<Outpu
     let app = build(ServerConfig { http_listen: address, ..config }, parts, new_tunnels)?;
 
     let (stop, stopping) = watch::channel(false);
-    let server = tokio::spawn(listen::run(listening, tunnels, api::service(app.clone()), stopping));
+    let server = tokio::spawn(listen::run(
+        listening,
+        tunnels,
+        api::service(app.clone(), pages::routes(&app)),
+        stopping,
+    ));
+    tracing::info!("the pages are at {}", app.config.link("/"));
     if let Some(tell) = on_listening {
         tell(address);
     }

@@ -13,7 +13,7 @@ use crate::quantity::{Network, Period, Size};
 use crate::role::HostRole;
 use crate::secret::Secret;
 
-/// Run a host: the API, declared manifests and metrics, until it is told to stop.
+/// Run a host: the pages, the API, declared manifests and metrics, until it is told to stop.
 ///
 /// Settings are also environment variables and keys of the configuration file (`http-listen = "0.0.0.0:8000"`); the
 /// option goes before the variable, and that before the file. An empty variable counts as not set.
@@ -22,12 +22,18 @@ use crate::secret::Secret;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  inquisitor serve --demo                            # open the address that it prints
   inquisitor serve                                   # on this machine alone, without keys
   API_KEY=$(openssl rand -hex 32) inquisitor serve   # for whoever has a key
   inquisitor serve --data-dir /var/lib/inquisitor --manifest-dir /etc/inquisitor/manifests
   inquisitor serve --role worker                     # with RAFT_PEERS and WORKER_SECRET
   inquisitor serve --print-config                    # what it would start with")]
 pub(crate) struct Serve {
+    /// Start alone in a temporary folder, with live examples. One of them raises an alarm. Settings for folders of data and
+    /// manifests, and for a cluster, are not used.
+    #[arg(long)]
+    pub(crate) demo: bool,
+
     /// What this host is in its cluster. [default: member]
     #[arg(long, value_name = "ROLE", env = "HOST_ROLE")]
     pub(crate) role: Option<HostRole>,

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::process::ExitCode;
 
 use inquisitor_journal::LogLevel;
-use inquisitor_report::{Audience, StepOutcome, Summary};
+use inquisitor_report::{Audience, Summary};
 use inquisitor_server::api::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
 use inquisitor_server::api::inquiries::{FindingDocument, InquiryDetails};
 use jiff::Timestamp;
@@ -103,22 +103,7 @@ pub(crate) fn show_finding(
     checkpoint: Option<(u64, &str)>,
     audience: Audience,
 ) -> anyhow::Result<()> {
-    let steps: Vec<StepOutcome> = details
-        .step_details
-        .iter()
-        // The last phases of a continuous inquiry run only when it ends.
-        .filter(|step| details.inquiry.ended.is_some() || step.outcome != "not run")
-        .map(|step| StepOutcome {
-            step: step.step.name.clone(),
-            phase: step.step.phase.clone(),
-            instrument: step.step.instrument.clone(),
-            attempts: step.attempts,
-            outcome: step.outcome.clone(),
-            message: step.message.clone(),
-            readings: step.readings,
-            files: step.files.clone(),
-        })
-        .collect();
+    let steps = details.step_outcomes();
     print::finding(
         global,
         &Summary {

@@ -149,7 +149,10 @@ async fn round(
 }
 
 /// The readings of a record, or why it has none.
-pub(crate) async fn outcome(
+///
+/// # Errors
+/// If the readings are in a blob that is missing or damaged.
+pub async fn outcome(
     journal: &dyn Journal,
     step: &PlannedStep,
     record: &StepRecord,

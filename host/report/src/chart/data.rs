@@ -25,7 +25,7 @@ pub(super) struct Selection<'a, 'n> {
     pub(super) estimate: Option<&'a Estimate>,
     /// `None` for all.
     instruments: Option<Vec<&'a str>>,
-    period: RangeInclusive<i64>,
+    pub(super) period: RangeInclusive<i64>,
     finding: &'a Finding,
     numbers: &'a Numbers<'n>,
 }
@@ -191,6 +191,22 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         let left_out = series.len().saturating_sub(MAX_SERIES);
         series.truncate(MAX_SERIES);
         Records { series, left_out, incomparable }
+    }
+
+    /// The parts of a record between its gaps.
+    pub(super) fn parts<'s>(&'s self, series: &'s Series<'_>) -> impl Iterator<Item = &'s [Reading]> {
+        let asked = self.requirements.first();
+        let own =
+            asked.and_then(|asked| asked.records.iter().find(|record| record.instrument == series.name));
+        let subject =
+            asked.and_then(|asked| asked.subjects.iter().find(|subject| subject.subject == series.name));
+        // The course of a derived quantity is reduced already, so only the finding knows its gaps.
+        let is_derived = subject.is_some_and(|subject| !subject.course.is_empty());
+        let max_gap = if is_derived { Some(u64::MAX) } else { own.and_then(|record| record.max_gap) };
+        let gaps = subject.map_or(&[][..], |subject| &subject.gaps);
+        let is_seen =
+            move |a: &Reading, b: &Reading| !gaps.iter().any(|gap| a.time <= gap.from && gap.until <= b.time);
+        series.usable.parts(max_gap).flat_map(move |part| part.chunk_by(is_seen))
     }
 
     /// Gives each record a colour, in the manifest's order. If there are too few colours, only the records that need attention

@@ -1,6 +1,7 @@
 //! Charts of the readings, for reports and as SVG files. `docs/reference/reports.md` lists the kinds and their parameters.
 //!
 //! `data` selects the readings and `reduced` shortens long records. Each kind has a module that draws it into a `frame`.
+//! `plot` gives the same data to a page, which draws them itself.
 
 mod axis;
 mod data;
@@ -10,6 +11,7 @@ mod histogram;
 mod limits;
 mod over_time;
 mod pairs;
+mod plot;
 mod reduced;
 
 use inquisitor_findings::finding::{Finding, RequirementFinding};
@@ -19,6 +21,7 @@ use inquisitor_manifest::spec::{ChartKind, Visualization};
 
 use self::data::Selection;
 use self::over_time::Mark;
+pub use self::plot::{Line, Plot};
 use crate::drawing::Drawing;
 use crate::parameters::Reader;
 use crate::text::capitalized;

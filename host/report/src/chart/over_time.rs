@@ -129,18 +129,7 @@ fn lines_of(
     if mark == Mark::Dots {
         return series.usable.kept.iter().map(|reading| vec![at(reading)]).collect();
     }
-    let asked = selection.requirements.first();
-    let own = asked.and_then(|asked| asked.records.iter().find(|record| record.instrument == series.name));
-    let subject =
-        asked.and_then(|asked| asked.subjects.iter().find(|subject| subject.subject == series.name));
-    // The course of a derived quantity is reduced already, so only the finding knows its gaps.
-    let is_derived = subject.is_some_and(|subject| !subject.course.is_empty());
-    let max_gap = if is_derived { Some(u64::MAX) } else { own.and_then(|record| record.max_gap) };
-    let gaps = subject.map_or(&[][..], |subject| &subject.gaps);
-    let is_seen =
-        |a: &Reading, b: &Reading| !gaps.iter().any(|gap| a.time <= gap.from && gap.until <= b.time);
-    let parts = series.usable.parts(max_gap).flat_map(|part| part.chunk_by(is_seen));
-    parts.map(|part| part.iter().map(at).collect()).collect()
+    selection.parts(series).map(|part| part.iter().map(at).collect()).collect()
 }
 
 /// Small grey dots. Those beyond the scale lie on its edge.

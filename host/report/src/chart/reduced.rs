@@ -31,14 +31,19 @@ impl Reduced {
     }
 
     pub(super) fn finish(&mut self) {
+        self.shorten(MAX_POINTS);
+    }
+
+    /// Sorts the readings, and keeps at most `points` of them.
+    pub(super) fn shorten(&mut self, points: usize) {
         self.kept.sort_by_key(|reading| reading.time);
-        if !self.is_reduced() {
+        if self.count <= points {
             return;
         }
         let stretches = |shift: u32| self.kept.chunk_by(move |a, b| a.time >> shift == b.time >> shift);
-        let is_enough = |shift: &u32| stretches(*shift).count() <= MAX_POINTS / 2;
+        let is_enough = |shift: &u32| stretches(*shift).count() <= points / 2;
         let shift = (self.shift..i64::BITS).find(is_enough).unwrap_or(i64::BITS - 1);
-        let mut kept = Vec::with_capacity(MAX_POINTS);
+        let mut kept = Vec::with_capacity(points);
         for stretch in stretches(shift) {
             let by_value = |a: &usize, b: &usize| stretch[*a].value.total_cmp(&stretch[*b].value);
             let least = (0..stretch.len()).min_by(by_value).unwrap_or(0);
@@ -50,7 +55,7 @@ impl Reduced {
     }
 
     pub(super) fn is_reduced(&self) -> bool {
-        self.count > MAX_POINTS
+        self.count > self.kept.len()
     }
 
     /// The parts of the record between its gaps. Without `max_gap`, a gap is longer than three usual intervals.

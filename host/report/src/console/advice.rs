@@ -14,18 +14,29 @@ pub(super) fn all(page: &mut Page, finding: &Finding, audience: Audience, times:
         let it = if finding.requirements.len() > 1 { name(&asked.id) } else { "it".to_owned() };
         page.section(&format!("To settle {it}"), "");
         for advice in &asked.advice {
-            let (line, condition) = match (audience, flag(asked, advice, times)) {
-                (Audience::Manifest, _) => (advice.line(), advice.condition.clone()),
-                (Audience::Flags, Some(flag)) => (flag, without_place(&advice.condition).to_owned()),
-                (Audience::Flags, None) => {
-                    (advice.line(), format!("{} (in the manifest that --save writes)", advice.condition))
-                }
-            };
+            let (line, condition) = settling(asked, advice, audience, times);
             // The line stays whole, so that it can be copied.
             page.unbroken_line(&[plain(" ".repeat(INDENT)), (BOLD, printable(&line).into_owned())]);
-            page.line(2 * INDENT, 2 * INDENT, &[plain(printable(&times.local(&condition)))]);
+            page.line(2 * INDENT, 2 * INDENT, &[plain(printable(&condition))]);
         }
     }
+}
+
+/// The line or the flag of an advice, and the condition under which it is right.
+pub(crate) fn settling(
+    asked: &RequirementFinding,
+    advice: &Advice,
+    audience: Audience,
+    times: &Times,
+) -> (String, String) {
+    let (line, condition) = match (audience, flag(asked, advice, times)) {
+        (Audience::Manifest, _) => (advice.line(), advice.condition.clone()),
+        (Audience::Flags, Some(flag)) => (flag, without_place(&advice.condition).to_owned()),
+        (Audience::Flags, None) => {
+            (advice.line(), format!("{} (in the manifest that --save writes)", advice.condition))
+        }
+    };
+    (line, times.local(&condition))
 }
 
 /// What a user of `check` does in place of writing the line; `None` if there is no flag for it.

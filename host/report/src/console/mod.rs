@@ -10,6 +10,7 @@ mod troubles;
 use inquisitor_findings::finding::Verdict;
 use unicode_width::UnicodeWidthStr;
 
+pub(crate) use self::advice::settling;
 use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, PLAIN, Page, plain};
 use crate::files::{self, Account};
 use crate::text::{self, printable};

@@ -8,13 +8,21 @@ use axum::response::Response;
 use http::request::Parts;
 
 use crate::app::App;
-use crate::gate::{NO_GOOD_KEY, Principal};
+use crate::gate::{Cookies, NO_GOOD_KEY, Principal};
 use crate::listen::{OpenConnection, RequestId};
 use crate::problem::{Kind, Problem, Result};
 
 /// Middleware before every route that takes a key: lets a request in if its key is good and its tenant is within its rate.
-pub(crate) async fn enter(State(app): State<Arc<App>>, mut request: Request, next: Next) -> Result<Response> {
-    let (principal, _slot) = app.gate.enter(&request, RequestId::of(request.extensions()))?;
+///
+/// The cookie of a browser only reads the API. So neither another site nor a stolen cookie can create a key.
+pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: Next) -> Result<Response> {
+    let cookies = if request.method().is_safe() { Cookies::Accepted } else { Cookies::Ignored };
+    pass(&app, cookies, request, next).await
+}
+
+/// Runs a request if the gate lets it in.
+pub(crate) async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next) -> Result<Response> {
+    let (principal, _slot) = app.gate.enter(&request, cookies, RequestId::of(request.extensions()))?;
     if let Some(connection) = request.extensions().get::<Arc<OpenConnection>>() {
         connection.has_good_key();
     }

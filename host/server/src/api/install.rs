@@ -20,11 +20,15 @@ use sha2::{Digest as _, Sha256};
 use tempfile::NamedTempFile;
 use tokio::io::AsyncWriteExt as _;
 
-use super::extract::{too_large, unread};
+use super::extract::{expect_type, too_large, unread};
+use crate::admission::admit_bytes;
 use crate::app::App;
 use crate::clock::now;
-use crate::gate::Permit;
+use crate::gate::{Action, Permit, Principal};
 use crate::problem::{Kind, Problem, Result};
+use crate::queries::plugins::scope;
+
+const COMPONENT_TYPES: [&str; 2] = ["application/wasm", "application/octet-stream"];
 
 /// A component that has arrived completely. Dropping this deletes its file.
 pub(super) struct Received {
@@ -37,12 +41,7 @@ pub(super) struct Received {
 ///
 /// # Errors
 /// 413 if it is larger than the host takes, 400 if it is empty or ends early.
-pub(super) async fn receive(
-    incoming: &Path,
-    limit: u64,
-    headers: &HeaderMap,
-    body: Body,
-) -> Result<Received> {
+async fn receive(incoming: &Path, limit: u64, headers: &HeaderMap, body: Body) -> Result<Received> {
     let said = headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
     if said.is_some_and(|said| said > limit) {
         return Err(too_large(limit));
@@ -75,28 +74,57 @@ pub(super) async fn receive(
     Ok(Received { file, digest: hex::encode(hash.finalize()), size })
 }
 
-pub(super) struct Installation {
-    pub(super) app: Arc<App>,
+pub(crate) struct Installation {
+    app: Arc<App>,
     pub(super) received: Received,
     /// The tenant that it is for; `None`: all tenants.
     pub(super) tenant: Option<String>,
-    pub(super) by: String,
-    pub(super) permit: Permit,
+    by: String,
+    permit: Permit,
     /// Allows removing another one with the same owner, name and version.
-    pub(super) replace: Option<Permit>,
+    replace: Option<Permit>,
     /// Held until the end.
-    pub(super) slot: Share,
+    slot: Share,
 }
 
-pub(super) struct Outcome {
-    pub(super) plugin: Installed,
+pub(crate) struct Outcome {
+    pub(crate) plugin: Installed,
     /// `false` if the same bytes were installed before.
     pub(super) is_new: bool,
 }
 
 impl Installation {
+    /// Check that the principal may upload a plugin for this tenant, and receive the component.
+    pub(crate) async fn begin(
+        app: &Arc<App>,
+        principal: Principal,
+        tenant: Option<&str>,
+        replace: bool,
+        headers: &HeaderMap,
+        body: Body,
+    ) -> Result<Self> {
+        let tenant = scope(app, &principal, tenant)?;
+        let permit = app.gate.permit(&principal, Action::PluginUpload, "", tenant.as_deref()).await?;
+        let replace = match replace {
+            true => Some(app.gate.permit(&principal, Action::PluginRemove, "", tenant.as_deref()).await?),
+            false => None,
+        };
+        if let Some(tenant) = &tenant {
+            // The size is not known yet. This only refuses a tenant that has reached its quota.
+            admit_bytes(app, &principal, Action::PluginUpload, tenant, 0).await?;
+        }
+        expect_type(headers, &COMPONENT_TYPES)?;
+        let slot = app.plugins.uploads.slot(principal.sees())?;
+        let received =
+            receive(&app.plugins.uploads.incoming, app.config.max_plugin_bytes, headers, body).await?;
+        if let Some(tenant) = &tenant {
+            app.quotas.add(tenant, 0, received.size);
+        }
+        Ok(Self { app: app.clone(), received, tenant, by: principal.key, permit, replace, slot })
+    }
+
     /// Install it in a task of its own, so that a client that disconnects leaves nothing half done.
-    pub(super) async fn run(self) -> Result<Outcome> {
+    pub(crate) async fn run(self) -> Result<Outcome> {
         match tokio::spawn(self.install()).await {
             Ok(result) => result,
             Err(error) => Err(Problem::internal(&error)),

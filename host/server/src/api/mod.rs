@@ -6,15 +6,15 @@
 
 pub mod alarms;
 pub mod artifacts;
-mod auth;
+pub(crate) mod auth;
 mod backup;
 mod binary;
 mod consistency;
 mod download;
 pub mod events;
-mod extract;
+pub(crate) mod extract;
 pub mod inquiries;
-mod install;
+pub(crate) mod install;
 mod json;
 pub mod keys;
 mod large;
@@ -92,8 +92,8 @@ fn open() -> OpenApiRouter<Arc<App>> {
     ops::open_routes().merge(raft::open_routes()).routes(routes!(openapi)).routes(routes!(openapi_v1))
 }
 
-/// All routes with the middleware around them.
-pub(crate) fn service(app: Arc<App>) -> Router {
+/// The routes of the API and those of `pages`, with the middleware around them.
+pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
     // From the outside in. `enter` comes before `bounded`, so that strangers take no places from clients with a key.
     // Separate layers would each copy everything inside them for every request.
     let guards = ServiceBuilder::new()
@@ -116,7 +116,7 @@ pub(crate) fn service(app: Arc<App>) -> Router {
         .layer(from_fn_with_state(app.metrics.http.clone(), metrics::http))
         .layer(from_fn_with_state(app.metrics.clone(), listen::panics))
         .layer(from_fn_with_state(app.clone(), listen::weighed));
-    router.layer(around_all).with_state(app)
+    router.merge(pages).layer(around_all).with_state(app)
 }
 
 /// The description of the API as it is served.

@@ -1,5 +1,6 @@
 //! Responses that the host reuses. Callers check the key before each use of a cache.
 
+use std::any::{Any, TypeId};
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -14,11 +15,18 @@ use crate::problem::Result;
 const MAX_KEPT: usize = 8 << 20;
 /// A larger answer, in bytes, is not cached. Sending it takes long anyway.
 const MAX_ANSWER: usize = 64 << 10;
+/// A recent answer is reused for this many times as long as it took to make, so it takes at most a twentieth of a processor.
+const FRESH_SHARE: u32 = 20;
+/// Several Prometheus servers or pages often ask at nearly the same time.
+const MIN_FRESH: Duration = Duration::from_secs(1);
+/// An answer may also have been slow because it had to wait.
+const MAX_FRESH: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
 pub(crate) struct Caches {
     pub(crate) ended: EndedInquiries,
-    pub(crate) measurements: Measurements,
+    /// Answers that take long to make, and may be a little old.
+    pub(crate) recent: Recent,
     pub(crate) step_names: StepNames,
     /// The last text of `/metrics`, and when it was written.
     pub(crate) metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
@@ -60,44 +68,47 @@ impl EndedInquiries {
     }
 }
 
-/// The last answer for each tenant, while it is fresh.
+/// The last answer of each type and key, while it is fresh.
 #[derive(Default)]
-pub(crate) struct Measurements(Mutex<HashMap<String, Slot>>);
+pub(crate) struct Recent(Mutex<HashMap<(TypeId, String), Slot>>);
 
 /// Locked while an answer is made, so that other requests wait for that answer instead of making their own.
 type Slot = Arc<tokio::sync::Mutex<Option<Answer>>>;
 
 struct Answer {
-    text: Bytes,
+    value: Arc<dyn Any + Send + Sync>,
     until: Instant,
 }
 
-impl Measurements {
-    /// The cached text, or else the result of `write`: a text, and how long it stays fresh.
-    pub(crate) async fn get_or_write(
+impl Recent {
+    /// The cached answer, or else the result of `make`.
+    pub(crate) async fn get_or_make<T: Send + Sync + 'static>(
         &self,
-        tenant: &str,
-        write: impl Future<Output = Result<(Bytes, Duration)>>,
-    ) -> Result<Bytes> {
-        let slot = self.slot(tenant);
+        key: &str,
+        make: impl Future<Output = Result<T>>,
+    ) -> Result<Arc<T>> {
+        let slot = self.slot((TypeId::of::<T>(), key.to_owned()));
         let mut answer = slot.lock().await;
-        if let Some(answer) = answer.as_ref().filter(|answer| Instant::now() < answer.until) {
-            return Ok(answer.text.clone());
+        let began = Instant::now();
+        let fresh = answer.as_ref().filter(|answer| began < answer.until);
+        if let Some(value) = fresh.and_then(|answer| answer.value.clone().downcast().ok()) {
+            return Ok(value);
         }
-        let (text, fresh) = write.await?;
-        *answer = Some(Answer { text: text.clone(), until: Instant::now() + fresh });
-        Ok(text)
+        let value = Arc::new(make.await?);
+        let until = Instant::now() + (began.elapsed() * FRESH_SHARE).clamp(MIN_FRESH, MAX_FRESH);
+        *answer = Some(Answer { value: value.clone(), until });
+        Ok(value)
     }
 
-    /// The slot for a tenant's answer. Old answers that no request waits for are dropped.
-    fn slot(&self, tenant: &str) -> Slot {
+    /// The slot for an answer. Old answers that no request waits for are dropped.
+    fn slot(&self, key: (TypeId, String)) -> Slot {
         let now = Instant::now();
         let mut slots = self.0.lock();
         slots.retain(|_, slot| {
             let is_fresh = |answer: &Option<Answer>| answer.as_ref().is_some_and(|answer| now < answer.until);
             slot.try_lock().map_or(true, |answer| is_fresh(&answer) || Arc::strong_count(slot) > 1)
         });
-        slots.entry(tenant.to_owned()).or_default().clone()
+        slots.entry(key).or_default().clone()
     }
 }
 

@@ -9,6 +9,8 @@ use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq as _;
 
 use super::principal::Principal;
+use super::session::{SESSION_COOKIE, Session, cookie};
+use super::site::is_of_this_machine;
 use crate::problem::{Kind, Problem};
 use crate::violation::Obstacles;
 
@@ -95,9 +97,17 @@ impl From<AuthError> for Problem {
     }
 }
 
+/// Whether the cookie of a browser counts in place of a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cookies {
+    Accepted,
+    Ignored,
+}
+
 /// Find out whose request this is.
 pub(super) fn authenticate(
     sent: &Request,
+    cookies: Cookies,
     bootstrap: &[SecretHash],
     registry: &Registry,
     now: i64,
@@ -111,17 +121,44 @@ pub(super) fn authenticate(
     };
     let secret = match sent_key(sent.headers())? {
         Some(secret) => SecretHash::of(secret),
-        None if !bootstrap.is_empty() => return Err(AuthError::NoGoodKey),
+        None if !bootstrap.is_empty() => {
+            let cookie = cookie(sent.headers(), SESSION_COOKIE).filter(|_| cookies == Cookies::Accepted);
+            let session = bootstrap.iter().find_map(|secret| Session::verified(cookie?, &secret.0, now));
+            let key = session.ok_or(AuthError::NoGoodKey)?.key;
+            return match registry.key(key).filter(|record| still_good(record, now)) {
+                Some(record) => Ok(principal(&record.id, record.role, record.tenant.as_deref())),
+                None if key == BOOTSTRAP => Ok(principal(BOOTSTRAP, Role::Admin, None)),
+                None => Err(AuthError::NoGoodKey),
+            };
+        }
         None if !is_of_this_machine(sent) => return Err(AuthError::ForeignSite),
         None => return Ok(principal(LOCAL, Role::Admin, None)),
     };
     if bootstrap.iter().any(|bootstrap| bootstrap.is(&secret)) {
         return Ok(principal(BOOTSTRAP, Role::Admin, None));
     }
-    let hash = secret.hex();
-    let record = registry.key_by_hash(&hash).filter(|record| is_good(record, &hash, now));
-    let record = record.ok_or(AuthError::NoGoodKey)?;
+    let record = good_record(&secret, registry, now).ok_or(AuthError::NoGoodKey)?;
     Ok(principal(&record.id, record.role, record.tenant.as_deref()))
+}
+
+/// The cookie for a good key. That of a former `API_KEY` is signed with the former key, and so ends with it.
+pub(super) fn sign_in(
+    key: &str,
+    bootstrap: &[SecretHash],
+    registry: &Registry,
+    now: i64,
+    expires: i64,
+) -> Option<String> {
+    let secret = SecretHash::of(key);
+    if bootstrap.iter().any(|bootstrap| bootstrap.is(&secret)) {
+        return Session { key: BOOTSTRAP, expires }.signed(&secret.0);
+    }
+    Session { key: &good_record(&secret, registry, now)?.id, expires }.signed(&bootstrap.first()?.0)
+}
+
+fn good_record<'r>(secret: &SecretHash, registry: &'r Registry, now: i64) -> Option<&'r KeyRecord> {
+    let hash = secret.hex();
+    registry.key_by_hash(&hash).filter(|record| is_good(record, &hash, now))
 }
 
 /// Whether the record has this hash, and is neither revoked nor expired.
@@ -140,9 +177,11 @@ pub(super) fn still_holds(id: &str, registry: &Registry, now: i64) -> bool {
     id == BOOTSTRAP || id == LOCAL || registry.key(id).is_some_and(|record| still_good(record, now))
 }
 
-/// Whether a request has a key, good or not.
+/// Whether a request has a key or its cookie, good or not.
 pub(crate) fn has_key(headers: &HeaderMap) -> bool {
-    headers.contains_key(header::AUTHORIZATION) || headers.contains_key(&KEY_HEADER)
+    headers.contains_key(header::AUTHORIZATION)
+        || headers.contains_key(&KEY_HEADER)
+        || cookie(headers, SESSION_COOKIE).is_some()
 }
 
 /// The key in the headers. It may be there twice, but two different keys are an error.
@@ -162,32 +201,6 @@ fn sent_key(headers: &HeaderMap) -> Result<Option<&str>, AuthError> {
         found = Some(key);
     }
     Ok(found)
-}
-
-/// Whether the request names a loopback host and comes from no other site's page. A browser lets such a page call a host on
-/// loopback, and a foreign host name can lead there too (DNS rebinding).
-fn is_of_this_machine(request: &Request) -> bool {
-    let headers = request.headers();
-    // HTTP/2 has the name in the URI.
-    let host = match (request.uri().authority(), headers.get(header::HOST)) {
-        (Some(authority), _) => authority.as_str(),
-        (None, Some(host)) => match host.to_str() {
-            Ok(host) => host,
-            Err(_) => return false,
-        },
-        (None, None) => return false,
-    };
-    let same_site = headers.get_all(header::ORIGIN).iter().all(|origin| {
-        origin.to_str().is_ok_and(|origin| origin.split_once("://").is_some_and(|(_, site)| site == host))
-    });
-    same_site && is_loopback_name(host)
-}
-
-fn is_loopback_name(authority: &str) -> bool {
-    let Ok(authority) = authority.parse::<http::uri::Authority>() else { return false };
-    let name = authority.host().trim_start_matches('[').trim_end_matches(']').trim_end_matches('.');
-    name.eq_ignore_ascii_case("localhost")
-        || name.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
 #[cfg(test)]

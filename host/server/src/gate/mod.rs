@@ -11,6 +11,8 @@ pub(crate) mod policy;
 mod principal;
 mod rates;
 mod refusals;
+mod session;
+mod site;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -31,9 +33,11 @@ use crate::problem::{Kind, Problem, Result};
 use crate::violation::Obstacles;
 
 pub(crate) use action::Action;
-pub(crate) use key::{NO_GOOD_KEY, draw_secret, has_key, hash_secret, still_good};
+pub(crate) use key::{Cookies, NO_GOOD_KEY, draw_secret, has_key, hash_secret, still_good};
 pub(crate) use principal::{Principal, find_tenant, no_tenant};
 pub(crate) use refusals::WINDOW;
+pub(crate) use session::{SESSION_COOKIE, cookie};
+pub(crate) use site::is_from_other_site;
 
 /// How long a member accepts created keys after it last knew all that the cluster had decided. They may have been revoked since.
 const TRUSTS_KEYS_FOR: Duration = Duration::from_secs(60);
@@ -103,12 +107,16 @@ impl Gate {
     }
 
     /// Authenticate a request, and count it against its tenant's rates until the slot is dropped.
-    pub(crate) fn enter(&self, request: &Request, request_id: &str) -> Result<(Principal, rates::Slot)> {
+    pub(crate) fn enter(
+        &self,
+        request: &Request,
+        cookies: Cookies,
+        request_id: &str,
+    ) -> Result<(Principal, rates::Slot)> {
         let registry = self.conductor.registry();
-        let principal = key::authenticate(request, &self.bootstrap, &registry, now(), request_id);
+        let principal = key::authenticate(request, cookies, &self.bootstrap, &registry, now(), request_id);
         if matches!(principal, Err(key::AuthError::NoGoodKey)) {
-            self.metrics.denied(Denied::Unauthenticated);
-            self.refusals.count_anonymous();
+            self.count_stranger();
         }
         let principal = principal?;
         if registry.key(&principal.key).is_some() && !self.knows_keys() {
@@ -119,6 +127,26 @@ impl Gate {
             None => rates::Slot::default(),
         };
         Ok((principal, slot))
+    }
+
+    /// Whether clients need a key.
+    pub(crate) fn asks_for_key(&self) -> bool {
+        !self.bootstrap.is_empty()
+    }
+
+    /// The value of a cookie that stands for this key for some time; `None` if the key is not good.
+    pub(crate) fn sign_in(&self, key: &str, lasts: Duration) -> Option<String> {
+        let expires = now().saturating_add(i64::try_from(lasts.as_nanos()).ok()?);
+        let cookie = key::sign_in(key, &self.bootstrap, &self.conductor.registry(), now(), expires);
+        if cookie.is_none() {
+            self.count_stranger();
+        }
+        cookie
+    }
+
+    fn count_stranger(&self) {
+        self.metrics.denied(Denied::Unauthenticated);
+        self.refusals.count_anonymous();
     }
 
     /// Whether this member heard its leader lately, and so knows which keys are revoked.

@@ -42,6 +42,11 @@ impl Principal {
         find_tenant(registry, name).ok().filter(|_| self.sees_tenant(name)).ok_or_else(|| no_tenant(name))
     }
 
+    /// Whether this principal may do `action` to the things that it sees. This records nothing, so it only decides what to offer.
+    pub(crate) fn may(&self, action: Action) -> bool {
+        self.allowed(action, self.sees()).is_ok()
+    }
+
     /// Whether role and tenant allow it. The error says why not.
     pub(crate) fn allowed(&self, action: Action, tenant: Option<&str>) -> Result<(), String> {
         if !action.roles().contains(&self.role) {

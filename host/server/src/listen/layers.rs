@@ -23,8 +23,8 @@ static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const MAX_REQUEST_ID: usize = 128;
 /// The log has at most this many characters of a problem's detail.
 const MAX_WHY: usize = 300;
-/// Uploads of plugins: the only route whose body may take as long as data keep coming.
-const UPLOAD: &str = "/v1/plugins";
+/// Uploads of plugins: the only routes whose body may take as long as data keep coming.
+const UPLOADS: [(&Method, &str); 2] = [(&Method::POST, "/v1/plugins"), (&Method::PUT, "/plugins")];
 
 /// Id of a request: the client's, if it sent a good one, or else a generated one.
 #[derive(Debug, Clone)]
@@ -132,8 +132,8 @@ pub(crate) async fn bounded(State(app): State<Arc<App>>, request: Request, next:
             return Problem::new(Kind::TooManyRequests, detail.to_string()).retry_after(1).into_response();
         }
     };
-    let is_upload = *request.method() == Method::POST
-        && request.extensions().get::<MatchedPath>().is_some_and(|route| route.as_str() == UPLOAD);
+    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
+    let is_upload = UPLOADS.contains(&(request.method(), route));
     let whole = (!is_upload).then_some(app.config.body_timeout);
     let taken = Arc::default();
     let weighed = (!is_upload).then(|| BodyMemory {

@@ -101,22 +101,22 @@ impl From<StoredAlarm> for Alarm {
     }
 }
 
-#[derive(Debug, Deserialize, IntoParams)]
+#[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ListQuery {
     /// Only those of this inquiry, its predecessors and its successors.
-    inquiry: Option<String>,
+    pub(crate) inquiry: Option<String>,
     /// Only those of this tenant.
     #[param(max_length = 63)]
-    tenant: Option<String>,
+    pub(crate) tenant: Option<String>,
     /// Also list the alarms that are both closed and acknowledged.
-    all: Option<bool>,
+    pub(crate) all: Option<bool>,
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
-    limit: Option<usize>,
+    pub(crate) limit: Option<usize>,
     /// `next` of the page before.
-    cursor: Option<String>,
+    pub(crate) cursor: Option<String>,
 }
 
 /// A page of alarms, newest first.

@@ -4,6 +4,8 @@
 //! any other front end get the same answers under the same rules.
 
 pub(crate) mod alarms;
+pub(crate) mod board;
+pub(crate) mod chart;
 pub(crate) mod entry;
 pub(crate) mod inquiries;
 pub(crate) mod keys;
@@ -14,7 +16,9 @@ pub mod page;
 pub(crate) mod pauses;
 pub(crate) mod periods;
 pub(crate) mod plan;
+pub(crate) mod plugin_use;
 pub(crate) mod plugins;
 pub(crate) mod readings;
+mod recent;
 pub(crate) mod status;
 pub(crate) mod tenants;

@@ -18,7 +18,7 @@ use crate::gate::Principal;
 use crate::problem::{Problem, Result, shortened};
 
 /// The name under which the period that has not ended is asked for.
-const RUNNING: &str = "current";
+pub(crate) const RUNNING: &str = "current";
 
 /// A period of a continuous inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -72,15 +72,15 @@ pub struct PeriodDetails {
     pub finding: Finding,
 }
 
-#[derive(Debug, Deserialize, IntoParams)]
+#[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ListQuery {
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
-    limit: Option<usize>,
+    pub(crate) limit: Option<usize>,
     /// `next` of the page before.
-    cursor: Option<String>,
+    pub(crate) cursor: Option<String>,
 }
 
 /// A page of closed periods, newest first.
@@ -175,14 +175,14 @@ pub(crate) async fn report(
     Ok((period.name, bytes))
 }
 
-/// All readings of a period as CSV, and the name of the period.
-pub(crate) async fn readings(
+/// All readings of a period, and the name of the period.
+pub(super) async fn archive(
     app: &App,
     principal: &Principal,
     id: &str,
     name: &str,
-) -> Result<(String, Vec<u8>)> {
-    let (name, archive) = match find(app, principal, id, name, None).await? {
+) -> Result<(String, Archive)> {
+    Ok(match find(app, principal, id, name, None).await? {
         Found::Running(running) => (running.period.name, running.readings),
         Found::Closed(period) => {
             let chunk = app
@@ -192,7 +192,17 @@ pub(crate) async fn readings(
                 .ok_or_else(|| removed(&period, "readings"))?;
             (period.name, read_chunk(app.conductor.as_ref(), chunk).await?)
         }
-    };
+    })
+}
+
+/// All readings of a period as CSV, and the name of the period.
+pub(crate) async fn readings(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    name: &str,
+) -> Result<(String, Vec<u8>)> {
+    let (name, archive) = archive(app, principal, id, name).await?;
     // A line takes about 80 bytes, and its buffer grows by doubling.
     let _memory = app.budgets.reading.wait(principal.sees(), (archive.readings() * 160) >> 20).await;
     let text = app.in_turn(principal, move || csv(&archive)).await?;

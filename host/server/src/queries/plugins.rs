@@ -64,6 +64,15 @@ pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> 
     page.await
 }
 
+/// All plugins that the principal sees, and the names of those that are still being compiled. This does not wait for them.
+pub(crate) async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<String>)> {
+    app.gate.require(principal, Action::PluginRead).await?;
+    let _ = app.plugins.load_large(std::time::Duration::ZERO).await;
+    let (mut installed, loading) = (app.plugins.loaded()?.installed(), app.plugins.loaded()?.unloaded());
+    installed.retain(|one| is_visible(one, principal.sees()));
+    Ok((off_thread(move || installed.iter().map(Plugin::of).collect()).await?, loading))
+}
+
 /// The tenant that a request names, or else the principal's own. `None` stands for all tenants.
 pub(crate) fn scope(app: &App, principal: &Principal, asked: Option<&str>) -> Result<Option<String>> {
     match asked {

@@ -1,6 +1,6 @@
 //! The status of the host and of its cluster.
 
-use inquisitor_conductor::RaftStatus as Raft;
+use inquisitor_conductor::{RaftStatus as Raft, Volume};
 use inquisitor_journal::Journal as _;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -125,6 +125,13 @@ pub(crate) async fn probe(app: &App) -> Ready {
 /// How the cluster stands, as this member sees it. Anybody may ask.
 pub(crate) async fn raft(app: &App) -> Result<Raft> {
     app.conductor.status().await.map_err(|error| Problem::internal(&error))
+}
+
+/// The volume of this member, and when it last finished a backup, in seconds since the Unix epoch.
+pub(crate) async fn storage(app: &App, principal: &Principal) -> Result<(Volume, Option<u64>)> {
+    let _permit = app.gate.permit(principal, Action::HostRead, "", None).await?;
+    let sizes = app.conductor.sizes().await.map_err(|error| Problem::internal(&error))?;
+    Ok((sizes.volume, app.backups.last_finished()))
 }
 
 /// The host at a glance, for keys above tenants.

@@ -1,24 +1,18 @@
 //! `inquisitor check`: from logger exports and limits to a finding.
 //!
-//! The command opens each file (`export`), chooses its columns (`columns`) and sensors (`sensors`), and writes a manifest
-//! (`manifest`). Everything after that is the code of `run` or `submit`.
+//! [`inquisitor_check`] writes a manifest. Everything after that is the code of `run` or `submit`.
 
-mod columns;
-mod export;
-mod manifest;
 mod outputs;
-mod period;
-mod quoting;
-mod sensors;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use inquisitor_check::{Input, Purpose, Written, literal};
 use inquisitor_report::{Audience, printable};
+use itertools::Itertools as _;
 
-use self::export::Export;
 use self::outputs::Outputs;
 use super::run::{self, Delivery};
 use super::{download, submit, watch};
@@ -35,7 +29,7 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &Check,
 ) -> anyhow::Result<ExitCode> {
-    let (outputs, exports, manifest) = match prepare(remote, args).await {
+    let (outputs, inputs, manifest) = match prepare(remote, args).await {
         Ok(prepared) => prepared,
         Err(error) => {
             print::note(&format!("error: {error:#}"));
@@ -43,12 +37,6 @@ pub(crate) async fn run(
             return Ok(ExitCode::from(exit::USAGE));
         }
     };
-    for export in &exports {
-        export
-            .notes
-            .iter()
-            .for_each(|note| print::note(&printable(&format!("note: {}: {note}", export.shown))));
-    }
     if let Some(path) = &args.save {
         print::write_file(path, manifest.text.as_bytes())?;
     }
@@ -75,10 +63,10 @@ pub(crate) async fn run(
     }
     let client = Client::new(remote, settings)?;
     let mut files = BTreeMap::new();
-    for export in &exports {
-        let file =
-            std::fs::File::open(&export.file).with_context(|| format!("cannot read {}", export.shown))?;
-        submit::attach(&mut files, outputs.path_in_manifest(&export.file)?, file)?;
+    for input in &inputs {
+        let file = std::fs::File::open(&input.file)
+            .with_context(|| format!("cannot read {}", printable(&input.name)))?;
+        submit::attach(&mut files, literal(&input.path_in_manifest), file)?;
     }
     let id = match submit::send(global, &client, &manifest, &files, None, &[], args.quiet).await? {
         Ok(sent) => sent.id,
@@ -91,39 +79,26 @@ pub(crate) async fn run(
     Ok(ended.code)
 }
 
-/// Read the files and write the manifest.
+/// Read the files, write the manifest, and print what was assumed.
 ///
 /// # Errors
 /// Every mistake in the options, or every question about a file, so that the user can answer all of them at once.
-async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<Export>, input::Text)> {
-    if let Some((min, max)) = args.min.zip(args.max).filter(|(min, max)| min > max) {
-        bail!("--min {min} is above --max {max}");
-    }
+async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<Input>, input::Text)> {
     if remote.is_named() && args.data_dir.is_some() && std::env::var_os("DATA_DIR").is_none() {
         bail!("--data-dir is for a check on this machine; leave it out, or leave out --server and --context");
     }
     let outputs = Outputs::new(args)?;
-    let (mut exports, mut problems) = (Vec::<Export>::new(), Vec::new());
-    for (index, file) in args.files.iter().enumerate() {
-        if !args.files[..index].contains(file) {
-            match Export::open(file, args).await {
-                Ok(export) => exports.push(export),
-                Err(problem) => problems.push(problem),
-            }
-        }
-    }
-    if !problems.is_empty() {
-        bail!(problems.join("\nerror: "));
-    }
-    if let Some(unused) =
-        args.column.iter().find(|wanted| !exports.iter().any(|export| export.has_column(wanted)))
-    {
-        bail!(exports[0].question(&format!("there is no column \"{unused}\""), &[]));
-    }
-    if args.sheet.is_some() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
-        bail!("--sheet is for workbooks, and none of the files is one");
-    }
-    let text = manifest::write(args, &outputs, &exports)?;
+    let inputs: Vec<Input> = args.files.iter().unique().map(|file| outputs.input(file)).try_collect()?;
+    let purpose = Purpose {
+        report: outputs.report.as_ref().map(|(_, format)| *format),
+        is_saved: args.save.is_some(),
+        tag: None,
+    };
+    let exports = match inquisitor_check::open(&inputs, &args.options, purpose).await {
+        Ok(exports) => exports,
+        Err(questions) => bail!(questions.iter().join("\nerror: ")),
+    };
+    let Written { text, notes } = inquisitor_check::write(&args.options, purpose, &exports)?;
     let differs =
         |path: &&PathBuf| path.is_file() && std::fs::read(path).is_ok_and(|old| old != text.as_bytes());
     if let Some(path) = args.save.as_ref().filter(differs) {
@@ -132,7 +107,10 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
             printable(&path.to_string_lossy())
         );
     }
+    let of_files =
+        exports.iter().flat_map(|export| export.notes.iter().map(|note| format!("{}: {note}", export.shown)));
+    notes.into_iter().chain(of_files).for_each(|note| print::note(&printable(&format!("note: {note}"))));
     let name = args.save.as_ref().map_or_else(|| "<check>".to_owned(), |path| path.display().to_string());
     let manifest = input::Text { name, text, folder: outputs.folder.clone() };
-    Ok((outputs, exports, manifest))
+    Ok((outputs, inputs, manifest))
 }

@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
+use inquisitor_check::Input;
+use inquisitor_report::printable;
 
-use super::quoting::literal;
 use crate::args::check::Check;
 
 /// Where the results go. Checked first, so that a long check does not fail at its end.
@@ -37,12 +38,15 @@ impl Outputs {
         Ok(Self { report, folder: folder_of(args.save.as_deref().unwrap_or(Path::new("manifest")))? })
     }
 
-    /// The path of an export as the manifest has it: relative if it lies in or below the manifest's folder.
-    pub(super) fn path_in_manifest(&self, file: &Path) -> anyhow::Result<String> {
+    /// An export, whose path in the manifest is relative if it lies in or below the manifest's folder.
+    pub(super) fn input(&self, file: &Path) -> anyhow::Result<Input> {
+        let Some(name) = file.to_str() else {
+            bail!("{}: the name is not UTF-8; rename the file", printable(&file.to_string_lossy()));
+        };
         let absolute = std::path::absolute(file)?;
         let path = absolute.strip_prefix(&self.folder).unwrap_or(&absolute);
         let path = path.to_str().with_context(|| format!("the path {} is not UTF-8", path.display()))?;
-        Ok(literal(path))
+        Ok(Input { file: file.to_owned(), name: name.to_owned(), path_in_manifest: path.to_owned() })
     }
 }
 

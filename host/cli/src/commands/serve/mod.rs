@@ -2,6 +2,7 @@
 
 mod cluster;
 mod config;
+mod demo;
 mod folders;
 mod mounts;
 mod volumes;
@@ -40,8 +41,9 @@ const SHORT_KEY: usize = 16;
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> anyhow::Result<ExitCode> {
     let mut effective = config::effective(global, args, settings, &config::Surroundings::of_this_process())?;
+    let demo = args.demo.then(|| demo::prepare(&mut effective)).transpose()?;
     let is_worker = effective.role == Some(HostRole::Worker);
-    let is_data_ephemeral = !is_worker && place_data(&mut effective)?;
+    let is_data_ephemeral = !is_worker && demo.is_none() && place_data(&mut effective)?;
     if args.print_config {
         print_config(global, &effective)?;
         return Ok(ExitCode::SUCCESS);

@@ -7,19 +7,14 @@ use http::{HeaderMap, HeaderName, StatusCode, header};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::admission::admit_bytes;
 use crate::api::auth::Caller;
 use crate::api::binary::Binary;
-use crate::api::extract::{Query, expect_type};
-use crate::api::install::{self, Installation};
+use crate::api::extract::Query;
+use crate::api::install::Installation;
 use crate::api::problems::Usual;
 use crate::app::off_thread;
-use crate::gate::Action;
 use crate::plugins::{Plugin, Upload};
 use crate::problem::{Problem, Result};
-use crate::queries::plugins::scope;
-
-const COMPONENT_TYPES: [&str; 2] = ["application/wasm", "application/octet-stream"];
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -77,34 +72,16 @@ pub(super) async fn upload(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response> {
-    let tenant = scope(&app, &principal, query.tenant.as_deref())?;
-    let permit = app.gate.permit(&principal, Action::PluginUpload, "", tenant.as_deref()).await?;
-    let replace = match query.replace {
-        true => Some(app.gate.permit(&principal, Action::PluginRemove, "", tenant.as_deref()).await?),
-        false => None,
-    };
-    if let Some(tenant) = &tenant {
-        // The size is not known yet. This only refuses a tenant that has reached its quota.
-        admit_bytes(&app, &principal, Action::PluginUpload, tenant, 0).await?;
-    }
-    expect_type(&headers, &COMPONENT_TYPES)?;
-    let slot = app.plugins.uploads.slot(principal.sees())?;
-    let received =
-        install::receive(&app.plugins.uploads.incoming, app.config.max_plugin_bytes, &headers, body).await?;
-    let (digest, size) = (received.digest.clone(), received.size);
-    if let Some(tenant) = &tenant {
-        app.quotas.add(tenant, 0, size);
-    }
-    let by = principal.key;
     let installation =
-        Installation { app: app.clone(), received, tenant: tenant.clone(), by, permit, replace, slot };
+        Installation::begin(&app, principal, query.tenant.as_deref(), query.replace, &headers, body).await?;
     if !wants_no_wait(&headers) {
         let outcome = installation.run().await?;
         let plugin = off_thread(move || Plugin::of(&outcome.plugin)).await?;
         let status = if outcome.is_new { StatusCode::CREATED } else { StatusCode::OK };
         return Ok((status, [(header::LOCATION, plugin.location())], Json(plugin)).into_response());
     }
-    let id = app.plugins.uploads.begin(tenant, digest, size);
+    let Installation { tenant, received, .. } = &installation;
+    let id = app.plugins.uploads.begin(tenant.clone(), received.digest.clone(), received.size);
     let location = format!("/v1/uploads/{id}");
     let upload = app.plugins.uploads.get(&id).map(|(_, upload)| upload);
     tokio::spawn(async move {

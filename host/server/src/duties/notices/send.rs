@@ -79,6 +79,7 @@ impl Errand {
             let id = format!("{}_{}_{kind}_{count}", alarm.inquiry.replace('.', "_"), alarm.id);
             let mut data = json!(Alarm::from(one.stored.clone()));
             (data["name"], data["link"]) = (json!(self.inquiry.plan.name), json!(self.link(one)));
+            data["page"] = json!(self.page(one));
             self.post(
                 &id,
                 &json!({ "type": format!("alarm.{kind}"), "timestamp": rfc3339(at), "data": data }),
@@ -137,8 +138,12 @@ impl Errand {
             "annotations": annotations.into_iter().filter_map(|(name, text)| Some((name, text?))).collect::<Value>(),
             "startsAt": alarm.raised,
             "endsAt": rfc3339(now().max(one.stored.alarm.incident.raised) + ends_in),
-            "generatorURL": self.link(one),
+            "generatorURL": self.page(one),
         })
+    }
+
+    fn page(&self, one: &Unsettled) -> String {
+        self.app.config.link(&format!("/alarms/{}", one.stored.alarm.id))
     }
 
     fn link(&self, one: &Unsettled) -> String {

@@ -21,7 +21,7 @@ use crate::problem::{Problem, Result, shortened};
 
 pub use state::RequirementState;
 pub use types::*;
-pub(crate) use view::{new_inquiry, plan_summary, summary};
+pub(crate) use view::{new_inquiry, outcome, plan_summary, summary};
 
 /// Longest id that is looked up. Ids are UUIDs, which are shorter.
 const MAX_ID: usize = 64;
@@ -31,6 +31,8 @@ const STEPS_IN_A_MIB: usize = 32;
 const LOOK_BACK: usize = 32;
 /// Members' clocks differ by less than this, in nanoseconds.
 const CLOCKS_DIFFER: i64 = 60_000_000_000;
+/// The most running inquiries that a page looks at.
+const MAX_RUNNING: usize = 5000;
 /// An answer has the logs of at most this many attempts.
 const MAX_LOGGED_ATTEMPTS: usize = 20;
 
@@ -78,30 +80,30 @@ pub(crate) async fn readable(app: &App, principal: &Principal, id: &str) -> Resu
     Ok(look_up(app, principal, Action::InquiryRead, id).await?.0)
 }
 
-#[derive(Debug, Deserialize, IntoParams)]
+#[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ListQuery {
     /// Only those in this state.
     #[param(inline)]
-    state: Option<InquiryStatus>,
+    pub(crate) state: Option<InquiryStatus>,
     /// Only those with this verdict.
     #[param(value_type = Option<String>, example = "VERIFIED")]
-    verdict: Option<Verdict>,
+    pub(crate) verdict: Option<Verdict>,
     /// Only those with this tag.
-    tag: Option<String>,
+    pub(crate) tag: Option<String>,
     /// Only those of this tenant.
     #[param(max_length = 63)]
-    tenant: Option<String>,
+    pub(crate) tenant: Option<String>,
     /// Only those of manifests with this id.
-    manifest: Option<String>,
+    pub(crate) manifest: Option<String>,
     /// Only those of this type of inquiry.
-    kind: Option<String>,
+    pub(crate) kind: Option<String>,
     /// Items on the page.
     #[param(minimum = 1, maximum = 500, default = 50)]
-    limit: Option<usize>,
+    pub(crate) limit: Option<usize>,
     /// `next` of the page before.
-    cursor: Option<String>,
+    pub(crate) cursor: Option<String>,
 }
 
 /// A page of inquiries, newest first.
@@ -133,6 +135,24 @@ pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> 
         item.state = state::worst(app, &item.id).await?;
     }
     Ok(Page { items, next: page.next.map(|sequence| sequence.to_string()) })
+}
+
+/// The running inquiries that the principal sees, newest first, and whether there are more than these.
+pub(super) async fn running(app: &App, principal: &Principal) -> Result<(Vec<Summary>, bool)> {
+    let filter = InquiryFilter {
+        tenant: principal.tenant.clone(),
+        state: Some(InquiryStatus::Running),
+        ..Default::default()
+    };
+    let (mut all, mut before) = (Vec::new(), None);
+    loop {
+        let page = app.conductor.inquiries(&filter, before, usize::MAX).await?;
+        all.extend(page.items);
+        before = page.next;
+        if before.is_none() || all.len() >= MAX_RUNNING {
+            return Ok((all, before.is_some()));
+        }
+    }
 }
 
 /// Render the details of an inquiry that [`readable`] returned. `removed` says why its readings are no longer kept.

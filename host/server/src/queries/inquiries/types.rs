@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use inquisitor_findings::finding::{Finding, State, Verdict};
 use inquisitor_journal::thread::Takeover;
 use inquisitor_manifest::Diagnostic;
+use inquisitor_report::StepOutcome;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
@@ -279,6 +280,25 @@ pub struct StepDetails {
     pub denials: Vec<String>,
     /// SHA-256 of the transcript of that attempt, lower-case hex, as the ledger has it.
     pub transcript: Option<String>,
+}
+
+impl InquiryDetails {
+    /// The outcome of each step, for a summary. The last phases of a continuous inquiry are left out until it ends.
+    pub fn step_outcomes(&self) -> Vec<StepOutcome> {
+        let steps =
+            self.step_details.iter().filter(|step| self.inquiry.ended.is_some() || step.outcome != "not run");
+        let outcome = |step: &StepDetails| StepOutcome {
+            step: step.step.name.clone(),
+            phase: step.step.phase.clone(),
+            instrument: step.step.instrument.clone(),
+            attempts: step.attempts,
+            outcome: step.outcome.clone(),
+            message: step.message.clone(),
+            readings: step.readings,
+            files: step.files.clone(),
+        };
+        steps.map(outcome).collect()
+    }
 }
 
 /// What an attempt used.

@@ -311,7 +311,7 @@ fn usage(record: &StepRecord) -> StepUsage {
 }
 
 /// How an attempt ended, in a word.
-pub(super) fn outcome(record: &StepRecord) -> &'static str {
+pub(crate) fn outcome(record: &StepRecord) -> &'static str {
     match &record.result {
         StepResult::Inline(_) | StepResult::Blob { .. } => "completed",
         StepResult::Failed(failure) => failure.name(),

@@ -7,7 +7,6 @@
 mod series;
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use inquisitor_conductor::{AlarmFilter, Summary, SummaryStage};
@@ -21,10 +20,6 @@ use series::{Exposition, Shown};
 
 /// Inquiries to choose from: at most this many unfinished ones, and this many of the latest.
 const LOOKED_AT: usize = 1000;
-/// An answer is reused for at least this long, because several Prometheus servers ask at nearly the same time.
-const FRESH: Duration = Duration::from_secs(1);
-/// An answer is reused for this many times as long as it took to make, so scrapes take at most a twentieth of a processor.
-const FRESH_SHARE: u32 = 20;
 
 /// The measurements of a tenant, by default the principal's own, in the text format of Prometheus.
 pub(crate) async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Result<Bytes> {
@@ -32,11 +27,9 @@ pub(crate) async fn text(app: &App, principal: &Principal, tenant: Option<&str>)
     app.gate.permit(principal, Action::InquiryRead, "", Some(&tenant)).await.map(drop)?;
     let write = async {
         let _turn = app.budgets.large_response(Some(&tenant)).await?;
-        let began = Instant::now();
-        let text = write(app, &tenant).await?;
-        Ok((text, FRESH.max(began.elapsed() * FRESH_SHARE)))
+        write(app, &tenant).await
     };
-    app.caches.measurements.get_or_write(&tenant, write).await
+    Ok(Bytes::clone(&*app.caches.recent.get_or_make(&tenant, write).await?))
 }
 
 async fn write(app: &App, tenant: &str) -> Result<Bytes> {

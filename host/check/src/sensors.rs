@@ -15,21 +15,22 @@ use inquisitor_substrate::batch::{
     SourceError,
 };
 
-use super::columns::Wanted;
+use crate::columns::Wanted;
 
 /// Rows at the start of a file in which repeated times are looked for.
 const SAMPLE_ROWS: usize = 8192;
 
 /// The label of a sensor in each column that names sensors.
-pub(super) type Sensor = BTreeMap<String, String>;
+pub(crate) type Sensor = BTreeMap<String, String>;
 
 /// The readings of one sensor in one column.
-pub(super) struct Record {
-    pub(super) column: String,
+pub struct Record {
+    /// The name of the column.
+    pub column: String,
     /// UCUM code, if the file states one.
-    pub(super) unit: Option<String>,
+    pub unit: Option<String>,
     /// The labels that select the sensor's rows. Empty if the file has only one sensor.
-    pub(super) sensor: Sensor,
+    pub sensor: Sensor,
 }
 
 /// The first and the last time of the rows with each combination of labels.
@@ -42,7 +43,7 @@ struct Row {
 }
 
 /// The records in one column of readings. Sensors that measure another quantity are left out.
-pub(super) fn records(
+pub(crate) fn records(
     source: &dyn Source,
     columns: &[ColumnInfo],
     value: &ColumnInfo,

@@ -1,12 +1,12 @@
 //! Quotes text for a manifest or for a shell command.
 
 /// A text that the manifest takes as it is, and never as a reference to a secret.
-pub(super) fn literal(text: &str) -> String {
+pub fn literal(text: &str) -> String {
     text.replace("${", "$${")
 }
 
 /// The text as one word of a shell command.
-pub(super) fn shell_word(text: &str) -> String {
+pub(crate) fn shell_word(text: &str) -> String {
     let is_plain = !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "_./:+".contains(c));
     if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }

@@ -8,16 +8,17 @@ use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::fmt::temporal::DateTimeParser;
 
-use super::export::Export;
-use crate::args::check::Check;
-use crate::print;
+use crate::export::Export;
+use crate::options::Options;
 
 /// The moment that `text` names. A time without an offset is in the zone of `--time-zone`, or else of the files.
-pub(super) fn moment(
+/// An assumption is added to `notes`.
+pub(crate) fn moment(
     option: &str,
     text: &str,
-    args: &Check,
+    args: &Options,
     exports: &[Export],
+    notes: &mut Vec<String>,
 ) -> anyhow::Result<Timestamp> {
     if let Ok(moment) = text.parse() {
         if let Some(export) = exports.iter().find(|export| export.description.zone == Zone::AsWritten) {
@@ -41,7 +42,7 @@ pub(super) fn moment(
         bail!("{option} {text}: the files are in different zones; add the offset, as {local}+01:00");
     };
     if args.time_zone.is_none() && exports.iter().any(|export| export.description.zone == Zone::InEachTime) {
-        print::note(&format!("note: {option} {text} has no offset, and is taken as UTC"));
+        notes.push(format!("{option} {text} has no offset, and is taken as UTC"));
     }
     let zone = DateTimeParser::new()
         .parse_time_zone(name)

@@ -10,14 +10,12 @@ use jiff::fmt::temporal::DateTimeParser;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::columns::{Wanted, quantity_of};
-use super::export::Export;
-use super::outputs::Outputs;
-use super::period::moment;
-use super::quoting::literal;
-use super::sensors::Record;
-use crate::args::check::Check;
-use crate::quantity::Period;
+use crate::columns::{Wanted, quantity_of};
+use crate::export::Export;
+use crate::options::Options;
+use crate::period::moment;
+use crate::quoting::literal;
+use crate::sensors::Record;
 
 /// Characters of an id that is made from the names of a file, a column and a sensor.
 const MAX_ID: usize = 120;
@@ -29,8 +27,8 @@ const ACCURACY_DIGITS: u8 = 12;
 #[derive(Serialize)]
 struct Manifest<'a> {
     name: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    metadata: Option<Value>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    metadata: BTreeMap<&'static str, Value>,
     instruments: Vec<Instrument<'a>>,
     requirements: [Requirement<'a>; 1],
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -103,8 +101,34 @@ struct Allowance {
     in_total: Option<String>,
 }
 
-/// The manifest as YAML.
-pub(super) fn write(args: &Check, outputs: &Outputs, exports: &[Export]) -> anyhow::Result<String> {
+/// What is to become of a manifest.
+#[derive(Debug, Clone, Copy)]
+pub struct Purpose {
+    /// The `format` of the compliance report, if one is wanted.
+    pub report: Option<&'static str>,
+    /// Whether the user keeps the manifest. It then states every option that was detected.
+    pub is_saved: bool,
+    /// A tag for the manifest.
+    pub tag: Option<&'static str>,
+}
+
+/// The manifest of a check.
+#[derive(Debug)]
+pub struct Written {
+    /// The manifest as YAML.
+    pub text: String,
+    /// What was assumed about the options.
+    pub notes: Vec<String>,
+}
+
+/// Writes the manifest.
+///
+/// # Errors
+/// If the options contradict each other or the files.
+pub fn write(args: &Options, purpose: Purpose, exports: &[Export]) -> anyhow::Result<Written> {
+    if let Some((min, max)) = args.min.zip(args.max).filter(|(min, max)| min > max) {
+        bail!("--min {min} is above --max {max}");
+    }
     let records =
         || exports.iter().flat_map(|export| export.records.iter().map(move |record| (export, record)));
     if records().count() > MAX_INSTRUMENTS {
@@ -118,13 +142,13 @@ pub(super) fn write(args: &Check, outputs: &Outputs, exports: &[Export]) -> anyh
     for (export, record) in records() {
         let own_unit = record.unit.as_deref().or(unit);
         // If the run detects the options itself, the report can say what it had to assume.
-        let options = if args.save.is_some() { &export.description.parameters } else { &export.given };
+        let options = if purpose.is_saved { &export.description.parameters } else { &export.given };
         instruments.push(Instrument {
             id: pattern::unique(&id(export, record, exports), &mut ids),
             r#type: "table",
             source: Source {
                 r#type: "file",
-                path: outputs.path_in_manifest(&export.file)?,
+                path: literal(&export.path_in_manifest),
                 parameters: literals(options.clone().into()),
             },
             parameters: Table {
@@ -141,8 +165,9 @@ pub(super) fn write(args: &Check, outputs: &Outputs, exports: &[Export]) -> anyh
             },
         });
     }
-    let bound = |option, text: &Option<String>| {
-        text.as_deref().map(|text| moment(option, text, args, exports)).transpose()
+    let mut notes = Vec::new();
+    let mut bound = |option, text: &Option<String>| {
+        text.as_deref().map(|text| moment(option, text, args, exports, &mut notes)).transpose()
     };
     let (from, until) = (bound("--from", &args.from)?, bound("--until", &args.until)?);
     if let Some((from, until)) = from.zip(until).filter(|(from, until)| from >= until) {
@@ -162,23 +187,24 @@ pub(super) fn write(args: &Check, outputs: &Outputs, exports: &[Export]) -> anyh
         period: (from.is_none() || until.is_none()).then_some("recorded"),
         from,
         until,
-        max_gap: args.max_gap.map(duration),
+        max_gap: args.max_gap.map(show_duration),
         allow: allowance(args)?.map(|allowance| [allowance]),
         decision: serde_json::json!({ "rule": rule }),
     };
-    let report = |(_, format)| serde_json::json!({ "artifacts": [artifact(format, args, exports)] });
+    let report = |format| serde_json::json!({ "artifacts": [artifact(format, args, exports)] });
+    let author = args.author.clone().map(|author| ("author", author.into()));
     let manifest = Manifest {
         name: name(exports),
-        metadata: args.author.as_ref().map(|author| serde_json::json!({ "author": author })),
+        metadata: author.into_iter().chain(purpose.tag.map(|tag| ("tags", [tag].into()))).collect(),
         instruments,
         requirements: [requirement],
-        reporting: outputs.report.clone().map(report),
+        reporting: purpose.report.map(report),
     };
-    Ok(serde_saphyr::to_string(&manifest)?)
+    Ok(Written { text: serde_saphyr::to_string(&manifest)?, notes })
 }
 
 /// The report. Times with their own offsets would be shown in UTC, so `--time-zone` chooses their zone.
-fn artifact(format: &str, args: &Check, exports: &[Export]) -> Value {
+fn artifact(format: &str, args: &Options, exports: &[Export]) -> Value {
     let mut artifact = serde_json::json!({ "type": "compliance_report", "format": format });
     let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
     let is_zone = |name: &&String| DateTimeParser::new().parse_time_zone(name).is_ok();
@@ -189,18 +215,18 @@ fn artifact(format: &str, args: &Check, exports: &[Export]) -> Value {
 }
 
 /// The allowance that the `--allow-…` flags describe together.
-fn allowance(args: &Check) -> anyhow::Result<Option<Allowance>> {
+fn allowance(args: &Options) -> anyhow::Result<Option<Allowance>> {
     if let Some((up_to, max)) = args.allow_up_to.zip(args.max).filter(|(up_to, max)| up_to <= max) {
         bail!("--allow-up-to {up_to} permits nothing; it must be above --max {max}");
     }
     if let Some((down_to, min)) = args.allow_down_to.zip(args.min).filter(|(down_to, min)| down_to >= min) {
         bail!("--allow-down-to {down_to} permits nothing; it must be below --min {min}");
     }
-    let length = |option: &str, period: Option<Period>| match period {
-        Some(period) if period.0.is_zero() => {
+    let length = |option: &str, period: Option<u64>| match period {
+        Some(0) => {
             bail!("{option} 0s permits nothing; leave it out, or write a time such as 30min")
         }
-        period => Ok(period.map(duration)),
+        period => Ok(period.map(show_duration)),
     };
     let allowance = Allowance {
         up_to: args.allow_up_to,
@@ -211,12 +237,8 @@ fn allowance(args: &Check) -> anyhow::Result<Option<Allowance>> {
     Ok((allowance != Allowance::default()).then_some(allowance))
 }
 
-fn duration(period: Period) -> String {
-    show_duration(u64::try_from(period.0.as_nanos()).unwrap_or(u64::MAX))
-}
-
 /// The unit of the limits: that of `--unit`, or else the one that all files state.
-fn unit<'a>(args: &'a Check, exports: &'a [Export]) -> anyhow::Result<Option<&'a str>> {
+fn unit<'a>(args: &'a Options, exports: &'a [Export]) -> anyhow::Result<Option<&'a str>> {
     if let Some(unit) = &args.unit {
         return Ok(Some(&unit.code));
     }

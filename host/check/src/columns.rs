@@ -8,22 +8,22 @@ use inquisitor_substrate::batch::{ColumnInfo, ColumnType};
 use inquisitor_substrate::file::unit_in_name;
 use wildmatch::WildMatch;
 
-use super::quoting::shell_word;
-use crate::args::check::Check;
+use crate::options::Options;
+use crate::question::{Answer, Question};
 
 /// Quantities that a unit reveals, each with one of its units.
 const QUANTITIES: [(&str, &str); 4] =
     [("temperature", "K"), ("pressure", "Pa"), ("mass", "g"), ("voltage", "V")];
 
 /// What the limits are about.
-pub(super) struct Wanted<'a> {
+pub(crate) struct Wanted<'a> {
     /// UCUM code of the limits, if the user gave one.
     unit: Option<&'a str>,
-    pub(super) quantity: Option<&'static str>,
+    pub(crate) quantity: Option<&'static str>,
 }
 
 impl<'a> Wanted<'a> {
-    pub(super) fn of(args: &'a Check) -> Self {
+    pub(crate) fn of(args: &'a Options) -> Self {
         let quantity = args
             .unit
             .as_ref()
@@ -32,7 +32,7 @@ impl<'a> Wanted<'a> {
     }
 
     /// How a unit that a file states compares with the wanted one.
-    pub(super) fn compare(&self, stated: Option<&str>) -> Unit {
+    pub(crate) fn compare(&self, stated: Option<&str>) -> Unit {
         match (stated, self.unit) {
             (None, _) => Unit::Unknown,
             (Some(stated), Some(wanted)) if !units::is_comparable(stated, wanted) => Unit::Differs,
@@ -40,32 +40,25 @@ impl<'a> Wanted<'a> {
         }
     }
 
-    pub(super) fn in_words(&self) -> String {
+    pub(crate) fn in_words(&self) -> String {
         let unit = self.unit.map(|unit| format!(" in {}", format::unit(unit)));
         format!("{}{}", self.quantity.unwrap_or("readings"), unit.unwrap_or_default())
     }
 }
 
 /// The quantity that a unit measures, if it has a usual name.
-pub(super) fn quantity_of(unit: &str) -> Option<&'static str> {
+pub(crate) fn quantity_of(unit: &str) -> Option<&'static str> {
     QUANTITIES.into_iter().find(|(_, known)| units::is_comparable(unit, known)).map(|(quantity, _)| quantity)
 }
 
-pub(super) struct Choice<'c> {
-    pub(super) chosen: Vec<&'c ColumnInfo>,
+pub(crate) struct Choice<'c> {
+    pub(crate) chosen: Vec<&'c ColumnInfo>,
     /// Columns that might hold such readings too, but say so less clearly.
-    pub(super) passed_over: Vec<&'c str>,
-}
-
-/// What the user has to settle, and the options that do it.
-#[derive(Debug)]
-pub(super) struct Question {
-    pub(super) text: String,
-    pub(super) answers: Vec<String>,
+    pub(crate) passed_over: Vec<&'c str>,
 }
 
 /// The columns that `asked` names in this file. If it names none, the one column that fits best.
-pub(super) fn choose<'c>(
+pub(crate) fn choose<'c>(
     columns: &'c [ColumnInfo],
     asked: &[String],
     wanted: &Wanted<'_>,
@@ -90,14 +83,18 @@ pub(super) fn choose<'c>(
         } else {
             continue;
         };
-        return Err(Question { text, answers: Vec::new() });
+        return Err(Question::new(text));
     }
     if !chosen.is_empty() {
         return Ok(Choice { chosen, passed_over: Vec::new() });
     }
     let fit_of = |column: &&ColumnInfo| fit(&column.name, wanted.compare(unit_of(column)), wanted.quantity);
     let fits: Vec<Fit> = numeric.iter().map(fit_of).collect();
-    let option = |column: &&ColumnInfo| format!("--column {}", shell_word(&column.name));
+    let answer = |columns: &[&ColumnInfo]| Answer {
+        option: "column".to_owned(),
+        values: columns.iter().map(|column| column.name.clone()).collect(),
+    };
+    let option = |column: &&ColumnInfo| answer(&[column]);
     // A second probe often has neither a unit nor the quantity in its name. Without `--unit`, the limits may be for any quantity.
     let is_probe = |at: &usize| {
         fits[*at] == Fit::Possible
@@ -114,32 +111,30 @@ pub(super) fn choose<'c>(
                 numeric.iter().zip(&fits).filter(|(column, fit)| **fit != Fit::No && *column != only);
             Ok(Choice { passed_over: others.map(|(column, _)| column.name.as_str()).collect(), chosen: best })
         }
-        [] if numeric.is_empty() => {
-            Err(Question { text: "no column holds numbers".to_owned(), answers: Vec::new() })
-        }
+        [] if numeric.is_empty() => Err(Question::new("no column holds numbers".to_owned())),
         [] => {
             let possible = numeric.iter().filter(|column| wanted.compare(unit_of(column)) != Unit::Differs);
             let text = format!("no column says that it holds {}", wanted.in_words());
-            Err(Question { text, answers: possible.map(option).collect() })
+            Err(Question { answers: possible.map(option).collect(), ..Question::new(text) })
         }
         several => {
-            let mut answers: Vec<String> = several.iter().map(option).collect();
+            let mut answers: Vec<Answer> = several.iter().map(option).collect();
             let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
             if fits.contains(&Fit::Stated) && units.len() < 2 {
-                answers.push(answers.join(" "));
+                answers.push(answer(several));
             }
             let text = format!(
                 "{} columns may hold {}. Which of them should be checked?",
                 several.len(),
                 wanted.in_words()
             );
-            Err(Question { text, answers })
+            Err(Question { answers, ..Question::new(text) })
         }
     }
 }
 
 /// The columns that a `--column` option means: by name, or else by number, or else as a pattern.
-pub(super) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c ColumnInfo> {
+pub(crate) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c ColumnInfo> {
     let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
     let numbered = || wanted.parse::<usize>().ok()?.checked_sub(1);
     if let Some(column) = named(&names, wanted).or_else(numbered).and_then(|at| columns.get(at)) {

@@ -1,0 +1,51 @@
+//! A question about a file that the user has to answer before a check can run.
+
+use std::fmt;
+
+use inquisitor_report::printable;
+
+use crate::quoting::shell_word;
+
+/// Why a file cannot be checked with these options. Its display is safe to print in a terminal.
+#[derive(Debug, Default)]
+pub struct Question {
+    /// The question or the mistake, with the name of the file.
+    pub text: String,
+    /// The first lines of the file, if they help to answer.
+    pub first_lines: Vec<String>,
+    /// The possible answers.
+    pub answers: Vec<Answer>,
+}
+
+/// An option that answers a question.
+#[derive(Debug)]
+pub struct Answer {
+    /// The name of the option without its dashes, such as `date-order`.
+    pub option: String,
+    /// The option is given once for each of these values.
+    pub values: Vec<String>,
+}
+
+impl Question {
+    pub(crate) fn new(text: String) -> Self {
+        Self { text, ..Self::default() }
+    }
+}
+
+impl fmt::Display for Question {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", printable(&self.text))?;
+        for line in &self.first_lines {
+            write!(f, "\n  | {}", printable(line))?;
+        }
+        if !self.answers.is_empty() {
+            write!(f, "\n  Add one of these to the command:")?;
+        }
+        for Answer { option, values } in &self.answers {
+            let flags: Vec<String> =
+                values.iter().map(|value| format!("--{option} {}", shell_word(value))).collect();
+            write!(f, "\n    {}", printable(&flags.join(" ")))?;
+        }
+        Ok(())
+    }
+}

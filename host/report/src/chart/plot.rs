@@ -1,0 +1,176 @@
+//! The data of a chart over time, for a page that draws the chart itself.
+
+use std::ops::RangeInclusive;
+
+use inquisitor_findings::finding::{Decision, Finding};
+use inquisitor_findings::format;
+use inquisitor_findings::numbers::Numbers;
+use serde::Serialize;
+
+use super::data::Selection;
+use super::limits::Limits;
+use super::over_time::{self, Mark};
+use super::reduced::{Reading, Reduced};
+use super::{MAX_POINTS, frame};
+use crate::drawing::Ink;
+use crate::text::capitalized;
+use crate::times::Times;
+
+/// The points of all lines together. This bounds the size of the data.
+const ALL_POINTS: usize = 4 * MAX_POINTS;
+/// The significant digits of a value.
+const DIGITS: u8 = 10;
+
+/// A time in milliseconds since the Unix epoch or the number of a row, and a value. A point without a value ends a line at a gap.
+type Point = (f64, Option<f64>);
+
+/// One quantity over time.
+#[derive(Debug, Clone, Serialize)]
+pub struct Plot {
+    /// The unit as people write it.
+    pub unit: String,
+    /// Whether the readings have times. If not, they are numbered.
+    pub has_times: bool,
+    /// One line for each instrument, and one for their consensus.
+    pub lines: Vec<Line>,
+    /// The limits, each with its label.
+    pub levels: Vec<(f64, String)>,
+    /// The values that are too close to a limit to decide, from and to.
+    pub guard_bands: Vec<(f64, f64)>,
+    /// The listed excursions, from and until, and whether each is permitted.
+    pub excursions: Vec<(f64, f64, bool)>,
+    /// The listed stretches of time that were not seen.
+    pub gaps: Vec<(f64, f64)>,
+    /// The number of readings that the lines stand for.
+    pub readings: usize,
+    /// Whether the lines have only the least and the greatest reading of each short stretch.
+    pub is_reduced: bool,
+    /// The number of instruments that have no line, because there are too many.
+    pub left_out: usize,
+}
+
+/// The record of an instrument, of a consensus or of a derived quantity.
+#[derive(Debug, Clone, Serialize)]
+pub struct Line {
+    /// Its name.
+    pub name: String,
+    /// The number of its colour. A line without one needs no attention, or is the consensus.
+    pub color: Option<usize>,
+    /// The readings that count.
+    pub points: Vec<Point>,
+    /// The readings that an axiom excluded.
+    pub excluded: Vec<Point>,
+}
+
+impl Plot {
+    /// The quantities that can be plotted. Those of requirements come first.
+    pub fn quantities(finding: &Finding) -> Vec<&str> {
+        let required = finding.requirements.iter().map(|asked| asked.quantity.as_str());
+        let mut all: Vec<&str> = Vec::new();
+        for quantity in required.chain(finding.estimates.iter().map(|estimate| estimate.quantity.as_str())) {
+            if !all.contains(&quantity) {
+                all.push(quantity);
+            }
+        }
+        all
+    }
+
+    /// The plot of the readings within `period`, which is in nanoseconds since the Unix epoch.
+    pub fn of(quantity: &str, period: RangeInclusive<i64>, finding: &Finding, numbers: &Numbers<'_>) -> Self {
+        let mut selection = Selection::of_quantity(Some(quantity), None, finding, numbers);
+        selection.period = period;
+        let (mut records, has_times) = (selection.records(), selection.has_times());
+        let points = ALL_POINTS / records.series.len().max(ALL_POINTS / MAX_POINTS);
+        for series in &mut records.series {
+            series.usable.shorten(points);
+            series.excluded.shorten(points / 4);
+        }
+        let x = |time: i64| if has_times { milliseconds(time) } else { time as f64 };
+        let lines = records.series.iter().map(|series| Line {
+            name: series.name.to_owned(),
+            color: if let Ink::Series(number) = series.ink { Some(number) } else { None },
+            points: line(selection.parts(series), x),
+            excluded: line([series.excluded.kept.as_slice()].into_iter(), x),
+        });
+        let mut plot = Self {
+            unit: format::unit(&selection.unit),
+            has_times,
+            lines: lines.chain(consensus(&selection)).collect(),
+            levels: Vec::new(),
+            guard_bands: Vec::new(),
+            excursions: Vec::new(),
+            gaps: Vec::new(),
+            readings: records.series.iter().map(|series| series.usable.count + series.excluded.count).sum(),
+            is_reduced: records.series.iter().any(|series| series.usable.is_reduced()),
+            left_out: records.left_out,
+        };
+        Limits::all(&selection).iter().for_each(|limits| plot.add(limits, &selection));
+        plot
+    }
+
+    /// The same plot as the reports draw it, as an SVG document.
+    pub fn svg(quantity: &str, finding: &Finding, numbers: &Numbers<'_>, times: &Times) -> String {
+        let selection = Selection::of_quantity(Some(quantity), None, finding, numbers);
+        let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
+        over_time::draw(&title, "", &selection, Mark::Lines, times).svg(&title)
+    }
+
+    fn add(&mut self, limits: &Limits<'_>, selection: &Selection<'_, '_>) {
+        let asked = limits.asked;
+        self.levels.extend(limits.levels().into_iter().map(|level| (level.value, level.label)));
+        let convert = selection.converter(&asked.unit);
+        if let Some(band) = asked.subjects.iter().filter_map(|subject| subject.guard_band).reduce(f64::max) {
+            let around = |limit: f64| (convert(limit - band), convert(limit + band));
+            self.guard_bands
+                .extend([asked.min, asked.max].into_iter().flatten().filter(|_| band > 0.0).map(around));
+        }
+        let is_drawn = |name: &str| self.has_times && self.lines.iter().any(|line| line.name == name);
+        for subject in asked
+            .subjects
+            .iter()
+            .filter(|one| asked.subjects.len() == 1 && self.has_times || is_drawn(&one.subject))
+        {
+            let is_permitted = subject.decision == Decision::Conforms;
+            let excursions = subject.excursions.iter();
+            self.excursions.extend(
+                excursions.map(|one| (milliseconds(one.from), milliseconds(one.until), is_permitted)),
+            );
+            self.gaps
+                .extend(subject.gaps.iter().map(|gap| (milliseconds(gap.from), milliseconds(gap.until))));
+        }
+    }
+}
+
+/// The course of the estimate, if several instruments measure the same thing.
+fn consensus(selection: &Selection<'_, '_>) -> Option<Line> {
+    let estimate =
+        selection.common_estimate().filter(|one| one.contributions.len() > 1 && selection.has_times())?;
+    let convert = selection.converter(&estimate.unit);
+    let moments = estimate.course.iter().filter(|moment| selection.period.contains(&moment.time));
+    let course: Reduced =
+        moments.map(|moment| Reading { time: moment.time, value: convert(moment.value) }).collect();
+    let points = line(course.parts(None), milliseconds);
+    (points.len() > 1).then(|| Line {
+        name: "consensus".to_owned(),
+        color: None,
+        points,
+        excluded: Vec::new(),
+    })
+}
+
+fn line<'a>(parts: impl Iterator<Item = &'a [Reading]>, x: impl Fn(i64) -> f64) -> Vec<Point> {
+    let mut points: Vec<Point> = Vec::new();
+    for part in parts {
+        if let Some((before, after)) = points.last().zip(part.first()) {
+            points.push((before.0.midpoint(x(after.time)), None));
+        }
+        let rounded = |value: f64| format::significant(value, DIGITS).parse().unwrap_or(value);
+        points.extend(part.iter().map(|reading| (x(reading.time), Some(rounded(reading.value)))));
+    }
+    points
+}
+
+/// Milliseconds with three decimal places.
+fn milliseconds(nanoseconds: i64) -> f64 {
+    (nanoseconds / 1000) as f64 / 1000.0
+}

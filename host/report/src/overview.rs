@@ -1,0 +1,148 @@
+//! A finding in the parts that a page lays out. The texts are plain, so the page has to escape them.
+
+use inquisitor_findings::answer::{self, Scale};
+use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
+use inquisitor_findings::format;
+
+use crate::console::{plain_summary, settling};
+use crate::key_figures::{self, KeyFigures};
+use crate::text::{capitalized, estimated, sentence};
+use crate::times::Times;
+use crate::{Audience, Summary, files, verdict};
+
+/// The columns of [`Overview::text`].
+const TEXT_WIDTH: usize = 110;
+
+/// A finding for a page. It has the same words and figures as the terminal and the reports.
+#[derive(Debug, Clone)]
+pub struct Overview {
+    /// The answer to each question in a few words, the worst first. There is at least one.
+    pub headlines: Vec<String>,
+    /// Further answers and remarks.
+    pub remarks: Vec<String>,
+    /// The lines that would settle an undecided requirement, each with the condition under which it is right.
+    pub advice: Vec<(String, String)>,
+    /// The requirements, the worst answers first.
+    pub requirements: Vec<RequirementOverview>,
+    /// How each file was read.
+    pub files: Vec<FileOverview>,
+    /// The whole summary, as the terminal shows it.
+    pub text: String,
+}
+
+/// The figures of a requirement.
+#[derive(Debug, Clone)]
+pub struct RequirementOverview {
+    /// The quantity and its limits.
+    pub title: String,
+    /// Its period, its rule and the method of its means.
+    pub method: Vec<String>,
+    /// The worst answers first.
+    pub subjects: Vec<SubjectOverview>,
+}
+
+impl RequirementOverview {
+    /// Whether any subject has a mean kinetic temperature.
+    pub fn has_kinetic_temperature(&self) -> bool {
+        self.subjects.iter().any(|subject| subject.kinetic_temperature.is_some())
+    }
+}
+
+/// The figures of an instrument or a consensus. Each has its unit.
+#[derive(Debug, Clone)]
+pub struct SubjectOverview {
+    /// The id of the instrument, `consensus`, or the name of a derived quantity.
+    pub subject: String,
+    /// The answer.
+    pub decision: Decision,
+    /// The least and the greatest value.
+    pub range: Option<String>,
+    /// The mean with its expanded uncertainty.
+    pub mean: Option<String>,
+    /// The mean kinetic temperature.
+    pub kinetic_temperature: Option<String>,
+    /// The time or the number of readings beyond the limits.
+    pub out_of_range: Option<String>,
+    /// The time without usable readings.
+    pub unseen: Option<String>,
+    /// The reasons for the answer.
+    pub reasons: Vec<String>,
+}
+
+/// How a file was read.
+#[derive(Debug, Clone)]
+pub struct FileOverview {
+    /// Its path in the manifest.
+    pub path: String,
+    /// Columns, units, rows, period, zone and skipped lines.
+    pub summary: String,
+    /// Assumptions, and readings that are missing.
+    pub notes: Vec<String>,
+}
+
+impl Overview {
+    /// The overview of a finding, with all times written by `times`.
+    pub fn of(input: &Summary<'_>, audience: Audience, times: &Times) -> Self {
+        let finding = input.finding;
+        let local = |text: &String| sentence(&times.local(text));
+        let mut headlines: Vec<String> =
+            verdict::headlines(finding).iter().map(|(_, text)| times.local(text)).collect();
+        let mut remarks: Vec<String> = verdict::other_answers(finding).into_iter().map(local).collect();
+        if headlines.is_empty() {
+            headlines = if remarks.is_empty() { measured(finding) } else { std::mem::take(&mut remarks) };
+        }
+        if headlines.is_empty() {
+            headlines.extend(finding.reasons.first().map(local));
+        }
+        remarks.extend(finding.remarks.iter().map(local));
+        let requirements = verdict::worst_first(finding);
+        let advice = requirements
+            .iter()
+            .flat_map(|asked| asked.advice.iter().map(|one| settling(asked, one, audience, times)));
+        let file = |files::Account { path, summary, notes, .. }| FileOverview {
+            path: path.to_owned(),
+            summary,
+            notes,
+        };
+        Self {
+            headlines,
+            remarks,
+            advice: advice.collect(),
+            requirements: requirements.iter().map(|asked| requirement(asked, times)).collect(),
+            files: files::accounts(input.steps, times).into_iter().map(file).collect(),
+            text: plain_summary(input, TEXT_WIDTH, times),
+        }
+    }
+}
+
+/// The results of an inquiry that asks no question. The derived quantities come first, because the others are their inputs.
+fn measured(finding: &Finding) -> Vec<String> {
+    let derived = finding.derived.iter().filter_map(|one| {
+        let result = one.result.as_ref()?;
+        Some((&one.quantity, format::plus_minus(result.value, Some(result.expanded_uncertainty), &one.unit)))
+    });
+    let estimates = finding.estimates.iter().map(|estimate| (&estimate.quantity, estimated(estimate)));
+    derived.chain(estimates).map(|(quantity, value)| format!("{}: {value}", capitalized(quantity))).collect()
+}
+
+fn requirement(asked: &RequirementFinding, times: &Times) -> RequirementOverview {
+    let scale = Scale::of(asked);
+    let with_unit = |number: String| format::with_unit(&number, scale.unit());
+    let subject = |figures: KeyFigures<'_>| SubjectOverview {
+        subject: figures.subject.subject.clone(),
+        decision: figures.subject.decision,
+        range: figures.range(),
+        mean: figures.mean().map(with_unit),
+        kinetic_temperature: figures.kinetic_temperature().map(with_unit),
+        out_of_range: figures.out_of_range(),
+        unseen: figures.unseen(),
+        reasons: figures.subject.reasons.iter().map(|reason| times.local(reason)).collect(),
+    };
+    let id = if asked.id == asked.quantity { String::new() } else { format!(" ({})", asked.id) };
+    let method = key_figures::period(asked, times).into_iter().chain([answer::rule_in_words(asked)]);
+    RequirementOverview {
+        title: format!("{} {}{id}", capitalized(&asked.quantity), answer::limits(asked)),
+        method: method.chain(key_figures::about_means(asked, times)).map(|line| sentence(&line)).collect(),
+        subjects: KeyFigures::of(asked, &scale).into_iter().map(subject).collect(),
+    }
+}

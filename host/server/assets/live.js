@@ -1,0 +1,119 @@
+// Keeps a page live. It fetches the page again and changes only what differs.
+//
+// A page with `data-events` is fetched when its inquiry's stream has an event. Any other page with `data-live` is fetched at
+// intervals. The host says in each response how long to wait, so that many pages do not keep it busy.
+(() => {
+  "use strict";
+
+  const REFRESH = "inquisitor-refresh";
+  const FIRST_PAUSE = 2000;
+  // A page is fetched at least this often, because a connection may die without a sign.
+  const LONGEST_SILENCE = 30000;
+  const TIMEOUT = 15000;
+
+  const main = document.querySelector("main");
+  const offline = document.getElementById("offline");
+  const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
+  const isLive = () => main.hasAttribute("data-live");
+  let updated = Date.now();
+
+  /** The same rule as in `frame.rs`. */
+  function age(seconds) {
+    const two = (amount, unit, rest, smaller) => `${amount} ${unit}${rest ? ` ${rest} ${smaller}` : ""}`;
+    const [minutes, hours] = [Math.floor(seconds / 60), Math.floor(seconds / 3600)];
+    if (seconds < 60) return `${seconds} s`;
+    if (minutes < 60) return `${minutes} min`;
+    return hours < 48 ? two(hours, "h", minutes % 60, "min") : two(Math.floor(hours / 24), "d", hours % 24, "h");
+  }
+
+  /** Ages count on from the host's figure, so the browser's clock may be wrong. */
+  function countAges() {
+    const passed = Math.floor((Date.now() - updated) / 1000);
+    for (const element of main.querySelectorAll("[data-age]")) {
+      const text = age(Number(element.dataset.age) + Math.max(passed, 0));
+      if (element.textContent !== text) element.textContent = text;
+    }
+  }
+
+  /** Fetches the page again, and returns the milliseconds to wait before the next time. */
+  async function refresh() {
+    try {
+      const response = await fetch(location.href, { headers: { [REFRESH]: "1" }, signal: AbortSignal.timeout(TIMEOUT) });
+      if (response.status >= 500 || response.status === 429) throw new Error(response.statusText);
+      const page = new DOMParser().parseFromString(await response.text(), "text/html");
+      // The key was revoked, the inquiry is gone, or the host has other scripts after an upgrade.
+      if (response.redirected || !response.ok || page.body.dataset.version !== document.body.dataset.version) {
+        location.reload();
+        return LONGEST_SILENCE;
+      }
+      page.querySelectorAll("noscript").forEach((element) => element.remove());
+      Idiomorph.morph(main, page.querySelector("main"), {
+        callbacks: {
+          beforeNodeMorphed: (old) => !old.hasAttribute?.("data-keep"),
+          beforeAttributeUpdated: (name) => name !== "open",
+        },
+      });
+      [document.title, offline.textContent, updated] = [page.title, "", Date.now()];
+      document.dispatchEvent(new Event("refreshed"));
+      return Number(response.headers.get(REFRESH)) || FIRST_PAUSE;
+    } catch {
+      const text = `The host does not answer. This page is from ${new Date(updated).toLocaleTimeString()}.`;
+      if (offline.textContent !== text) offline.textContent = text;
+      return FIRST_PAUSE;
+    }
+  }
+
+  /** The open stream of events, and whether it has had an event since the last refresh. */
+  const stream = { abort: null, hasNews: false, wake: () => {} };
+
+  async function follow(address) {
+    stream.abort = new AbortController();
+    const tell = () => ((stream.hasNews = true), stream.wake());
+    try {
+      const response = await fetch(address, { signal: stream.abort.signal });
+      const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+      for (let part; !(part = await reader.read()).done; ) if (part.value.includes("data:")) tell();
+    } catch {
+      // The next refresh shows whether the host is gone.
+    }
+    stream.abort = null;
+    tell();
+  }
+
+  async function news() {
+    if (!main.dataset.events) return;
+    if (!stream.abort) follow(main.dataset.events);
+    if (!stream.hasNews && !offline.textContent) {
+      await Promise.race([new Promise((resolve) => (stream.wake = resolve)), sleep(LONGEST_SILENCE)]);
+    }
+    stream.hasNews = false;
+  }
+
+  async function visible() {
+    while (document.hidden) await new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true }));
+  }
+
+  /** The host writes times in the zone that this cookie names. Returns whether the zone is new. */
+  function noteZone() {
+    const cookie = `inquisitor-zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+    if (document.cookie.split("; ").includes(cookie)) return false;
+    document.cookie = `${cookie}; Path=/; Max-Age=31536000; SameSite=Lax`;
+    return true;
+  }
+
+  async function run() {
+    if (noteZone() && main.querySelector(".foot[data-zone]")) await refresh();
+    // A browser has only six connections to a host, so a hidden page gives its stream up.
+    document.addEventListener("visibilitychange", () => document.hidden && stream.abort?.abort());
+    setInterval(countAges, 1000);
+    for (let pause = FIRST_PAUSE; isLive(); pause = await refresh()) {
+      await sleep(pause);
+      await visible();
+      await news();
+      await visible();
+    }
+    stream.abort?.abort();
+  }
+
+  run();
+})();

@@ -1,0 +1,200 @@
+//! What all pages share: the reader, the navigation, and the way to write times and sizes.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::extract::FromRequestParts;
+use axum::response::{Html, IntoResponse as _, Response};
+use http::request::Parts;
+use inquisitor_findings::format;
+use inquisitor_manifest::spec::time_zone_named;
+use inquisitor_report::{StepOutcome, Times};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+
+use super::assets::VERSION;
+use crate::app::App;
+use crate::clock::now;
+use crate::gate::{Action, Principal, cookie};
+use crate::problem::{Problem, Result};
+
+/// The cookie in which a script notes the browser's time zone.
+const ZONE_COOKIE: &str = "inquisitor-zone";
+const SECOND: i64 = 1_000_000_000;
+
+/// Each page of the navigation: its path, its name, and the action that a key needs for it.
+const SECTIONS: [(&str, &str, Action); 5] = [
+    ("/", "Now", Action::InquiryRead),
+    ("/inquiries", "Inquiries", Action::InquiryRead),
+    ("/check", "Check files", Action::InquirySubmit),
+    ("/plugins", "Plugins", Action::PluginRead),
+    ("/host", "Host", Action::HostRead),
+];
+
+/// Marks a request that is answered without a majority of the cluster.
+#[derive(Clone, Copy)]
+pub(super) struct CutOff;
+
+/// The parts of a page around its content.
+pub(super) struct Frame {
+    principal: Option<Principal>,
+    /// The name of the key; `None` if the host asks for no key.
+    pub(super) key_name: Option<String>,
+    pub(super) is_cut_off: bool,
+    path: String,
+    zone: Option<TimeZone>,
+    pub(super) times: Times,
+    /// When the page was asked for, in nanoseconds since the Unix epoch.
+    pub(super) now: i64,
+}
+
+/// An entry of the navigation.
+pub(super) struct Link {
+    pub(super) path: &'static str,
+    pub(super) name: &'static str,
+    pub(super) is_current: bool,
+}
+
+impl FromRequestParts<Arc<App>> for Frame {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
+        let zone = cookie(&parts.headers, ZONE_COOKIE).and_then(time_zone_named);
+        let frame = Self::new(app, parts.extensions.get().cloned(), parts.uri.path(), zone);
+        Ok(Self { is_cut_off: parts.extensions.get::<CutOff>().is_some(), ..frame })
+    }
+}
+
+impl Frame {
+    pub(super) fn new(app: &App, principal: Option<Principal>, path: &str, zone: Option<TimeZone>) -> Self {
+        let name =
+            |key: &String| app.conductor.registry().key(key).map_or(key, |record| &record.name).clone();
+        Self {
+            key_name: principal
+                .as_ref()
+                .filter(|_| app.gate.asks_for_key())
+                .map(|principal| name(&principal.key)),
+            principal,
+            is_cut_off: false,
+            path: path.to_owned(),
+            times: Times::of(&[], zone.clone()),
+            zone,
+            now: now(),
+        }
+    }
+
+    /// How to write the times of readings. Those of files without a zone stay as they were written.
+    pub(super) fn times_of(&self, steps: &[StepOutcome]) -> Times {
+        Times::of(steps, self.zone.clone())
+    }
+
+    pub(super) fn links(&self) -> impl Iterator<Item = Link> {
+        let section = self.path.split('/').nth(1);
+        let offered = SECTIONS.into_iter().filter(|(.., action)| self.may(*action));
+        offered.map(move |(path, name, _)| Link { path, name, is_current: section == path.get(1..) })
+    }
+
+    pub(super) fn may(&self, action: Action) -> bool {
+        self.principal.as_ref().is_some_and(|principal| principal.may(action))
+    }
+
+    /// The role and the tenant of the key.
+    pub(super) fn role(&self) -> String {
+        let Some(principal) = &self.principal else { return String::new() };
+        let tenant = principal.sees().map(|tenant| format!(" of {tenant}"));
+        format!("{}{}", principal.role.as_str(), tenant.unwrap_or_default())
+    }
+
+    /// The name of a tenant, if the reader may confuse it with another one.
+    pub(super) fn tenant<'t>(&self, name: &'t str) -> Option<&'t str> {
+        let sees_all = self.principal.as_ref().is_some_and(|principal| principal.sees().is_none());
+        Some(name).filter(|name| sees_all && *name != inquisitor_journal::policy::DEFAULT_TENANT)
+    }
+
+    pub(super) fn version(&self) -> &'static str {
+        &VERSION
+    }
+
+    /// A time in the reader's zone, to the second.
+    pub(super) fn at(&self, time: i64) -> String {
+        self.times.at(time - time.rem_euclid(SECOND))
+    }
+
+    /// The same for a time in RFC 3339.
+    pub(super) fn time(&self, text: &str) -> String {
+        self.at(nanoseconds(text))
+    }
+
+    /// The time that has passed since `time`.
+    pub(super) fn age(&self, time: i64) -> Age {
+        Age { seconds: (self.now.saturating_sub(time) / SECOND).max(0).unsigned_abs() }
+    }
+}
+
+/// A length of time that a script counts on while the page is open.
+#[derive(Clone, Copy, Template)]
+#[template(ext = "html", source = r#"<span data-age="{{ seconds }}">{{ self.in_words() }}</span>"#)]
+pub(super) struct Age {
+    seconds: u64,
+}
+
+impl askama::filters::HtmlSafe for Age {}
+
+impl Age {
+    /// `live.js` has the same rule.
+    fn in_words(&self) -> String {
+        let shown = if self.seconds < 60 { self.seconds } else { self.seconds - self.seconds % 60 };
+        format::elapsed(shown.saturating_mul(SECOND.unsigned_abs()))
+    }
+}
+
+/// A time of a query's answer, which is in RFC 3339, in nanoseconds since the Unix epoch.
+pub(super) fn nanoseconds(text: &str) -> i64 {
+    text.parse::<Timestamp>().ok().and_then(|time| time.as_nanosecond().try_into().ok()).unwrap_or_default()
+}
+
+/// A size with three digits, such as `1.50 MiB`.
+pub(super) fn size(bytes: u64) -> String {
+    let power = (bytes.max(1).ilog2() / 10).min(4);
+    let unit = ["bytes", "KiB", "MiB", "GiB", "TiB"][power as usize];
+    format!("{} {unit}", format::significant(bytes as f64 / (1_u64 << (10 * power)) as f64, 3))
+}
+
+/// A length of time in nanoseconds. One below a minute has three digits.
+pub(super) fn duration(nanoseconds: u64) -> String {
+    let (size, unit) = match nanoseconds {
+        ..1_000_000 => (1e3, "µs"),
+        1_000_000..1_000_000_000 => (1e6, "ms"),
+        1_000_000_000..60_000_000_000 => (1e9, "s"),
+        _ => return format::elapsed(nanoseconds),
+    };
+    format!("{} {unit}", format::significant(nanoseconds as f64 / size, 3))
+}
+
+/// The beginning of a text, with an ellipsis if there is more.
+pub(super) fn cut(text: &str, bytes: usize) -> String {
+    if text.len() <= bytes {
+        text.to_owned()
+    } else {
+        format!("{}…", &text[..text.floor_char_boundary(bytes)])
+    }
+}
+
+pub(super) fn render(page: &impl Template) -> Result<Response> {
+    Ok(Html(page.render().map_err(|error| Problem::internal(&error))?).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_durations_and_ages_are_short() {
+        assert_eq!([0, 512, 1536, 5 << 30].map(size), ["0 bytes", "512 bytes", "1.5 KiB", "5 GiB"]);
+        assert_eq!([41_234, 1_500_000, 90_000_000_000].map(duration), ["41.2 µs", "1.5 ms", "1 min 30 s"]);
+        assert_eq!(
+            [0, 59, 119, 3720].map(|seconds| Age { seconds }.in_words()),
+            ["0 s", "59 s", "1 min", "1 h 2 min"]
+        );
+    }
+}

@@ -1,0 +1,78 @@
+//! The page "Host": members and workers, what waits, the disk and the last backup.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use inquisitor_conductor::{MemberStatus, Volume};
+
+use super::badge::Badge;
+use super::frame::{Age, Frame, duration, render, size};
+use crate::api::auth::Caller;
+use crate::app::declared::State as ManifestState;
+use crate::problem::Result;
+use crate::queries::board::{self, Board};
+use crate::queries::manifests::{self, DeclaredManifests};
+use crate::queries::status::{self, HostStatus};
+
+#[derive(Template)]
+#[template(path = "host.html")]
+struct Host {
+    frame: Frame,
+    status: HostStatus,
+    volume: Volume,
+    backup: Option<Age>,
+    board: Arc<Board>,
+    broken: DeclaredManifests,
+}
+
+pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
+    let status = status::host(&app, &principal).await?;
+    let (volume, backup) = status::storage(&app, &principal).await?;
+    let backup = backup
+        .and_then(|seconds| i64::try_from(seconds).ok()?.checked_mul(1_000_000_000))
+        .map(|time| frame.age(time));
+    let broken = manifests::ListQuery { state: Some(ManifestState::Broken), ..Default::default() };
+    let broken = manifests::list(&app, &principal, broken).await?;
+    render(&Host { frame, status, volume, backup, board: board::board(&app, &principal, 0).await?, broken })
+}
+
+impl Host {
+    /// Everything that keeps the host from working, or that an operator should change.
+    fn problems(&self) -> Vec<String> {
+        let HostStatus { ready, warnings, plugins, .. } = &self.status;
+        let unusable = (plugins.broken > 0)
+            .then(|| format!("{} of the plugins cannot be used; the host's log says why", plugins.broken));
+        let files = self
+            .broken
+            .items
+            .iter()
+            .map(|one| format!("{}: {}", one.file, one.message.as_deref().unwrap_or("it has mistakes")));
+        ready
+            .reasons
+            .iter()
+            .chain(warnings)
+            .chain(&self.broken.problem)
+            .cloned()
+            .chain(unusable)
+            .chain(files)
+            .collect()
+    }
+
+    fn role(&self, member: &MemberStatus) -> Badge {
+        match member {
+            MemberStatus { problem: Some(_), .. } => Badge::new("bad", "Unreachable"),
+            MemberStatus { leader: true, .. } if self.status.raft.has_leader => Badge::new("good", "Leader"),
+            MemberStatus { voter: true, .. } => Badge::new("plain", "Follower"),
+            MemberStatus { .. } => Badge::new("warn", "Learner"),
+        }
+    }
+
+    fn uptime(&self) -> String {
+        inquisitor_findings::format::elapsed(self.status.uptime_seconds.saturating_mul(1_000_000_000))
+    }
+
+    fn used(&self) -> u64 {
+        self.volume.size.saturating_sub(self.volume.free)
+    }
+}

@@ -1,0 +1,72 @@
+//! The latest lines that the instruments of an inquiry have logged, and the failures of their attempts.
+
+use crate::app::App;
+use crate::gate::Principal;
+use crate::pages::frame::cut;
+use crate::problem::Result;
+use crate::queries::inquiries::{self, InquiryDetails, StepDetails};
+
+/// The steps whose logs are merged, unless the reader chooses one.
+const MAX_STEPS: usize = 8;
+const MAX_LINES: usize = 60;
+/// The bytes of a line.
+const MAX_LINE: usize = 500;
+
+#[derive(Default)]
+pub(super) struct Log {
+    /// Oldest first.
+    pub(super) lines: Vec<Line>,
+    /// Whether there are steps whose lines are not shown.
+    pub(super) lacks_steps: bool,
+}
+
+pub(super) struct Line {
+    /// When the attempt began (RFC 3339).
+    pub(super) time: String,
+    pub(super) step: String,
+    pub(super) level: String,
+    pub(super) text: String,
+}
+
+impl Log {
+    pub(super) async fn of(
+        app: &App,
+        principal: &Principal,
+        details: &InquiryDetails,
+        only: Option<usize>,
+    ) -> Result<Self> {
+        let mut steps: Vec<&StepDetails> =
+            details.step_details.iter().filter(|step| step.step.instrument.is_some()).collect();
+        let all = steps.len();
+        steps.retain(|step| only.is_none_or(|only| only == step.step.position));
+        steps.sort_by_key(|step| (step.message.is_none(), step.step.action != "observe"));
+        steps.truncate(MAX_STEPS);
+        let mut lines = Vec::new();
+        for step in &steps {
+            for attempt in
+                inquiries::logs(app, principal, &details.inquiry.id, step.step.position, None).await?.attempts
+            {
+                let logged =
+                    attempt.lines[attempt.lines.len().saturating_sub(MAX_LINES)..].iter().map(|line| {
+                        let text =
+                            line.attributes.iter().fold(line.message.clone(), |text, (name, value)| {
+                                format!("{text} {name}={value}")
+                            });
+                        (format!("{:?}", line.level).to_lowercase(), text)
+                    });
+                let failure = attempt.message.map(|message| (attempt.outcome, message));
+                lines.extend(logged.chain(failure).map(|(level, text)| Line {
+                    time: attempt.started.clone(),
+                    step: step.step.name.clone(),
+                    level,
+                    text: cut(&text, MAX_LINE),
+                }));
+            }
+        }
+        lines.sort_by(|a, b| a.time.cmp(&b.time));
+        Ok(Self {
+            lines: lines.split_off(lines.len().saturating_sub(MAX_LINES)),
+            lacks_steps: steps.len() < all,
+        })
+    }
+}

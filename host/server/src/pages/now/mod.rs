@@ -1,0 +1,161 @@
+//! The page "Now": what needs somebody, then a tile for each value that is watched.
+
+mod sparkline;
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_findings::alarm::AlarmCause;
+use inquisitor_findings::finding::State;
+use serde::Deserialize;
+
+use self::sparkline::Sparkline;
+use super::badge::Badge;
+use super::frame::{Age, Frame, cut, nanoseconds, render};
+use crate::api::auth::Caller;
+use crate::api::extract::Query;
+use crate::app::App;
+use crate::gate::{Action, Principal};
+use crate::problem::Result;
+use crate::queries::alarms::{self, Alarm};
+use crate::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, STUCK_AFTER};
+
+/// The most alarms that are read, and the most matters that are listed.
+const MAX_MATTERS: usize = 100;
+/// The matters that are shown without a click.
+const SHOWN: usize = 4;
+/// The bytes of a matter's text.
+const MAX_TEXT: usize = 300;
+
+#[derive(Template)]
+#[template(path = "now.html")]
+struct Now {
+    frame: Frame,
+    board: Arc<Board>,
+    matters: Vec<Matter>,
+    /// Whether there are more matters than are listed.
+    has_more: bool,
+    /// From 1.
+    page: usize,
+    pages: usize,
+}
+
+/// Something that needs somebody.
+struct Matter {
+    badge: Badge,
+    inquiry: String,
+    link: String,
+    text: String,
+    age: Option<Age>,
+    /// What the reader can do about it.
+    action: Option<&'static str>,
+}
+
+#[derive(Deserialize)]
+pub(in crate::pages) struct Paging {
+    #[serde(default)]
+    page: u16,
+}
+
+pub(super) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Query(query): Query<Paging>,
+) -> Result<Response> {
+    if !principal.may(Action::InquiryRead) {
+        return Ok(Redirect::to("/plugins").into_response());
+    }
+    let page = query.page.max(1);
+    let board = board::board(&app, &principal, page - 1).await?;
+    let pages = board.states.values().sum::<usize>().div_ceil(GAUGES_ON_A_PAGE).max(1);
+    if usize::from(page) > pages {
+        return Ok(Redirect::to("/").into_response());
+    }
+    let (mut matters, mut has_more) = matters(&app, &principal, &frame, &board).await?;
+    has_more |= matters.len() > MAX_MATTERS;
+    matters.truncate(MAX_MATTERS);
+    render(&Now { frame, board, matters, has_more, page: page.into(), pages })
+}
+
+/// Open alarms, silent instruments and stuck inquiries, then closed alarms that nobody has acknowledged.
+async fn matters(
+    app: &App,
+    principal: &Principal,
+    frame: &Frame,
+    board: &Board,
+) -> Result<(Vec<Matter>, bool)> {
+    let query = alarms::ListQuery { limit: Some(MAX_MATTERS), ..Default::default() };
+    let found = alarms::list(app, principal, query).await?;
+    let (mut open, closed): (Vec<&Alarm>, Vec<&Alarm>) =
+        found.items.iter().partition(|alarm| alarm.until.is_none());
+    open.sort_by_key(|alarm| alarm.acknowledgement.is_some());
+    let mut matters = Vec::new();
+    for alarm in &open {
+        matters.push(of_alarm(app, frame, alarm).await?);
+    }
+    for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
+        let is_told = |alarm: &&Alarm| {
+            (alarm.cause, &alarm.tenant, &alarm.manifest_id, &alarm.subject)
+                == (AlarmCause::NoData, &inquiry.tenant, &inquiry.manifest_id, &silence.instrument)
+        };
+        matters.extend((!open.iter().any(is_told)).then(|| Matter {
+            badge: Badge::new("unknown", "Silent"),
+            inquiry: inquiry.name.clone(),
+            link: format!("/inquiries/{}#instruments", inquiry.id),
+            text: format!("{} gives no readings", silence.instrument),
+            age: Some(frame.age(silence.since.unwrap_or(inquiry.submitted))),
+            action: None,
+        }));
+    }
+    matters.extend(board.waiting.iter().filter(|one| frame.now - one.since > STUCK_AFTER).map(|one| {
+        Matter {
+            badge: Badge::new("warn", "Stuck"),
+            inquiry: one.inquiry.name.clone(),
+            link: format!("/inquiries/{}", one.inquiry.id),
+            text: cut(&one.why, MAX_TEXT),
+            age: Some(frame.age(one.since)),
+            action: None,
+        }
+    }));
+    for alarm in closed {
+        matters.push(of_alarm(app, frame, alarm).await?);
+    }
+    Ok((matters, found.next.is_some()))
+}
+
+async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
+    let name = app.conductor.summary(&alarm.inquiry).await?.map(|inquiry| inquiry.name);
+    let ended =
+        alarm.until.as_deref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
+    Ok(Matter {
+        badge: Badge::of_alarm(alarm),
+        inquiry: name.unwrap_or_else(|| alarm.manifest_id.clone()),
+        link: format!("/alarms/{}", alarm.id),
+        text: format!("{}: {}{ended}", alarm.subject, alarm.summary),
+        age: alarm.until.is_none().then(|| frame.age(nanoseconds(&alarm.since))),
+        action: (alarm.acknowledgement.is_none() && frame.may(Action::AlarmAcknowledge))
+            .then_some("Acknowledge"),
+    })
+}
+
+impl Now {
+    /// The number of values that are out of limits or missing. Such a value may have no alarm yet.
+    fn outside(&self) -> usize {
+        self.board.states.range(Some(State::NoData)..).map(|(_, count)| count).sum()
+    }
+
+    fn sparkline(&self, gauge: &Gauge) -> Sparkline {
+        Sparkline::of(&gauge.course, [gauge.min, gauge.max], gauge.max_gap)
+    }
+
+    /// The matters that are always shown, and the others.
+    fn split(&self) -> (&[Matter], &[Matter]) {
+        self.matters.split_at(SHOWN.min(self.matters.len()))
+    }
+
+    /// The number of tiles in each state, the worst first.
+    fn states(&self) -> impl Iterator<Item = (Badge, usize)> {
+        self.board.states.iter().rev().map(|(state, count)| (Badge::of_state(*state), *count))
+    }
+}

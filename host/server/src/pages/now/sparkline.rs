@@ -1,0 +1,68 @@
+//! The latest values of a gauge as a small line.
+
+use std::fmt::Write as _;
+
+use inquisitor_findings::finding::Spot;
+
+/// The size of the drawing. The page stretches it to the tile.
+const WIDTH: f64 = 240.0;
+const HEIGHT: f64 = 60.0;
+
+/// The data of two SVG paths.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Sparkline {
+    pub(super) values: String,
+    pub(super) limits: String,
+}
+
+impl Sparkline {
+    /// The scale includes the limits, so that noise far from them looks flat. The line has a hole at each gap.
+    pub(super) fn of(course: &[Spot], limits: [Option<f64>; 2], max_gap: Option<u64>) -> Self {
+        let all = || course.iter().map(|spot| spot.value).chain(limits.into_iter().flatten());
+        let (least, greatest) =
+            (all().fold(f64::INFINITY, f64::min), all().fold(f64::NEG_INFINITY, f64::max));
+        let y = |value: f64| {
+            HEIGHT * if greatest > least { (greatest - value) / (greatest - least) } else { 0.5 }
+        };
+        let (first, last) =
+            (course.first().map_or(0, |spot| spot.time), course.last().map_or(0, |spot| spot.time));
+        let x = |time: i64| {
+            WIDTH * if last > first { time.abs_diff(first) as f64 / last.abs_diff(first) as f64 } else { 1.0 }
+        };
+        let mut line = Self { values: String::new(), limits: String::new() };
+        for part in course.chunk_by(|a, b| max_gap.is_none_or(|max_gap| a.time.abs_diff(b.time) <= max_gap)) {
+            // The first point comes twice, so that a single one is drawn as a dot.
+            for (at, spot) in part[..1].iter().chain(part).enumerate() {
+                let _ = write!(
+                    line.values,
+                    "{}{:.0} {:.0}",
+                    if at == 0 { 'M' } else { ' ' },
+                    x(spot.time),
+                    y(spot.value)
+                );
+            }
+        }
+        for limit in limits.into_iter().flatten() {
+            let _ = write!(line.limits, "M0 {:.0}H{WIDTH}", y(limit));
+        }
+        line
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_line_lies_between_its_limits_and_has_a_hole_at_a_gap() {
+        let course = [(0, 5.0), (1, 8.0), (4, 2.0)].map(|(time, value)| Spot { time, value });
+        let line = Sparkline::of(&course, [Some(2.0), Some(8.0)], Some(2));
+        assert_eq!((&*line.values, &*line.limits), ("M0 30 0 30 60 0M240 60 240 60", "M0 60H240M0 0H240"));
+    }
+
+    #[test]
+    fn one_value_is_a_dot_and_no_value_is_no_line() {
+        assert_eq!(Sparkline::of(&[Spot::default()], [None; 2], None).values, "M240 30 240 30");
+        assert_eq!(Sparkline::of(&[], [None; 2], None).values, "");
+    }
+}

@@ -1,0 +1,108 @@
+//! The parameters of a plugin, from their JSON Schema.
+
+use serde_json::{Map, Value};
+
+use crate::pages::frame::cut;
+
+/// The most parameters that are listed, and the most alternatives of one.
+const MAX_PARAMETERS: usize = 100;
+const MAX_CHOICES: usize = 12;
+/// How deep references and alternatives are followed. A schema may refer to itself.
+const MAX_DEPTH: usize = 4;
+/// The bytes of each text.
+const MAX_TEXT: usize = 600;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Parameter {
+    pub(super) name: String,
+    /// Its types or its values, such as `number or "auto"`.
+    pub(super) accepts: String,
+    pub(super) is_required: bool,
+    pub(super) default: Option<String>,
+    pub(super) description: String,
+}
+
+/// The required parameters come first.
+pub(super) fn of(schema: &Map<String, Value>) -> Vec<Parameter> {
+    let required = schema.get("required").and_then(Value::as_array);
+    let properties = schema.get("properties").and_then(Value::as_object).into_iter().flatten();
+    let parameter = |(name, property): (&String, &Value)| {
+        let description = [Some(property), referred(schema, property)]
+            .into_iter()
+            .flatten()
+            .find_map(|one| one["description"].as_str());
+        let mut accepts = Vec::new();
+        collect(schema, property, MAX_DEPTH, &mut accepts);
+        Parameter {
+            name: cut(name, MAX_TEXT),
+            accepts: if accepts.is_empty() { "any".to_owned() } else { cut(&accepts.join(" or "), MAX_TEXT) },
+            is_required: required.is_some_and(|required| required.iter().any(|one| one == name)),
+            default: property
+                .get("default")
+                .filter(|value| !value.is_null())
+                .map(|value| cut(&value.to_string(), MAX_TEXT)),
+            description: cut(description.unwrap_or_default(), MAX_TEXT),
+        }
+    };
+    let mut parameters: Vec<Parameter> = properties.take(MAX_PARAMETERS).map(parameter).collect();
+    parameters.sort_by_key(|parameter| !parameter.is_required);
+    parameters
+}
+
+fn referred<'s>(schema: &'s Map<String, Value>, property: &Value) -> Option<&'s Value> {
+    let (group, name) = property["$ref"].as_str()?.strip_prefix("#/")?.split_once('/')?;
+    schema.get(group)?.get(name)
+}
+
+/// Adds the types and values that a property accepts.
+fn collect(schema: &Map<String, Value>, property: &Value, depth: usize, accepts: &mut Vec<String>) {
+    let list = |name: &str| property[name].as_array().into_iter().flatten().take(MAX_CHOICES);
+    let mut own: Vec<String> =
+        property.get("const").into_iter().chain(list("enum")).map(Value::to_string).collect();
+    if own.is_empty() {
+        own.extend(list("type").chain([&property["type"]]).filter_map(Value::as_str).map(str::to_owned));
+    }
+    own.retain(|one| one != "null" && !accepts.contains(one));
+    accepts.append(&mut own);
+    for inner in list("anyOf").chain(list("oneOf")).chain(referred(schema, property)) {
+        if depth > 0 && accepts.len() < MAX_CHOICES {
+            collect(schema, inner, depth - 1, accepts);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn references_and_alternatives_are_followed_and_a_circle_ends() {
+        let schema = json!({
+            "required": ["mode"],
+            "properties": {
+                "gain": { "type": ["number", "null"], "default": 1.5 },
+                "loop": { "$ref": "#/$defs/Loop" },
+                "mode": { "$ref": "#/$defs/Mode" },
+            },
+            "$defs": {
+                "Mode": { "description": "How to read.", "oneOf": [{ "const": "fast", "type": "string" }, { "type": "integer" }] },
+                "Loop": { "$ref": "#/$defs/Loop" },
+            },
+        });
+        let row = |one: Parameter| {
+            format!(
+                "{} | {} | {} | {:?} | {}",
+                one.name, one.accepts, one.is_required, one.default, one.description
+            )
+        };
+        let rows: Vec<String> = of(schema.as_object().unwrap()).into_iter().map(row).collect();
+        let expected = [
+            r#"mode | "fast" or integer | true | None | How to read."#,
+            r#"gain | number | false | Some("1.5") | "#,
+            "loop | any | false | None | ",
+        ];
+        assert_eq!(rows, expected);
+    }
+}

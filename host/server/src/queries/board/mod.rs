@@ -1,0 +1,110 @@
+//! Everything that runs, at a glance: a gauge for each watched value, and what needs somebody.
+
+mod gauges;
+mod waiting;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use inquisitor_conductor::Summary;
+use inquisitor_findings::finding::{Finding, Silence, State};
+
+use super::inquiries;
+use super::recent::{self, Depth};
+use crate::app::{App, off_thread};
+use crate::clock::now;
+use crate::gate::{Action, Principal};
+use crate::problem::{Problem, Result};
+
+pub(crate) use self::gauges::Gauge;
+pub(crate) use self::waiting::Waiting;
+
+/// The gauges on one page.
+pub(crate) const GAUGES_ON_A_PAGE: usize = 48;
+/// How long an inquiry may make no progress before it counts as stuck, in nanoseconds.
+pub(crate) const STUCK_AFTER: i64 = 60_000_000_000;
+/// The most inquiries without a gauge that are listed, and whose steps are looked at.
+const MAX_OTHERS: usize = 64;
+
+/// The running inquiries that a principal sees.
+#[derive(Default)]
+pub(crate) struct Board {
+    /// One page of gauges, the worst states first.
+    pub(crate) gauges: Vec<Gauge>,
+    /// The number of gauges in each state, on all pages. A value without limits has no state.
+    pub(crate) states: BTreeMap<Option<State>, usize>,
+    pub(crate) silent: Vec<(Arc<Summary>, Silence)>,
+    pub(crate) waiting: Vec<Waiting>,
+    /// The inquiries that have begun and have no gauge, because they run once or have measured no number yet.
+    pub(crate) others: Vec<Arc<Summary>>,
+    /// The number of running inquiries that were looked at.
+    pub(crate) running: usize,
+    /// Whether more inquiries run than were looked at.
+    pub(crate) is_cut: bool,
+}
+
+/// The board with this page of gauges, from 0. All pages of a tenant share it for a second or more.
+pub(crate) async fn board(app: &App, principal: &Principal, page: u16) -> Result<Arc<Board>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let key = format!("{page} {}", principal.sees().unwrap_or_default());
+    app.caches.recent.get_or_make(&key, read(app, principal, page.into())).await
+}
+
+async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
+    let (running, is_cut) = inquiries::running(app, principal).await?;
+    let mut board = Board { running: running.len(), is_cut, ..Board::default() };
+    let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
+    for inquiry in begun.into_iter().rev().map(Arc::new) {
+        let Some(stored) = app.conductor.finding(&inquiry.id).await? else {
+            board.others.push(inquiry);
+            continue;
+        };
+        let own = inquiry.clone();
+        let read = off_thread(move || {
+            let finding: Finding = serde_json::from_slice(&stored.json)?;
+            Ok((gauges::of(&own, &finding, stored.at, now()), finding.silent))
+        });
+        let (gauges, silent) = read.await?.map_err(|error: serde_json::Error| Problem::internal(&error))?;
+        board.silent.extend(silent.into_iter().map(|silence| (inquiry.clone(), silence)));
+        if gauges.iter().any(|gauge| gauge.is_outdated) {
+            board.waiting.push(Waiting::for_update(inquiry.clone(), stored.at));
+        }
+        board.others.extend(gauges.is_empty().then_some(inquiry));
+        board.gauges.extend(gauges);
+    }
+    board.others.truncate(MAX_OTHERS);
+    for inquiry in &board.others {
+        board.waiting.extend(Waiting::of_steps(app, inquiry).await?);
+    }
+    board.waiting.extend(Waiting::of_queue(app, &queued).await?);
+
+    board.gauges.iter().for_each(|gauge| *board.states.entry(gauge.state).or_default() += 1);
+    board.gauges.sort_by(|a, b| b.state.cmp(&a.state).then_with(|| a.inquiry.name.cmp(&b.inquiry.name)));
+    board.gauges = board.gauges.into_iter().skip(page * GAUGES_ON_A_PAGE).take(GAUGES_ON_A_PAGE).collect();
+    add_courses(app, principal, &mut board.gauges).await?;
+    Ok(board)
+}
+
+/// Reads the latest readings for the gauges of instruments. The finding has only the courses of combined values.
+async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) -> Result<()> {
+    let mut of_inquiries: BTreeMap<u64, Vec<&mut Gauge>> = BTreeMap::new();
+    for gauge in gauges.iter_mut().filter(|gauge| gauge.course.is_empty()) {
+        of_inquiries.entry(gauge.inquiry.sequence).or_default().push(gauge);
+    }
+    for own in of_inquiries.into_values() {
+        let copies: Vec<Gauge> = own.iter().map(|gauge| (*gauge).clone()).collect();
+        let instruments: BTreeSet<String> = copies.iter().map(|gauge| gauge.subject.clone()).collect();
+        let points = gauges::POINTS * instruments.len();
+        let (id, depth) = (copies[0].inquiry.id.clone(), Depth { rounds: points, readings: 20 * points });
+        let courses = recent::latest(
+            app,
+            principal,
+            &id,
+            |name| instruments.contains(name),
+            depth,
+            move |numbers| copies.iter().map(|gauge| gauge.course_in(numbers)).collect::<Vec<_>>(),
+        );
+        own.into_iter().zip(courses.await?).for_each(|(gauge, course)| gauge.course = course);
+    }
+    Ok(())
+}

@@ -1,0 +1,48 @@
+//! The running inquiries that wait, and why.
+
+use std::sync::Arc;
+
+use inquisitor_conductor::Summary;
+
+use crate::app::App;
+use crate::problem::Result;
+use crate::queries::inquiries::{self, InquiryDetails};
+
+/// An inquiry that does not go on.
+pub(crate) struct Waiting {
+    pub(crate) inquiry: Arc<Summary>,
+    /// In nanoseconds since the Unix epoch.
+    pub(crate) since: i64,
+    pub(crate) why: String,
+}
+
+impl Waiting {
+    pub(super) fn for_update(inquiry: Arc<Summary>, since: i64) -> Self {
+        Self { inquiry, since, why: "its finding is no longer updated".to_owned() }
+    }
+
+    /// What holds up the steps of an inquiry that has begun, if anything does.
+    pub(super) async fn of_steps(app: &App, inquiry: &Arc<Summary>) -> Result<Option<Self>> {
+        let why = |details: &InquiryDetails| {
+            let unfinished = details
+                .step_details
+                .iter()
+                .filter(|step| matches!(step.outcome.as_str(), "running" | "waiting"));
+            let mut failing = unfinished
+                .filter_map(|step| Some(format!("step {}: {}", step.step.name, step.message.as_ref()?)));
+            details.message.clone().or_else(|| failing.next())
+        };
+        let why = inquiries::details(app, Summary::clone(inquiry), None, why).await?;
+        Ok(why.map(|why| Self { inquiry: inquiry.clone(), since: inquiry.submitted, why }))
+    }
+
+    /// The oldest of the inquiries that wait for their turn, which stands for all of them. `queued` is sorted newest first.
+    pub(super) async fn of_queue(app: &App, queued: &[Summary]) -> Result<Option<Self>> {
+        let Some((oldest, others)) = queued.split_last() else { return Ok(None) };
+        let mut waiting = Self::of_steps(app, &Arc::new(oldest.clone())).await?;
+        if let Some(waiting) = waiting.as_mut().filter(|_| !others.is_empty()) {
+            waiting.why += &format!("; {} more in the queue", others.len());
+        }
+        Ok(waiting)
+    }
+}

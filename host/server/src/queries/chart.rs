@@ -1,0 +1,41 @@
+//! The readings and the finding that the chart of an inquiry or of one of its periods is drawn from.
+
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::numbers::Numbers;
+
+use super::recent::{self, Depth};
+use super::{inquiries, periods};
+use crate::app::{App, off_thread};
+use crate::gate::Principal;
+use crate::problem::{Problem, Result};
+
+/// About as much as the engine keeps for a finding.
+const DEPTH: Depth = Depth { rounds: 100_000, readings: 1_000_000 };
+
+/// Calls `draw` with the finding and the numbers, on a thread that may block.
+pub(crate) async fn draw<T: Send + 'static>(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    period: Option<&str>,
+    draw: impl FnOnce(&Finding, &Numbers<'_>) -> T + Send + 'static,
+) -> Result<T> {
+    let Some(name) = period else {
+        inquiries::check_has_readings(app, principal, id).await?;
+        let stored = app.conductor.finding(id).await?;
+        let stored =
+            stored.ok_or_else(|| Problem::not_found("the inquiry has no finding, so it has no chart"))?;
+        let finding = off_thread(move || serde_json::from_slice(&stored.json)).await?;
+        let finding: Finding = finding.map_err(|error| Problem::internal(&error))?;
+        return recent::latest(app, principal, id, |_| true, DEPTH, move |numbers| draw(&finding, numbers))
+            .await;
+    };
+    let details = periods::details(app, principal, id, name).await?;
+    let plan = recent::plan(app, &details.period.inquiry).await?;
+    let room =
+        recent::room(app, principal, usize::try_from(details.period.readings).unwrap_or(usize::MAX)).await;
+    let mut observed = periods::archive(app, principal, id, name).await?.1.into_observed();
+    // Late readings of a predecessor may come from other instruments.
+    observed.retain(|one| plan.instruments.contains_key(&one.instrument));
+    recent::judged(app, principal, plan, observed, room, move |numbers| draw(&details.finding, numbers)).await
+}
