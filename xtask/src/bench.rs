@@ -38,12 +38,14 @@ enum Part {
     Sources,
     /// Time and peak memory of the release binary for a CSV file of one million and of ten million rows, beside pandas.
     Files,
+    /// The weight and the time of each page, a chart of a million readings, and the cost of 200 open pages.
+    Pages,
     /// Three hosts beside three members of etcd: durable writes, linearizable reads, the leader's death. Needs `etcd`.
     Etcd,
 }
 
 impl Part {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Runtime,
         Self::Manifest,
         Self::Findings,
@@ -54,6 +56,7 @@ impl Part {
         Self::Workers,
         Self::Sources,
         Self::Files,
+        Self::Pages,
         Self::Etcd,
     ];
 
@@ -70,6 +73,7 @@ impl Part {
             Self::Workers => "workers",
             Self::Sources => "sources",
             Self::Files => "files",
+            Self::Pages => "pages",
             Self::Etcd => "etcd",
         }
     }
@@ -77,7 +81,7 @@ impl Part {
 
 pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     let parts = if arguments.parts.is_empty() { Part::ALL.to_vec() } else { arguments.parts.clone() };
-    let needs_host = [Part::Server, Part::Workers, Part::Sources, Part::Files, Part::Etcd]
+    let needs_host = [Part::Server, Part::Workers, Part::Sources, Part::Files, Part::Pages, Part::Etcd]
         .iter()
         .any(|part| parts.contains(part));
     if parts.contains(&Part::Runtime) || needs_host {

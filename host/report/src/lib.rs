@@ -43,7 +43,7 @@ use crate::attachments::Attachments;
 pub use crate::chart::{Chart, Line, Plot, chart, check_chart};
 pub use crate::console::{Audience, console_summary};
 use crate::document::Properties;
-pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview};
+pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview, reading_in_words};
 use crate::reports::Report;
 pub use crate::text::printable;
 pub use crate::times::Times;

@@ -6,7 +6,7 @@ use inquisitor_findings::format;
 
 use crate::console::{plain_summary, settling};
 use crate::key_figures::{self, KeyFigures};
-use crate::text::{capitalized, estimated, sentence};
+use crate::text::{capitalized, estimated, reading_of, sentence};
 use crate::times::Times;
 use crate::{Audience, Summary, files, verdict};
 
@@ -113,6 +113,12 @@ impl Overview {
             text: plain_summary(input, TEXT_WIDTH, times),
         }
     }
+}
+
+/// A reading without its unit, with the digits in which the readings of its quantity differ.
+pub fn reading_in_words(finding: &Finding, quantity: &str, value: f64) -> String {
+    let estimate = finding.estimates.iter().find(|estimate| estimate.quantity == quantity);
+    estimate.map_or_else(|| format::between(value, value, value), |estimate| reading_of(estimate, value))
 }
 
 /// The results of an inquiry that asks no question. The derived quantities come first, because the others are their inputs.

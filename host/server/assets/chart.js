@@ -5,6 +5,8 @@
   // The most lines whose values are shown at the pointer.
   const MAX_POINTED = 10;
   const CONSENSUS = "consensus";
+  // With this mode of `uPlot.join`, a gap reaches from the reading before it to the reading after it.
+  const WIDEN_GAPS = 2;
 
   const style = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
   const rem = () => parseFloat(getComputedStyle(document.documentElement).fontSize);
@@ -87,7 +89,7 @@
       const excluded = lines.filter((line) => line.excluded.length);
       this.series = [...lines.map((line) => ({ line, points: line.points })), ...excluded.map((line) => ({ line, points: line.excluded, isExcluded: true }))];
       const tables = this.series.map(({ points }) => [points.map(([x]) => x), points.map(([, y]) => y)]);
-      const table = tables.length ? uPlot.join(tables) : [[]];
+      const table = tables.length ? uPlot.join(tables, tables.map(() => [0, WIDEN_GAPS])) : [[]];
       const shape = JSON.stringify([this.series.map(({ line }) => [line.name, colorOf(line)]), this.size()]);
       if (shape !== this.shape) {
         this.shape = shape;
@@ -112,7 +114,7 @@
         excursions.some(([, , isPermitted]) => !isPermitted) && "red: beyond a limit",
         excursions.some(([, , isPermitted]) => isPermitted) && "yellow: permitted excursion",
         gaps.length && "violet: not seen",
-        hasExcluded && "dots: excluded",
+        hasExcluded && "dots: excluded readings, which do not set the scale",
         this.timeZone && "times as written in the files",
         "drag to zoom",
       ];
@@ -148,13 +150,14 @@
 
     options() {
       const { has_times, unit } = this.data;
-      const font = `${0.82 * rem()}px ${getComputedStyle(this.box).fontFamily}`;
+      // uPlot reads only whole numbers of pixels.
+      const font = `${Math.round(0.82 * rem())}px ${getComputedStyle(this.box).fontFamily}`;
       const axis = { font, stroke: style("--muted"), grid: { stroke: style("--line"), width: 1 }, ticks: { show: false } };
       const label = (value) => `${Number(value.toPrecision(12))} ${unit}`.trim();
       const series = this.series.map(({ line, isExcluded }) => ({
         show: !this.hidden.has(line.name),
         stroke: colorOf(line),
-        width: rem() / 10,
+        width: rem() / (line.points.length > 500 ? 13 : 8),
         // Excluded readings do not set the scale: they may lie so far off that all others are one flat line.
         auto: !isExcluded,
         paths: isExcluded || !has_times ? () => null : undefined,
@@ -169,7 +172,7 @@
         ...this.size(),
         ms: 1,
         tzDate: this.timeZone && ((time) => uPlot.tzDate(new Date(time), this.timeZone)),
-        padding: [rem() / 2, 2.2 * rem(), 0, 0],
+        padding: [rem() / 2, 2.6 * rem(), 0, 0],
         legend: { show: false },
         series: [{}, ...series],
         scales: {
@@ -177,7 +180,7 @@
           y: { range: (_, least, greatest) => this.range(least, greatest) },
         },
         axes: [
-          { ...axis, size: 3 * rem(), space: 6 * rem(), values: has_times ? (_, times, __, ___, step) => this.ticks(times, step) : undefined },
+          { ...axis, size: 3 * rem(), space: 6.5 * rem(), values: has_times ? (_, times, __, ___, step) => this.ticks(times, step) : undefined },
           {
             ...axis,
             space: 2.5 * rem(),
@@ -244,7 +247,7 @@
         const fill = (color, rectangles) => {
           context.beginPath();
           rectangles.forEach((rectangle) => context.rect(...rectangle));
-          Object.assign(context, { fillStyle: style(color), globalAlpha: 0.13 }).fill();
+          Object.assign(context, { fillStyle: style(color), globalAlpha: 0.1 }).fill();
         };
         fill("--muted", guard_bands.map(([from, to]) => [box.left, y(from), box.width, y(to) - y(from)]));
         fill("--unknown", gaps.map(stretch));

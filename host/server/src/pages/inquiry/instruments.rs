@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use inquisitor_findings::finding::{Finding, InstrumentSummary};
 use inquisitor_findings::format;
+use inquisitor_report::reading_in_words;
 
 use super::{MAX_ROWS, MAX_SENTENCES};
 use crate::pages::frame::{Frame, cut};
@@ -46,12 +47,9 @@ pub(super) fn of(frame: &Frame, details: &InquiryDetails, finding: Option<&Findi
     let row = |(id, plugin): (&String, &InquiryInstrument)| {
         let summary = summaries.get(id.as_str());
         let latest = || summary.into_iter().flat_map(|summary| &summary.latest).take(MAX_SENTENCES);
-        let values = latest().map(|one| {
-            format!(
-                "{} {}",
-                one.quantity,
-                format::with_unit(&format::significant(one.last.value, 7), &one.unit)
-            )
+        let values = latest().filter_map(|one| {
+            let value = reading_in_words(finding?, &one.quantity, one.last.value);
+            Some(format!("{} {}", one.quantity, format::with_unit(&value, &one.unit)))
         });
         Instrument {
             id: id.clone(),

@@ -1,5 +1,7 @@
 //! The latest lines that the instruments of an inquiry have logged, and the failures of their attempts.
 
+use std::collections::HashSet;
+
 use crate::app::App;
 use crate::gate::Principal;
 use crate::pages::frame::cut;
@@ -14,7 +16,7 @@ const MAX_LINE: usize = 500;
 
 #[derive(Default)]
 pub(super) struct Log {
-    /// Oldest first.
+    /// Newest first. Of lines that repeat, only the newest is kept.
     pub(super) lines: Vec<Line>,
     /// Whether there are steps whose lines are not shown.
     pub(super) lacks_steps: bool,
@@ -64,9 +66,9 @@ impl Log {
             }
         }
         lines.sort_by(|a, b| a.time.cmp(&b.time));
-        Ok(Self {
-            lines: lines.split_off(lines.len().saturating_sub(MAX_LINES)),
-            lacks_steps: steps.len() < all,
-        })
+        let mut seen = HashSet::new();
+        let distinct =
+            lines.into_iter().rev().filter(|line| seen.insert((line.step.clone(), line.text.clone())));
+        Ok(Self { lines: distinct.take(MAX_LINES).collect(), lacks_steps: steps.len() < all })
     }
 }

@@ -191,7 +191,7 @@ impl Inquiry {
             .finish()
     }
 
-    /// The folder of the API that has the reports of the answer, and their names. A PDF comes first.
+    /// The folder of the API that has the reports of the answer, and their names. Those that are made for reading come first.
     fn reports(&self) -> (String, Vec<&String>) {
         let inquiry = format!("/v1/inquiries/{}", self.details.inquiry.id);
         let (folder, names) = match &self.period {
@@ -199,7 +199,7 @@ impl Inquiry {
             None => (inquiry, &self.details.artifacts),
         };
         let mut names: Vec<&String> = names.iter().collect();
-        names.sort_by_key(|name| !name.ends_with(".pdf"));
+        names.sort_by_key(|name| (!name.ends_with(".pdf"), !name.ends_with(".html")));
         (folder, names)
     }
 

@@ -2,6 +2,7 @@
 
 mod sparkline;
 
+use std::ops::RangeFrom;
 use std::sync::Arc;
 
 use askama::Template;
@@ -140,9 +141,29 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
 }
 
 impl Now {
-    /// The number of values that are out of limits or missing. Such a value may have no alarm yet.
-    fn outside(&self) -> usize {
-        self.board.states.range(Some(State::NoData)..).map(|(_, count)| count).sum()
+    /// A value may be out of limits or missing without an alarm, so the heading looks at both.
+    fn heading(&self) -> String {
+        let values =
+            |states: RangeFrom<Option<State>>| self.board.states.range(states).map(|(_, count)| *count).sum();
+        match (self.matters.len(), values(Some(State::NoData)..), values(Some(State::Warning)..)) {
+            (0, 0, 0) => "Nothing needs attention".to_owned(),
+            (0, 0, 1) => "1 value has a warning".to_owned(),
+            (0, 0, many) => format!("{many} values have a warning"),
+            (0, 1, _) => "1 value is out of limits or missing".to_owned(),
+            (0, many, _) => format!("{many} values are out of limits or missing"),
+            (1, ..) => "1 problem needs attention".to_owned(),
+            (many, ..) if self.has_more => format!("More than {many} problems need attention"),
+            (many, ..) => format!("{many} problems need attention"),
+        }
+    }
+
+    /// The name that tells a tile from the others comes first.
+    fn titles<'g>(&self, gauge: &'g Gauge) -> (&'g str, &'g str) {
+        if gauge.is_one_of_several {
+            (&gauge.subject, &gauge.inquiry.name)
+        } else {
+            (&gauge.inquiry.name, &gauge.subject)
+        }
     }
 
     fn sparkline(&self, gauge: &Gauge) -> Sparkline {

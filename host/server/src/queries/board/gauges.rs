@@ -1,5 +1,6 @@
 //! The present values in the finding of a running inquiry.
 
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
@@ -9,12 +10,12 @@ use inquisitor_findings::format;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::units::Converter;
 
+use inquisitor_report::reading_in_words;
+
 use super::STUCK_AFTER;
 
 /// The readings of a gauge's course.
 pub(super) const POINTS: usize = 60;
-/// The significant digits of a value that has no limits.
-const DIGITS: u8 = 6;
 
 /// One quantity at one instrument, or the combined value of several.
 #[derive(Debug, Clone)]
@@ -23,6 +24,8 @@ pub(crate) struct Gauge {
     /// The id of the instrument, `consensus`, or the name of a derived quantity.
     pub(crate) subject: String,
     pub(crate) quantity: String,
+    /// Whether the inquiry has other gauges of this quantity.
+    pub(crate) is_one_of_several: bool,
     /// `None` for a value that has no limits and is not missing.
     pub(crate) state: Option<State>,
     /// Whether the finding is too old to say anything about the present.
@@ -43,7 +46,7 @@ pub(crate) struct Gauge {
     pub(crate) course: Vec<Spot>,
 }
 
-/// A gauge for each subject of each requirement. If there is no requirement, a gauge for each number that an instrument gives.
+/// A gauge for each subject of each requirement. Then a gauge for each other number that an instrument gives.
 pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64) -> Vec<Gauge> {
     let mut gauges = Vec::new();
     for asked in &finding.requirements {
@@ -52,28 +55,37 @@ pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64
             gauges.push(watched(inquiry, finding, asked, &scale, subject).unless_outdated(drawn, now));
         }
     }
-    for instrument in finding.instruments.iter().filter(|_| finding.requirements.is_empty()) {
+    let records = finding.requirements.iter().flat_map(|asked| &asked.records);
+    let watched: HashSet<(&String, &String)> =
+        records.map(|record| (&record.instrument, &record.quantity)).collect();
+    for instrument in &finding.instruments {
         let is_silent = finding.silent.iter().any(|silence| silence.instrument == instrument.instrument);
-        gauges.extend(instrument.latest.iter().map(|latest| {
-            Gauge {
-                inquiry: inquiry.clone(),
-                subject: instrument.instrument.clone(),
-                quantity: latest.quantity.clone(),
-                state: is_silent.then_some(State::NoData),
-                is_outdated: false,
-                value: latest
-                    .usable
-                    .map(|spot| (format::significant(spot.value, DIGITS), format::unit(&latest.unit))),
-                read: latest.usable.map(|spot| spot.time),
-                limits: None,
-                unit: latest.unit.clone(),
-                min: None,
-                max: None,
-                max_gap: None,
-                course: Vec::new(),
-            }
+        let others = instrument
+            .latest
+            .iter()
+            .filter(|latest| !watched.contains(&(&instrument.instrument, &latest.quantity)));
+        gauges.extend(others.map(|latest| Gauge {
+            inquiry: inquiry.clone(),
+            subject: instrument.instrument.clone(),
+            quantity: latest.quantity.clone(),
+            state: is_silent.then_some(State::NoData),
+            is_outdated: false,
+            is_one_of_several: false,
+            value: latest.usable.map(|spot| {
+                (reading_in_words(finding, &latest.quantity, spot.value), format::unit(&latest.unit))
+            }),
+            read: latest.usable.map(|spot| spot.time),
+            limits: None,
+            unit: latest.unit.clone(),
+            min: None,
+            max: None,
+            max_gap: None,
+            course: Vec::new(),
         }));
     }
+    let mut counts: HashMap<String, usize> = HashMap::new();
+    gauges.iter().for_each(|gauge| *counts.entry(gauge.quantity.clone()).or_default() += 1);
+    gauges.iter_mut().for_each(|gauge| gauge.is_one_of_several = counts[&gauge.quantity] > 1);
     gauges
 }
 
@@ -102,6 +114,7 @@ fn watched(
         quantity: asked.quantity.clone(),
         state: subject.present.map(|present| present.state),
         is_outdated: false,
+        is_one_of_several: false,
         value: subject.latest.map(|value| (scale.number(value), format::unit(scale.unit()))),
         read: read.max(),
         limits: Some(answer::limits(asked)),

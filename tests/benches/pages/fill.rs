@@ -1,0 +1,79 @@
+//! The inquiries that the pages show.
+
+use std::fmt::Write as _;
+
+use inquisitor_tests::Server;
+use serde_json::Value;
+
+const HELLO_WORLD: &str = include_str!("../../../examples/hello-world/inquiry.yaml");
+const CLIENTS: usize = 20;
+/// Inquiries that are submitted before the clients wait for their end.
+const PORTION: usize = 200;
+/// The rounds that a continuous inquiry keeps by default.
+const HISTORY: usize = 256;
+
+pub(crate) fn ended(server: &Server, count: usize) {
+    for _ in 0..count / PORTION {
+        std::thread::scope(|scope| {
+            for _ in 0..CLIENTS {
+                scope.spawn(|| (0..PORTION / CLIENTS).for_each(|_| drop(submit(server, HELLO_WORLD))));
+            }
+        });
+        server.until("their end", || (server.metric("inquisitor_inquiries_unfinished") == 0.0).then_some(()));
+    }
+}
+
+/// Checks a file with so many readings, and returns the id of its inquiry.
+pub(crate) fn large(server: &Server, readings: usize) -> String {
+    let mut csv = "time,temperature (°C)\n".to_owned();
+    for row in 0..readings {
+        let time = jiff::Timestamp::from_second(1_767_225_600 + 10 * row as i64).unwrap();
+        let noise = (row.wrapping_mul(2_654_435_761) % 1000) as f64 / 2000.0;
+        writeln!(csv, "{time},{:.2}", 5.0 + (row as f64 / 9000.0).sin() + noise).unwrap();
+    }
+    let file = server.file("large.csv", &csv);
+    let checked =
+        server.run(["check", "--server", server.url(), "--min", "2", "--max", "8", file.to_str().unwrap()]);
+    assert_eq!(checked.code, 0, "{}", checked.stderr);
+    let newest: Value =
+        serde_json::from_slice(&server.ask("GET", "/v1/inquiries?limit=1", b"").unwrap()).unwrap();
+    newest["items"][0]["id"].as_str().unwrap().to_owned()
+}
+
+/// Starts fridges whose loggers push their readings, gives each a full history, and returns the id of the last one. They then stay
+/// idle, so that the cost of pages is not lost in that of instruments. Every thirtieth fridge has an alarm.
+pub(crate) fn running(server: &Server, count: usize) -> String {
+    let ids: Vec<String> = (0..count).map(|number| submit(server, &fridge(number))).collect();
+    let now = jiff::Timestamp::now().as_second();
+    for (number, id) in ids.iter().enumerate() {
+        let row = |age: usize| {
+            let time = jiff::Timestamp::from_second(now - 60 * age as i64).unwrap();
+            let value = if number % 30 == 0 { 9.0 } else { 5.0 } + (age * (number + 7) % 10) as f64 / 10.0;
+            format!("{{\"time\":\"{time}\",\"temperature\":{value}}}\n")
+        };
+        let rows: String = (0..HISTORY).rev().map(row).collect();
+        server.ask("POST", &format!("/v1/inquiries/{id}/rows"), rows.as_bytes()).unwrap();
+    }
+    for id in &ids {
+        let finding =
+            || String::from_utf8(server.ask("GET", &format!("/v1/inquiries/{id}/findings"), b"")?).ok();
+        server.until("its readings", || finding().filter(|finding| finding.contains("\"latest\"")));
+    }
+    ids.into_iter().next_back().unwrap()
+}
+
+fn fridge(number: usize) -> String {
+    format!(
+        "id: fridge-{number}
+name: Fridge {number}
+substrate: {{ source: {{ type: push, parameters: {{ types: {{ time: timestamp, temperature: number }}, units: {{ temperature: Cel }} }} }} }}
+instruments: [{{ id: probe, type: thermal, probeInterval: 30s, parameters: {{ accuracy: 0.3 }} }}]
+requirements: [{{ quantity: temperature, unit: Cel, min: 2, max: 8, max_gap: 1h, alarm: {{ delay: 5min }} }}]
+"
+    )
+}
+
+fn submit(server: &Server, manifest: &str) -> String {
+    let submitted = server.ask("POST", "/v1/inquiries", manifest.as_bytes()).unwrap();
+    serde_json::from_slice::<Value>(&submitted).unwrap()["id"].as_str().unwrap().to_owned()
+}

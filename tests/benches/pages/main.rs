@@ -1,0 +1,82 @@
+//! The pages of a host with 10,000 ended and 300 running inquiries: their weight and time, a chart of a million readings, and the
+//! processor time of 200 open pages.
+//!
+//! Needs the release binary; `cargo xtask bench pages` provides it.
+#![allow(clippy::print_stdout, clippy::unwrap_used)]
+
+mod browser;
+mod fill;
+
+use std::time::Duration;
+
+use inquisitor_tests::Server;
+
+use crate::browser::Browser;
+
+/// How often each page is asked for.
+const REQUESTS: usize = 7;
+/// The host reuses some answers for a second or more. After this pause it has to make them again.
+const STALE: Duration = Duration::from_millis(2500);
+
+fn main() {
+    // cargo passes `--bench`; `--test` asks for one short round.
+    let is_short = std::env::args().any(|argument| argument == "--test");
+    let [ended, running, readings, open, seconds] =
+        if is_short { [200, 3, 10_000, 5, 3] } else { [10_000, 300, 1_000_000, 200, 60] };
+    let folder = tempfile::tempdir().unwrap();
+    let server = Server::release(folder.path(), &["--max-body-size", "64MiB"]);
+    fill::ended(&server, ended);
+    let large = format!("/inquiries/{}", fill::large(&server, readings));
+    let watched = format!("/inquiries/{}", fill::running(&server, running));
+    let browser = Browser::signed_in(&server);
+
+    println!(
+        "{ended} ended and {running} running inquiries; kB as sent with gzip, with all assets and the chart's data"
+    );
+    let chart = |inquiry: &str| format!("{inquiry}/chart.json?quantity=temperature");
+    let pages =
+        [("/", None), ("/inquiries", None), (&watched, Some(chart(&watched))), (&large, Some(chart(&large)))];
+    let others = ["/check", "/plugins", "/plugins/thermal", "/host"].map(|path| (path, None));
+    for (path, chart) in pages.into_iter().chain(others) {
+        let (bytes, times) = (browser.weight(path, chart.as_deref()), times(&browser, path, is_short));
+        println!("  {:<20.20} {:>4.0} kB, {times}", path, bytes as f64 / 1000.0);
+    }
+    println!("the chart of {readings} readings: {}", times(&browser, &chart(&large), is_short));
+
+    let duration = Duration::from_secs(seconds as u64);
+    let base = processor_share(&server, duration, || std::thread::sleep(2 * duration));
+    println!("no open page: {:.1} % of a processor", 100.0 * base);
+    for (name, path) in [("Now", "/"), ("a running inquiry", &watched)] {
+        let mut refreshes = 0;
+        let share =
+            processor_share(&server, duration, || refreshes = browser.keep_open(path, open, 2 * duration));
+        let pause = 2.0 * duration.as_secs_f64() * open as f64 / refreshes as f64;
+        println!(
+            "{open} pages of {name}: {:.1} % more; each refreshes every {pause:.0} s",
+            100.0 * (share - base)
+        );
+    }
+}
+
+/// The median and the longest time of an answer that the host has to make anew.
+fn times(browser: &Browser, path: &str, is_short: bool) -> String {
+    let time = |_| {
+        std::thread::sleep(if is_short { Duration::ZERO } else { STALE });
+        browser.time(path).as_secs_f64() * 1000.0
+    };
+    let mut times: Vec<f64> = (0..REQUESTS).map(time).collect();
+    times.sort_by(f64::total_cmp);
+    format!("{:.1} ms (median), {:.1} ms (longest)", times[REQUESTS / 2], times[REQUESTS - 1])
+}
+
+/// The host's share of one processor during the second half of `work`, which takes twice `duration`. In the first half, the
+/// pages find their pace.
+fn processor_share(server: &Server, duration: Duration, work: impl FnOnce() + Send) -> f64 {
+    std::thread::scope(|scope| {
+        scope.spawn(work);
+        std::thread::sleep(duration);
+        let before = server.metric("process_cpu_seconds_total");
+        std::thread::sleep(duration);
+        (server.metric("process_cpu_seconds_total") - before) / duration.as_secs_f64()
+    })
+}
