@@ -90,6 +90,8 @@
       this.series = [...lines.map((line) => ({ line, points: line.points })), ...excluded.map((line) => ({ line, points: line.excluded, isExcluded: true }))];
       const tables = this.series.map(({ points }) => [points.map(([x]) => x), points.map(([, y]) => y)]);
       const table = tables.length ? uPlot.join(tables, tables.map(() => [0, WIDEN_GAPS])) : [[]];
+      this.span = this.spanOf(table[0]);
+      this.area.hidden = !this.whole.lines.length;
       const shape = JSON.stringify([this.series.map(({ line }) => [line.name, colorOf(line)]), this.size()]);
       if (shape !== this.shape) {
         this.shape = shape;
@@ -105,7 +107,23 @@
       this.box.dataset.drawn = this.data.readings;
     }
 
+    /** The readings and the period of the requirements. */
+    spanOf(times) {
+      const { period, is_recent, has_times } = this.data;
+      const ends = [times[0], times.at(-1), ...(period ?? []).slice(is_recent ? 1 : 0)].filter((time) => time !== undefined);
+      const [first, last] = ends.length ? [Math.min(...ends), Math.max(...ends)] : [0, 0];
+      const margin = has_times ? (first < last ? 0 : 1000) : 1;
+      return [first - margin, last + margin];
+    }
+
+    /** The parts of the chart that no requirement speaks of. */
+    outside() {
+      const [period, [first, last]] = [this.data.period, this.span];
+      return period ? [[first, period[0]], [period[1], last]].filter(([from, until]) => until - from > (last - first) / 500) : [];
+    }
+
     explanation(hasExcluded) {
+      if (!this.whole.lines.length) return "There are no readings to draw.";
       const { readings, is_reduced, left_out, excursions, gaps, guard_bands } = this.data;
       const notes = [
         `${readings.toLocaleString("en")} reading${readings === 1 ? "" : "s"}${is_reduced ? ", reduced to the extremes of short stretches" : ""}`,
@@ -115,6 +133,8 @@
         excursions.some(([, , isPermitted]) => isPermitted) && "yellow: permitted excursion",
         gaps.length && "violet: not seen",
         hasExcluded && "dots: excluded readings, which do not set the scale",
+        this.outside().length && "faded: outside the period",
+        this.data.is_recent && "older readings are no longer kept here",
         this.timeZone && "times as written in the files",
         "drag to zoom",
       ];
@@ -134,7 +154,7 @@
     }
 
     time(milliseconds, parts) {
-      return new Date(milliseconds).toLocaleString("en-GB", { timeZone: this.timeZone, ...parts });
+      return new Date(Math.round(milliseconds)).toLocaleString("en-GB", { timeZone: this.timeZone, ...parts });
     }
 
     /** The clock, and the date where it changes. */
@@ -176,7 +196,7 @@
         legend: { show: false },
         series: [{}, ...series],
         scales: {
-          x: { time: has_times, range: (_, least, greatest) => this.zoom ?? (least < greatest ? [least, greatest] : [least - 1000, greatest + 1000]) },
+          x: { time: has_times, range: () => this.zoom ?? this.span },
           y: { range: (_, least, greatest) => this.range(least, greatest) },
         },
         axes: [
@@ -217,7 +237,7 @@
       const all = [least, greatest, ...limits].filter((value) => value !== null);
       if (!all.length) return [0, 1];
       const [low, high] = [Math.min(...all), Math.max(...all)];
-      const margin = (high - low) / 10 || Math.abs(high) / 100 || 1;
+      const margin = (high - low) / 8 || Math.abs(high) / 100 || 1;
       return [low - margin, high + margin];
     }
 
@@ -259,8 +279,12 @@
     drawLimits(plot) {
       const pixel = devicePixelRatio;
       this.within(plot, (context, box) => {
+        Object.assign(context, { fillStyle: style("--card"), globalAlpha: 0.6 });
+        for (const [from, until] of this.outside().map((part) => part.map((time) => plot.valToPos(time, "x", true)))) {
+          context.fillRect(from, box.top, until - from, box.height);
+        }
         const font = `600 ${0.82 * rem() * pixel}px ${getComputedStyle(this.box).fontFamily}`;
-        Object.assign(context, { font, strokeStyle: style("--bad"), fillStyle: style("--bad"), lineWidth: pixel, textAlign: "right", textBaseline: "bottom" });
+        Object.assign(context, { font, globalAlpha: 1, strokeStyle: style("--bad"), fillStyle: style("--bad"), lineWidth: pixel, textAlign: "right", textBaseline: "bottom" });
         context.setLineDash([6 * pixel, 4 * pixel]);
         for (const [value, label] of this.data.levels) {
           const y = Math.round(plot.valToPos(value, "y", true));

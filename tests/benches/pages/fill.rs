@@ -43,8 +43,9 @@ pub(crate) fn large(server: &Server, readings: usize) -> String {
 /// Starts fridges whose loggers push their readings, gives each a full history, and returns the id of the last one. They then stay
 /// idle, so that the cost of pages is not lost in that of instruments. Every thirtieth fridge has an alarm.
 pub(crate) fn running(server: &Server, count: usize) -> String {
-    let ids: Vec<String> = (0..count).map(|number| submit(server, &fridge(number))).collect();
     let now = jiff::Timestamp::now().as_second();
+    let from = jiff::Timestamp::from_second(now - 60 * HISTORY as i64).unwrap();
+    let ids: Vec<String> = (0..count).map(|number| submit(server, &fridge(number, from))).collect();
     for (number, id) in ids.iter().enumerate() {
         let row = |age: usize| {
             let time = jiff::Timestamp::from_second(now - 60 * age as i64).unwrap();
@@ -62,13 +63,13 @@ pub(crate) fn running(server: &Server, count: usize) -> String {
     ids.into_iter().next_back().unwrap()
 }
 
-fn fridge(number: usize) -> String {
+fn fridge(number: usize, from: jiff::Timestamp) -> String {
     format!(
         "id: fridge-{number}
 name: Fridge {number}
 substrate: {{ source: {{ type: push, parameters: {{ types: {{ time: timestamp, temperature: number }}, units: {{ temperature: Cel }} }} }} }}
 instruments: [{{ id: probe, type: thermal, probeInterval: 30s, parameters: {{ accuracy: 0.3 }} }}]
-requirements: [{{ quantity: temperature, unit: Cel, min: 2, max: 8, max_gap: 1h, alarm: {{ delay: 5min }} }}]
+requirements: [{{ quantity: temperature, unit: Cel, min: 2, max: 8, from: \"{from}\", max_gap: 1h, alarm: {{ delay: 5min }} }}]
 "
     )
 }

@@ -155,7 +155,8 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
         let entries = |folder: &Path| folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
         let there: BTreeSet<_> = entries(&root)
-            .filter(|path| path.is_dir())
+            // `serve --demo` has the files of `demo`.
+            .filter(|path| path.is_dir() && !path.ends_with("demo"))
             .flat_map(|folder| entries(&folder))
             .filter(|path| {
                 path.is_file() && !path.file_name().unwrap().to_str().unwrap().starts_with("expected")

@@ -35,13 +35,16 @@ impl<'a> Limits<'a> {
     /// The requirements of the selection for which anything was seen.
     pub(super) fn all(selection: &Selection<'a, '_>) -> Vec<Self> {
         let is_seen = |asked: &&&RequirementFinding| asked.subjects.iter().any(|one| one.least.is_some());
-        let of = |asked: &&'a RequirementFinding| Self {
+        selection.requirements.iter().filter(is_seen).map(|asked| Self::of(asked, selection)).collect()
+    }
+
+    pub(super) fn of(asked: &'a RequirementFinding, selection: &Selection<'a, '_>) -> Self {
+        Self {
             asked,
             scale: Scale::of(asked),
             convert: Box::new(selection.converter(&asked.unit)),
             subjects: asked.subjects.iter().filter(|subject| selection.shows(&subject.subject)).collect(),
-        };
-        selection.requirements.iter().filter(is_seen).map(of).collect()
+        }
     }
 
     /// The limits, and the bounds of allowances on a side that has an excursion.

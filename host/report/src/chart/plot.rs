@@ -33,6 +33,10 @@ pub struct Plot {
     pub has_times: bool,
     /// One line for each instrument, and one for their consensus.
     pub lines: Vec<Line>,
+    /// The period of the requirements. The chart includes it, so that a silence at its end is visible.
+    pub period: Option<(f64, f64)>,
+    /// Whether older readings of the period are no longer kept. The chart then begins with its first reading.
+    pub is_recent: bool,
     /// The limits, each with its label.
     pub levels: Vec<(f64, String)>,
     /// The values that are too close to a limit to decide, from and to.
@@ -92,10 +96,14 @@ impl Plot {
             points: line(selection.parts(series), x),
             excluded: line([series.excluded.kept.as_slice()].into_iter(), x),
         });
+        let timed = selection.requirements.iter().filter(|asked| has_times && asked.until != 0);
+        let periods = timed.map(|asked| (milliseconds(asked.from), milliseconds(asked.until)));
         let mut plot = Self {
             unit: format::unit(&selection.unit),
             has_times,
             lines: lines.chain(consensus(&selection)).collect(),
+            period: periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))),
+            is_recent: selection.kept_since().is_some(),
             levels: Vec::new(),
             guard_bands: Vec::new(),
             excursions: Vec::new(),
@@ -104,7 +112,7 @@ impl Plot {
             is_reduced: records.series.iter().any(|series| series.usable.is_reduced()),
             left_out: records.left_out,
         };
-        Limits::all(&selection).iter().for_each(|limits| plot.add(limits, &selection));
+        selection.requirements.iter().for_each(|asked| plot.add(&Limits::of(asked, &selection), &selection));
         plot
     }
 

@@ -3,6 +3,7 @@
 mod gauges;
 mod waiting;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -79,10 +80,20 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
     board.waiting.extend(Waiting::of_queue(app, &queued).await?);
 
     board.gauges.iter().for_each(|gauge| *board.states.entry(gauge.state).or_default() += 1);
-    board.gauges.sort_by(|a, b| b.state.cmp(&a.state).then_with(|| a.inquiry.name.cmp(&b.inquiry.name)));
+    board.gauges.sort_by_cached_key(|gauge| (Reverse(gauge.state), natural_order(&gauge.inquiry.name)));
     board.gauges = board.gauges.into_iter().skip(page * GAUGES_ON_A_PAGE).take(GAUGES_ON_A_PAGE).collect();
     add_courses(app, principal, &mut board.gauges).await?;
     Ok(board)
+}
+
+/// A key that sorts `fridge 2` before `Fridge 10`.
+fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
+    let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
+    parts
+        .map(|part| {
+            (if part[0].is_ascii_digit() { part.len() } else { usize::MAX }, part.to_ascii_lowercase())
+        })
+        .collect()
 }
 
 /// Reads the latest readings for the gauges of instruments. The finding has only the courses of combined values.
@@ -107,4 +118,16 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) -> 
         own.into_iter().zip(courses.await?).for_each(|(gauge, course)| gauge.course = course);
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_in_names_are_sorted_by_their_value() {
+        let mut names = ["Ward 10", "ward 2 b", "Ward 2", "Attic", "4th floor"];
+        names.sort_by_key(|name| natural_order(name));
+        assert_eq!(names, ["4th floor", "Attic", "Ward 2", "ward 2 b", "Ward 10"]);
+    }
 }
