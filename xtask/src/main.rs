@@ -14,6 +14,7 @@ mod fuzz;
 mod peers;
 mod plugins;
 mod process;
+mod screenshot;
 mod test;
 
 use std::path::{Path, PathBuf};
@@ -42,6 +43,8 @@ enum Command {
     Fuzz(fuzz::Arguments),
     /// Rebuild the committed components whose sources have changed, and build the plugin `python`.
     Plugins(plugins::Arguments),
+    /// Take the picture of the page Now for the documentation.
+    Screenshot,
 }
 
 fn main() -> anyhow::Result<()> {
@@ -52,6 +55,7 @@ fn main() -> anyhow::Result<()> {
         Command::Bench(arguments) => bench::run_benches(&repository(), &arguments),
         Command::Fuzz(arguments) => fuzz::run_fuzz(&repository(), &arguments),
         Command::Plugins(arguments) => plugins::run(&repository(), &arguments),
+        Command::Screenshot => screenshot::run_screenshot(&repository()),
     }
 }
 

@@ -37,6 +37,9 @@ pub(crate) const NFTABLES: Program = Program { name: "nft", package: "nftables" 
 /// Installs packages for Node.js.
 pub(crate) const NPM: Program = Program { name: "npm", package: "npm" };
 
+/// The browser in which the pages are tested.
+pub(crate) const CHROMIUM: Program = Program { name: "chromium", package: "chromium" };
+
 /// Sends the HTTP requests of the tutorials.
 pub(crate) const CURL: Program = Program { name: "/usr/bin/curl", package: "curl" };
 

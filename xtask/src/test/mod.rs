@@ -5,6 +5,7 @@
 mod deployment;
 mod install;
 mod left_out;
+mod pages;
 mod python;
 
 use std::path::{Path, PathBuf};
@@ -38,6 +39,8 @@ enum Only {
     Build,
     /// Install the last commit from a git URL, and the release archive; use both outside the checkout.
     Install(dist::Arguments),
+    /// The pages in Chromium: roles, live updates, forms, the chart and accessibility.
+    Pages,
     /// Three hosts under load and faults: nothing acknowledged is lost, nothing is done twice.
     Cluster(cluster::Arguments),
     /// A member that is killed at each step of its work on the disk, again and again: it comes back with the state of the others.
@@ -77,6 +80,13 @@ pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Res
     match &arguments.only {
         Some(Only::Build) => prepare(repository, &LeftOut::new(true)),
         Some(Only::Install(arguments)) => install::run_install(repository, arguments.profile),
+        Some(Only::Pages) => {
+            LeftOut::new(true).can_run("pages in a browser", pages::no_browser())?;
+            plugins::check_and_copy(repository)?;
+            part("build and lints", || build(repository))?;
+            part("compiled plugins", || compile_ahead(repository))?;
+            part("pages in a browser", || pages::in_browser(repository))
+        }
         Some(Only::Cluster(arguments)) => cluster::run_cluster(repository, arguments),
         Some(Only::Kills { count }) => kills(repository, *count),
         Some(Only::Kubernetes { short }) => {
@@ -130,6 +140,9 @@ fn usual_checks(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
     side_by_side(
         || {
             part("tests that mostly wait", || ignored(repository, &THOSE_THAT_WAIT))?;
+            if left_out.can_run("pages in a browser", pages::no_browser())? {
+                part("pages in a browser", || pages::in_browser(repository))?;
+            }
             if left_out.can_run("chart and manifests", deployment::no_helm(repository))? {
                 part("chart and manifests", || deployment::rendered(repository))?;
             }

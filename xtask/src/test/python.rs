@@ -7,7 +7,7 @@ use crate::peers;
 use crate::process::{output, run};
 
 /// A program of the tests' Python environment. It writes no caches beside the sources.
-fn program(repository: &Path, name: &str) -> anyhow::Result<Command> {
+pub(super) fn program(repository: &Path, name: &str) -> anyhow::Result<Command> {
     let mut command = Command::new(peers::python(repository)?.join(name));
     command.current_dir(repository).env("PYTHONDONTWRITEBYTECODE", "1");
     command.env("RUFF_NO_CACHE", "true").env("MYPY_CACHE_DIR", "/dev/null");

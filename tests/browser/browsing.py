@@ -1,0 +1,58 @@
+"""Chromium, and the things that a reader does on several pages."""
+
+import shutil
+from pathlib import Path
+
+from hosts import PATIENCE, REPOSITORY
+from playwright.sync_api import Browser, Page, Playwright, expect
+
+LOGGERS = sorted((REPOSITORY / "examples/loggers").glob("*.csv"))
+
+expect.set_options(timeout=PATIENCE * 1000)
+
+DROP = """(files) => {
+    const dataTransfer = new DataTransfer();
+    for (const [name, hex] of files) dataTransfer.items.add(new File([Uint8Array.from(hex.match(/../g), (byte) => parseInt(byte, 16))], name));
+    for (const type of ["dragover", "drop"]) {
+        document.querySelector(".drop").dispatchEvent(new DragEvent(type, { dataTransfer, bubbles: true, cancelable: true }));
+    }
+}"""
+
+
+def launch(playwright: Playwright) -> Browser:
+    """Starts the machine's Chromium. It makes no requests of its own, and resolves no names."""
+    program = shutil.which("chromium")
+    if program is None:
+        raise RuntimeError("`chromium` is not on the path")
+    offline = ["--disable-background-networking", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+    return playwright.chromium.launch(executable_path=program, args=offline)
+
+
+def sign_in(page: Page, key: str) -> None:
+    page.get_by_label("Key", exact=True).fill(key)
+    with page.expect_navigation():
+        page.get_by_role("button", name="Sign in").click()
+
+
+def contents(*files: Path) -> dict[str, bytes]:
+    return {file.name: file.read_bytes() for file in files}
+
+
+def drop(page: Page, files: dict[str, bytes]) -> None:
+    """Drops files on the page, as from a file manager."""
+    page.wait_for_load_state()
+    page.evaluate(DROP, [[name, content.hex()] for name, content in files.items()])
+
+
+def check(page: Page) -> None:
+    """Checks the chosen files against 2 to 8 °C, and waits for the page of the inquiry."""
+    for field, value in {"min": "2", "max": "8", "unit": "°C", "accuracy": "0.5"}.items():
+        page.locator(f"#{field}").fill(value)
+    page.locator("button[value=check]").click()
+    page.wait_for_url("**/inquiries/*")
+
+
+def acknowledge(page: Page, reason: str) -> None:
+    page.locator("#alarms").get_by_role("textbox").fill(reason)
+    with page.expect_navigation():
+        page.get_by_role("button", name="Acknowledge").click()

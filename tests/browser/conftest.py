@@ -1,0 +1,124 @@
+"""One browser and two hosts for all tests. A test that changes something has its own tenant."""
+
+import itertools
+import secrets
+import threading
+from contextlib import ExitStack, contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from types import SimpleNamespace
+
+import pytest
+from browsing import LOGGERS, check, contents, drop, launch
+from fridge import Fridge
+from hosts import PATIENCE, Host
+from playwright.sync_api import expect, sync_playwright
+
+TENANTS = (f"lab-{number}" for number in itertools.count(1))
+
+
+@pytest.fixture(scope="session")
+def browser():
+    with sync_playwright() as playwright, launch(playwright) as browser:
+        yield browser
+
+
+@pytest.fixture(scope="session")
+def host(tmp_path_factory):
+    """A host that asks for keys."""
+    with Host(tmp_path_factory.mktemp("host"), key=secrets.token_hex(32)) as host:
+        yield host
+
+
+@pytest.fixture(scope="session")
+def open_host(tmp_path_factory):
+    """A host without API_KEY. It stays empty."""
+    with Host(tmp_path_factory.mktemp("open")) as host:
+        yield host
+
+
+def new_tenant(host):
+    name = host.api("POST", "/v1/tenants", {"name": next(TENANTS)})["name"]
+    return SimpleNamespace(name=name, key=host.create_key("operator", name)["secret"])
+
+
+@pytest.fixture
+def tenant(host):
+    """An empty tenant, and the key of its operator Ada."""
+    return new_tenant(host)
+
+
+@pytest.fixture
+def fridge(host, tenant):
+    """A fridge of `tenant`, without readings."""
+    fridge = Fridge(host, tenant.key)
+    yield fridge
+    fridge.cancel()
+
+
+@pytest.fixture(scope="session")
+def lab(browser, host):
+    """A tenant with a fridge in alarm and a checked shipment. Tests only read it."""
+    lab = new_tenant(host)
+    lab.fridge = Fridge(host, lab.key)
+    lab.alarm = lab.fridge.overheat()
+    with watched_page(browser, host, lab.key) as page:
+        page.goto("/check")
+        drop(page, contents(*LOGGERS))
+        check(page)
+        expect(page.locator("#answer")).to_contain_text("FALSIFIED", ignore_case=True)
+        lab.shipment = page.url.removeprefix(host.url)
+    return lab
+
+
+@contextmanager
+def watched_page(browser, host, key=None, also=None, **options):
+    """A page with its own cookies. A script error, a dialog, a CSP violation or a request to another origin fails the test."""
+    faults = []
+    origins = tuple(f"{origin}/" for origin in (host.url, also) if origin)
+
+    def on_dialog(dialog):
+        faults.append(f"dialog: {dialog.message}")
+        dialog.dismiss()
+
+    with browser.new_context(base_url=host.url, **{"timezone_id": "UTC", "locale": "en-GB"} | options) as context:
+        context.set_default_timeout(PATIENCE * 1000)
+        context.on("dialog", on_dialog)
+        context.on("weberror", lambda error: faults.append(f"script error: {error.error}"))
+        context.on("console", lambda message: "Content Security Policy" in message.text and faults.append(message.text))
+        context.on("request", lambda request: request.url.startswith(origins) or faults.append(f"request to {request.url}"))
+        if key:
+            assert context.request.post("/sign-in", form={"key": key}, max_redirects=0).status == 303
+        yield context.new_page()
+    assert faults == []
+
+
+@pytest.fixture
+def visitor(browser):
+    """`visitor(host, key)` gives a watched page, signed in if there is a key. Further options go to the browser context."""
+    with ExitStack() as pages:
+        yield lambda *arguments, **options: pages.enter_context(watched_page(browser, *arguments, **options))
+
+
+@pytest.fixture
+def page(visitor, host, tenant):
+    """A page on which the operator of `tenant` is signed in."""
+    return visitor(host, tenant.key)
+
+
+@pytest.fixture
+def other_site():
+    """Serves `other_site.html` on another port of this machine. Its forms carry the host's cookie."""
+    site = SimpleNamespace(html="")
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200)
+            self.send_header("content-type", "text/html")
+            self.end_headers()
+            self.wfile.write(f"<!doctype html><title>Another site</title>{site.html}".encode())
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        site.url = f"http://127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=[0.05]).start()
+        yield site
+        server.shutdown()

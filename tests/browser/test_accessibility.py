@@ -1,0 +1,66 @@
+"""Every page passes axe-core in both colour schemes, and fits the screen of a phone."""
+
+import pytest
+from browsing import LOGGERS, contents, drop, sign_in
+from hosts import TARGET
+from playwright.sync_api import expect
+
+AXE = TARGET / "browser/node_modules/axe-core/axe.min.js"
+
+VIOLATIONS = """async () => {
+    const { violations } = await axe.run({ resultTypes: ["violations"] });
+    return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id} at ${node.target}: ${node.failureSummary}`));
+}"""
+
+
+def expect_accessible(page):
+    if page.locator("#chart").count():
+        expect(page.locator("#chart[data-drawn]")).to_be_visible()
+    page.evaluate(AXE.read_text())
+    faults = []
+    for scheme in ["light", "dark"]:
+        page.emulate_media(color_scheme=scheme)
+        faults += [f"{scheme}: {violation}" for violation in page.evaluate(VIOLATIONS)]
+
+    page.set_viewport_size({"width": 390, "height": 844})
+    # The chart takes its new size in the next frame.
+    page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+    if excess := page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"):
+        faults.append(f"{excess} px too wide for a phone")
+    assert not faults, "\n".join(faults)
+
+
+@pytest.mark.parametrize("path", ["/", "/inquiries", "/inquiries?tag=none", "/check", "/plugins", "/host", "/inquiries/none"])
+def test_a_page_of_an_empty_host(visitor, open_host, path):
+    page = visitor(open_host)
+    page.goto(path)
+    expect_accessible(page)
+
+
+@pytest.mark.parametrize(
+    "path", ["/", "/inquiries", "{fridge}", "{fridge}?period=current", "{shipment}", "/plugins", "/plugins/table", "/host"]
+)
+def test_a_page_with_inquiries(visitor, host, lab, path):
+    page = visitor(host, host.key)
+    assert page.goto(path.format(fridge=lab.fridge.path, shipment=lab.shipment)).ok
+    expect_accessible(page)
+
+
+def test_an_inquiry_without_readings(page, fridge):
+    page.goto(fridge.path)
+    expect_accessible(page)
+
+
+def test_the_sign_in_form_with_a_refusal(visitor, host):
+    page = visitor(host)
+    page.goto("/")
+    sign_in(page, "not a key")
+    expect_accessible(page)
+
+
+def test_the_form_of_a_check_with_files_and_all_fields(page):
+    page.goto("/check")
+    drop(page, contents(*LOGGERS))
+    expect(page.locator("#result .file")).to_have_count(len(LOGGERS))
+    page.locator("details").evaluate_all("(all) => all.forEach((details) => (details.open = true))")
+    expect_accessible(page)

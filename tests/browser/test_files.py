@@ -1,0 +1,60 @@
+"""The pages that take files: Check files and Plugins."""
+
+import re
+
+from browsing import LOGGERS, check, contents, drop
+from hosts import REPOSITORY
+from playwright.sync_api import expect
+
+
+def test_dropped_logger_files_lead_to_a_verdict_and_a_report(page):
+    page.goto("/check")
+    drop(page, contents(*LOGGERS))
+    files = page.locator("#result .file")
+    expect(files.get_by_role("heading")).to_contain_text([file.name for file in LOGGERS])
+    expect(files).to_contain_text(["°C", "°F", "°C"])
+
+    check(page)
+    expect(page.locator("#answer")).to_contain_text("FALSIFIED", ignore_case=True)
+    expect(page.locator(".headline").first).to_contain_text("logger-b")
+    with page.expect_download() as download:
+        page.get_by_role("link", name="PDF").click()
+    assert download.value.path().read_bytes().startswith(b"%PDF-")
+
+
+def test_a_question_about_a_file_is_answered_by_a_button(page):
+    page.goto("/check")
+    drop(page, {"ambiguous.csv": "Time (UTC),Temp (°C)\n02/03/2026 08:00,4.8\n02/03/2026 08:15,5.0\n".encode()})
+    page.locator("#result").get_by_role("button", name="dmy").click()
+    expect(page.get_by_label("Date order")).to_have_value("dmy")
+    expect(page.locator("#result .file")).to_contain_text("2 Mar 2026")
+
+    check(page)
+    expect(page.locator("#answer")).to_contain_text("VERIFIED", ignore_case=True)
+
+
+def test_a_check_without_limits_says_so_and_keeps_its_files(page):
+    page.goto("/check")
+    drop(page, contents(LOGGERS[0]))
+    page.locator("button[value=check]").click()
+    expect(page.locator("#result .notice")).to_contain_text("limit")
+
+    check(page)
+    expect(page.locator("#answer")).to_contain_text("VERIFIED", ignore_case=True)
+
+
+def test_a_dropped_component_is_installed(visitor, host, tenant):
+    author = host.create_key("author", tenant.name)["secret"]
+    page = visitor(host, author)
+    page.goto("/plugins")
+    drop(page, contents(REPOSITORY / "tests/guests/built/plain.wasm"))
+    expect(page.get_by_role("heading", level=1)).to_contain_text("plain")
+    expect(page.get_by_role("status")).to_contain_text("installed")
+    assert host.api("GET", "/v1/plugins/plain", key=author)["tenant"] == tenant.name
+
+
+def test_a_file_that_is_no_component_is_refused_with_its_reason(page):
+    page.goto("/plugins")
+    drop(page, {"notes.wasm": b"These are notes."})
+    expect(page.locator("#result #problem")).to_contain_text(re.compile("component|WebAssembly"))
+    expect(page.get_by_role("button", name="Upload")).to_be_enabled()

@@ -1,0 +1,16 @@
+//! `cargo xtask screenshot`: take the picture of the page Now for the documentation.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::process::{part, run};
+use crate::{peers, plugins, test};
+
+pub(crate) fn run_screenshot(repository: &Path) -> anyhow::Result<()> {
+    peers::debian(&peers::CHROMIUM)?;
+    plugins::check_and_copy(repository)?;
+    part("build and lints", || test::build(repository))?;
+    run(Command::new(peers::python(repository)?.join("python"))
+        .args(["-B", "tests/browser/screenshot.py", "docs/images/now.png"])
+        .current_dir(repository))
+}
