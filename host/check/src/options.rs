@@ -113,7 +113,7 @@ fn author(text: &str) -> Result<String, String> {
 }
 
 fn finite(text: &str) -> Result<f64, String> {
-    let number = text.trim().parse().ok().filter(|number: &f64| number.is_finite());
+    let number = text.trim().replace('−', "-").parse().ok().filter(|number: &f64| number.is_finite());
     number.ok_or_else(|| "write a number with a decimal point and no unit, as 2.5".to_owned())
 }
 
@@ -124,6 +124,7 @@ fn accuracy(text: &str) -> Result<f64, String> {
 
 /// A length of time in nanoseconds.
 fn duration(text: &str) -> Result<u64, String> {
-    inquisitor_manifest::duration(text)
-        .ok_or_else(|| format!("`{text}` is no length of time; write it as `10s`, `500ms` or `1h30min`"))
+    inquisitor_manifest::duration(text).ok_or_else(|| {
+        format!("`{text}` is no length of time; write it with a unit, as `30min` or `1h30min`")
+    })
 }

@@ -22,6 +22,14 @@
     return style(line.name === CONSENSUS ? "--text" : "--faint");
   }
 
+  /** The significant digits that tell the values apart. A converted or combined value has more, which mean nothing. */
+  function digitsOf(lines) {
+    const values = lines.flatMap((line) => line.points.map(([, value]) => value)).filter((value) => value !== null);
+    const [least, greatest] = [Math.min(...values), Math.max(...values)];
+    const needed = Math.ceil(Math.log10(Math.max(-least, greatest) / (greatest - least))) + 3;
+    return Number.isFinite(needed) ? Math.min(Math.max(needed, 5), 10) : 10;
+  }
+
   /** The position of the value that is nearest to `index`. Lines have their readings at different times. */
   function nearest(times, values, index) {
     let [left, right] = [index, index];
@@ -91,6 +99,7 @@
       const tables = this.series.map(({ points }) => [points.map(([x]) => x), points.map(([, y]) => y)]);
       const table = tables.length ? uPlot.join(tables, tables.map(() => [0, WIDEN_GAPS])) : [[]];
       this.span = this.spanOf(table[0]);
+      this.digits = digitsOf(lines);
       this.area.hidden = !this.whole.lines.length;
       const shape = JSON.stringify([this.series.map(({ line }) => [line.name, colorOf(line)]), this.size()]);
       if (shape !== this.shape) {
@@ -135,7 +144,7 @@
         hasExcluded && "dots: excluded readings, which do not set the scale",
         this.outside().length && "faded: outside the period",
         this.data.is_recent && "older readings are no longer kept here",
-        this.timeZone && "times as written in the files",
+        this.data.has_times && (this.timeZone ? "times as written in the files" : `times in ${Intl.DateTimeFormat().resolvedOptions().timeZone}`),
         "drag to zoom",
       ];
       return notes.filter(Boolean).join(" · ");
@@ -173,7 +182,7 @@
       // uPlot reads only whole numbers of pixels.
       const font = `${Math.round(0.82 * rem())}px ${getComputedStyle(this.box).fontFamily}`;
       const axis = { font, stroke: style("--muted"), grid: { stroke: style("--line"), width: 1 }, ticks: { show: false } };
-      const label = (value) => `${Number(value.toPrecision(12))} ${unit}`.trim();
+      const label = (value) => `${Number(value.toPrecision(this.digits))} ${unit}`.trim();
       const series = this.series.map(({ line, isExcluded }) => ({
         show: !this.hidden.has(line.name),
         stroke: colorOf(line),
@@ -308,7 +317,7 @@
         return [row];
       });
       const x = plot.data[0][idx];
-      const when = this.data.has_times ? this.time(x, { dateStyle: "medium", timeStyle: "medium" }) : `Reading ${x}`;
+      const when = this.data.has_times ? this.time(x, { dateStyle: "medium", timeStyle: this.timeZone ? "medium" : "long" }) : `Reading ${x}`;
       this.pointed.replaceChildren(element("div", {}, when), ...rows.slice(0, MAX_POINTED));
       const [width, isLeft] = [plot.over.clientWidth, left < plot.over.clientWidth / 2];
       Object.assign(this.pointed.style, { left: isLeft ? `${left + 12}px` : "", right: isLeft ? "" : `${width - left + 12}px` });

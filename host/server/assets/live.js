@@ -57,7 +57,7 @@
       document.dispatchEvent(new Event("refreshed"));
       return Number(response.headers.get(REFRESH)) || FIRST_PAUSE;
     } catch {
-      const text = `The host does not answer. This page is from ${new Date(updated).toLocaleTimeString()}.`;
+      const text = `The host does not answer. This page is from ${new Date(updated).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "long" })}.`;
       if (offline.textContent !== text) offline.textContent = text;
       return FIRST_PAUSE;
     }

@@ -86,6 +86,7 @@ fn an_alarm_opens_reminds_is_acknowledged_and_closes() {
             format!("https://lab.example/v1/alarms/{alarm}")
         ])
     );
+    assert_eq!(opened["page"], format!("https://lab.example/alarms/{alarm}"));
     server.until("a reminder", || hook.of_type("alarm.reminder").pop());
     assert!(server.run(["inquiry", "show", &id]).stdout.contains("temperature 12 °C, above 8 °C"));
     let metrics = String::from_utf8(server.ask("GET", "/v1/metrics", b"").unwrap()).unwrap();

@@ -22,6 +22,7 @@ mod large;
 mod manual;
 mod metrics;
 mod mqtt;
+mod pages;
 mod periods;
 mod pods;
 mod python;

@@ -26,6 +26,8 @@ pub(super) struct Selection<'a, 'n> {
     /// `None` for all.
     instruments: Option<Vec<&'a str>>,
     pub(super) period: RangeInclusive<i64>,
+    /// Whether the readings are drawn by their number, although no requirement says that they have no times.
+    is_numbered: bool,
     finding: &'a Finding,
     numbers: &'a Numbers<'n>,
 }
@@ -77,6 +79,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             requirements,
             instruments: instruments.map(|all| all.iter().map(String::as_str).collect()),
             period: i64::MIN..=i64::MAX,
+            is_numbered: false,
             finding,
             numbers,
         }
@@ -99,6 +102,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
                 recorded.chain(asked.subjects.iter().map(|one| one.subject.as_str())).collect(),
             ),
             period: if is_all_timed { asked.from..=asked.until } else { i64::MIN..=i64::MAX },
+            is_numbered: false,
             finding,
             numbers,
         }
@@ -106,7 +110,17 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
 
     /// Whether the readings have times. If not, they are drawn by their number.
     pub(super) fn has_times(&self) -> bool {
-        self.requirements.iter().all(|asked| has_times(asked))
+        !self.is_numbered && self.requirements.iter().all(|asked| has_times(asked))
+    }
+
+    /// Numbers the readings if each instrument gave all of its readings at one moment. Rows without times get that of their step.
+    pub(super) fn numbered_if_simultaneous(self) -> Self {
+        let (mut moments, mut readings) = (HashMap::new(), 0);
+        let is_simultaneous = self.readings().all(|one| {
+            readings += 1;
+            *moments.entry(one.instrument).or_insert(one.time) == one.time
+        });
+        Self { is_numbered: is_simultaneous && readings > moments.len(), ..self }
     }
 
     /// The estimate, unless each of several places is asked about. A common course then says nothing.

@@ -81,7 +81,8 @@ impl Plot {
 
     /// The plot of the readings within `period`, which is in nanoseconds since the Unix epoch.
     pub fn of(quantity: &str, period: RangeInclusive<i64>, finding: &Finding, numbers: &Numbers<'_>) -> Self {
-        let mut selection = Selection::of_quantity(Some(quantity), None, finding, numbers);
+        let mut selection =
+            Selection::of_quantity(Some(quantity), None, finding, numbers).numbered_if_simultaneous();
         selection.period = period;
         let (mut records, has_times) = (selection.records(), selection.has_times());
         let points = ALL_POINTS / records.series.len().max(ALL_POINTS / MAX_POINTS);
@@ -118,7 +119,8 @@ impl Plot {
 
     /// The same plot as the reports draw it, as an SVG document.
     pub fn svg(quantity: &str, finding: &Finding, numbers: &Numbers<'_>, times: &Times) -> String {
-        let selection = Selection::of_quantity(Some(quantity), None, finding, numbers);
+        let selection =
+            Selection::of_quantity(Some(quantity), None, finding, numbers).numbered_if_simultaneous();
         let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
         over_time::draw(&title, "", &selection, Mark::Lines, times).svg(&title)
     }

@@ -11,5 +11,6 @@ mod alarms;
 mod charts;
 mod common;
 mod console;
+mod pages;
 mod pdf;
 mod reports;

@@ -11,7 +11,8 @@ pub(crate) fn body(turn: Share, bytes: Bytes) -> Body {
     let whole = stream::unfold((Some(bytes), turn), |(bytes, turn)| async move {
         Some((Ok::<_, std::convert::Infallible>(bytes?), (None, turn)))
     });
-    Body::from_stream(whole.boxed())
+    // The layer that compresses polls a body again after its end.
+    Body::from_stream(whole.fuse().boxed())
 }
 
 #[cfg(test)]
@@ -25,9 +26,10 @@ mod tests {
     async fn a_turn_is_kept_until_the_body_is_sent() {
         let slots = Shares::new(1);
         let bytes = Bytes::from(vec![7; 200_000]);
-        let sent = body(slots.wait(None, 1).await, bytes.clone());
+        let mut sent = body(slots.wait(None, 1).await, bytes.clone());
         assert_eq!(slots.taken(), 1);
-        assert_eq!(sent.collect().await.unwrap().to_bytes(), bytes);
+        assert_eq!((&mut sent).collect().await.unwrap().to_bytes(), bytes);
         assert_eq!(slots.taken(), 0);
+        assert!(sent.frame().await.is_none());
     }
 }

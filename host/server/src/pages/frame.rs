@@ -6,6 +6,7 @@ use askama::Template;
 use axum::extract::FromRequestParts;
 use axum::response::{Html, IntoResponse as _, Response};
 use http::request::Parts;
+use inquisitor_findings::finding::State;
 use inquisitor_findings::format;
 use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_report::{StepOutcome, Times};
@@ -109,6 +110,11 @@ impl Frame {
     pub(super) fn tenant<'t>(&self, name: &'t str) -> Option<&'t str> {
         let sees_all = self.principal.as_ref().is_some_and(|principal| principal.sees().is_none());
         Some(name).filter(|name| sees_all && *name != inquisitor_journal::policy::DEFAULT_TENANT)
+    }
+
+    /// The present state of an inquiry. Without a majority, the stored one may be of any age.
+    pub(super) fn present(&self, stored: Option<State>) -> Option<State> {
+        stored.map(|state| if self.is_cut_off { State::NoData } else { state })
     }
 
     pub(super) fn version(&self) -> &'static str {

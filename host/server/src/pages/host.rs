@@ -48,12 +48,20 @@ impl Host {
             .items
             .iter()
             .map(|one| format!("{}: {}", one.file, one.message.as_deref().unwrap_or("it has mistakes")));
+        let lost = self
+            .status
+            .raft
+            .members
+            .iter()
+            .filter(|one| one.problem.is_some())
+            .map(|one| format!("the member {} does not answer", one.name));
         ready
             .reasons
             .iter()
             .chain(warnings)
             .chain(&self.broken.problem)
             .cloned()
+            .chain(lost)
             .chain(unusable)
             .chain(files)
             .collect()
@@ -63,9 +71,17 @@ impl Host {
         match member {
             MemberStatus { problem: Some(_), .. } => Badge::new("bad", "Unreachable"),
             MemberStatus { leader: true, .. } if self.status.raft.has_leader => Badge::new("good", "Leader"),
+            MemberStatus { name, .. } if !self.leads() && *name != self.status.raft.name => {
+                Badge::new("unknown", "Known to the leader")
+            }
             MemberStatus { voter: true, .. } => Badge::new("plain", "Follower"),
             MemberStatus { .. } => Badge::new("warn", "Learner"),
         }
+    }
+
+    /// Only the leader hears from all members and workers.
+    fn leads(&self) -> bool {
+        self.status.raft.role == "leader"
     }
 
     fn uptime(&self) -> String {

@@ -13,6 +13,9 @@ use crate::app::App;
 use crate::gate::{Action, Permit, Principal};
 use crate::problem::{Problem, Result, shortened};
 
+/// The most pages that [`unsettled`] reads.
+const UNSETTLED_PAGES: usize = 20;
+
 /// An alarm. Times are in RFC 3339.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Alarm {
@@ -137,6 +140,28 @@ pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> 
         items: page.items.into_iter().map(Into::into).collect(),
         next: page.next.map(|id| id.to_string()),
     })
+}
+
+/// The alarms that are open or unacknowledged, of one inquiry or of all. Open ones come first, and among them those that nobody has
+/// acknowledged. An old open alarm must not be lost behind newer closed ones, so this reads many pages.
+pub(crate) async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<Alarm>> {
+    let (mut all, mut cursor) = (Vec::new(), None);
+    for _ in 0..UNSETTLED_PAGES {
+        let query = ListQuery {
+            inquiry: inquiry.map(str::to_owned),
+            limit: Some(page::MAX_LIMIT),
+            cursor,
+            ..ListQuery::default()
+        };
+        let Page { items, next } = list(app, principal, query).await?;
+        all.extend(items);
+        cursor = next;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    all.sort_by_key(|alarm| (alarm.until.is_some(), alarm.acknowledgement.is_some()));
+    Ok(all)
 }
 
 /// Finds an alarm that the principal sees, and checks that it may do `action` to it.

@@ -49,8 +49,8 @@ pub(super) const GROUPS: [(&str, &[Field]); 4] = [
     (
         "Period",
         &[
-            text("from", "From", "Such as 2026-03-02 08:00. Empty: the first reading"),
-            text("until", "Until", "Empty: the last reading"),
+            text("from", "From", "On the loggers’ clock, such as 2026-03-02 08:00. Empty: the first reading"),
+            text("until", "Until", "On the loggers’ clock. Empty: the last reading"),
             text("max-gap", "Longest gap", "Such as 30min. Empty: three intervals"),
         ],
     ),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use inquisitor_check::{Export, Input, Options, Purpose, Question, Record};
 use inquisitor_findings::format;
+use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_report::Times;
 use inquisitor_substrate::description::Zone;
 
@@ -51,11 +52,13 @@ pub(super) fn open(
     Ok(tokio::runtime::Handle::current().block_on(inquisitor_check::open(&inputs, options, PURPOSE)))
 }
 
-/// The manifest, or what is wrong with the options.
+/// The manifest, or what is wrong with the options. The page of the finding could not show an assumption, so that is an error too.
 pub(super) fn manifest(exports: &[Export], options: &Options) -> Result<String, String> {
-    inquisitor_check::write(options, PURPOSE, exports)
-        .map(|written| written.text)
-        .map_err(|error| format!("{error:#}"))
+    let written = inquisitor_check::write(options, PURPOSE, exports).map_err(|error| format!("{error:#}"))?;
+    match written.notes.first() {
+        None => Ok(written.text),
+        Some(note) => Err(format!("{note}. To confirm or change that, fill in --time-zone.")),
+    }
 }
 
 impl Reading {
@@ -68,7 +71,7 @@ impl Reading {
                 ("None stated, so times are taken as written".to_owned(), &Times::as_written())
             }
             Zone::InEachTime => ("Each time has its own".to_owned(), times),
-            Zone::Named { name, .. } => (name.clone(), times),
+            Zone::Named { name, .. } => (name.clone(), &Times::of(&[], time_zone_named(name))),
         };
         let mut records: Vec<String> = export.records.iter().take(MAX_RECORDS).map(record).collect();
         records.extend(

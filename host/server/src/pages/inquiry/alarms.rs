@@ -19,15 +19,15 @@ const LATEST: usize = 10;
 
 /// The alarms that are open or unacknowledged, then the latest others.
 pub(super) async fn of(app: &App, principal: &Principal, id: &str) -> Result<Vec<Alarm>> {
-    let query = |all, limit| ListQuery {
+    let mut listed = alarms::unsettled(app, principal, Some(id)).await?;
+    listed.truncate(MAX_ROWS);
+    let query = ListQuery {
         inquiry: Some(id.to_owned()),
-        all: Some(all),
-        limit: Some(limit),
+        all: Some(true),
+        limit: Some(LATEST),
         ..ListQuery::default()
     };
-    let mut listed = alarms::list(app, principal, query(false, MAX_ROWS)).await?.items;
-    listed.sort_by_key(|alarm| alarm.until.is_some());
-    let mut latest = alarms::list(app, principal, query(true, LATEST)).await?.items;
+    let mut latest = alarms::list(app, principal, query).await?.items;
     latest.retain(|alarm| listed.iter().all(|other| other.id != alarm.id));
     listed.append(&mut latest);
     Ok(listed)

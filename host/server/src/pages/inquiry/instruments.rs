@@ -7,7 +7,8 @@ use inquisitor_findings::format;
 use inquisitor_report::reading_in_words;
 
 use super::{MAX_ROWS, MAX_SENTENCES};
-use crate::pages::frame::{Frame, cut};
+use crate::pages::frame::{Frame, cut, nanoseconds};
+use crate::queries::board::overdue;
 use crate::queries::inquiries::{InquiryDetails, InquiryInstrument};
 
 /// The bytes of an instrument's message.
@@ -33,9 +34,9 @@ pub(super) fn of(frame: &Frame, details: &InquiryDetails, finding: Option<&Findi
     let summaries: HashMap<&str, &InstrumentSummary> =
         summaries.map(|one| (one.instrument.as_str(), one)).collect();
     let silent = finding
-        .iter()
-        .flat_map(|finding| &finding.silent)
-        .map(|one| (one.instrument.as_str(), "It is silent."));
+        .map(|finding| overdue(finding, nanoseconds(&details.inquiry.submitted), frame.now))
+        .unwrap_or_default();
+    let silent = silent.iter().map(|one| (one.instrument.as_str(), "It is silent."));
     let failed = details
         .step_details
         .iter()

@@ -156,8 +156,10 @@ impl Answer {
         let mut overview =
             Overview::of(&summary, if is_check { Audience::Flags } else { Audience::Manifest }, &times);
         overview.text = cut(&overview.text, MAX_TEXT);
-        if is_check {
-            overview.advice.iter_mut().for_each(|(line, _)| *line = check::in_words_of_form(line));
+        for (line, condition) in overview.advice.iter_mut().filter(|_| is_check) {
+            // The page has the manifest, so nobody needs to save it.
+            (*line, *condition) =
+                (check::in_words_of_form(line), condition.replace(" that --save writes", ""));
         }
         let quantities: Vec<String> =
             Plot::quantities(finding).into_iter().take(MAX_ROWS).map(str::to_owned).collect();
@@ -179,7 +181,7 @@ impl Inquiry {
 
     /// The worst present state, if the page is about the present.
     fn state(&self) -> Option<State> {
-        self.details.inquiry.state.filter(|_| self.is_running() && self.period.is_none())
+        self.frame.present(self.details.inquiry.state).filter(|_| self.is_running() && self.period.is_none())
     }
 
     /// The query for this period and a quantity.

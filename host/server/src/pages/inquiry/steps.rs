@@ -24,6 +24,8 @@ pub(super) struct Step {
     pub(super) tone: &'static str,
     pub(super) message: Option<String>,
     pub(super) attempts: u32,
+    /// In RFC 3339.
+    pub(super) next_attempt: Option<String>,
     pub(super) took: Option<String>,
     /// The left end and the width of its bar, in percent.
     pub(super) bar: Option<(f64, f64)>,
@@ -55,6 +57,7 @@ impl Timeline {
             },
             message: step.message.as_deref().map(|message| cut(message, MAX_MESSAGE)),
             attempts: step.attempts,
+            next_attempt: step.next_attempt.clone(),
             took: span(step).map(|(from, until)| duration(until.abs_diff(from))),
             bar: span(step).map(|(from, until)| (percent(from - first), percent(until - from) + MIN_WIDTH)),
         };

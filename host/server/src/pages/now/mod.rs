@@ -22,7 +22,7 @@ use crate::problem::Result;
 use crate::queries::alarms::{self, Alarm};
 use crate::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, STUCK_AFTER};
 
-/// The most alarms that are read, and the most matters that are listed.
+/// The most matters that are listed.
 const MAX_MATTERS: usize = 100;
 /// The matters that are shown without a click.
 const SHOWN: usize = 4;
@@ -73,30 +73,22 @@ pub(super) async fn page(
     if usize::from(page) > pages {
         return Ok(Redirect::to("/").into_response());
     }
-    let (mut matters, mut has_more) = matters(&app, &principal, &frame, &board).await?;
-    has_more |= matters.len() > MAX_MATTERS;
+    let mut matters = matters(&app, &principal, &frame, &board).await?;
+    let has_more = matters.len() > MAX_MATTERS;
     matters.truncate(MAX_MATTERS);
     render(&Now { frame, board, matters, has_more, page: page.into(), pages })
 }
 
 /// Open alarms, silent instruments and stuck inquiries, then closed alarms that nobody has acknowledged.
-async fn matters(
-    app: &App,
-    principal: &Principal,
-    frame: &Frame,
-    board: &Board,
-) -> Result<(Vec<Matter>, bool)> {
-    let query = alarms::ListQuery { limit: Some(MAX_MATTERS), ..Default::default() };
-    let found = alarms::list(app, principal, query).await?;
-    let (mut open, closed): (Vec<&Alarm>, Vec<&Alarm>) =
-        found.items.iter().partition(|alarm| alarm.until.is_none());
-    open.sort_by_key(|alarm| alarm.acknowledgement.is_some());
+async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board) -> Result<Vec<Matter>> {
+    let unsettled = alarms::unsettled(app, principal, None).await?;
+    let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
     let mut matters = Vec::new();
-    for alarm in &open {
+    for alarm in open.iter().take(MAX_MATTERS + 1) {
         matters.push(of_alarm(app, frame, alarm).await?);
     }
     for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
-        let is_told = |alarm: &&Alarm| {
+        let is_told = |alarm: &Alarm| {
             (alarm.cause, &alarm.tenant, &alarm.manifest_id, &alarm.subject)
                 == (AlarmCause::NoData, &inquiry.tenant, &inquiry.manifest_id, &silence.instrument)
         };
@@ -119,10 +111,10 @@ async fn matters(
             action: None,
         }
     }));
-    for alarm in closed {
+    for alarm in closed.iter().take((MAX_MATTERS + 1).saturating_sub(matters.len())) {
         matters.push(of_alarm(app, frame, alarm).await?);
     }
-    Ok((matters, found.next.is_some()))
+    Ok(matters)
 }
 
 async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
@@ -146,6 +138,7 @@ impl Now {
         let values =
             |states: RangeFrom<Option<State>>| self.board.states.range(states).map(|(_, count)| *count).sum();
         match (self.matters.len(), values(Some(State::NoData)..), values(Some(State::Warning)..)) {
+            _ if self.frame.is_cut_off => "The present state is unknown".to_owned(),
             (0, 0, 0) => "Nothing needs attention".to_owned(),
             (0, 0, 1) => "1 value has a warning".to_owned(),
             (0, 0, many) => format!("{many} values have a warning"),

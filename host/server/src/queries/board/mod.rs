@@ -62,7 +62,8 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
         };
         let own = inquiry.clone();
         let read = off_thread(move || {
-            let finding: Finding = serde_json::from_slice(&stored.json)?;
+            let mut finding: Finding = serde_json::from_slice(&stored.json)?;
+            finding.silent = overdue(&finding, own.submitted, now());
             Ok((gauges::of(&own, &finding, stored.at, now()), finding.silent))
         });
         let (gauges, silent) = read.await?.map_err(|error: serde_json::Error| Problem::internal(&error))?;
@@ -84,6 +85,17 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
     board.gauges = board.gauges.into_iter().skip(page * GAUGES_ON_A_PAGE).take(GAUGES_ON_A_PAGE).collect();
     add_courses(app, principal, &mut board.gauges).await?;
     Ok(board)
+}
+
+/// The instruments whose silence is longer than their requirements tolerate. A logger may push less often than it is observed.
+pub(crate) fn overdue(finding: &Finding, submitted: i64, now: i64) -> Vec<Silence> {
+    let is_overdue = |silence: &&Silence| {
+        let records = finding.requirements.iter().flat_map(|asked| &asked.records);
+        let own = records.filter(|record| record.instrument == silence.instrument);
+        let tolerated = own.filter_map(|record| record.max_gap).min().unwrap_or(0);
+        now.abs_diff(silence.since.unwrap_or(submitted)) > tolerated
+    };
+    finding.silent.iter().filter(is_overdue).cloned().collect()
 }
 
 /// A key that sorts `fridge 2` before `Fridge 10`.

@@ -43,6 +43,9 @@ impl Waiting {
         if let Some(waiting) = waiting.as_mut().filter(|_| !others.is_empty()) {
             waiting.why += &format!("; {} more in the queue", others.len());
         }
+        if let Some(waiting) = waiting.as_mut().filter(|_| app.conductor.leads_in().is_none()) {
+            waiting.why += "; only the leader knows whether any host takes steps";
+        }
         Ok(waiting)
     }
 }
