@@ -25,7 +25,7 @@ class Chart:
 
     def time(self):
         """The time of the values that are shown."""
-        return datetime.strptime(self.pointed.locator("div").first.text_content() + " +0000", "%d %b %Y, %H:%M:%S %z")
+        return datetime.strptime(self.pointed.locator("div").first.text_content() + " +0000", "%d %b %Y, %H:%M:%S UTC %z")
 
     def span(self):
         """The time between the left and the right edge."""
