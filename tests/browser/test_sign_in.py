@@ -74,6 +74,7 @@ def test_the_cookie_reads_the_api_but_changes_nothing_through_it(visitor, host):
     page.goto("/plugins")
     status = "async ([path, options]) => (await fetch(path, options)).status"
     assert page.evaluate(status, ["/v1/tenants", {}]) == 200
+    assert page.request.get("/v1/tenants").headers["cache-control"] == "private"
     creation = {"method": "POST", "headers": {"content-type": "application/json"}, "body": '{"name": "by-cookie"}'}
     assert page.evaluate(status, ["/v1/tenants", creation]) == 401
     assert "by-cookie" not in [tenant["name"] for tenant in host.api("GET", "/v1/tenants")["items"]]

@@ -9,14 +9,18 @@ const HELLO_WORLD: &str = include_str!("../../../examples/hello-world/inquiry.ya
 const CLIENTS: usize = 20;
 /// Inquiries that are submitted before the clients wait for their end.
 const PORTION: usize = 200;
-/// The rounds that a continuous inquiry keeps by default.
+/// The readings of each fridge: as many as the rounds that a continuous inquiry keeps by default.
 const HISTORY: usize = 256;
 
 pub(crate) fn ended(server: &Server, count: usize) {
     for _ in 0..count / PORTION {
         std::thread::scope(|scope| {
             for _ in 0..CLIENTS {
-                scope.spawn(|| (0..PORTION / CLIENTS).for_each(|_| drop(submit(server, HELLO_WORLD))));
+                scope.spawn(|| {
+                    (0..PORTION / CLIENTS).for_each(|_| {
+                        drop(server.ask("POST", "/v1/inquiries", HELLO_WORLD.as_bytes()).unwrap())
+                    })
+                });
             }
         });
         server.until("their end", || (server.metric("inquisitor_inquiries_unfinished") == 0.0).then_some(()));
@@ -40,25 +44,23 @@ pub(crate) fn large(server: &Server, readings: usize) -> String {
     newest["items"][0]["id"].as_str().unwrap().to_owned()
 }
 
-/// Starts fridges whose loggers push their readings, gives each a full history, and returns the id of the last one. They then stay
-/// idle, so that the cost of pages is not lost in that of instruments. Every thirtieth fridge has an alarm.
+/// Starts fridges that each read a logger's file once an hour, and returns the id of the last one. The host is then idle, so that the
+/// cost of pages is not lost in that of instruments. Every thirtieth fridge has an alarm.
 pub(crate) fn running(server: &Server, count: usize) -> String {
-    let now = jiff::Timestamp::now().as_second();
-    let from = jiff::Timestamp::from_second(now - 60 * HISTORY as i64).unwrap();
-    let ids: Vec<String> = (0..count).map(|number| submit(server, &fridge(number, from))).collect();
-    for (number, id) in ids.iter().enumerate() {
-        let row = |age: usize| {
-            let time = jiff::Timestamp::from_second(now - 60 * age as i64).unwrap();
-            let value = if number % 30 == 0 { 9.0 } else { 5.0 } + (age * (number + 7) % 10) as f64 / 10.0;
-            format!("{{\"time\":\"{time}\",\"temperature\":{value}}}\n")
-        };
-        let rows: String = (0..HISTORY).rev().map(row).collect();
-        server.ask("POST", &format!("/v1/inquiries/{id}/rows"), rows.as_bytes()).unwrap();
-    }
+    let ago = |minutes: usize| jiff::Timestamp::now() - jiff::SignedDuration::from_mins(minutes as i64);
+    let start = |number: usize| {
+        let value = |age: usize| if number.is_multiple_of(30) { 9.0 } else { 5.0 } + (age * (number + 7) % 10) as f64 / 10.0;
+        let rows: String =
+            (0..HISTORY).rev().map(|age| format!("{},{:.1}\n", ago(age), value(age))).collect();
+        server.file("fridge.csv", &format!("time,temperature (°C)\n{rows}"));
+        let manifest = server.file("fridge.yaml", &fridge(number, ago(HISTORY)));
+        let submitted = server.run(["submit", manifest.to_str().unwrap()]);
+        assert_eq!(submitted.code, 0, "{}", submitted.stderr);
+        submitted.stdout.trim().to_owned()
+    };
+    let ids: Vec<String> = (0..count).map(start).collect();
     for id in &ids {
-        let finding =
-            || String::from_utf8(server.ask("GET", &format!("/v1/inquiries/{id}/findings"), b"")?).ok();
-        server.until("its readings", || finding().filter(|finding| finding.contains("\"latest\"")));
+        server.until("its finding", || server.ask("GET", &format!("/v1/inquiries/{id}/findings"), b""));
     }
     ids.into_iter().next_back().unwrap()
 }
@@ -67,14 +69,8 @@ fn fridge(number: usize, from: jiff::Timestamp) -> String {
     format!(
         "id: fridge-{number}
 name: Fridge {number}
-substrate: {{ source: {{ type: push, parameters: {{ types: {{ time: timestamp, temperature: number }}, units: {{ temperature: Cel }} }} }} }}
-instruments: [{{ id: probe, type: thermal, probeInterval: 30s, parameters: {{ accuracy: 0.3 }} }}]
-requirements: [{{ quantity: temperature, unit: Cel, min: 2, max: 8, from: \"{from}\", max_gap: 1h, alarm: {{ delay: 5min }} }}]
+instruments: [{{ id: probe, type: thermal, source: fridge.csv, probeInterval: 1h, parameters: {{ accuracy: 0.3 }} }}]
+requirements: [{{ quantity: temperature, unit: Cel, min: 2, max: 8, from: \"{from}\", max_gap: 2h, alarm: {{ delay: 5min }} }}]
 "
     )
-}
-
-fn submit(server: &Server, manifest: &str) -> String {
-    let submitted = server.ask("POST", "/v1/inquiries", manifest.as_bytes()).unwrap();
-    serde_json::from_slice::<Value>(&submitted).unwrap()["id"].as_str().unwrap().to_owned()
 }

@@ -14,15 +14,15 @@ use inquisitor_tests::Server;
 use crate::browser::Browser;
 
 /// How often each page is asked for.
-const REQUESTS: usize = 7;
-/// The host reuses some answers for a second or more. After this pause it has to make them again.
-const STALE: Duration = Duration::from_millis(2500);
+const REQUESTS: usize = 5;
+/// The host reuses some answers for a hundred times as long as they took. After this pause it has to make them again.
+const STALE: Duration = Duration::from_secs(6);
 
 fn main() {
     // cargo passes `--bench`; `--test` asks for one short round.
     let is_short = std::env::args().any(|argument| argument == "--test");
     let [ended, running, readings, open, seconds] =
-        if is_short { [200, 3, 10_000, 5, 3] } else { [10_000, 300, 1_000_000, 200, 60] };
+        if is_short { [200, 3, 10_000, 5, 3] } else { [10_000, 300, 1_000_000, 200, 40] };
     let folder = tempfile::tempdir().unwrap();
     let server = Server::release(folder.path(), &["--max-body-size", "64MiB"]);
     fill::ended(&server, ended);
@@ -44,7 +44,7 @@ fn main() {
     println!("the chart of {readings} readings: {}", times(&browser, &chart(&large), is_short));
 
     let duration = Duration::from_secs(seconds as u64);
-    let base = processor_share(&server, duration, || std::thread::sleep(2 * duration));
+    let base = processor_share(&server, duration, || {});
     println!("no open page: {:.1} % of a processor", 100.0 * base);
     for (name, path) in [("Now", "/"), ("a running inquiry", &watched)] {
         let mut refreshes = 0;
@@ -75,8 +75,21 @@ fn processor_share(server: &Server, duration: Duration, work: impl FnOnce() + Se
     std::thread::scope(|scope| {
         scope.spawn(work);
         std::thread::sleep(duration);
-        let before = server.metric("process_cpu_seconds_total");
+        let before = processor_time(server);
         std::thread::sleep(duration);
-        (server.metric("process_cpu_seconds_total") - before) / duration.as_secs_f64()
+        (processor_time(server) - before) / duration.as_secs_f64()
     })
+}
+
+/// In seconds. Asking for the host's metrics would itself take processor time.
+fn processor_time(server: &Server) -> f64 {
+    let stat = std::fs::read_to_string(format!("/proc/{}/stat", server.process())).unwrap();
+    stat.rsplit(')')
+        .next()
+        .unwrap()
+        .split_whitespace()
+        .skip(11)
+        .take(2)
+        .map(|ticks| ticks.parse::<f64>().unwrap() / 100.0)
+        .sum()
 }

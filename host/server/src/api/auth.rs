@@ -6,9 +6,10 @@ use axum::extract::{FromRequestParts, Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use http::request::Parts;
+use http::{HeaderValue, header};
 
 use crate::app::App;
-use crate::gate::{Cookies, NO_GOOD_KEY, Principal};
+use crate::gate::{Cookies, NO_GOOD_KEY, Principal, SESSION_COOKIE, cookie};
 use crate::listen::{OpenConnection, RequestId};
 use crate::problem::{Kind, Problem, Result};
 
@@ -17,7 +18,13 @@ use crate::problem::{Kind, Problem, Result};
 /// The cookie of a browser only reads the API. So neither another site nor a stolen cookie can create a key.
 pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: Next) -> Result<Response> {
     let cookies = if request.method().is_safe() { Cookies::Accepted } else { Cookies::Ignored };
-    pass(&app, cookies, request, next).await
+    let has_cookie = cookie(request.headers(), SESSION_COOKIE).is_some();
+    let mut response = pass(&app, cookies, request, next).await?;
+    if has_cookie {
+        // Shared caches treat `Authorization` as private by themselves, but not a cookie.
+        response.headers_mut().entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("private"));
+    }
+    Ok(response)
 }
 
 /// Runs a request if the gate lets it in.

@@ -76,7 +76,7 @@ pub(crate) fn answer_probe(ready: Ready) -> (StatusCode, axum::Json<Ready>) {
     responses((status = 200, description = "The host at a glance.", body = HostStatus), Usual)
 )]
 async fn host_status(Caller(app, principal): Caller, _: NoQuery) -> Result<axum::Json<HostStatus>> {
-    status::host(&app, &principal).await.map(axum::Json)
+    Ok(axum::Json(status::host(&app, &principal).await?.0))
 }
 
 /// Metrics of this host for Prometheus, in its text format 0.0.4. Asks for no key.

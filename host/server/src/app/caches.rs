@@ -15,8 +15,6 @@ use crate::problem::Result;
 const MAX_KEPT: usize = 8 << 20;
 /// A larger answer, in bytes, is not cached. Sending it takes long anyway.
 const MAX_ANSWER: usize = 64 << 10;
-/// A recent answer is reused for this many times as long as it took to make, so it takes at most a twentieth of a processor.
-const FRESH_SHARE: u32 = 20;
 /// Several Prometheus servers or pages often ask at nearly the same time.
 const MIN_FRESH: Duration = Duration::from_secs(1);
 /// An answer may also have been slow because it had to wait.
@@ -81,10 +79,11 @@ struct Answer {
 }
 
 impl Recent {
-    /// The cached answer, or else the result of `make`.
+    /// The cached answer, or else the result of `make`. An answer is reused for `reuse` times as long as it took to make.
     pub(crate) async fn get_or_make<T: Send + Sync + 'static>(
         &self,
         key: &str,
+        reuse: u32,
         make: impl Future<Output = Result<T>>,
     ) -> Result<Arc<T>> {
         let slot = self.slot((TypeId::of::<T>(), key.to_owned()));
@@ -95,7 +94,7 @@ impl Recent {
             return Ok(value);
         }
         let value = Arc::new(make.await?);
-        let until = Instant::now() + (began.elapsed() * FRESH_SHARE).clamp(MIN_FRESH, MAX_FRESH);
+        let until = Instant::now() + (began.elapsed() * reuse).clamp(MIN_FRESH, MAX_FRESH);
         *answer = Some(Answer { value: value.clone(), until });
         Ok(value)
     }

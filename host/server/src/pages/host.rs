@@ -13,7 +13,7 @@ use crate::app::declared::State as ManifestState;
 use crate::problem::Result;
 use crate::queries::board::{self, Board};
 use crate::queries::manifests::{self, DeclaredManifests};
-use crate::queries::status::{self, HostStatus};
+use crate::queries::status::{self, HostStatus, Storage};
 
 #[derive(Template)]
 #[template(path = "host.html")]
@@ -27,8 +27,7 @@ struct Host {
 }
 
 pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
-    let status = status::host(&app, &principal).await?;
-    let (volume, backup) = status::storage(&app, &principal).await?;
+    let (status, Storage { volume, last_backup: backup }) = status::host(&app, &principal).await?;
     let backup = backup
         .and_then(|seconds| i64::try_from(seconds).ok()?.checked_mul(1_000_000_000))
         .map(|time| frame.age(time));

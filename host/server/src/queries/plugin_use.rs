@@ -17,6 +17,8 @@ pub(crate) const LATEST: usize = 100;
 /// The calls of one plugin that are looked at, and those of one step.
 const MAX_CALLS: usize = 200;
 const CALLS_OF_A_STEP: usize = 20;
+/// An answer is reused for this many times as long as it took to read.
+const FRESH_SHARE: u32 = 20;
 
 /// The use of one version of a plugin.
 #[derive(Default)]
@@ -49,7 +51,10 @@ impl PluginUse {
 /// The use of plugins by the inquiries of the principal's tenant, by the digest of the plugin.
 pub(crate) async fn all(app: &App, principal: &Principal) -> Result<Arc<BTreeMap<String, PluginUse>>> {
     app.gate.require(principal, Action::PluginRead).await?;
-    app.caches.recent.get_or_make(principal.sees().unwrap_or_default(), read(app, principal)).await
+    app.caches
+        .recent
+        .get_or_make(principal.sees().unwrap_or_default(), FRESH_SHARE, read(app, principal))
+        .await
 }
 
 async fn read(app: &App, principal: &Principal) -> Result<BTreeMap<String, PluginUse>> {

@@ -127,15 +127,15 @@ pub(crate) async fn raft(app: &App) -> Result<Raft> {
     app.conductor.status().await.map_err(|error| Problem::internal(&error))
 }
 
-/// The volume of this member, and when it last finished a backup, in seconds since the Unix epoch.
-pub(crate) async fn storage(app: &App, principal: &Principal) -> Result<(Volume, Option<u64>)> {
-    let _permit = app.gate.permit(principal, Action::HostRead, "", None).await?;
-    let sizes = app.conductor.sizes().await.map_err(|error| Problem::internal(&error))?;
-    Ok((sizes.volume, app.backups.last_finished()))
+/// The disk of this member.
+pub(crate) struct Storage {
+    pub(crate) volume: Volume,
+    /// When this member last finished a backup, in seconds since the Unix epoch.
+    pub(crate) last_backup: Option<u64>,
 }
 
 /// The host at a glance, for keys above tenants.
-pub(crate) async fn host(app: &App, principal: &Principal) -> Result<HostStatus> {
+pub(crate) async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Storage)> {
     let _permit = app.gate.permit(principal, Action::HostRead, "", None).await?;
     let checkpoint = app.conductor.checkpoint().await?;
     let sizes = app.conductor.sizes().await.map_err(|error| Problem::internal(&error))?;
@@ -150,7 +150,7 @@ pub(crate) async fn host(app: &App, principal: &Principal) -> Result<HostStatus>
     if app.conductor.leads_in().is_some() && app.execution.engine.step_slots() == 0 {
         warnings.push(NO_SLOTS.to_owned());
     }
-    Ok(HostStatus {
+    let status = HostStatus {
         workers: workers.collect(),
         warnings,
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -173,5 +173,6 @@ pub(crate) async fn host(app: &App, principal: &Principal) -> Result<HostStatus>
         keys: registry.keys().count() as u64,
         event_streams: app.hub.open_streams() as u64,
         stores: StoreBytes { log: sizes.log_bytes, state: sizes.state_bytes, blobs: sizes.blob_bytes },
-    })
+    };
+    Ok((status, Storage { volume: sizes.volume, last_backup: app.backups.last_finished() }))
 }

@@ -35,10 +35,10 @@ impl Sparkline {
             for (at, spot) in part[..1].iter().chain(part).enumerate() {
                 let _ = write!(
                     line.values,
-                    "{}{:.0} {:.0}",
+                    "{}{} {}",
                     if at == 0 { 'M' } else { ' ' },
-                    x(spot.time),
-                    y(spot.value)
+                    x(spot.time).round() as u8,
+                    y(spot.value).round() as u8
                 );
             }
         }

@@ -24,6 +24,8 @@ pub(crate) use self::waiting::Waiting;
 pub(crate) const GAUGES_ON_A_PAGE: usize = 48;
 /// How long an inquiry may make no progress before it counts as stuck, in nanoseconds.
 pub(crate) const STUCK_AFTER: i64 = 60_000_000_000;
+/// A board is reused for this many times as long as it took to read, so it takes at most a hundredth of a processor.
+const FRESH_SHARE: u32 = 100;
 /// The most inquiries without a gauge that are listed, and whose steps are looked at.
 const MAX_OTHERS: usize = 64;
 
@@ -48,7 +50,7 @@ pub(crate) struct Board {
 pub(crate) async fn board(app: &App, principal: &Principal, page: u16) -> Result<Arc<Board>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let key = format!("{page} {}", principal.sees().unwrap_or_default());
-    app.caches.recent.get_or_make(&key, read(app, principal, page.into())).await
+    app.caches.recent.get_or_make(&key, FRESH_SHARE, read(app, principal, page.into())).await
 }
 
 async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
@@ -83,7 +85,7 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
     board.gauges.iter().for_each(|gauge| *board.states.entry(gauge.state).or_default() += 1);
     board.gauges.sort_by_cached_key(|gauge| (Reverse(gauge.state), natural_order(&gauge.inquiry.name)));
     board.gauges = board.gauges.into_iter().skip(page * GAUGES_ON_A_PAGE).take(GAUGES_ON_A_PAGE).collect();
-    add_courses(app, principal, &mut board.gauges).await?;
+    add_courses(app, principal, &mut board.gauges).await;
     Ok(board)
 }
 
@@ -109,7 +111,7 @@ fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
 }
 
 /// Reads the latest readings for the gauges of instruments. The finding has only the courses of combined values.
-async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) -> Result<()> {
+async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
     let mut of_inquiries: BTreeMap<u64, Vec<&mut Gauge>> = BTreeMap::new();
     for gauge in gauges.iter_mut().filter(|gauge| gauge.course.is_empty()) {
         of_inquiries.entry(gauge.inquiry.sequence).or_default().push(gauge);
@@ -127,9 +129,11 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) -> 
             depth,
             move |numbers| copies.iter().map(|gauge| gauge.course_in(numbers)).collect::<Vec<_>>(),
         );
-        own.into_iter().zip(courses.await?).for_each(|(gauge, course)| gauge.course = course);
+        // Readings that cannot be read cost one inquiry its lines, and not the whole board.
+        own.into_iter()
+            .zip(courses.await.unwrap_or_default())
+            .for_each(|(gauge, course)| gauge.course = course);
     }
-    Ok(())
 }
 
 #[cfg(test)]

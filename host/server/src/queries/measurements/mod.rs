@@ -20,6 +20,8 @@ use series::{Exposition, Shown};
 
 /// Inquiries to choose from: at most this many unfinished ones, and this many of the latest.
 const LOOKED_AT: usize = 1000;
+/// An answer is reused for this many times as long as it took to make, so scrapes take at most a twentieth of a processor.
+const FRESH_SHARE: u32 = 20;
 
 /// The measurements of a tenant, by default the principal's own, in the text format of Prometheus.
 pub(crate) async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Result<Bytes> {
@@ -29,7 +31,7 @@ pub(crate) async fn text(app: &App, principal: &Principal, tenant: Option<&str>)
         let _turn = app.budgets.large_response(Some(&tenant)).await?;
         write(app, &tenant).await
     };
-    Ok(Bytes::clone(&*app.caches.recent.get_or_make(&tenant, write).await?))
+    Ok(Bytes::clone(&*app.caches.recent.get_or_make(&tenant, FRESH_SHARE, write).await?))
 }
 
 async fn write(app: &App, tenant: &str) -> Result<Bytes> {
