@@ -9,7 +9,7 @@ use super::support::{API_KEY, Answer, Setup};
 #[tokio::test]
 async fn unknown_paths_and_methods_are_problems() {
     let host = Setup::new().start().await;
-    for path in ["/", "/v1", "/v1/nothing", "/v2/me", "/v1/me/", "//v1/me", "/health/x"] {
+    for path in ["/nothing", "/v1", "/v1/nothing", "/v2/me", "/v1/me/", "//v1/me", "/health/x"] {
         let answer = host.get(path).await;
         assert_eq!((answer.status, answer.kind()), (404, "not-found"), "{path}");
     }
