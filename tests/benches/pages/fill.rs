@@ -1,6 +1,7 @@
 //! The inquiries that the pages show.
 
 use std::fmt::Write as _;
+use std::ops::Range;
 
 use inquisitor_tests::Server;
 use serde_json::Value;
@@ -46,7 +47,7 @@ pub(crate) fn large(server: &Server, readings: usize) -> String {
 
 /// Starts fridges that each read a logger's file once an hour, and returns the id of the last one. The host is then idle, so that the
 /// cost of pages is not lost in that of instruments. Every thirtieth fridge has an alarm.
-pub(crate) fn running(server: &Server, count: usize) -> String {
+pub(crate) fn running(server: &Server, numbers: Range<usize>) -> String {
     let ago = |minutes: usize| jiff::Timestamp::now() - jiff::SignedDuration::from_mins(minutes as i64);
     let start = |number: usize| {
         let value = |age: usize| if number.is_multiple_of(30) { 9.0 } else { 5.0 } + (age * (number + 7) % 10) as f64 / 10.0;
@@ -58,7 +59,7 @@ pub(crate) fn running(server: &Server, count: usize) -> String {
         assert_eq!(submitted.code, 0, "{}", submitted.stderr);
         submitted.stdout.trim().to_owned()
     };
-    let ids: Vec<String> = (0..count).map(start).collect();
+    let ids: Vec<String> = numbers.map(start).collect();
     for id in &ids {
         server.until("its finding", || server.ask("GET", &format!("/v1/inquiries/{id}/findings"), b""));
     }

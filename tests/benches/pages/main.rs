@@ -1,4 +1,4 @@
-//! The pages of a host with 10,000 ended and 300 running inquiries: their weight and time, a chart of a million readings, and the
+//! The pages of a host with 10,000 ended inquiries and up to 300 running ones: their weight and time, a chart of a million readings, and the
 //! processor time of 200 open pages.
 //!
 //! Needs the release binary; `cargo xtask bench pages` provides it.
@@ -15,33 +15,29 @@ use crate::browser::Browser;
 
 /// How often each page is asked for.
 const REQUESTS: usize = 5;
-/// The host reuses some answers for a hundred times as long as they took. After this pause it has to make them again.
-const STALE: Duration = Duration::from_secs(6);
+/// The host reuses some answers for a second or more, so requests are this far apart. Slow answers are reused for longer, and only
+/// the longest time then shows their cost.
+const PAUSES: [Duration; 2] = [Duration::from_millis(1500), Duration::from_secs(6)];
 
 fn main() {
     // cargo passes `--bench`; `--test` asks for one short round.
     let is_short = std::env::args().any(|argument| argument == "--test");
     let [ended, running, readings, open, seconds] =
-        if is_short { [200, 3, 10_000, 5, 3] } else { [10_000, 300, 1_000_000, 200, 40] };
+        if is_short { [200, 6, 10_000, 5, 3] } else { [10_000, 300, 1_000_000, 200, 40] };
     let folder = tempfile::tempdir().unwrap();
     let server = Server::release(folder.path(), &["--max-body-size", "64MiB"]);
     fill::ended(&server, ended);
     let large = format!("/inquiries/{}", fill::large(&server, readings));
-    let watched = format!("/inquiries/{}", fill::running(&server, running));
     let browser = Browser::signed_in(&server);
-
-    println!(
-        "{ended} ended and {running} running inquiries; kB as sent with gzip, with all assets and the chart's data"
-    );
-    let chart = |inquiry: &str| format!("{inquiry}/chart.json?quantity=temperature");
-    let pages =
-        [("/", None), ("/inquiries", None), (&watched, Some(chart(&watched))), (&large, Some(chart(&large)))];
-    let others = ["/check", "/plugins", "/plugins/thermal", "/host"].map(|path| (path, None));
-    for (path, chart) in pages.into_iter().chain(others) {
-        let (bytes, times) = (browser.weight(path, chart.as_deref()), times(&browser, path, is_short));
-        println!("  {:<20.20} {:>4.0} kB, {times}", path, bytes as f64 / 1000.0);
+    let mut watched = String::new();
+    for (fridges, pause) in [0..3, 3..running].into_iter().zip(PAUSES) {
+        println!(
+            "{ended} ended and {} running inquiries; kB as sent with gzip, with all assets and the chart's data",
+            fridges.end
+        );
+        watched = format!("/inquiries/{}", fill::running(&server, fridges));
+        each_page(&browser, [&watched, &large], if is_short { Duration::ZERO } else { pause });
     }
-    println!("the chart of {readings} readings: {}", times(&browser, &chart(&large), is_short));
 
     let duration = Duration::from_secs(seconds as u64);
     let base = processor_share(&server, duration, || {});
@@ -58,10 +54,22 @@ fn main() {
     }
 }
 
-/// The median and the longest time of an answer that the host has to make anew.
-fn times(browser: &Browser, path: &str, is_short: bool) -> String {
+fn each_page(browser: &Browser, [watched, large]: [&str; 2], pause: Duration) {
+    let chart = |inquiry: &str| format!("{inquiry}/chart.json?quantity=temperature");
+    let inquiries = [watched, large].map(|path| (path, Some(chart(path))));
+    let others =
+        ["/", "/inquiries", "/check", "/plugins", "/plugins/thermal", "/host"].map(|path| (path, None));
+    for (path, chart) in others.into_iter().chain(inquiries) {
+        let (bytes, times) = (browser.weight(path, chart.as_deref()), times(browser, path, pause));
+        println!("  {:<20.20} {:>4.0} kB, {times}", path, bytes as f64 / 1000.0);
+    }
+    println!("  the large chart: {}", times(browser, &chart(large), pause));
+}
+
+/// The median and the longest time of an answer.
+fn times(browser: &Browser, path: &str, pause: Duration) -> String {
     let time = |_| {
-        std::thread::sleep(if is_short { Duration::ZERO } else { STALE });
+        std::thread::sleep(pause);
         browser.time(path).as_secs_f64() * 1000.0
     };
     let mut times: Vec<f64> = (0..REQUESTS).map(time).collect();
