@@ -14,14 +14,11 @@ const PORTION: usize = 200;
 const HISTORY: usize = 256;
 
 pub(crate) fn ended(server: &Server, count: usize) {
+    let submit = |_| drop(server.ask("POST", "/v1/inquiries", HELLO_WORLD.as_bytes()).unwrap());
     for _ in 0..count / PORTION {
         std::thread::scope(|scope| {
             for _ in 0..CLIENTS {
-                scope.spawn(|| {
-                    (0..PORTION / CLIENTS).for_each(|_| {
-                        drop(server.ask("POST", "/v1/inquiries", HELLO_WORLD.as_bytes()).unwrap())
-                    })
-                });
+                scope.spawn(|| (0..PORTION / CLIENTS).for_each(submit));
             }
         });
         server.until("their end", || (server.metric("inquisitor_inquiries_unfinished") == 0.0).then_some(()));
