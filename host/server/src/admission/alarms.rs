@@ -59,12 +59,7 @@ fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
             "`reason` must have 1 to {MAX_REASON} characters, and no control characters"
         )));
     }
-    let name = app
-        .conductor
-        .registry()
-        .key(&principal.key)
-        .map_or_else(|| principal.key.clone(), |key| key.name.clone());
-    Ok(Signature { key: principal.key.clone(), name, reason, at: now() })
+    Ok(Signature { key: principal.key.clone(), name: app.gate.key_name(principal), reason, at: now() })
 }
 
 pub(crate) async fn acknowledge(

@@ -144,6 +144,11 @@ impl Gate {
         cookie
     }
 
+    /// The name of the principal's key. `API_KEY` has only its id.
+    pub(crate) fn key_name(&self, principal: &Principal) -> String {
+        self.conductor.registry().key(&principal.key).map_or(&principal.key, |record| &record.name).clone()
+    }
+
     fn count_stranger(&self) {
         self.metrics.denied(Denied::Unauthenticated);
         self.refusals.count_anonymous();

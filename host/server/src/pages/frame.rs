@@ -68,13 +68,11 @@ impl FromRequestParts<Arc<App>> for Frame {
 
 impl Frame {
     pub(super) fn new(app: &App, principal: Option<Principal>, path: &str, zone: Option<TimeZone>) -> Self {
-        let name =
-            |key: &String| app.conductor.registry().key(key).map_or(key, |record| &record.name).clone();
         Self {
             key_name: principal
                 .as_ref()
                 .filter(|_| app.gate.asks_for_key())
-                .map(|principal| name(&principal.key)),
+                .map(|principal| app.gate.key_name(principal)),
             principal,
             is_cut_off: false,
             path: path.to_owned(),
@@ -159,7 +157,7 @@ pub(super) fn nanoseconds(text: &str) -> i64 {
     text.parse::<Timestamp>().ok().and_then(|time| time.as_nanosecond().try_into().ok()).unwrap_or_default()
 }
 
-/// A size with three digits, such as `1.50 MiB`.
+/// A size with at most three digits, such as `1.5 MiB`.
 pub(super) fn size(bytes: u64) -> String {
     let power = (bytes.max(1).ilog2() / 10).min(4);
     let unit = ["bytes", "KiB", "MiB", "GiB", "TiB"][power as usize];

@@ -116,7 +116,8 @@ pub(super) async fn page(
         periods: periods::list(&app, &principal, &id, older).await?,
         instruments: instruments::of(&frame, &details, own.as_ref()),
         timeline: Timeline::of(&details, frame.now),
-        log: if has_readings {
+        // The page of a period shows no log.
+        log: if has_readings && choices.period.is_none() {
             Log::of(&app, &principal, &details, choices.step).await?
         } else {
             Log::default()

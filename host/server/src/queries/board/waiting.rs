@@ -39,13 +39,15 @@ impl Waiting {
     /// The oldest of the inquiries that wait for their turn, which stands for all of them. `queued` is sorted newest first.
     pub(super) async fn of_queue(app: &App, queued: &[Summary]) -> Result<Option<Self>> {
         let Some((oldest, others)) = queued.split_last() else { return Ok(None) };
-        let mut waiting = Self::of_steps(app, &Arc::new(oldest.clone())).await?;
-        if let Some(waiting) = waiting.as_mut().filter(|_| !others.is_empty()) {
+        let Some(mut waiting) = Self::of_steps(app, &Arc::new(oldest.clone())).await? else {
+            return Ok(None);
+        };
+        if !others.is_empty() {
             waiting.why += &format!("; {} more in the queue", others.len());
         }
-        if let Some(waiting) = waiting.as_mut().filter(|_| app.conductor.leads_in().is_none()) {
+        if app.conductor.leads_in().is_none() {
             waiting.why += "; only the leader knows whether any host takes steps";
         }
-        Ok(waiting)
+        Ok(Some(waiting))
     }
 }
