@@ -208,13 +208,15 @@ async fn files_are_written_only_where_that_is_granted() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_that_fills_the_disk_leaves_some_to_others() {
-    const ROOM: u64 = 256 << 20;
+    // Little room and much time, because other programs may free space on this disk meanwhile.
+    const ROOM: u64 = 8 << 20;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("full");
     let disk = rustix::fs::statvfs(folder.path()).unwrap();
     let fill = json!({"behaviour": "fill", "target": path, "count": 1_000_000});
     let mut request = files(folder.path(), false);
     request.limits.free_disk = Some((disk.f_bavail * disk.f_frsize).saturating_sub(ROOM));
+    request.limits.wall = std::time::Duration::from_secs(600);
     let failed = failure(request, fill).await;
     assert!(
         matches!(&failed, Failure::Unavailable { message, .. } if message.contains("is full")),
