@@ -22,11 +22,11 @@ mod departures;
 use std::rc::Rc;
 
 use inquisitor_manifest::spec::{Belief, StateRange};
-use statrs::distribution::{ContinuousCDF, Normal};
 
 pub(crate) use self::departures::{Covered, Departures};
 use crate::course::thin;
 use crate::coverage;
+use crate::distributions::normal;
 use crate::finding::{BeliefFinding, Departure, Moment};
 use crate::numeric::{self, Sum, count, sum};
 use crate::series::{self, MOST_SCATTER};
@@ -190,7 +190,7 @@ impl Model {
             }
             let leaving = leaving.max(MIN_LEAVING);
             // If leaving is certain, the rate is very large, but finite.
-            let rate = -(1.0 - leaving).max(MIN_EMISSION).ln() / per;
+            let rate = -libm::log((1.0 - leaving).max(MIN_EMISSION)) / per;
             rates.push(probabilities.iter().map(|p| rate * p / leaving).collect());
         }
         Ok(Self { ranges, rates })
@@ -240,8 +240,9 @@ impl Model {
         let elapsed = elapsed as f64;
         let fastest = self.rates.iter().map(|row| sum(row.iter().copied())).fold(0.0, f64::max) * elapsed;
         // After so many halvings, the expected number of transitions in a step is below a millionth.
-        let halvings = if fastest > 0.0 { (fastest.log2().ceil() + 20.0).clamp(0.0, 100.0) } else { 0.0 };
-        let step = elapsed / halvings.exp2();
+        let halvings =
+            if fastest > 0.0 { (libm::log2(fastest).ceil() + 20.0).clamp(0.0, 100.0) } else { 0.0 };
+        let step = elapsed / libm::exp2(halvings);
         let mut matrix: Vec<Vec<f64>> = (0..k)
             .map(|from| {
                 let leaving = sum(self.rates[from].iter().copied()) * step;
@@ -286,10 +287,10 @@ pub fn within((min, max): (f64, f64), value: f64, standard_uncertainty: f64) -> 
     if standard_uncertainty <= 0.0 {
         return f64::from(u8::from((min..=max).contains(&value)));
     }
-    let normal = Normal::standard();
     let (low, high) = ((min - value) / standard_uncertainty, (max - value) / standard_uncertainty);
     // The smaller tail is used, where the difference keeps its digits.
-    let p = if low > 0.0 { normal.sf(low) - normal.sf(high) } else { normal.cdf(high) - normal.cdf(low) };
+    let p =
+        if low > 0.0 { normal::tail(low) - normal::tail(high) } else { normal::cdf(high) - normal::cdf(low) };
     p.clamp(0.0, 1.0)
 }
 
@@ -309,9 +310,9 @@ fn run(transitions: &[Rc<Vec<Vec<f64>>>], emissions: &[Vec<f64>], smoothed: &mut
                 .collect(),
         };
         let stayed = t.checked_sub(1).map_or(now[0], |before| transitions[before][0][0]);
-        path.add((emission[0] * stayed).ln());
+        path.add(libm::log(emission[0] * stayed));
         now.iter_mut().zip(emission).for_each(|(p, emission)| *p *= emission);
-        all.add(normalize(&mut now).ln());
+        all.add(libm::log(normalize(&mut now)));
         filtered.push(now);
     }
     let mut after = vec![1.0; k];
@@ -328,7 +329,7 @@ fn run(transitions: &[Rc<Vec<Vec<f64>>>], emissions: &[Vec<f64>], smoothed: &mut
             normalize(&mut after);
         }
     }
-    (path.value() - all.value()).exp().min(1.0)
+    libm::exp(path.value() - all.value()).min(1.0)
 }
 
 /// Scale to a sum of 1; returns the sum before.

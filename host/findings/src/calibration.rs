@@ -13,6 +13,7 @@ use inquisitor_manifest::spec::Calibration;
 
 use crate::coverage::Uncertainty;
 use crate::finding::{BudgetLine, Source};
+use crate::numeric::Squared;
 use crate::table::Table;
 use crate::units::{Converter, UnitError};
 
@@ -112,7 +113,8 @@ impl<'p> Calibrations<'p> {
             .filter(|prepared| prepared.reference.is_none())
             .map_or(0.0, |prepared| in_unit(prepared, prepared.at(prepared.there.value(value)).1));
         let rounding = prepared.map_or(0.0, |prepared| in_unit(prepared, prepared.rounding()));
-        let stated = (own.powi(2) - drift.powi(2) - certified.powi(2) - rounding.powi(2)).max(0.0).sqrt();
+        let stated =
+            (own.squared() - drift.squared() - certified.squared() - rounding.squared()).max(0.0).sqrt();
         // The subtraction leaves a rounding error where no accuracy is stated.
         let stated = if stated > 1e-6 * own { stated } else { 0.0 };
         let reference = prepared.and_then(|prepared| self.references.get(prepared.reference? as usize));
@@ -184,13 +186,17 @@ impl<'p> Prepared<'p> {
         // If the certificate has no points, the stated accuracy is taken as the error of the shared reference.
         let (own, shared) = match (self.reference, certified.is_nan()) {
             (Some(_), true) => (if stated.is_nan() { f64::NAN } else { drift }, stated),
-            (Some(_), false) => (known(stated).hypot(drift), certified),
-            (None, true) => (if stated.is_nan() { f64::NAN } else { stated.hypot(drift) }, 0.0),
-            (None, false) => (known(stated).hypot(drift).hypot(certified), 0.0),
+            (Some(_), false) => (libm::hypot(known(stated), drift), certified),
+            (None, true) => (if stated.is_nan() { f64::NAN } else { libm::hypot(stated, drift) }, 0.0),
+            (None, false) => (libm::hypot(libm::hypot(known(stated), drift), certified), 0.0),
         };
         let drifts_since_nobody_knows_when = self.calibration.drift_per_year.is_some_and(|drift| drift > 0.0)
             && self.calibration.date.is_none();
-        let own = if drifts_since_nobody_knows_when { f64::NAN } else { own.hypot(in_unit(self.rounding())) };
+        let own = if drifts_since_nobody_knows_when {
+            f64::NAN
+        } else {
+            libm::hypot(own, in_unit(self.rounding()))
+        };
         Corrected { value, own, shared: known(shared) }
     }
 
@@ -202,9 +208,9 @@ impl<'p> Prepared<'p> {
         let beyond = |distance: f64| CHANGE * distance / 3.0_f64.sqrt();
         let above = points.partition_point(|point| point.at < shown);
         match (above.checked_sub(1), points.get(above)) {
-            (None, Some(first)) => (first.correction, standard(0).hypot(beyond(first.at - shown))),
+            (None, Some(first)) => (first.correction, libm::hypot(standard(0), beyond(first.at - shown))),
             (Some(last), None) => {
-                (points[last].correction, standard(last).hypot(beyond(shown - points[last].at)))
+                (points[last].correction, libm::hypot(standard(last), beyond(shown - points[last].at)))
             }
             (Some(below), Some(next)) => {
                 let share = (shown - points[below].at) / (next.at - points[below].at);

@@ -6,9 +6,8 @@
 
 use std::sync::LazyLock;
 
-use statrs::distribution::{ContinuousCDF, Normal, StudentsT};
-
-use crate::numeric::Sum;
+use crate::distributions::{normal, student};
+use crate::numeric::{Squared, Sum};
 
 /// Level of confidence of every expanded uncertainty.
 pub const LEVEL: f64 = 0.95;
@@ -41,9 +40,9 @@ pub fn quantile(probability: f64, degrees_of_freedom: f64) -> f64 {
         return if probability < 0.5 { f64::NEG_INFINITY } else { f64::INFINITY };
     }
     if degrees_of_freedom >= NORMAL_FROM {
-        return Normal::standard().inverse_cdf(probability);
+        return normal::quantile(probability);
     }
-    StudentsT::new(0.0, 1.0, degrees_of_freedom).map_or(f64::INFINITY, |t| t.inverse_cdf(probability))
+    student::quantile(probability, degrees_of_freedom)
 }
 
 /// The probability that Student's t exceeds `x`.
@@ -55,9 +54,9 @@ pub fn tail(x: f64, degrees_of_freedom: f64) -> f64 {
         return 0.5;
     }
     if degrees_of_freedom >= NORMAL_FROM {
-        return Normal::standard().sf(x);
+        return normal::tail(x);
     }
-    StudentsT::new(0.0, 1.0, degrees_of_freedom.max(0.5)).map_or(0.5, |t| t.sf(x))
+    student::tail(x, degrees_of_freedom.max(0.5))
 }
 
 /// A standard uncertainty with its degrees of freedom.
@@ -89,7 +88,7 @@ impl Uncertainty {
         }
         let (mut squares, mut fourths) = (Sum::new(), Sum::new());
         for component in &components {
-            let square = (component.standard / largest).powi(2);
+            let square = (component.standard / largest).squared();
             squares.add(square);
             fourths.add(square * square / component.degrees_of_freedom);
         }

@@ -66,7 +66,7 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
 /// Whether displays have such steps. From one on, only powers of ten count: values that are 2 or 5 apart are most often
 /// two states.
 fn is_round(step: f64) -> bool {
-    let first_digits = step / 10.0_f64.powf((step.log10() + 1e-6).floor());
+    let first_digits = step / crate::numeric::power_of_ten((libm::log10(step) + 1e-6).floor());
     let is = |round: f64| (first_digits / round - 1.0).abs() < 1e-3;
     is(1.0) || (step < 1.0 && ROUND.into_iter().any(is))
 }

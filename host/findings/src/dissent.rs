@@ -42,7 +42,7 @@ pub(crate) fn find(
             let errors = estimator.errors(quantity, trace);
             let is_beyond = |(_, point): &(usize, &Point)| {
                 let (own, shared) = estimator.uncertainties(point.row, &errors);
-                let margin = guard * own.hypot(shared);
+                let margin = guard * libm::hypot(own, shared);
                 !(least - margin..=greatest + margin).contains(&point.value)
             };
             trace.points.iter().enumerate().filter(is_beyond).collect()

@@ -6,7 +6,6 @@
 //! that a requirement speaks of.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
 
 use inquisitor_manifest::plan::Plan;
 
@@ -43,9 +42,8 @@ impl Given {
         let value = value.to_bits();
         // Without times, two successive values identify a reading better than one.
         let before = if time.is_none() { self.last } else { None };
-        let mut hash = DefaultHasher::new();
-        (time, before, value).hash(&mut hash);
-        let hash = hash.finish();
+        let kind = u64::from(time.is_some()) + 2 * u64::from(before.is_some());
+        let hash = hash_of([kind, time.map(i64::cast_unsigned).or(before).unwrap_or(0), value]);
         if self.sketch.len() < COMPARED || self.sketch.last().is_some_and(|largest| hash < *largest) {
             self.sketch.insert(hash);
         }
@@ -79,6 +77,16 @@ impl Given {
     fn state(&mut self, uncertainty: Option<f64>) {
         self.stated = self.stated.into_iter().chain(uncertainty).reduce(f64::max);
     }
+}
+
+/// A hash made of the steps of SplitMix64. The standard library's hash may differ between machines and releases of Rust.
+fn hash_of(words: [u64; 3]) -> u64 {
+    words.into_iter().fold(0, |hash, word| {
+        let hash = (hash ^ word).wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let hash = (hash ^ (hash >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let hash = (hash ^ (hash >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        hash ^ (hash >> 31)
+    })
 }
 
 pub(crate) fn find<'a>(plan: &'a Plan, observed: &'a [Observed]) -> StandIns<'a> {

@@ -31,7 +31,7 @@ use crate::column::Column;
 use crate::course::Course;
 use crate::coverage::{self, Uncertainty};
 use crate::finding::{BudgetLine, Contribution, Estimate, Moment, Source, Spot};
-use crate::numeric::{self, count, mean, mean_of};
+use crate::numeric::{self, Squared, count, mean, mean_of};
 use crate::over_time::{mean_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::table::{Row, Table};
@@ -435,10 +435,10 @@ impl Estimator<'_, '_> {
                 Uncertainty::known(weight * stated),
             ));
             if let Some(own) = input.uncertainty {
-                let scatter = (own.standard.powi(2) - stated.powi(2)).max(0.0).sqrt();
+                let scatter = (own.standard.squared() - stated.squared()).max(0.0).sqrt();
                 // Only the scatter has finite degrees of freedom: Welch and Satterthwaite's formula, solved for them.
                 let share = if own.standard > 0.0 { scatter / own.standard } else { 0.0 };
-                let degrees_of_freedom = own.degrees_of_freedom * share.powi(4);
+                let degrees_of_freedom = own.degrees_of_freedom * share.squared().squared();
                 let scatter = Uncertainty { standard: weight * scatter, degrees_of_freedom };
                 lines.push(BudgetLine::new(format!("{id}: scatter"), Source::Readings, scatter));
             }
@@ -458,10 +458,10 @@ impl Estimator<'_, '_> {
             lines.push(BudgetLine::new(format!("the reference {name}"), Source::Other, part));
         }
         let unexplained = |lines: &[BudgetLine]| {
-            combined.uncertainty.standard.powi(2)
-                - numeric::sum(lines.iter().map(|line| line.standard_uncertainty.powi(2)))
+            combined.uncertainty.standard.squared()
+                - numeric::sum(lines.iter().map(|line| line.standard_uncertainty.squared()))
         };
-        if unexplained(&lines) < -1e-9 * combined.uncertainty.standard.powi(2) {
+        if unexplained(&lines) < -1e-9 * combined.uncertainty.standard.squared() {
             // The scatter between few instruments gave the wider interval, so it replaced their own uncertainties.
             lines.drain(..of_instruments);
         }
@@ -472,7 +472,7 @@ impl Estimator<'_, '_> {
         }
         let rounded = with_rounding(combined.uncertainty, rounding).standard;
         if rounded > combined.uncertainty.standard {
-            let rest = (rounded.powi(2) - combined.uncertainty.standard.powi(2)).sqrt();
+            let rest = (rounded.squared() - combined.uncertainty.standard.squared()).sqrt();
             lines.push(BudgetLine::new(
                 "step of the display".to_owned(),
                 Source::Other,
@@ -528,7 +528,7 @@ fn distances(
     let widening = widening(&aligned.times, &common, max_gap);
     let in_time = in_time.map(|known| Uncertainty {
         standard: widening * known.standard,
-        degrees_of_freedom: known.degrees_of_freedom / widening.powi(2),
+        degrees_of_freedom: known.degrees_of_freedom / widening.squared(),
     });
     if traces.len() == 1 {
         // The scatter of a single instrument is that of the course, and must not count twice. Without a stated
@@ -624,7 +624,7 @@ fn plain_scatter(values: &[f64]) -> Option<Uncertainty> {
 /// Unlike the standard deviation, it does not mistake a slow course for scatter (J. von Neumann and others 1941, "The
 /// mean square successive difference", Ann. Math. Statist. 12, 153–162). `None` for fewer than three readings.
 fn repeatability(values: &[f64]) -> Option<Uncertainty> {
-    let pairs = values.windows(2).map(|pair| (pair[1] - pair[0]).powi(2)).filter(|square| !square.is_nan());
+    let pairs = values.windows(2).map(|pair| (pair[1] - pair[0]).squared()).filter(|square| !square.is_nan());
     let n = pairs.clone().count();
     (n >= 2).then(|| Uncertainty {
         standard: (numeric::sum(pairs) / (2.0 * count(n))).sqrt(),

@@ -2,6 +2,8 @@
 //!
 //! GUM 7.2.6: an uncertainty is given with at most two significant digits, and the value is rounded to agree with it.
 
+use crate::numeric::power_of_ten;
+
 /// Decimal places within which numbers are written out; beyond them scientific notation is used.
 const MAX_PLACES: i32 = 12;
 
@@ -18,7 +20,7 @@ pub fn with_uncertainty(value: f64, uncertainty: f64) -> (String, String) {
     if !(-MAX_PLACES..=MAX_PLACES).contains(&places) {
         let leading = if value == 0.0 { uncertainty } else { value };
         let exponent = exponent_of(leading).max(exponent_of(uncertainty));
-        let scale = 10_f64.powi(exponent);
+        let scale = power_of_ten(exponent);
         if scale.is_normal() {
             let digits = usize::try_from(places + exponent).unwrap_or(0).min(17);
             return (
@@ -237,7 +239,7 @@ fn rounded(value: f64, places: i32) -> String {
             text
         };
     }
-    let step = 10_f64.powi(-places);
+    let step = power_of_ten(-places);
     let rounded = (value / step).round() * step;
     format!("{:.0}", if rounded == 0.0 { 0.0 } else { rounded })
 }

@@ -7,6 +7,9 @@
 //! manifest. So the same input gives the same finding, bit for bit, in whatever order the steps finished. It does not
 //! run instruments, and it does not write reports.
 //!
+//! The bits are also the same on every machine and in every build: functions whose rounding IEEE 754 leaves open come
+//! from `libm`, and `clippy.toml` forbids those of the standard library.
+//!
 //! # Where to start
 //! | module | does |
 //! |---|---|
@@ -24,12 +27,15 @@
 //! | [`analysis`] | statistical tests |
 //! | [`answer`], `reasons` | put the answer and its reasons into sentences |
 //! | [`coverage`], [`series`], [`units`], [`mod@format`], [`numeric`] | helpers for the other modules |
+//! | `distributions`, `curves` | tails and quantiles; the scales of logarithmic and trigonometric units |
 //! | `table`, `trace`, `groups` | all readings in columns; those of one instrument over time; those of one moment |
 //! | `column`, `course` | a compact list of numbers; the moments of an estimate in such lists |
 //! | `display`, `witnesses` | the step of an instrument's display; the instruments that must answer for a quantity |
 //!
 //! Uncertainties are standard uncertainties (k = 1) in the sense of the GUM (JCGM 100:2008), whose clauses are cited where
 //! they are applied; times are nanoseconds since the Unix epoch.
+
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests compare within a tolerance"))]
 
 pub mod alarm;
 pub mod analysis;
@@ -44,9 +50,11 @@ mod column;
 mod conclude;
 mod course;
 pub mod coverage;
+mod curves;
 mod derived;
 mod display;
 mod dissent;
+mod distributions;
 mod duplicates;
 pub mod estimate;
 pub mod files;

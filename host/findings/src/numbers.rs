@@ -73,7 +73,7 @@ impl<'a> Numbers<'a> {
             time: table.time[row as usize],
             value: table.value[row as usize],
             uncertainty: match table.shared.get(row as usize) {
-                Some(shared) => table.uncertainty[row as usize].hypot(*shared),
+                Some(shared) => libm::hypot(table.uncertainty[row as usize], *shared),
                 None => table.uncertainty[row as usize],
             },
             is_excluded: !judged.survives(row),

@@ -87,7 +87,7 @@ impl Spread {
     /// The spread of these values; `None` without values.
     pub fn of(values: &[f64]) -> Option<Self> {
         let mean = mean(values)?;
-        let squares = sum(values.iter().map(|value| (value - mean).powi(2)));
+        let squares = sum(values.iter().map(|value| (value - mean).squared()));
         let drift = sum(values.iter().map(|value| value - mean));
         Some(Self {
             n: values.len(),
@@ -153,6 +153,22 @@ pub fn robust_deviation(values: &[f64], center: f64) -> f64 {
     }
 }
 
+/// The square as one multiplication. The rounding of `powi` may differ between machines and between builds.
+pub(crate) trait Squared {
+    fn squared(self) -> f64;
+}
+
+impl Squared for f64 {
+    fn squared(self) -> f64 {
+        self * self
+    }
+}
+
+/// The double nearest to ten to the power of a whole number. `pow` can be one bit off; the parser cannot.
+pub(crate) fn power_of_ten(exponent: impl Into<f64>) -> f64 {
+    format!("1e{}", exponent.into().clamp(-400.0, 400.0)).parse().unwrap_or(f64::NAN)
+}
+
 /// 1/Φ⁻¹(3/4).
 pub const MAD_TO_SD: f64 = 1.482_602_218_505_602;
 /// √(π/2).
@@ -172,6 +188,15 @@ mod tests {
         let values: Vec<f64> = [0.1, 0.2, 0.3].iter().map(|d| 1e9 + d).collect();
         let variance = Spread::of(&values).unwrap().variance().unwrap();
         assert!((variance - 0.01).abs() < 1e-8, "{variance}");
+    }
+
+    #[test]
+    fn powers_of_ten_are_exact() {
+        assert_eq!([-400, -5, 0, 22, 23, 309].map(power_of_ten), [0.0, 1e-5, 1.0, 1e22, 1e23, f64::INFINITY]);
+        assert_eq!([-0.0, f64::NEG_INFINITY].map(power_of_ten), [1.0, 0.0]);
+        for exponent in -300..=300 {
+            assert_eq!(libm::log10(power_of_ten(exponent)), f64::from(exponent));
+        }
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The mean of a course whose readings do not come at equal intervals.
 
-use crate::numeric::{Sum, count};
+use crate::numeric::{Squared, Sum, count};
 use crate::trace::LONGEST_GAP;
 
 /// The mean of a course, each value weighed by the time around it. On each side this is at most half of `max_gap`, or
@@ -22,7 +22,7 @@ pub(crate) fn widening(times: &[i64], values: &[f64], max_gap: u64) -> f64 {
     let (mut n, mut squares, mut total) = (0, Sum::new(), Sum::new());
     for weight in weights_over_time(times, values, max_gap) {
         n += 1;
-        squares.add(weight.powi(2));
+        squares.add(weight.squared());
         total.add(weight);
     }
     let widening = (count(n) * squares.value()).sqrt() / total.value();

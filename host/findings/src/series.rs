@@ -13,10 +13,9 @@
 
 use std::f64::consts::PI;
 
-use statrs::distribution::{ContinuousCDF, FisherSnedecor};
-
 use crate::coverage::Uncertainty;
-use crate::numeric::{self, Spread, count};
+use crate::distributions::fisher_tail;
+use crate::numeric::{self, Spread, Squared, count};
 
 /// Most scatter of readings of one thing, in standard uncertainties of the instrument. If they vary more, the thing
 /// itself changes.
@@ -136,7 +135,7 @@ fn lowest_frequencies(values: &[f64], spread: &Spread) -> Option<LongRun> {
         candidates.iter().take_while(|(lower, _)| *lower < q).all(|(lower, part)| {
             let rest = (total - part).max(0.0) / count(q - lower);
             let ratio = part / count(*lower) / rest;
-            FisherSnedecor::new(count(*lower), count(q - lower)).is_ok_and(|f| f.sf(ratio) > CAUTION)
+            fisher_tail(ratio, count(*lower), count(q - lower)) > CAUTION
         })
     };
     // There is always one: nothing lies below the smallest candidate.
@@ -154,14 +153,14 @@ fn powers(values: &[f64], mean: f64, most: usize) -> Vec<f64> {
         // The cosine at the middle of each block, by rotating a unit vector: a call for each block would take most of a
         // finding's time. The last block counts as full even if it is not.
         let step = PI * count(j) * count(size) / n;
-        let (sin_step, cos_step) = step.sin_cos();
-        let (mut sin, mut cos) = (step / 2.0).sin_cos();
+        let (sin_step, cos_step) = libm::sincos(step);
+        let (mut sin, mut cos) = libm::sincos(step / 2.0);
         let terms = blocks.iter().map(|sum| {
             let term = sum * cos;
             (sin, cos) = (sin * cos_step + cos * sin_step, cos * cos_step - sin * sin_step);
             term
         });
-        2.0 / n * numeric::sum(terms).powi(2)
+        2.0 / n * numeric::sum(terms).squared()
     };
     (1..=most).map(power).collect()
 }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use crate::axioms::Judged;
 use crate::display;
-use crate::numeric::{Spread, count, mean};
+use crate::numeric::{Spread, Squared, count, mean};
 use crate::table::{Row, Table};
 
 /// The longest gap that counts as seen by default, in nanoseconds: one hour.
@@ -356,10 +356,10 @@ impl Trace {
         let (low, high) = (values[values.len() / 10], values[values.len() - 1 - values.len() / 10]);
         values.iter_mut().for_each(|value| *value = value.clamp(low, high));
         let variance = Spread::of(&values).and_then(|spread| spread.variance()).unwrap_or(0.0);
-        let step = rounding.powi(2) * 12.0;
+        let step = rounding.squared() * 12.0;
         // A value between two steps of the display shows both without any scatter.
         let scatter = (variance / step - 0.25).max(0.0);
-        rounding * (-2.0 * std::f64::consts::PI.powi(2) * scatter).exp()
+        rounding * libm::exp(-2.0 * std::f64::consts::PI.squared() * scatter)
     }
 
     /// Whether the time from one point to the next counts as seen.

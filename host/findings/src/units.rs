@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 
 use thiserror::Error;
 
+use crate::curves::{Scale, is_curved};
+
 /// Longest UCUM code accepted, in bytes. The longest codes in use have some forty; the bound keeps a hostile code
 /// from costing more than a lookup.
 pub const MAX_UNIT_BYTES: usize = 128;
@@ -166,8 +168,8 @@ enum Kind {
     Same,
     /// `(from_factor · v + from_offset − to_offset) / to_factor`.
     Affine { from_factor: f64, from_offset: f64, to_factor: f64, to_offset: f64 },
-    /// Logarithmic and trigonometric units, value by value through the crate.
-    Curved { from: String, to: String },
+    /// Logarithmic and trigonometric units.
+    Curved { from: Scale, to: Scale },
 }
 
 impl Converter {
@@ -187,10 +189,9 @@ impl Converter {
         ucum::convert(1.0, from, to).map_err(|_| not_comparable())?;
         let a = ucum::analyze(from).map_err(|_| not_comparable())?;
         let b = ucum::analyze(to).map_err(|_| not_comparable())?;
-        // Special units with an offset are the temperature scales; those without are curved.
-        let curved = |analysis: &ucum::Analysis| analysis.is_special && analysis.offset == 0.0;
-        if curved(&a) || curved(&b) {
-            return Ok(Self(Kind::Curved { from: from.to_owned(), to: to.to_owned() }));
+        if is_curved(&a) || is_curved(&b) {
+            let (from, to) = Scale::of(from, &a).zip(Scale::of(to, &b)).ok_or_else(not_comparable)?;
+            return Ok(Self(Kind::Curved { from, to }));
         }
         Ok(Self(Kind::Affine {
             from_factor: a.factor,
@@ -212,7 +213,7 @@ impl Converter {
                     (from_factor * value + from_offset - to_offset) / to_factor
                 }
             }
-            Kind::Curved { from, to } => ucum::convert(value, from, to).unwrap_or(f64::NAN),
+            Kind::Curved { from, to } => to.value_of(from.to_base(value)),
         }
     }
 

@@ -4,11 +4,10 @@
 //! subtracted, so that leading digits that all values share cost nothing: NIST's certified values are met to nine digits and
 //! more.
 
-use statrs::distribution::{ContinuousCDF, FisherSnedecor};
-
-use super::{Named, Outcome};
+use super::{Named, Outcome, checked};
+use crate::distributions::fisher_tail;
 use crate::format::{p_value, significant};
-use crate::numeric::{self, Spread, count};
+use crate::numeric::{self, Spread, Squared, count};
 
 /// Compare the means of two or more groups.
 ///
@@ -37,7 +36,7 @@ pub fn one_way(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
         return Err("anova needs a group with more than one reading".to_owned());
     }
     let grand = numeric::sum(spreads.iter().map(|s| s.mean * count(s.n))) / count(total);
-    let ss_between = numeric::sum(spreads.iter().map(|s| count(s.n) * (s.mean - grand).powi(2)));
+    let ss_between = numeric::sum(spreads.iter().map(|s| count(s.n) * (s.mean - grand).squared()));
     let ss_within = numeric::sum(spreads.iter().map(|s| s.squares));
     if ss_within <= 0.0 {
         return Err(
@@ -47,8 +46,7 @@ pub fn one_way(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
     let ms_between = ss_between / df_between;
     let ms_within = ss_within / df_within;
     let f = ms_between / ms_within;
-    let fisher = FisherSnedecor::new(df_between, df_within).map_err(|error| error.to_string())?;
-    let p = fisher.sf(f).clamp(0.0, 1.0);
+    let p = fisher_tail(f, checked(df_between)?, checked(df_within)?);
     let figures = [
         ("df_between", df_between),
         ("df_within", df_within),
@@ -77,17 +75,16 @@ pub fn one_way(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
 fn with_memory(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
     let errors = groups.iter().map(Named::standard_error).collect::<Result<Vec<_>, _>>()?;
     let means: Vec<f64> = groups.iter().filter_map(|group| numeric::mean(&group.values)).collect();
-    let weights: Vec<f64> = errors.iter().map(|error| error.standard.powi(-2)).collect();
+    let weights: Vec<f64> = errors.iter().map(|error| 1.0 / error.standard.squared()).collect();
     let total = numeric::sum(weights.iter().copied());
     let mean = numeric::sum(weights.iter().zip(&means).map(|(w, mean)| w * mean)) / total;
     let k = count(groups.len());
-    let lack = weights.iter().zip(&errors).map(|(w, e)| (1.0 - w / total).powi(2) / e.degrees_of_freedom);
+    let lack = weights.iter().zip(&errors).map(|(w, e)| (1.0 - w / total).squared() / e.degrees_of_freedom);
     let lack = numeric::sum(lack);
-    let between = numeric::sum(weights.iter().zip(&means).map(|(w, one)| w * (one - mean).powi(2)));
+    let between = numeric::sum(weights.iter().zip(&means).map(|(w, one)| w * (one - mean).squared()));
     let f = between / (k - 1.0) / (1.0 + 2.0 * (k - 2.0) / (k * k - 1.0) * lack);
     let df_within = (k * k - 1.0) / (3.0 * lack);
-    let fisher = FisherSnedecor::new(k - 1.0, df_within).map_err(|error| error.to_string())?;
-    let p = fisher.sf(f).clamp(0.0, 1.0);
+    let p = fisher_tail(f, checked(k - 1.0)?, checked(df_within)?);
     let says = if p < alpha { "the means differ" } else { "no difference of the means is shown" };
     Ok(Outcome {
         figures: [("df_between", k - 1.0), ("df_within", df_within), ("f", f), ("p_value", p)]

@@ -75,7 +75,7 @@ fn from_consensus(one: &Contribution) -> Option<(f64, f64)> {
 fn between(one: &Input, reference: &Input) -> Option<(f64, f64)> {
     let shared = match (one.shared, reference.shared) {
         (Some((a, x)), Some((b, y))) if a == b => (x - y).abs(),
-        (x, y) => x.map_or(0.0, |(_, x)| x).hypot(y.map_or(0.0, |(_, y)| y)),
+        (x, y) => libm::hypot(x.map_or(0.0, |(_, x)| x), y.map_or(0.0, |(_, y)| y)),
     };
     let uncertainty = one.uncertainty?.and(reference.uncertainty?).and(Uncertainty::known(shared));
     Some((one.value - reference.value, uncertainty.expanded()))

@@ -20,10 +20,11 @@ use inquisitor_manifest::spec::{StatisticalTest, TestKind};
 use self::parameters::Given;
 use self::sample::Samples;
 use crate::coverage::Uncertainty;
+use crate::distributions::{self, student};
 use crate::estimate::Estimated;
 use crate::finding::TestResult;
 use crate::groups::Group;
-use crate::numeric;
+use crate::numeric::{self, Squared};
 use crate::series::{self, TooShort};
 use crate::table::Table;
 
@@ -229,7 +230,7 @@ fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f6
     let center = numeric::mean(x).unwrap_or(0.0);
     let scores: Vec<f64> = x.iter().zip(residuals).map(|(x, e)| (x - center) * e).collect();
     let Some(scores) = series::long_run(&scores, true).map_err(refused)? else { return Ok(None) };
-    let squares = numeric::sum(x.iter().map(|x| (x - center).powi(2)));
+    let squares = numeric::sum(x.iter().map(|x| (x - center).squared()));
     let variance = numeric::sum(residuals.iter().map(|e| e * e)) / numeric::count(n - 2);
     let ratio = (numeric::count(n) * scores.variance / squares / variance).sqrt();
     Ok(Some((ratio.max(1.0), scores.degrees_of_freedom.min(numeric::count(n - 2)))))
@@ -237,14 +238,19 @@ fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f6
 
 /// Two-sided probability of a t as far from zero or farther.
 fn two_sided_t(t: f64, degrees_of_freedom: f64) -> Result<f64, String> {
-    use statrs::distribution::{ContinuousCDF, StudentsT};
-    let student = StudentsT::new(0.0, 1.0, degrees_of_freedom).map_err(|error| error.to_string())?;
-    Ok((2.0 * student.sf(t.abs())).clamp(0.0, 1.0))
+    Ok(2.0 * student::tail(t.abs(), checked(degrees_of_freedom)?))
 }
 
 /// The t whose magnitude is exceeded with the probability `alpha`.
 fn critical_t(alpha: f64, degrees_of_freedom: f64) -> Result<f64, String> {
-    use statrs::distribution::{ContinuousCDF, StudentsT};
-    let student = StudentsT::new(0.0, 1.0, degrees_of_freedom).map_err(|error| error.to_string())?;
-    Ok(student.inverse_cdf(1.0 - alpha / 2.0))
+    Ok(student::quantile(1.0 - alpha / 2.0, checked(degrees_of_freedom)?))
+}
+
+/// The degrees of freedom, if a test can be run with them.
+fn checked(degrees_of_freedom: f64) -> Result<f64, String> {
+    if distributions::is_valid(degrees_of_freedom) {
+        Ok(degrees_of_freedom)
+    } else {
+        Err("the readings leave no degrees of freedom".to_owned())
+    }
 }

@@ -7,7 +7,7 @@
 use super::{Named, Outcome, critical_t, two_sided_t};
 use crate::coverage::Uncertainty;
 use crate::format::{p_value, significant};
-use crate::numeric::{self, count};
+use crate::numeric::{self, Squared, count};
 
 /// Is the mean of a group `mu`?
 ///
@@ -44,7 +44,7 @@ pub fn two_samples(
     let (na, nb) = (count(a.values.len()), count(b.values.len()));
     // Pooling presumes independent readings.
     let error = if equal_variance && a.is_independent() && b.is_independent() {
-        let squares = ea.standard.powi(2) * na * (na - 1.0) + eb.standard.powi(2) * nb * (nb - 1.0);
+        let squares = ea.standard.squared() * na * (na - 1.0) + eb.standard.squared() * nb * (nb - 1.0);
         let free = na + nb - 2.0;
         Uncertainty { standard: (squares / free * (1.0 / na + 1.0 / nb)).sqrt(), degrees_of_freedom: free }
     } else {

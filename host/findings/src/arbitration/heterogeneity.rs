@@ -5,11 +5,10 @@
 //! instruments agree within their uncertainties. I² = max(0, (Q − ν)/Q) after Higgins and Thompson 2002, Statist. Med.
 //! 21, 1539–1558.
 
-use statrs::distribution::{ChiSquared, ContinuousCDF};
-
 use super::{Input, normalized, weighted};
+use crate::distributions::chi_squared_tail;
 use crate::finding::Heterogeneity;
-use crate::numeric::{self, count};
+use crate::numeric::{self, Squared, count};
 
 /// How well the inputs agree; `None` for fewer than two, or if one has no uncertainty above zero.
 pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
@@ -18,10 +17,11 @@ pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
     }
     let uncertainties = inputs.iter().map(Input::weighing).collect::<Option<Vec<f64>>>()?;
     let smallest = uncertainties.iter().copied().fold(f64::INFINITY, f64::min);
-    let precisions: Vec<f64> = uncertainties.iter().map(|u| (smallest / u).powi(2)).collect();
+    let precisions: Vec<f64> = uncertainties.iter().map(|u| (smallest / u).squared()).collect();
     let value = weighted(inputs, &normalized(&precisions));
-    let q =
-        numeric::sum(inputs.iter().zip(&uncertainties).map(|(input, u)| ((input.value - value) / u).powi(2)));
+    let q = numeric::sum(
+        inputs.iter().zip(&uncertainties).map(|(input, u)| ((input.value - value) / u).squared()),
+    );
     let degrees_of_freedom = inputs.len() - 1;
     let nu = count(degrees_of_freedom);
     let total = numeric::sum(precisions.iter().copied());
@@ -31,7 +31,7 @@ pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
     let between = Heterogeneity {
         q,
         degrees_of_freedom,
-        p_value: ChiSquared::new(nu).ok()?.sf(q).clamp(0.0, 1.0),
+        p_value: chi_squared_tail(q, nu),
         i_squared: if q > nu { (q - nu) / q } else { 0.0 },
         tau_squared,
         tau_squared_by: None,

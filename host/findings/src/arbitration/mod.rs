@@ -37,7 +37,7 @@ use thiserror::Error;
 
 use crate::coverage::Uncertainty;
 use crate::finding::Heterogeneity;
-use crate::numeric::{self, count};
+use crate::numeric::{self, Squared, count};
 
 /// What one instrument says.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -313,7 +313,7 @@ pub(crate) fn agreement(
     let counting: Vec<Input> = filled.filter(|(_, weight)| **weight > 0.0).map(|(input, _)| input).collect();
     let (tau_squared, by) = match method_for(method, inputs, quorum) {
         Method::MandelPaule => {
-            (random_effects::between(&counting).powi(2), "Paule and Mandel, as in the weights")
+            (random_effects::between(&counting).squared(), "Paule and Mandel, as in the weights")
         }
         Method::DersimonianLaird => {
             let tau_squared = heterogeneity::between(&counting).map_or(0.0, |between| between.tau_squared);
@@ -409,8 +409,9 @@ pub const EQUIVALENCE: &str =
 pub fn differences(inputs: &[Input], combined: &Combined) -> Vec<Difference> {
     let known = |input: &Input| input.uncertainty.unwrap_or(Uncertainty::NONE);
     let pairs = || inputs.iter().zip(&combined.weights);
-    let squares = numeric::sum(pairs().map(|(input, w)| (w * known(input).standard).powi(2)));
-    let fourths = |standard: f64, dof: f64| if dof.is_finite() { standard.powi(4) / dof } else { 0.0 };
+    let squares = numeric::sum(pairs().map(|(input, w)| (w * known(input).standard).squared()));
+    let fourths =
+        |standard: f64, dof: f64| if dof.is_finite() { standard.squared().squared() / dof } else { 0.0 };
     let all_fourths = numeric::sum(
         pairs().map(|(input, w)| fourths(w * known(input).standard, known(input).degrees_of_freedom)),
     );
@@ -420,13 +421,13 @@ pub fn differences(inputs: &[Input], combined: &Combined) -> Vec<Difference> {
         .map(|(input, weight)| {
             let own = known(input);
             let dof = own.degrees_of_freedom;
-            let variance = squares + (1.0 - 2.0 * weight) * own.standard.powi(2);
+            let variance = squares + (1.0 - 2.0 * weight) * own.standard.squared();
             let fourth = all_fourths - fourths(weight * own.standard, dof)
                 + fourths((1.0 - weight) * own.standard, dof);
             let common = match input.shared {
                 Some((reference, part)) => {
                     let whole = shared.get(&reference).copied().unwrap_or_default();
-                    shared_squares - whole * whole + (part - whole).powi(2)
+                    shared_squares - whole * whole + (part - whole).squared()
                 }
                 None => shared_squares,
             };
@@ -480,7 +481,7 @@ fn propagated(inputs: &[Input], weights: &[f64]) -> Option<Uncertainty> {
 /// For equal weights this is s/√n, for inverse variances the formula of Birge.
 fn scattered(inputs: &[Input], weights: &[f64], value: f64) -> Uncertainty {
     let free = count(inputs.len() - 1);
-    let squares = numeric::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).powi(2)));
+    let squares = numeric::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).squared()));
     Uncertainty { standard: (squares / free).sqrt(), degrees_of_freedom: free }
 }
 
@@ -496,10 +497,10 @@ fn at_least(propagated: Option<Uncertainty>, scattered: Uncertainty) -> Result<U
 /// Inverse variances, scaled so that they sum to 1; `None` if an input has no uncertainty above zero.
 fn precisions(inputs: &[Input], between: f64) -> Option<Vec<f64>> {
     let totals: Vec<f64> =
-        inputs.iter().map(|input| Some(input.weighing()?.hypot(between))).collect::<Option<_>>()?;
+        inputs.iter().map(|input| Some(libm::hypot(input.weighing()?, between))).collect::<Option<_>>()?;
     // Relative to the smallest one, so that squares neither overflow nor underflow.
     let smallest = totals.iter().copied().fold(f64::INFINITY, f64::min);
-    Some(normalized(&totals.iter().map(|u| (smallest / u).powi(2)).collect::<Vec<_>>()))
+    Some(normalized(&totals.iter().map(|u| (smallest / u).squared()).collect::<Vec<_>>()))
 }
 
 /// Weights scaled so that they sum to 1; equal weights if their sum is zero or infinite.

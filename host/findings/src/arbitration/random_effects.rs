@@ -12,7 +12,7 @@
 //! For few instruments that differ, this alone keeps its level of confidence.
 
 use super::{Combined, Input, Refusal, equal, heterogeneity, precisions, scattered, weighted};
-use crate::numeric::{self, count};
+use crate::numeric::{self, Squared, count};
 
 /// Steps towards τ². Each doubles the digits that are right, so a handful is enough.
 const MAX_STEPS: usize = 50;
@@ -54,9 +54,9 @@ fn combine(inputs: &[Input], weights: &[f64], internal: f64) -> Result<Combined,
 
 /// (Σ 1 / (uᵢ² + τ²))^(−1/2).
 fn internal(inputs: &[Input], between: f64) -> f64 {
-    let totals = || inputs.iter().filter_map(Input::weighing).map(|u| u.hypot(between));
+    let totals = || inputs.iter().filter_map(Input::weighing).map(|u| libm::hypot(u, between));
     let smallest = totals().fold(f64::INFINITY, f64::min);
-    smallest / numeric::sum(totals().map(|u| (smallest / u).powi(2))).sqrt()
+    smallest / numeric::sum(totals().map(|u| (smallest / u).squared())).sqrt()
 }
 
 /// τ after Mandel and Paule; zero if the inputs agree better than their uncertainties say.

@@ -10,7 +10,7 @@
 
 use super::{Combined, Input, Refusal, at_least, normalized, precisions, propagated, scattered, weighted};
 use crate::coverage::Uncertainty;
-use crate::numeric::{self, count};
+use crate::numeric::{self, Squared, count};
 
 /// Combine two or more inputs.
 ///
@@ -46,7 +46,7 @@ fn by_confidence(inputs: &[Input], weights: &[f64]) -> Result<Uncertainty, Refus
         return Err(Refusal::NoUncertainty);
     }
     let value = weighted(inputs, weights);
-    let spread = numeric::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).powi(2)));
+    let spread = numeric::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).squared()));
     Ok(Uncertainty {
         standard: (concentration * spread / (1.0 - concentration)).sqrt(),
         degrees_of_freedom: count(inputs.len() - 1),

@@ -35,6 +35,7 @@ const STEP_COMPARISONS: usize = 64;
 const METER: &str = "@meter";
 const READ: &str = "@read";
 const MATCHES: &str = "@matches";
+const ORDERED: &str = "@ordered";
 
 #[derive(Debug)]
 pub(super) struct Metered {
@@ -61,7 +62,14 @@ impl std::fmt::Display for Unevaluated {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Steps => write!(f, "it takes more than {MAX_STEPS} steps for one reading"),
-            Self::Error(error) => error.fmt(f),
+            Self::Error(error) => {
+                // The interpreter prints the entries of a map in an order that changes from run to run.
+                let message = error.to_string();
+                match message.split_once("Map(Map {") {
+                    Some((before, _)) => write!(f, "{before}a map"),
+                    None => f.write_str(&message),
+                }
+            }
         }
     }
 }
@@ -143,9 +151,10 @@ fn size(value: &dyn Val) -> usize {
 fn environment() -> Env {
     let mut env = Env::stdlib();
     let any = || types::DYN_TYPE;
-    // Neither name is declared yet, so neither can be refused.
+    // None of the names is declared yet, so none can be refused.
     let _ = env.add_overload(READ, READ, vec![any(), any()], read);
     let _ = env.add_overload(MATCHES, MATCHES, vec![any(), any(), any()], matches);
+    let _ = env.add_overload(ORDERED, ORDERED, vec![any()], ordered);
     env
 }
 
@@ -158,6 +167,17 @@ fn read<'b, 'v>(mut arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, Ex
         meter.count(size(value.as_ref()))?;
     }
     Ok(value)
+}
+
+/// `@ordered(range)`: the sorted keys of a map; any other value as it is. The interpreter would loop over a map in an
+/// order that changes from run to run, and the order decides results, errors and the number of steps.
+fn ordered<'b, 'v>(mut arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, ExecutionError> {
+    let range = arguments.pop().ok_or_else(|| ExecutionError::invalid_argument_count(1, 0))?;
+    let Some(map) = range.downcast_ref::<CelMap<'_>>() else { return Ok(range) };
+    let mut keys: Vec<_> = map.inner().keys().collect();
+    keys.sort();
+    let keys: Vec<Box<dyn Val + 'v>> = keys.into_iter().map(|key| key.inner().clone_as_boxed()).collect();
+    Ok(CowVal::owned(CelList::from(keys)))
 }
 
 /// `@matches(@meter, text, position of the pattern)`.
@@ -178,7 +198,7 @@ fn matches<'b, 'v>(arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, Exe
     Ok(CowVal::owned(CelBool::from(pattern.is_match(text.inner()))))
 }
 
-/// Make everything that is read in a loop cost steps, and compile the patterns.
+/// Make everything that is read in a loop cost steps, fix the order of loops, and compile the patterns.
 fn prepare(node: &mut IdedExpr, in_loop: bool, patterns: &mut Vec<(Regex, usize)>) -> Result<(), String> {
     let is_read = match &mut node.expr {
         Expr::Unspecified => false,
@@ -205,6 +225,8 @@ fn prepare(node: &mut IdedExpr, in_loop: bool, patterns: &mut Vec<(Regex, usize)
         }
         Expr::Comprehension(one) => {
             prepare(&mut one.iter_range, in_loop, patterns)?;
+            let args = vec![std::mem::take(&mut one.iter_range)];
+            one.iter_range.expr = Expr::Call(CallExpr { func_name: ORDERED.to_owned(), target: None, args });
             prepare(&mut one.loop_step, true, patterns)?;
             false
         }
@@ -308,3 +330,42 @@ impl Val for Meter {
 }
 
 impl StaticVal for Meter {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::axioms::language::with_stack;
+
+    struct NoNames;
+
+    impl VariableResolver for NoNames {
+        fn resolve<'b>(&'b self, _: &str) -> Option<CowVal<'b, 'b>> {
+            None
+        }
+    }
+
+    fn evaluate(text: &str) -> Result<Value, String> {
+        with_stack(|| {
+            let metered = Metered::new(cel::Program::compile(text).unwrap().expression())?;
+            metered.evaluate(&NoNames).map_err(|error| error.to_string())
+        })?
+    }
+
+    const MAP: &str = "{'e': 1, 'b': 2, 'g': 3, 'a': 4, 'f': 5, 'd': 6, 'c': 7}";
+
+    #[test]
+    fn a_loop_takes_the_keys_of_a_map_in_order() {
+        let text = format!("{MAP}.map(key, key) == ['a', 'b', 'c', 'd', 'e', 'f', 'g']");
+        assert_eq!(evaluate(&text), Ok(Value::Bool(true)));
+    }
+
+    #[test]
+    fn an_error_about_a_map_is_the_same_every_time() {
+        for text in
+            ["M + 1", "1.0 * M", "[M] - 1", "-M", "M < M", "M[M]", "{M: 1}", "[1][M]", "int(M)", "M ? 1 : 2"]
+        {
+            let text = text.replace('M', MAP);
+            assert_eq!(evaluate(&text).unwrap_err(), evaluate(&text).unwrap_err());
+        }
+    }
+}

@@ -17,7 +17,7 @@ use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
 use crate::finding::{Estimate, Moment, Source};
 use crate::groups::{Group, of_quantity};
-use crate::numeric::{self, Spread, count};
+use crate::numeric::{self, Spread, Squared, count};
 use crate::table::Table;
 use crate::units::Converter;
 
@@ -64,7 +64,7 @@ impl<'a> Measured<'a> {
             uncertainty: one.uncertainty,
             lasting: one.lasting,
             errors: one,
-            scatter: numeric::sum(of_scatter.map(|line| line.standard_uncertainty.powi(2))).sqrt(),
+            scatter: numeric::sum(of_scatter.map(|line| line.standard_uncertainty.squared())).sqrt(),
             readings,
         }
     }

@@ -9,7 +9,7 @@ use super::formula::Formula;
 use super::monte_carlo::Input;
 use super::together::Together;
 use crate::coverage::Uncertainty;
-use crate::numeric;
+use crate::numeric::{self, Squared};
 use crate::over_time::{mean_over_time, weights_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::trace::LONGEST_GAP;
@@ -67,7 +67,7 @@ impl OverTime {
         let widening = widening(times, &results, LONGEST_GAP);
         let scatter = Uncertainty {
             standard: widening * standard,
-            degrees_of_freedom: degrees_of_freedom / widening.powi(2),
+            degrees_of_freedom: degrees_of_freedom / widening.squared(),
         };
         if scatter.standard > 0.0 && scatter.degrees_of_freedom < 1.0 {
             return Err(TooShort.to_string());

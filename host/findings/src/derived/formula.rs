@@ -172,7 +172,7 @@ impl Formula {
                 }
                 Operation::Power => {
                     let right = pop();
-                    pop().powf(right)
+                    libm::pow(pop(), right)
                 }
             };
             stack.push(value);
@@ -295,15 +295,15 @@ fn operation(name: &str, arguments: usize) -> Result<Operation, String> {
         "max" => (Operation::Greatest, 2),
         "sqrt" => (Operation::Root, 1),
         "abs" => (Operation::Magnitude, 1),
-        "exp" => (Operation::Function(f64::exp), 1),
-        "ln" | "log" => (Operation::Function(f64::ln), 1),
-        "log10" => (Operation::Function(f64::log10), 1),
-        "sin" => (Operation::Function(f64::sin), 1),
-        "cos" => (Operation::Function(f64::cos), 1),
-        "tan" => (Operation::Function(f64::tan), 1),
-        "asin" => (Operation::Function(f64::asin), 1),
-        "acos" => (Operation::Function(f64::acos), 1),
-        "atan" => (Operation::Function(f64::atan), 1),
+        "exp" => (Operation::Function(libm::exp), 1),
+        "ln" | "log" => (Operation::Function(libm::log), 1),
+        "log10" => (Operation::Function(libm::log10), 1),
+        "sin" => (Operation::Function(libm::sin), 1),
+        "cos" => (Operation::Function(libm::cos), 1),
+        "tan" => (Operation::Function(libm::tan), 1),
+        "asin" => (Operation::Function(libm::asin), 1),
+        "acos" => (Operation::Function(libm::acos), 1),
+        "atan" => (Operation::Function(libm::atan), 1),
         _ => {
             return Err(format!(
                 "there is no `{}`; there are + - * / and sqrt, exp, ln, log10, sin, cos, tan, asin, acos, atan, abs, \

@@ -11,7 +11,7 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 use super::course::Results;
 use crate::coverage::{LEVEL, Uncertainty};
 use crate::finding::MonteCarlo;
-use crate::numeric::{Spread, count};
+use crate::numeric::{Spread, Squared, count};
 
 /// Trials of a block.
 const BLOCK: usize = 10_000;
@@ -157,9 +157,9 @@ impl Random {
             let square = u * u + v * v;
             if square > 0.0 && square <= 1.0 {
                 let radius = if degrees_of_freedom.is_finite() {
-                    degrees_of_freedom * (square.powf(-2.0 / degrees_of_freedom) - 1.0)
+                    degrees_of_freedom * (libm::pow(square, -2.0 / degrees_of_freedom) - 1.0)
                 } else {
-                    -2.0 * square.ln()
+                    -2.0 * libm::log(square)
                 };
                 return u * (radius / square).sqrt();
             }
@@ -174,7 +174,7 @@ impl Random {
         let whole = degrees_of_freedom.floor().max(1.0);
         // At most `MOST_FREEDOM`, as just checked.
         #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-        let squares: f64 = (0..whole as usize).map(|_| self.normal().powi(2)).sum();
+        let squares: f64 = (0..whole as usize).map(|_| self.normal().squared()).sum();
         (whole / squares).sqrt()
     }
 }

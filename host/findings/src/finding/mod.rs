@@ -14,7 +14,7 @@ pub use self::requirement::{
 };
 pub use self::state::{Present, State, SubjectState};
 use crate::coverage::Uncertainty;
-use crate::numeric;
+use crate::numeric::{self, Squared};
 
 /// The answer to an inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -189,7 +189,7 @@ impl BudgetLine {
     pub(crate) fn with_shares(mut lines: Vec<Self>) -> Vec<Self> {
         lines.retain(|line| line.standard_uncertainty > 0.0);
         let largest = lines.iter().map(|line| line.standard_uncertainty).fold(0.0, f64::max);
-        let square = |line: &Self| (line.standard_uncertainty / largest).powi(2);
+        let square = |line: &Self| (line.standard_uncertainty / largest).squared();
         let total = numeric::sum(lines.iter().map(square));
         for line in &mut lines {
             line.share = square(line) / total;
@@ -204,7 +204,7 @@ impl BudgetLine {
         if total == 0.0 || !total.is_finite() {
             return Vec::new();
         }
-        lines.iter_mut().for_each(|line| line.share = (line.standard_uncertainty / total).powi(2));
+        lines.iter_mut().for_each(|line| line.share = (line.standard_uncertainty / total).squared());
         let share = 1.0 - numeric::sum(lines.iter().map(|line| line.share));
         if share.abs() > 1e-6 {
             let source = if share < 0.0 { format!("{rest} (subtracted)") } else { rest.to_owned() };

@@ -276,8 +276,8 @@ impl Lines<'_, '_, '_> {
 
 /// The next smaller number with two significant digits.
 fn rounded_down(value: f64) -> f64 {
-    let step = 10_f64.powf(value.log10().floor() - 1.0);
-    (value / step).ceil().mul_add(step, -step)
+    let step = crate::numeric::power_of_ten(libm::log10(value).floor() - 1.0);
+    libm::fma((value / step).ceil(), step, -step)
 }
 
 /// A duration in whole units of a size that suits it.

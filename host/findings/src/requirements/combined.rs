@@ -13,6 +13,7 @@ use super::tally::{Period, Tallies};
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
 use crate::finding::Combination;
+use crate::numeric::Squared;
 use crate::trace::Point;
 
 /// The instruments that should measure one quantity.
@@ -148,7 +149,7 @@ fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64>
     let is_weighted = !is_median && kept.iter().all(|part| part.value.own > 0.0);
     // Relative to the smallest uncertainty, so that squares neither overflow nor underflow.
     let smallest = kept.iter().map(|part| part.value.own).fold(f64::INFINITY, f64::min);
-    let weight = |part: &Part<'_>| if is_weighted { (smallest / part.value.own).powi(2) } else { 1.0 };
+    let weight = |part: &Part<'_>| if is_weighted { (smallest / part.value.own).squared() } else { 1.0 };
     let total: f64 = kept.iter().map(weight).sum();
     kept.iter_mut().for_each(|part| part.weight = weight(part) / total);
     let least = kept[0].value.value;
@@ -177,12 +178,12 @@ fn evaluate(formula: &Formula, mut values: Vec<f64>, parts: &mut [Vec<Part<'_>>]
 fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
     let (mut variance, mut shared) = (0.0, BTreeMap::new());
     for part in parts.filter(|part| part.weight != 0.0) {
-        variance += (part.weight * part.value.own).powi(2);
+        variance += (part.weight * part.value.own).squared();
         if let Some(reference) = part.reference {
             *shared.entry(reference).or_insert(0.0) += part.weight * part.value.shared;
         }
     }
-    (variance + shared.values().map(|part: &f64| part.powi(2)).sum::<f64>()).sqrt()
+    (variance + shared.values().map(|part: &f64| part.squared()).sum::<f64>()).sqrt()
 }
 
 /// Whether enough instruments do not contradict the combined value. Notes those that do.

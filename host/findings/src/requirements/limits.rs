@@ -161,7 +161,7 @@ impl Limits {
     /// exp(−ΔH/RT), which is proportional to the speed of decay; zero if the quantity is no temperature.
     pub(super) fn activity(&self, value: f64) -> f64 {
         let kelvin = self.kelvin.as_ref().map_or(0.0, |kelvin| kelvin.value(value));
-        if kelvin > 0.0 { (-ACTIVATION / kelvin).exp() } else { 0.0 }
+        if kelvin > 0.0 { libm::exp(-ACTIVATION / kelvin) } else { 0.0 }
     }
 }
 
@@ -178,7 +178,7 @@ pub fn lead_in(plan: &Plan) -> u64 {
 
 /// The mean kinetic temperature for a mean of [`Limits::activity`], in the given unit.
 pub(super) fn kinetic_temperature(activity: f64, unit: &str) -> Option<f64> {
-    let kelvin = Some(-ACTIVATION / activity.ln()).filter(|kelvin| *kelvin > 0.0)?;
+    let kelvin = Some(-ACTIVATION / libm::log(activity)).filter(|kelvin| *kelvin > 0.0)?;
     Some(Converter::between("K", unit).ok()?.value(kelvin)).filter(|value| value.is_finite())
 }
 

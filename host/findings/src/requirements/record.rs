@@ -54,7 +54,7 @@ pub(super) struct Value {
 
 impl Value {
     pub(super) fn sample(&self) -> Sample {
-        let uncertainty = if self.shared > 0.0 { self.own.hypot(self.shared) } else { self.own };
+        let uncertainty = if self.shared > 0.0 { libm::hypot(self.own, self.shared) } else { self.own };
         // `max` turns NaN into zero.
         Sample { time: self.time, value: self.value, uncertainty: uncertainty.max(0.0) }
     }

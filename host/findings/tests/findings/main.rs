@@ -6,6 +6,7 @@
     clippy::cast_precision_loss,
     reason = "a panic is how a test fails"
 )]
+#![allow(clippy::disallowed_methods, reason = "tests make up readings and compare within a tolerance")]
 
 mod advice;
 mod alarms;

@@ -220,7 +220,10 @@ pub fn normal(seed: u64) -> impl Iterator<Item = f64> {
     let mut uniform = noise(seed);
     std::iter::from_fn(move || {
         let (radius, angle) = (uniform.next()?, uniform.next()?);
-        Some((-2.0 * radius.max(f64::MIN_POSITIVE).ln()).sqrt() * (std::f64::consts::TAU * angle).cos())
+        Some(
+            (-2.0 * libm::log(radius.max(f64::MIN_POSITIVE))).sqrt()
+                * libm::cos(std::f64::consts::TAU * angle),
+        )
     })
 }
 

@@ -1,0 +1,78 @@
+//! Student's t distribution.
+
+use std::f64::consts::PI;
+
+use super::{AS_INFINITE, beta, is_valid, normal};
+
+/// The t from which the tail is a pure power of t. The square of a much larger t would overflow.
+const POWER_FROM: f64 = 1e100;
+/// Most steps of Newton's method. Usual arguments need one to four.
+const MAX_STEPS: usize = 100;
+/// A relative step below this leaves an error of about its square, which a double does not show.
+const LAST_STEP: f64 = 1e-8;
+
+/// The probability of a value above `t`.
+pub(crate) fn tail(t: f64, degrees_of_freedom: f64) -> f64 {
+    if t.is_nan() || !is_valid(degrees_of_freedom) {
+        return f64::NAN;
+    }
+    if degrees_of_freedom >= AS_INFINITE {
+        return normal::tail(t);
+    }
+    let beyond = 0.5 * libm::exp(ln_both_tails(t.abs(), degrees_of_freedom).0);
+    if t < 0.0 { 1.0 - beyond } else { beyond }
+}
+
+/// The value that is not exceeded with this probability.
+pub(crate) fn quantile(probability: f64, degrees_of_freedom: f64) -> f64 {
+    if !is_valid(degrees_of_freedom) {
+        return f64::NAN;
+    }
+    let z = normal::quantile(probability);
+    if degrees_of_freedom >= AS_INFINITE || z == 0.0 || !z.is_finite() {
+        return z;
+    }
+    let target = libm::log(2.0 * probability.min(1.0 - probability));
+    let mut t = first_guess(z.abs(), target, degrees_of_freedom);
+    // The logarithm of the tails is concave in ln t, so Newton's method converges in these coordinates.
+    for _ in 0..MAX_STEPS {
+        if !t.is_finite() {
+            break;
+        }
+        let (value, slope) = ln_both_tails(t, degrees_of_freedom);
+        let step = (target - value) / slope;
+        t *= libm::exp(step);
+        if step.abs() < LAST_STEP {
+            break;
+        }
+    }
+    t.copysign(z)
+}
+
+/// The logarithm of the probability of a magnitude above `t`, and its slope over ln t.
+fn ln_both_tails(t: f64, nu: f64) -> (f64, f64) {
+    if t > POWER_FROM {
+        return (ln_both_tails(POWER_FROM, nu).0 - nu * libm::log(t / POWER_FROM), -nu);
+    }
+    let at = beta::incomplete(nu / 2.0, 0.5, t * t / nu);
+    (at.ln_value, -2.0 * libm::exp(at.ln_factor - at.ln_value))
+}
+
+/// Roughly the t whose tails have the logarithm `target`. `z` is the same for the normal distribution.
+fn first_guess(z: f64, target: f64, nu: f64) -> f64 {
+    let s = z * z;
+    if nu >= 0.5 && s < 2.0 * nu {
+        // The expansion in 1/ν, Abramowitz and Stegun 26.7.5.
+        let terms = [
+            (s + 1.0) / 4.0,
+            ((5.0 * s + 16.0) * s + 3.0) / 96.0,
+            (((3.0 * s + 19.0) * s + 17.0) * s - 15.0) / 384.0,
+            ((((79.0 * s + 776.0) * s + 1482.0) * s - 1920.0) * s - 945.0) / 92_160.0,
+        ];
+        return z * (1.0 + terms.iter().rev().fold(0.0, |sum, term| (sum + term) / nu));
+    }
+    // Far out, the tails are (√ν / t)^ν / (a B(a, ½)) with a = ν/2.
+    let a = nu / 2.0;
+    let ln_divisor = libm::lgamma(a + 1.0) - libm::lgamma(a + 0.5) + 0.5 * libm::log(PI);
+    libm::exp(0.5 * libm::log(nu) - (target + ln_divisor) / nu)
+}
