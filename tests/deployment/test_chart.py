@@ -138,6 +138,11 @@ REFUSED = [
     ({"secrets": {"existingSecret": "s", "allow": {"KEY": "api-key"}}}, ["api-key", "administrator"]),
     ({"secrets": {"existingSecret": "s", "apiKey": "0123456789abcdef"}}, ["go nowhere"]),
     ({"secrets": {"apiKey": "short"}}, ["apiKey"]),
+    ({"ledger": {"key": "0123456789abcdef" * 4}}, ["ledger", "key"]),
+    ({"ledger": {"existingSecret": "s", "key": "A" * 43 + "="}}, ["ledger.key would go nowhere"]),
+    ({"ledger": {"existingSecret": "s"}, "secrets": {"existingSecret": "s", "allow": {"K": "ledger-key"}}}, ["names ledger-key"]),
+    ({"api": {"enabled": True, "env": [{"name": "LEDGER_KEY", "value": "x"}]}}, ["LEDGER_KEY is for members only"]),
+    ({"api": {"enabled": True, "envFrom": [{"secretRef": {"name": "inquisitor-ledger"}}]}}, ["members' keys"]),
     ({"raft": {"clusterSecret": "short"}}, ["clusterSecret"]),
     ({"raft": {"existingSecret": "s", "tls": {"existingSecret": "t"}}}, ["one way"]),
     ({"ingress": {"enabled": True}}, ["ingress.hosts"]),
@@ -219,5 +224,6 @@ def test_an_installation_draws_keys_of_its_own() -> None:
         return {key: base64.b64decode(value).decode() for secret in secrets for key, value in secret["data"].items()}
 
     first, second = drawn(), drawn()
-    assert {key: len(value) for key, value in first.items()} == {"api-key": 48, "cluster-secret": 64}
+    assert {key: len(value) for key, value in first.items()} == {"api-key": 48, "cluster-secret": 64, "ledger-key": 44}
+    assert len(base64.b64decode(first["ledger-key"], validate=True)) == 32
     assert not set(first.values()) & set(second.values())

@@ -14,7 +14,7 @@ from test_objects import members, workloads
 # What values.yaml has gained since the first release of the chart.
 NEWER = ["envFrom", "probes", "sidecars", "initContainers", "shrinkHook", "api", "backup", "restore", "jobs", "httpRoute"]
 NEWER += ["commonLabels", "extraObjects", "enabled", "global", "manifests.data", "manifests.binaryData"]
-NEWER += ["secrets.previousApiKey", "raft.previousClusterSecret"]
+NEWER += ["secrets.previousApiKey", "raft.previousClusterSecret", "ledger"]
 
 
 def test_the_readme_has_every_value():

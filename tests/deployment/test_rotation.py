@@ -10,7 +10,7 @@ from conftest import rendered
 
 OLD, NEW, NEWER = "o" * 32, "n" * 32, "x" * 32
 NOTHING = {
-    "Secret": {"": {"items": []}, "inquisitor-secrets": {}, "inquisitor-cluster": {}, "inquisitor-worker": {}},
+    "Secret": {"": {"items": []}} | {f"inquisitor-{name}": {} for name in ("secrets", "cluster", "worker", "ledger")},
     "StatefulSet": {"inquisitor": {}},
     "Deployment": {"inquisitor-api": {}},
 }
@@ -24,9 +24,9 @@ def upgrade(tmp_path_factory):
         call = r'lookup "[^"]+" "(\w+)" (\S*)\.Release\.Namespace'
         path.write_text(re.sub(call, r"index \2.Values.global.cluster.\1", path.read_text()))
 
-    def render(cluster, secret=""):
+    def render(cluster, secret="", **more):
         given = {"raft": {"clusterSecret": secret}, "api": {"enabled": True, "workerSecret": secret.upper()}}
-        return chart.render(given | {"global": {"cluster": cluster}}, of=copy)
+        return chart.render(given | more | {"global": {"cluster": cluster}}, of=copy)
 
     return render
 
@@ -63,7 +63,7 @@ def pods(objects):
 
 
 def test_generated_secrets_are_immutable_only_without_a_cluster(first):
-    assert [secret.get("immutable") for secret in chart.of_kind(rendered("defaults"), "Secret")] == [True, True]
+    assert [secret.get("immutable") for secret in chart.of_kind(rendered("defaults"), "Secret")] == [True, True, True]
     for secret in chart.of_kind(first, "Secret") + chart.of_kind(rendered("five"), "Secret"):
         assert "immutable" not in secret
 
@@ -71,6 +71,7 @@ def test_generated_secrets_are_immutable_only_without_a_cluster(first):
 def test_a_new_secret_keeps_the_old_one_and_restarts_the_pods(first, rotated):
     assert entries(rotated) == {
         "api-key": entries(first)["api-key"],
+        "ledger-key": entries(first)["ledger-key"],
         "cluster-secret": NEW,
         "previous-cluster-secret": OLD,
         "worker-secret": NEW.upper(),
@@ -91,7 +92,7 @@ def test_an_upgrade_that_changed_only_the_secrets_can_be_repeated(upgrade, first
 
 def test_the_next_upgrade_revokes_the_old_secret(upgrade, rotated):
     later = upgrade(applied(rotated), NEW)
-    assert set(entries(later)) == {"api-key", "cluster-secret", "worker-secret"}
+    assert set(entries(later)) == {"api-key", "cluster-secret", "worker-secret", "ledger-key"}
     assert all(before != after for before, after in zip(pods(rotated), pods(later), strict=True)), "pods read it at their start"
 
 
@@ -106,3 +107,32 @@ def test_former_secrets_can_be_given():
     given = {"secrets": {"previousApiKey": NEWER}, "raft": {"clusterSecret": NEW, "previousClusterSecret": OLD}}
     there = entries(chart.render(given))
     assert (there["previous-api-key"], there["previous-cluster-secret"]) == (NEWER, OLD)
+
+
+def ledger_source(objects):
+    (container,) = chart.named(objects, "StatefulSet", "inquisitor")["spec"]["template"]["spec"]["containers"]
+    return next(entry["valueFrom"]["secretKeyRef"] for entry in container["env"] if entry["name"] == "LEDGER_KEY")
+
+
+@pytest.mark.parametrize("raft", [{"existingSecret": "mine"}, {"tls": {"existingSecret": "mine"}}, {"clusterSecret": OLD}])
+def test_a_release_with_its_own_secrets_gains_a_ledger_key_only_if_the_chart_can_keep_it(upgrade, raft):
+    own = {"secrets": {"existingSecret": "mine"}, "raft": raft}
+    gained = upgrade(NOTHING, **own)
+    assert entries(upgrade(applied(gained), **own))["ledger-key"] == entries(gained)["ledger-key"]
+    without_cluster = chart.render(own)
+    assert "ledger-key" not in entries(without_cluster)
+    assert ledger_source(without_cluster) == {"name": "inquisitor-ledger", "key": "ledger-key", "optional": True}
+
+
+def test_a_given_ledger_key_restarts_only_the_members(upgrade, first):
+    both = f"{'A' * 43}=, {entries(first)['ledger-key']}"
+    later = upgrade(applied(first), OLD, ledger={"key": both})
+    assert entries(later) == entries(first) | {"ledger-key": both}
+    changed = [after for before, after in zip(pods(first), pods(later), strict=True) if before != after]
+    assert changed == [chart.named(later, "StatefulSet", "inquisitor")["spec"]["template"]]
+
+
+def test_a_named_ledger_secret_is_required(upgrade):
+    objects = upgrade(NOTHING, ledger={"existingSecret": "mine"})
+    assert "ledger-key" not in entries(objects)
+    assert ledger_source(objects) == {"name": "mine", "key": "ledger-key"}

@@ -47,6 +47,7 @@ def test_a_worker_has_what_instruments_need_and_no_key_of_the_members():
         assert own[name] == theirs[name]
     assert (own["MAX_STEPS"], theirs["MAX_STEPS"]) == ("400", "2")
     assert not [name for name in own if "API_KEY" in name or "CLUSTER_SECRET" in name or name.startswith("RAFT_TLS")]
+    assert "LEDGER_KEY" in theirs and "LEDGER_KEY" not in own
     volumes = {volume["name"]: volume for volume in spec["volumes"]}
     assert set(volumes) == {"manifests", "cache", "tmp", "secrets", "http-tls"}
     assert [item["key"] for item in volumes["secrets"]["secret"]["items"]] == ["database-password"]

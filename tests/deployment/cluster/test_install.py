@@ -89,7 +89,7 @@ def test_a_member_is_confined() -> None:
     assert within(MEMBERS[0], f"for it in {closed}; do touch $it/it 2>/dev/null && echo $it; done; true") == ""
     assert within(MEMBERS[0], "tr '\\0' ' ' < /proc/1/cmdline") == "/usr/local/bin/inquisitor serve"
     names = within(MEMBERS[0], "tr '\\0' '\\n' < /proc/1/environ | cut -d= -f1").split()
-    assert not {"API_KEY", "CLUSTER_SECRET"} & set(names), "no secret stays where other programs can read it"
+    assert not {"API_KEY", "CLUSTER_SECRET", "LEDGER_KEY"} & set(names), "no secret stays where other programs can read it"
 
 
 def test_the_network_policy_holds() -> None:
@@ -116,7 +116,8 @@ def test_the_network_policy_holds() -> None:
 
 def test_an_upgrade_under_load_loses_nothing_and_keeps_the_keys() -> None:
     def keys() -> list[str]:
-        return [control("get", "secret", name, "-o", "jsonpath={.data}") for name in ("inquisitor-secrets", "inquisitor-cluster")]
+        names = ("inquisitor-secrets", "inquisitor-cluster", "inquisitor-ledger")
+        return [control("get", "secret", name, "-o", "jsonpath={.data}") for name in names]
 
     before, pods = keys(), uids(member_pods())
     with Load() as load:

@@ -236,6 +236,13 @@ raft:
     # -- Secret with `ca.crt`, `tls.crt` and `tls.key` whose certificate names every member. It replaces the cluster secret.
     existingSecret: ""
 
+ledger:
+  # -- Your own Secret with the entry `ledger-key`. If empty, the chart creates one.
+  existingSecret: ""
+  # -- Key with which members sign the ledger, from `openssl rand -base64 32`. During a rotation, list the new key and then the old one.
+  # If empty, the chart generates a key and keeps it across upgrades.
+  key: ""
+
 http:
   tls:
     # -- Secret with `ca.crt`, `tls.crt` and `tls.key` whose certificate names the Service and `localhost`. If empty, the API uses plain HTTP.

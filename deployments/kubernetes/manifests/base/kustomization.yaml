@@ -1,5 +1,5 @@
 # Three members, the same objects as the Helm chart makes (a test compares them). Use an overlay: `single` or `ha`.
-# The Secrets inquisitor-secrets and inquisitor-cluster are yours to make: see docs/tutorials/kubernetes.md.
+# The Secrets inquisitor-secrets, inquisitor-cluster and inquisitor-ledger are yours to make: see docs/tutorials/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: inquisitor-system

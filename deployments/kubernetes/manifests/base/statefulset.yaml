@@ -113,6 +113,12 @@ spec:
                   key: previous-cluster-secret
                   name: inquisitor-cluster
                   optional: true
+            - name: LEDGER_KEY
+              valueFrom:
+                secretKeyRef:
+                  key: ledger-key
+                  name: inquisitor-ledger
+                  optional: true
           lifecycle:
             preStop:
               exec:

@@ -74,7 +74,7 @@ RAFT_TLS_KEY: "/app/raft-tls/tls.key"
 
 {{/* Variables that a worker must not have, or has no use for. */}}
 {{- define "inquisitor.memberOnly" -}}
-^((PREVIOUS_)?(API_KEY|CLUSTER_SECRET)(_FILE)?|RAFT_(TLS_.*|LISTEN|NODE_ID|REJOIN|ELECTION_TIMEOUT)|DATA_DIR|ARTIFACT_DIR|INQUISITOR_PLUGIN_DIR|STRICT_READINESS|HOST_ROLE)$
+^((PREVIOUS_)?(API_KEY|CLUSTER_SECRET)(_FILE)?|LEDGER_KEY(_FILE)?|RAFT_(TLS_.*|LISTEN|NODE_ID|REJOIN|ELECTION_TIMEOUT)|DATA_DIR|ARTIFACT_DIR|INQUISITOR_PLUGIN_DIR|STRICT_READINESS|HOST_ROLE)$
 {{- end -}}
 
 {{/* A list of variables without those that a second list names, and then the second list. Call with both lists. */}}
@@ -128,6 +128,15 @@ RAFT_TLS_KEY: "/app/raft-tls/tls.key"
 {{- if not .Values.raft.tls.existingSecret }}
 {{ include "inquisitor.credential" (dict "variable" "CLUSTER_SECRET" "secret" (include "inquisitor.clusterSecretName" .) "key" "cluster-secret") }}
 {{- end }}
+- name: LEDGER_KEY
+  valueFrom:
+    secretKeyRef:
+      name: {{ include "inquisitor.ledgerSecretName" . }}
+      key: ledger-key
+      {{- /* The chart does not always create this Secret: see secrets.yaml. */}}
+      {{- if not (default dict .Values.ledger).existingSecret }}
+      optional: true
+      {{- end }}
 {{- if .Values.api.enabled }}
 {{ include "inquisitor.workerCredential" . }}
 {{- end }}

@@ -87,6 +87,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- default (printf "%s-worker" (include "inquisitor.fullname" .)) .Values.api.existingSecret -}}
 {{- end -}}
 
+{{/* `helm upgrade --reuse-values` can leave the section `ledger` out. */}}
+{{- define "inquisitor.ledgerSecretName" -}}
+{{- default (printf "%s-ledger" (include "inquisitor.fullname" .)) (default dict .Values.ledger).existingSecret -}}
+{{- end -}}
+
 {{- define "inquisitor.backupClaim" -}}
 {{- default (printf "%s-backup" (include "inquisitor.fullname" .)) .Values.backup.existingClaim -}}
 {{- end -}}

@@ -65,8 +65,8 @@
   "given" $api.workerSecret "previous" $api.previousWorkerSecret "managed" (and $api.enabled (not $api.existingSecret))) -}}
 {{- end -}}
 
-{{/* A Secret of the chart. Call with root, name, key, length, state (as from "inquisitor.rotation"), more (entries in plain
-     text), remedy (the value that names a Secret of one's own).
+{{/* A Secret of the chart. Call with root, name, key, random (the text to use if there is none yet), state (as from
+     "inquisitor.rotation"), more (entries in plain text), remedy (the value that names a Secret of one's own).
 
      Without a cluster (helm template, Argo CD) nothing tells the first rendering from a later one, and each generates another
      value. Such a Secret is immutable, so that Kubernetes refuses the second value instead of locking everybody out. Listing
@@ -98,7 +98,7 @@ type: Opaque
 immutable: true
 {{- end }}
 data:
-  {{ .key }}: {{ default (randAlphaNum (int .length) | b64enc) .state.current | quote }}
+  {{ .key }}: {{ default (b64enc .random) .state.current | quote }}
   {{- with .state.previous }}
   previous-{{ $.key }}: {{ quote . }}
   {{- end }}

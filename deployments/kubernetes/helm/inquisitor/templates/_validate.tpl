@@ -66,6 +66,13 @@
 {{- if and .Values.raft.tls.existingSecret (or .Values.raft.existingSecret .Values.raft.clusterSecret .Values.raft.previousClusterSecret) -}}
 {{- $problems = append $problems "raft.tls.existingSecret and a cluster secret: members prove themselves in one way" -}}
 {{- end -}}
+{{- $ledger := default dict .Values.ledger -}}
+{{- if and $ledger.existingSecret $ledger.key -}}
+{{- $problems = append $problems "ledger.existingSecret is given, so that ledger.key would go nowhere" -}}
+{{- end -}}
+{{- if and (eq (include "inquisitor.ledgerSecretName" .) (include "inquisitor.secretName" .)) (has "ledger-key" (values .Values.secrets.allow)) -}}
+{{- $problems = append $problems "secrets.allow names ledger-key, which neither a worker's files nor a manifest may reveal" -}}
+{{- end -}}
 {{- if and .Values.ingress.enabled (not .Values.ingress.hosts) -}}
 {{- $problems = append $problems "ingress.enabled without ingress.hosts" -}}
 {{- end -}}
@@ -120,7 +127,7 @@ api.workerSecret must differ from the cluster secret and the administrator's key
 secrets.allow names {{ $entry }}, which neither a worker's files nor a manifest may reveal
 {{- end }}
 {{- end }}
-{{- $private := list (include "inquisitor.secretName" .) (include "inquisitor.clusterSecretName" .) .Values.raft.tls.existingSecret | compact }}
+{{- $private := list (include "inquisitor.secretName" .) (include "inquisitor.clusterSecretName" .) (include "inquisitor.ledgerSecretName" .) .Values.raft.tls.existingSecret | compact }}
 {{- range $volume := .Values.extraVolumes }}
 {{- if and (has (dig "secret" "secretName" "" $volume) $private) (not (dig "secret" "items" list $volume)) }}
 extraVolumes: workers mount {{ $volume.name }} too, and it holds the members' keys; choose its entries with `items`

@@ -34,6 +34,9 @@ spec:
         checksum/settings: {{ include "inquisitor.memberSettings" . | sha256sum }}
         checksum/keys: {{ list .Values.secrets.apiKey (default "" .Values.secrets.previousApiKey) | toJson | sha256sum }}
         checksum/cluster-secret: {{ (include "inquisitor.clusterSecret" . | fromYaml).checksum }}
+        {{- with (default dict .Values.ledger).key }}
+        checksum/ledger-key: {{ sha256sum . }}
+        {{- end }}
         {{- if .Values.api.enabled }}
         checksum/worker-secret: {{ (include "inquisitor.workerSecret" . | fromYaml).checksum }}
         {{- end }}
