@@ -65,11 +65,18 @@ fn ten() -> f64 {
 /// State that is stored between rounds.
 #[derive(Default, Serialize, Deserialize)]
 struct Last {
-    url: String,
+    /// See [`fingerprint`]. The state of an earlier version has none.
+    url_fingerprint: Option<u16>,
     etag: Option<String>,
     modified: Option<String>,
     document: Json,
     seen: LastMeasured,
+}
+
+/// Tells one URL from another. The URL itself may hold a secret, and the host stores the state as it is. 16 bits are too few to
+/// confirm a guess of that secret.
+fn fingerprint(url: &str) -> u16 {
+    url.bytes().fold(0, |hash: u16, byte| hash.wrapping_mul(31).wrapping_add(byte.into()))
 }
 
 struct Document {
@@ -102,14 +109,16 @@ impl Instrument for Document {
     fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
         let url = &self.parameters.url;
         let kept = context.load_state().and_then(|state| serde_json::from_slice::<Last>(&state).ok());
-        let mut last = kept.filter(|last| last.url == *url).unwrap_or_default();
+        let mut last = kept
+            .filter(|last| last.url_fingerprint.is_none_or(|kept| kept == fingerprint(url)))
+            .unwrap_or_default();
         let mut response = self.ask(&last, context)?;
         check_whole(url, &response)?;
         response.body = inquisitor_loose_json::strict(&response.body).into_owned();
         if response.status != 304 {
             let header = |name| response.header(name).map(str::to_owned);
             last = Last {
-                url: url.clone(),
+                url_fingerprint: Some(fingerprint(url)),
                 etag: header("etag"),
                 modified: header("last-modified"),
                 document: parse(url, &response)?,
@@ -149,7 +158,7 @@ impl Instrument for Document {
         // A document that is too large to store is requested again.
         if let Err(error) = context.store_state(&serde_json::to_vec(&last)?) {
             log::debug!("the document is not kept: {error}");
-            let without = Last { url: last.url, seen: last.seen, ..Last::default() };
+            let without = Last { url_fingerprint: last.url_fingerprint, seen: last.seen, ..Last::default() };
             context.store_state(&serde_json::to_vec(&without)?)?;
         }
         Ok(observation)
