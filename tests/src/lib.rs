@@ -127,6 +127,8 @@ pub(crate) fn settle(command: &mut Command) {
         "INQUISITOR_KEY",
         "INQUISITOR_CONTEXT",
         "API_KEY",
+        "LEDGER_KEY",
+        "LEDGER_KEY_FILE",
         "MANIFEST_DIR",
         "SUBSTRATE_DIR",
     ] {

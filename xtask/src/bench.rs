@@ -40,12 +40,14 @@ enum Part {
     Files,
     /// The weight and the time of each page, a chart of a million readings, and the cost of 200 open pages.
     Pages,
+    /// What recording adds to an observation over the network, and verifying the cold-chain example beside running it.
+    Proof,
     /// Three hosts beside three members of etcd: durable writes, linearizable reads, the leader's death. Needs `etcd`.
     Etcd,
 }
 
 impl Part {
-    const ALL: [Self; 12] = [
+    const ALL: [Self; 13] = [
         Self::Runtime,
         Self::Manifest,
         Self::Findings,
@@ -57,6 +59,7 @@ impl Part {
         Self::Sources,
         Self::Files,
         Self::Pages,
+        Self::Proof,
         Self::Etcd,
     ];
 
@@ -74,6 +77,7 @@ impl Part {
             Self::Sources => "sources",
             Self::Files => "files",
             Self::Pages => "pages",
+            Self::Proof => "proof",
             Self::Etcd => "etcd",
         }
     }
@@ -81,9 +85,10 @@ impl Part {
 
 pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     let parts = if arguments.parts.is_empty() { Part::ALL.to_vec() } else { arguments.parts.clone() };
-    let needs_host = [Part::Server, Part::Workers, Part::Sources, Part::Files, Part::Pages, Part::Etcd]
-        .iter()
-        .any(|part| parts.contains(part));
+    let needs_host =
+        [Part::Server, Part::Workers, Part::Sources, Part::Files, Part::Pages, Part::Proof, Part::Etcd]
+            .iter()
+            .any(|part| parts.contains(part));
     if parts.contains(&Part::Runtime) || needs_host {
         plugins::run(repository, &plugins::Arguments::default())?;
     }

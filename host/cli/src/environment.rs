@@ -27,7 +27,7 @@ pub(crate) const TRACES_HEADERS: [&str; 2] =
     ["OTEL_EXPORTER_OTLP_TRACES_HEADERS", "OTEL_EXPORTER_OTLP_HEADERS"];
 
 /// Options that hold a secret or name a file with one.
-const OPTIONS: [&str; 9] = [
+const OPTIONS: [&str; 11] = [
     "--api-key",
     "--api-key-file",
     "--previous-api-key",
@@ -37,6 +37,8 @@ const OPTIONS: [&str; 9] = [
     "--worker-secret",
     "--worker-secret-file",
     "--previous-worker-secret",
+    "--ledger-key",
+    "--ledger-key-file",
 ];
 /// The name of standard input in place of a file.
 const INPUT: &str = "-";

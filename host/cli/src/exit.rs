@@ -8,6 +8,10 @@ use inquisitor_findings::finding::Verdict;
 pub(crate) const ERROR: u8 = 1;
 /// The command line is wrong, or the input cannot be read.
 pub(crate) const USAGE: u8 = 2;
+/// Nothing is wrong, but something is open.
+pub(crate) const UNDECIDED: u8 = 3;
+/// What was asked about does not hold.
+pub(crate) const FALSIFIED: u8 = 4;
 /// Interrupted from the keyboard: 128 + SIGINT, as in shells.
 pub(crate) const INTERRUPTED: u8 = 130;
 
@@ -15,7 +19,7 @@ pub(crate) const INTERRUPTED: u8 = 130;
 pub(crate) fn of(verdict: Verdict) -> ExitCode {
     ExitCode::from(match verdict {
         Verdict::Verified | Verdict::Measured => 0,
-        Verdict::Inconclusive => 3,
-        Verdict::Falsified => 4,
+        Verdict::Inconclusive => UNDECIDED,
+        Verdict::Falsified => FALSIFIED,
     })
 }

@@ -9,6 +9,7 @@ use inquisitor_conductor::{Conductor, ConductorConfig};
 use inquisitor_engine::Engine;
 use inquisitor_executor::catalogue::{Catalogue, PluginFiles};
 use inquisitor_executor::{AllowedSecrets, ExecutorConfig, LocalExecutor};
+use inquisitor_ledger::Signer;
 use inquisitor_manifest::Validated;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::SerialPort;
@@ -85,9 +86,14 @@ pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl 
 
 /// Wait for work that may have to compile these plugins. Says so if it takes long.
 pub(crate) async fn compiling<T>(plugins: &str, work: impl Future<Output = T>) -> T {
+    noting_if_slow(&format!("note: compiling {plugins}; this takes a minute or two, once"), work).await
+}
+
+/// Waits for work, and prints a note if it takes long.
+pub(crate) async fn noting_if_slow<T>(text: &str, work: impl Future<Output = T>) -> T {
     let note = async {
         tokio::time::sleep(SILENCE).await;
-        print::note(&format!("note: compiling {plugins}; this takes a minute or two, once"));
+        print::note(text);
         std::future::pending().await
     };
     tokio::select! {
@@ -150,8 +156,9 @@ pub(crate) async fn open(
     catalogue: Arc<Catalogue>,
     secrets: AllowedSecrets,
     serial_ports: Ports,
+    signer: Option<Arc<Signer>>,
 ) -> anyhow::Result<Host> {
-    let conductor = conductor(data_dir, LOCAL).await?;
+    let conductor = member_of(ConductorConfig { signer, ..ConductorConfig::new(data_dir, LOCAL) }).await?;
     let config = ExecutorConfig { secrets: Arc::new(secrets), serial_ports, ..ExecutorConfig::new(LOCAL) };
     let executor = LocalExecutor::new(conductor.clone(), runtime, catalogue, config);
     let engine = Engine::new(conductor.clone(), Arc::new(executor), None);
@@ -162,20 +169,16 @@ pub(crate) async fn open(
 ///
 /// # Errors
 /// As for [`open`], and if the directory does not exist.
-pub(crate) async fn existing_conductor(data_dir: &Path) -> anyhow::Result<Arc<Conductor>> {
+pub(crate) async fn existing_conductor(
+    data_dir: &Path,
+    signer: Option<Arc<Signer>>,
+) -> anyhow::Result<Arc<Conductor>> {
     if !data_dir.is_dir() {
         anyhow::bail!("there is no data directory {}", data_dir.display());
     }
-    let conductor = Conductor::open_existing(ConductorConfig::new(data_dir, LOCAL)).await;
+    let conductor =
+        Conductor::open_existing(ConductorConfig { signer, ..ConductorConfig::new(data_dir, LOCAL) }).await;
     conductor.map(Arc::new).with_context(|| format!("cannot open the data directory {}", data_dir.display()))
-}
-
-/// Open the state of the member with this name.
-///
-/// # Errors
-/// As for [`open`].
-async fn conductor(data_dir: &Path, member: &str) -> anyhow::Result<Arc<Conductor>> {
-    member_of(ConductorConfig::new(data_dir, member)).await
 }
 
 /// Open the state of a member, alone or in its cluster.

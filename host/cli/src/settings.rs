@@ -52,6 +52,8 @@ pub(crate) struct Settings {
     pub(crate) previous_worker_secret: Option<Secret>,
     pub(crate) raft_rejoin: Option<bool>,
     pub(crate) strict_readiness: Option<bool>,
+    pub(crate) ledger_key: Option<Secret>,
+    pub(crate) ledger_key_file: Option<PathBuf>,
     pub(crate) raft_tls_ca: Option<PathBuf>,
     pub(crate) raft_tls_cert: Option<PathBuf>,
     pub(crate) raft_tls_key: Option<PathBuf>,
@@ -132,7 +134,9 @@ fn parse(text: &str) -> anyhow::Result<Settings> {
 
 impl Settings {
     fn holds_a_key(&self) -> bool {
-        self.api_key.is_some() || self.contexts.values().any(|context| context.key.is_some())
+        self.api_key.is_some()
+            || self.ledger_key.is_some()
+            || self.contexts.values().any(|context| context.key.is_some())
     }
 
     /// The context of this name.
@@ -168,8 +172,12 @@ pub(crate) fn file(asked: Option<&Path>) -> anyhow::Result<PathBuf> {
 }
 
 fn user_file() -> Option<PathBuf> {
-    let folders = etcetera::choose_base_strategy().ok()?;
-    Some(folders.config_dir().join("inquisitor").join("config.toml"))
+    Some(user_folder()?.join("config.toml"))
+}
+
+/// This program's folder in the user's configuration folder.
+pub(crate) fn user_folder() -> Option<PathBuf> {
+    Some(etcetera::choose_base_strategy().ok()?.config_dir().join("inquisitor"))
 }
 
 /// Default folder for compiled code. Without a home folder it lies in the temporary directory.

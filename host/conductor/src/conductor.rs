@@ -3,6 +3,7 @@
 mod cluster;
 mod members;
 mod queries;
+mod signing;
 mod start;
 mod threads;
 
@@ -26,6 +27,7 @@ use inquisitor_journal::{
     Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal, JournalError, Outline,
     ThreadStore,
 };
+use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
 use openraft::ServerState;
 use tokio::time::timeout;
@@ -50,6 +52,7 @@ use crate::state::usage::{Meter, Usage};
 use crate::state::{list, read, snapshot};
 use crate::storage::blobs::{Blobs, sync_dir};
 use crate::storage::blocking::blocking;
+use crate::storage::key_file::own_signer;
 use crate::storage::volume::Volume;
 
 /// How long opening waits for a single member to lead and to apply its log. At most a few thousand batches are applied
@@ -75,6 +78,7 @@ pub struct Conductor {
     /// `None` for a single member.
     cluster: Option<cluster::Tasks>,
     meter: Arc<Mutex<Meter>>,
+    signer: Arc<Signer>,
 }
 
 /// What was opened on the disk.
@@ -108,7 +112,12 @@ impl Conductor {
         let raft_config = Arc::new(config.raft(&config.node_name)?);
         let name = config.cluster.as_ref().map(|cluster| config.member_name(cluster)).transpose()?;
         let node_name = name.as_ref().map_or(config.node_name, ToString::to_string);
-        let opened = blocking(move || open_disk(&config.data_dir, &node_name)).await?;
+        let (opened, signer) = blocking(move || {
+            let opened = open_disk(&config.data_dir, &node_name)?;
+            let signer = config.signer.map_or_else(|| own_signer(&config.data_dir).map(Arc::new), Ok)?;
+            Ok((opened, signer))
+        })
+        .await?;
         let Opened { log_store, state, machine, identity, blobs, files } = opened;
         let (log, is_new, published) = (log_store.shared(), log_store.is_new(), machine.published());
         let parts = Parts { config: raft_config, log_store, machine, snapshots: files.snapshots.clone() };
@@ -119,12 +128,12 @@ impl Conductor {
                 let node = Arc::new(Node::new(identity, state, blobs, published, Some(links.clone())));
                 let tasks =
                     cluster::start(node.clone(), links, listener, parts, files.clone(), is_new).await?;
-                Ok(Self { node, log, files, cluster: Some(tasks), meter: Arc::default() })
+                Ok(Self { node, log, files, cluster: Some(tasks), meter: Arc::default(), signer })
             }
             _ => {
                 let node = Arc::new(Node::new(identity, state, blobs, published, None));
                 parts.start(&node).await?;
-                let conductor = Self { node, log, files, cluster: None, meter: Arc::default() };
+                let conductor = Self { node, log, files, cluster: None, meter: Arc::default(), signer };
                 if let Err(error) = lead(&conductor.node).await {
                     // Releases the directory before the error is returned.
                     conductor.shutdown().await;
@@ -452,6 +461,10 @@ impl Journal for Conductor {
     async fn checkpoint(&self) -> Result<Checkpoint, JournalError> {
         let checkpoint = self.read_few(read::checkpoint)?;
         Ok(Checkpoint { size: checkpoint.size, root: checkpoint.root.to_string() })
+    }
+
+    fn verifier_key(&self) -> Option<String> {
+        self.signer.verifier_keys().next().map(ToString::to_string)
     }
 
     async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {

@@ -13,12 +13,15 @@
 //! | `submit` | `Intake` | makes a new inquiry durable |
 //! | `drive` | `Driver` | takes one inquiry from its current state to its end |
 //! | `continuous` | `Updates` | observes in rounds, and updates the finding |
+//! | [`redraw`] | | draws a stored finding again |
 //! | `periods` | `Keeper` | archives readings, and closes each period with a finding and reports |
 //! | `conclude` | `Concluder`, `Notifier` | draws findings, delivers reports, and sends notices |
 //! | `run` | `Run` | orders the steps of one inquiry, and leases, retries and records each |
 //! | `history` | `History` | holds the readings that a finding is drawn from |
+//! | `basis` | | what a continuous finding was drawn from |
 //! | [`placement`] | `Pool` | chooses the executor of an attempt |
 
+mod basis;
 mod clock;
 mod commit;
 mod conclude;
@@ -31,6 +34,7 @@ mod files;
 mod history;
 mod periods;
 pub mod placement;
+pub mod redraw;
 mod run;
 mod signals;
 mod submit;

@@ -31,6 +31,7 @@ use crate::disk::Disk;
 use crate::limits::{self, HostLimits, attempt_timeout, nanoseconds, timed_out};
 use crate::losses;
 use crate::record::record;
+use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{Running, Sandbox};
 
@@ -63,6 +64,7 @@ struct Progress {
     data_written: Option<i64>,
     files: Vec<FileRead>,
     losses: Vec<Loss>,
+    recording: Option<Captured>,
 }
 
 impl Progress {
@@ -269,7 +271,7 @@ impl LocalExecutor {
             }
         };
         let data_written = progress.data_written.filter(|_| report.usage.rows > 0);
-        let record = record(store, &self.disk, attempt.inquiry, report, started).await?;
+        let record = record(store, &self.disk, attempt.inquiry, report, progress.recording, started).await?;
         Ok(StepRecord {
             data_written,
             files: progress.files,
@@ -324,6 +326,9 @@ impl LocalExecutor {
         }
         if let (Ok(observation), Some(data)) = (&report.result, &prepared.data) {
             progress.files = self.sources.files_read(inquiry, data, observation).await;
+        }
+        if let Some(taped) = progress.running.taped.take() {
+            progress.recording = Some(Captured::of(self.host(), inquiry, &prepared, taped).await);
         }
         if let (Err(failure), Some(first)) = (&mut report.result, instrument.script_line) {
             in_manifest(failure, first);

@@ -4,6 +4,7 @@
 //! run where there is no Raft.
 //!
 //! Start at [`LocalExecutor::run`]. [`LeaseWorker`] runs the attempts that the driver of another host leases to this one.
+//! [`Replay`] runs a recorded attempt again.
 
 mod attempt;
 mod breaker;
@@ -17,6 +18,8 @@ mod inquiries;
 mod limits;
 mod losses;
 mod record;
+mod recording;
+mod replay;
 mod request;
 mod sandbox;
 mod secrets;
@@ -32,6 +35,7 @@ pub use self::config::ExecutorConfig;
 pub use self::crash_guard::{CrashGuard, Guarded};
 pub use self::disk::{Disk, NoRoom, Storage};
 pub use self::executor::LocalExecutor;
+pub use self::replay::{Replay, Replayed};
 pub use self::sandbox::LONGEST_IDLE;
 pub use self::secrets::AllowedSecrets;
 pub use self::worker::LeaseWorker;

@@ -50,7 +50,7 @@ pub(crate) fn nanoseconds(duration: Duration) -> u64 {
 }
 
 /// The longest that a call may take whatever the manifest says. Some devices measure for minutes.
-const LONGEST_CALL: Duration = Duration::from_secs(600);
+pub(crate) const LONGEST_CALL: Duration = Duration::from_secs(600);
 
 /// The host's limits, lowered to those of the tenant and the manifest. Only the time may be higher than the host's, if the
 /// manifest asks for it.

@@ -11,6 +11,7 @@ use inquisitor_runtime::request::Report;
 
 use crate::attempt::AttemptError;
 use crate::disk::Disk;
+use crate::recording::Captured;
 
 /// Stores the blobs of a report and returns its record. The attempt has failed if the tenant has no room left, or if a member could
 /// not read the readings.
@@ -19,6 +20,7 @@ pub(crate) async fn record(
     disk: &Disk,
     inquiry: &Inquiry,
     report: Report,
+    captured: Option<Captured>,
     started: i64,
 ) -> Result<StepRecord, AttemptError> {
     let Report { result, usage, logs, transcript, state, denials, .. } = report;
@@ -39,6 +41,7 @@ pub(crate) async fn record(
     };
     let (log_lines, transcribed) = (encode("log lines", &logs)?, encode("transcript", &transcript)?);
     let bytes = readings.len() + log_lines.len() + transcribed.len() + state.as_ref().map_or(0, Vec::len);
+    let bytes = bytes + captured.as_ref().map_or(0, Captured::bytes);
     disk.wait_for_room().await;
     if let Err(no_room) = disk.admit(&inquiry.bounds.tenant, bytes as u64) {
         return not_kept(Failure::Unavailable { message: no_room.to_string(), retry_after: None });
@@ -76,6 +79,10 @@ pub(crate) async fn record(
         usage,
         logs: if logs.is_empty() { None } else { Some(attach(store, logs, log_lines).await?) },
         transcript: Some(attach(store, transcript, transcribed).await?),
+        recording: match captured {
+            None => None,
+            Some(captured) => Some(captured.store(store).await?),
+        },
         state: match state {
             None => None,
             Some(state) => Some(store.put_blob(state).await?),
@@ -120,14 +127,14 @@ mod tests {
         let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
 
         *journal.old_member.lock().unwrap() = Some("east".to_owned());
-        let refused = record(&journal, &Disk(None), &inquiry, report.clone(), 0).await.unwrap().result;
+        let refused = record(&journal, &Disk(None), &inquiry, report.clone(), None, 0).await.unwrap().result;
         assert!(
             matches!(&refused, StepResult::Failed(why) if why.to_string().contains("`east`")),
             "{refused:?}"
         );
 
         *journal.old_member.lock().unwrap() = None;
-        let kept = record(&journal, &Disk(None), &inquiry, report, 0).await.unwrap().result;
+        let kept = record(&journal, &Disk(None), &inquiry, report, None, 0).await.unwrap().result;
         let StepResult::Blob { digest, .. } = kept else { panic!("{kept:?}") };
         assert!(decode_readings(&journal.blob(&digest).await.unwrap()).unwrap() == observation);
     }

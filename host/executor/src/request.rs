@@ -14,7 +14,8 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::ResolveError;
 use inquisitor_net::serial::Ports;
 use inquisitor_net::{Egress, Grants};
-use inquisitor_runtime::request::{Facts, Listener, Nondeterminism, SessionRequest};
+use inquisitor_runtime::Tape;
+use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
 use inquisitor_sources::{Data, Opening, ReadError, file_failure, seed};
 
 use crate::attempt::Attempt;
@@ -120,7 +121,11 @@ impl RequestBuilder {
                 },
                 substrate: data.as_ref().map(|data| data.rows.clone()),
                 state: call.state.clone(),
-                nondeterminism: Nondeterminism::Seeded(seed),
+                seed: Some(seed),
+                // Each run of the call gets a tape of its own.
+                tape: Tape::default(),
+                // Only the tape is searched for secrets.
+                tapes_rows: !(redactor.is_empty() && data.as_ref().is_some_and(Data::can_keep_files)),
                 cancel: attempt.cancel.clone(),
                 listener: Some(Arc::new(Forward {
                     observer: attempt.observer.clone(),

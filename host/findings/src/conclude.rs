@@ -17,8 +17,8 @@ use crate::course::thin;
 use crate::derived;
 use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
 use crate::finding::{
-    Decision, Finding, InstrumentSummary, LatestReading, RequirementFinding, Silence, Spot, Undetermined,
-    Verdict,
+    Decision, Finding, InstrumentSummary, LatestReading, RULES, RequirementFinding, Silence, Spot,
+    Undetermined, Verdict,
 };
 use crate::groups::group;
 use crate::quantity_units;
@@ -154,6 +154,7 @@ fn draw(
     }
 
     let mut finding = Finding {
+        rules: Some(RULES),
         verdict: Verdict::Inconclusive,
         reasons: Vec::new(),
         remarks: losses
@@ -408,6 +409,7 @@ fn summaries(table: &Table<'_>, judged: &Judged, units: &[Option<&str>]) -> Vec<
 
 fn too_many(total: usize) -> Finding {
     Finding {
+        rules: Some(RULES),
         verdict: Verdict::Inconclusive,
         reasons: vec![format!(
             "there are {total} readings, and a finding takes in at most {MAX_READINGS}; observe for a shorter time or \

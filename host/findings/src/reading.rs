@@ -154,7 +154,7 @@ pub struct Observed {
 }
 
 /// A measuring step that ended without readings. Its readings would have counted.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepFailure {
     /// Id of the instrument in the manifest.
     pub instrument: String,

@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What a session observed of time and randomness, enough to run it again.
+/// The seed of a session, and the digest of its rows.
+///
+/// Clocks and network are on the tape of the [`Recording`](crate::recording::Recording). Their fields here are filled only in
+/// records of older members, and those members need them in every record.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Transcript {
     /// Seed of the random generator.
@@ -16,8 +19,7 @@ pub struct Transcript {
     pub substrate_digest: String,
     /// Answers of the network, digests in the order in which they came. Empty where nothing was granted.
     pub network: Vec<String>,
-    /// Whether the session can be replayed from this. Not if the guest read clocks more often than the bound, used the
-    /// network or files, or asked whether it was cancelled.
+    /// Whether the fields above hold all that the component saw.
     pub complete: bool,
 }
 

@@ -225,6 +225,11 @@ impl Command {
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Authorized { change, .. } => change.format(),
+            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
+                if !tenant.policy.recordings.is_whole() =>
+            {
+                DataFormat::V8
+            }
             Self::Thread { .. } | Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
             Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
             Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,

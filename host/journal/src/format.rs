@@ -23,8 +23,10 @@ impl DataFormat {
     pub const V6: Self = Self(6);
     /// Adds alarms, pauses, periods and takeovers.
     pub const V7: Self = Self(7);
+    /// Adds `recordings` to the policy of a tenant.
+    pub const V8: Self = Self(8);
     /// The newest format that this program reads.
-    pub const NEWEST: Self = Self::V7;
+    pub const NEWEST: Self = Self::V8;
 }
 
 impl std::fmt::Display for DataFormat {

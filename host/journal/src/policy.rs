@@ -92,6 +92,27 @@ pub struct Policy {
     pub retention: Retention,
     /// How much may be stored.
     pub quota: Quota,
+    /// What is kept of what instruments saw.
+    #[serde(skip_serializing_if = "Recordings::is_whole")]
+    pub recordings: Recordings,
+}
+
+/// What is kept of the rows, files and answers that instruments saw.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Recordings {
+    /// All of it, so that steps can be replayed.
+    #[default]
+    Whole,
+    /// Only digests.
+    Digests,
+}
+
+impl Recordings {
+    /// Whether this is the default, which stored forms leave out.
+    pub fn is_whole(&self) -> bool {
+        *self == Self::Whole
+    }
 }
 
 /// How much a tenant may store. `None`: as much as there is room.
@@ -204,6 +225,9 @@ pub struct Bounds {
     pub substrate_files: Option<BTreeSet<String>>,
     /// The most that a call may use.
     pub limits: Limits,
+    /// What is kept of what instruments saw.
+    #[serde(default, skip_serializing_if = "Recordings::is_whole")]
+    pub recordings: Recordings,
 }
 
 impl Bounds {
@@ -215,6 +239,7 @@ impl Bounds {
             addresses: None,
             substrate_files: None,
             limits: Limits::default(),
+            recordings: Recordings::Whole,
         }
     }
 }

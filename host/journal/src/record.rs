@@ -10,6 +10,7 @@ use sha2::{Digest as _, Sha256};
 use crate::call::{LogLine, Transcript, Usage};
 use crate::failure::Failure;
 use crate::ids::BlobDigest;
+use crate::recording::Recording;
 
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -18,8 +19,11 @@ pub struct StepRecord {
     pub result: StepResult,
     /// Resources used.
     pub usage: Usage,
-    /// What the component could observe; `None` for steps without an instrument.
+    /// `None` for steps without an instrument.
     pub transcript: Option<Attached<Transcript>>,
+    /// What the component saw; `None` if none was called. Older members neither write nor need this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recording: Option<Recording>,
     /// Log lines; `None` if there are none.
     pub logs: Option<Attached<Vec<LogLine>>>,
     /// State that the instrument wants kept for its next step, as a blob.
@@ -53,6 +57,7 @@ impl StepRecord {
             result,
             usage: Usage::default(),
             transcript: None,
+            recording: None,
             logs: None,
             state: None,
             denials: Vec::new(),
@@ -73,7 +78,8 @@ impl StepRecord {
         };
         let transcript = self.transcript.as_ref().and_then(Attached::blob);
         let logs = self.logs.as_ref().and_then(Attached::blob);
-        [readings, transcript, logs, self.state.as_ref()].into_iter().flatten()
+        let recording = self.recording.iter().flat_map(Recording::blobs);
+        [readings, transcript, logs, self.state.as_ref()].into_iter().flatten().chain(recording)
     }
 
     /// Whether the attempt failed because the host could not parse a row that had arrived.

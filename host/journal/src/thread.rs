@@ -77,6 +77,14 @@ pub enum ChunkData {
 }
 
 impl Chunk {
+    /// SHA-256 of its bytes, lower-case hex.
+    pub fn digest(&self) -> BlobDigest {
+        match &self.data {
+            ChunkData::Inline(bytes) => inquisitor_manifest::digest(bytes),
+            ChunkData::Blob(digest) => digest.clone(),
+        }
+    }
+
     /// The blob that it names, if any.
     pub fn blob(&self) -> Option<&BlobDigest> {
         match &self.data {

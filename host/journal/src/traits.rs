@@ -100,6 +100,11 @@ pub trait Journal: AttemptStore {
     /// Position and root of the ledger.
     async fn checkpoint(&self) -> Result<Checkpoint, JournalError>;
 
+    /// The verifier key of the key that signs the ledger's checkpoints, if there is one.
+    fn verifier_key(&self) -> Option<String> {
+        None
+    }
+
     /// Positions of the steps that failed to read pushed rows, and have not caught up with them.
     async fn behind(&self, inquiry: &str) -> Result<Vec<usize>, JournalError> {
         let _ = inquiry;

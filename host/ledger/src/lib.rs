@@ -15,7 +15,7 @@
 //! - Leaf hash `SHA-256(0x00 ‖ bytes)`, node hash `SHA-256(0x01 ‖ left ‖ right)`, empty tree `SHA-256("")`. The prefixes
 //!   keep a leaf from passing as a node.
 //! - A [`Checkpoint`] is the pair of size and root. It is all that a third party must note down to check the ledger
-//!   later.
+//!   later. A [`SignedCheckpoint`] also says who vouches for it, in the formats of C2SP.
 //!
 //! Start reading at [`Frontier`], then [`inclusion_proof`] and [`verify_inclusion`], then [`Auditor`].
 
@@ -26,7 +26,9 @@ mod entry;
 mod error;
 mod frontier;
 mod hash;
+mod note;
 mod proof;
+mod signed;
 mod verify;
 
 pub use audit::{Auditor, export_checkpoint_line, verify_export};
@@ -36,5 +38,7 @@ pub use entry::{Entry, FORMAT};
 pub use error::LedgerError;
 pub use frontier::{Frontier, Node};
 pub use hash::{Hash, empty_root, leaf_hash, node_hash};
+pub use note::{NoteError, Signer, VerifierKey};
 pub use proof::{NodeReader, ProofError, consistency_proof, inclusion_proof, root_at};
+pub use signed::{SignedCheckpoint, TlogProof};
 pub use verify::{verify_consistency, verify_inclusion};

@@ -2,7 +2,6 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_journal::text::escape;
 use parking_lot::{Mutex, MutexGuard};
@@ -27,7 +26,6 @@ pub struct Gate {
     grants: Grants,
     tcp: Vec<Authority>,
     http: Vec<Authority>,
-    reached_out: AtomicBool,
     state: Mutex<State>,
 }
 
@@ -87,7 +85,7 @@ impl Gate {
     pub fn new(grants: Grants) -> Self {
         let tcp = grants.tcp.iter().map(|text| Authority::parse(text)).collect();
         let http = grants.http.iter().map(|text| Authority::parse(text)).collect();
-        Self { grants, tcp, http, reached_out: AtomicBool::new(false), state: Mutex::default() }
+        Self { grants, tcp, http, state: Mutex::default() }
     }
 
     /// The grants that the gate enforces.
@@ -214,16 +212,6 @@ impl Gate {
     /// Records that the host's rules refused an address which a grant allows.
     pub fn deny_reserved(&self, protocol: &str, address: &str, why: &str) {
         self.deny(&format!("{protocol} {address}, {why}: it has to be granted by its address"));
-    }
-
-    /// The guest reached something that no record holds.
-    pub fn reach_out(&self) {
-        self.reached_out.store(true, Ordering::Relaxed);
-    }
-
-    /// Whether the guest has reached anything outside the sandbox.
-    pub fn reached_out(&self) -> bool {
-        self.reached_out.load(Ordering::Relaxed)
     }
 
     /// Notes that a new call begins.

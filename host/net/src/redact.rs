@@ -58,6 +58,11 @@ impl Redactor {
         self.forms.is_empty()
     }
 
+    /// Whether the bytes hold one of the secrets.
+    pub fn is_in(&self, bytes: &[u8]) -> bool {
+        self.forms.iter().any(|form| form.find(bytes, 0).is_some())
+    }
+
     /// Replace the secrets in a text.
     pub fn redact(&self, text: &mut String) {
         if self.is_empty() {

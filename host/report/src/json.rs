@@ -106,6 +106,8 @@ struct Instrument<'a> {
 struct Ledger<'a> {
     size: u64,
     root: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    signer: Option<&'a str>,
 }
 
 pub(crate) fn write(
@@ -167,7 +169,7 @@ pub(crate) fn write(
             tenant: plan.tenant.as_deref(),
             kind: plan.kind.as_deref(),
             instruments: plan.instruments.iter().map(instrument).collect(),
-            ledger: input.checkpoint.map(|(size, root)| Ledger { size, root }),
+            ledger: input.checkpoint.map(|(size, root)| Ledger { size, root, signer: input.signer }),
         },
     };
     let mut json =

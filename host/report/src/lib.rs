@@ -112,6 +112,8 @@ pub struct ReportInput<'a> {
     pub submitted: i64,
     /// Number of entries and root (lower-case hex) of the ledger, if there is one.
     pub checkpoint: Option<(u64, &'a str)>,
+    /// The verifier key of the key that signs the ledger.
+    pub signer: Option<&'a str>,
     /// How each step ended, in the plan's order.
     pub steps: &'a [StepOutcome],
     /// The alarms and pauses, if the inquiry has alarms.

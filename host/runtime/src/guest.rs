@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use inquisitor_journal::Failure;
 use inquisitor_substrate::batch::Source;
+use rand_chacha::ChaCha20Rng;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store, StoreContextMut, UpdateDeadline};
@@ -13,8 +14,8 @@ use crate::ended::Ended;
 use crate::handles::MAX_RESOURCES;
 use crate::limiter::Limiter;
 use crate::logs::Logs;
-use crate::recorder::Recorder;
 use crate::request::{Facts, Limits, Listener, SessionRequest};
+use crate::tape::Tape;
 use crate::wasi::state::Wasi;
 
 /// Handles that the guest's own resource tables may hold at once; they are memory of the host.
@@ -28,7 +29,15 @@ pub(crate) struct Guest {
     pub(crate) wasi: Wasi,
     pub(crate) limiter: Limiter,
     pub(crate) meter: Meter,
-    pub(crate) recorder: Recorder,
+    pub(crate) tape: Tape,
+    /// The same tape if it holds the rows too, and otherwise one that records nothing.
+    pub(crate) rows_tape: Tape,
+    /// The zero of the monotonic clock.
+    pub(crate) opened: Instant,
+    pub(crate) seed: Option<[u8; 32]>,
+    // Both are boxed because they are large, and the guest is moved several times. They are made when they are first used.
+    pub(crate) random: Option<Box<ChaCha20Rng>>,
+    pub(crate) rows_digest: Option<Box<blake3::Hasher>>,
     pub(crate) logs: Logs,
     pub(crate) facts: Facts,
     pub(crate) limits: Limits,
@@ -62,14 +71,17 @@ impl Guest {
     pub(crate) fn new(request: SessionRequest) -> Self {
         let mut table = ResourceTable::new();
         table.set_max_capacity(MAX_RESOURCES);
-        let recorder = Recorder::new(request.nondeterminism);
-        let wasi = Wasi::new(request.grants, &recorder);
         Self {
             table,
-            wasi,
+            rows_tape: request.rows_tape(),
+            wasi: Wasi::new(request.grants),
             limiter: Limiter::new(&request.limits),
             meter: Meter { host_calls: 0, host_calls_end: 0, rows: 0, deadline: Instant::now() },
-            recorder,
+            tape: request.tape,
+            opened: Instant::now(),
+            seed: request.seed,
+            random: None,
+            rows_digest: None,
             logs: Logs::new(request.listener.clone()),
             facts: request.facts,
             limits: request.limits,
@@ -84,10 +96,11 @@ impl Guest {
         }
     }
 
-    /// The session goes on for another step, whose facts, data and record are its own.
+    /// The session goes on for another step, whose facts, data and tape are its own.
     pub(crate) fn resume(&mut self, request: SessionRequest) {
         self.wasi.forget_denials();
-        self.recorder.resume();
+        self.rows_tape = request.rows_tape();
+        (self.tape, self.rows_digest) = (request.tape, None);
         self.logs.resume(request.listener.clone());
         (self.meter.host_calls, self.meter.rows) = (0, 0);
         self.facts = request.facts;

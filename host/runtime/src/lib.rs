@@ -17,6 +17,7 @@
 //! | `engine`, `ticker`, `budget` | wasmtime's settings, the thread that interrupts guests, the machine's memory |
 //! | `guest`, `limiter`, `call` | what a session owns, its memory limits, one call from start to outcome |
 //! | `kept` | what is kept of an instrument between two steps |
+//! | `tape`, `linking` | the answers of the host, recorded or replayed; linking a function through them |
 //! | `wasi` | all of WASI 0.2, interface by interface: granted, denied, recorded |
 //! | `world_v1` | everything that depends on `inquisitor:instrument@1`; another world gets its own module |
 //! | `contract` | whether readings and metadata are what the contract allows |
@@ -40,14 +41,16 @@ mod handles;
 mod inspect;
 mod kept;
 mod limiter;
+mod linking;
 mod loaded;
 mod logs;
 mod plugin;
-mod recorder;
 pub mod request;
+mod rows_digest;
 mod runtime;
 mod session;
 mod shipped;
+mod tape;
 mod ticker;
 mod version;
 mod wasi;
@@ -63,3 +66,4 @@ pub use plugin::Plugin;
 pub use runtime::{CacheStatus, Runtime};
 pub use session::{Session, SessionEnd};
 pub use shipped::compile_ahead;
+pub use tape::Tape;

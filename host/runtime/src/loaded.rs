@@ -6,6 +6,7 @@ use tokio::sync::Semaphore;
 use wasmtime::Engine;
 
 use crate::description::Description;
+use crate::request::Limits;
 use crate::ticker::Ticker;
 use crate::world_v1;
 
@@ -27,4 +28,14 @@ pub(crate) struct Caps {
     pub(crate) memory: u64,
     pub(crate) table_elements: u64,
     pub(crate) instances: u32,
+}
+
+impl Caps {
+    /// Lowers limits to what this host can give.
+    pub(crate) fn lower(&self, limits: &mut Limits) {
+        limits.memory = limits.memory.min(self.memory);
+        limits.result_bytes = limits.result_bytes.min(self.memory);
+        limits.table_elements = limits.table_elements.min(self.table_elements);
+        limits.instances = limits.instances.min(self.instances);
+    }
 }

@@ -7,6 +7,7 @@ use inquisitor_journal::{Failure, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 
 use crate::description::Description;
+use crate::ended::Ended;
 use crate::guest::{self, Guest};
 use crate::kept::Kept;
 use crate::loaded::Loaded;
@@ -15,7 +16,7 @@ use crate::session::{Session, SessionEnd};
 
 /// Connections of a session that is left open. One with more is closed and opened anew for the next step: some guests
 /// make a connection for each observation and close none.
-const MAX_CONNECTIONS: usize = 8;
+const MAX_CONNECTIONS: u64 = 8;
 
 /// A loaded plugin; clones share it.
 #[derive(Clone)]
@@ -76,7 +77,10 @@ impl Plugin {
         if result.is_ok() && self.0.description.lifecycle.checkpoint {
             session.keep_checkpoint().await;
         }
-        if result.is_ok() && session.is_alive() && (1..=MAX_CONNECTIONS).contains(&session.connections()) {
+        if result.is_ok()
+            && session.is_alive()
+            && (1..=MAX_CONNECTIONS).contains(&session.taped_connections())
+        {
             return (report(result, session.pause()), Some(session));
         }
         (report(result, session.finish().await), None)
@@ -92,6 +96,7 @@ impl Plugin {
     ) -> Result<(Result<Observation, Failure>, Session), Report> {
         // The guest learns the step's name only in `observe`.
         let step = std::mem::take(&mut request.facts.step);
+        restore_state(&mut request)?;
         let mut checkpoint = None;
         if self.0.description.lifecycle.checkpoint {
             let kept = request.state.take().map(Kept::read).unwrap_or_default();
@@ -138,6 +143,9 @@ impl Plugin {
     /// Open, calibrate where the lifecycle names it, close: can the instrument measure? The observation is empty.
     pub async fn self_test(&self, mut request: SessionRequest) -> Report {
         request.facts.step.clear();
+        if let Err(report) = restore_state(&mut request) {
+            return report;
+        }
         let mut session = match self.open(request).await {
             Ok(session) => session,
             Err(report) => return report,
@@ -155,9 +163,10 @@ impl Loaded {
     ) -> Result<Session, (Failure, SessionEnd)> {
         let none = |failure| (failure, SessionEnd::default());
         let limits = &mut request.limits;
-        limits.memory = limits.memory.min(self.caps.memory);
-        limits.table_elements = limits.table_elements.min(self.caps.table_elements);
-        limits.instances = limits.instances.min(self.caps.instances);
+        self.caps.lower(limits);
+        limits.through(&request.tape).map_err(|Ended(failure)| none(failure))?;
+        // Again, because the limits of a replay come from a stranger.
+        self.caps.lower(limits);
         // Checked before an instance is made, so that the failure has both numbers.
         if self.description.minimum_memory > limits.memory {
             let (limit, asked) = (limits.memory, self.description.minimum_memory);
@@ -182,6 +191,14 @@ impl Loaded {
             Err(failure) => Err((failure, session.finish().await)),
         }
     }
+}
+
+/// The state that an earlier step has kept goes through the tape.
+#[allow(clippy::result_large_err)] // As for `open`.
+fn restore_state(request: &mut SessionRequest) -> Result<(), Report> {
+    let state = request.tape.answer("state", || request.state.take());
+    request.state = state.map_err(|Ended(failure)| Report::failed(failure))?;
+    Ok(())
 }
 
 fn report(result: Result<Observation, Failure>, end: SessionEnd) -> Report {

@@ -11,7 +11,9 @@ use inquisitor_substrate::batch::Source;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
+use crate::ended::Ended;
 use crate::handles::{FEW_SOCKETS, MAX_RESOURCES};
+use crate::tape::Tape;
 
 /// Everything that a session may use. It has nothing else.
 #[derive(Clone)]
@@ -28,8 +30,12 @@ pub struct SessionRequest {
     pub substrate: Option<Arc<dyn Source>>,
     /// Bytes kept from an earlier step.
     pub state: Option<Vec<u8>>,
-    /// Where time and randomness come from.
-    pub nondeterminism: Nondeterminism,
+    /// The seed of all random bytes; `None` draws one.
+    pub seed: Option<[u8; 32]>,
+    /// Records the answers of the host, or gives them in a replay.
+    pub tape: Tape,
+    /// Whether the rows go through the tape too. If not, a replay needs the same `substrate`.
+    pub tapes_rows: bool,
     /// Ends the session's calls early.
     pub cancel: CancellationToken,
     /// Gets log lines and progress as they come.
@@ -40,6 +46,10 @@ impl SessionRequest {
     /// The most files and connections of the host that the session may have open at once.
     pub fn files_at_most(&self) -> usize {
         if self.grants.is_empty() { FEW_SOCKETS } else { MAX_RESOURCES }
+    }
+
+    pub(crate) fn rows_tape(&self) -> Tape {
+        if self.tapes_rows { self.tape.clone() } else { Tape::default() }
     }
 }
 
@@ -118,6 +128,17 @@ impl Limits {
         self
     }
 
+    /// The limits that a component can notice go through the tape. A replay keeps its own limits on time and on the log.
+    pub(crate) fn through(&mut self, tape: &Tape) -> Result<(), Ended> {
+        let sizes = (self.memory, self.table_elements, self.result_bytes, self.state_bytes);
+        let counts = (self.instances, self.fuel, self.host_calls, self.readings);
+        (
+            (self.memory, self.table_elements, self.result_bytes, self.state_bytes),
+            (self.instances, self.fuel, self.host_calls, self.readings),
+        ) = tape.answer("limits", || (sizes, counts))?;
+        Ok(())
+    }
+
     /// The same with time to read a file of this size.
     #[must_use]
     pub fn with_time_for(mut self, file_bytes: u64) -> Self {
@@ -144,18 +165,6 @@ impl Default for Limits {
     }
 }
 
-/// Where time and randomness come from.
-#[derive(Debug, Clone, Default)]
-pub enum Nondeterminism {
-    /// The host's clocks; random bytes from a generator with a random seed.
-    #[default]
-    Live,
-    /// The host's clocks; random bytes from a generator with this seed.
-    Seeded([u8; 32]),
-    /// Everything that an earlier session observed, so that the same component comes to the same bytes.
-    Recorded(Arc<Transcript>),
-}
-
 /// Gets what a session says while it runs. Must not block.
 pub trait Listener: Send + Sync {
     /// A log line within the limits.
@@ -173,7 +182,7 @@ pub struct Report {
     pub logs: Vec<LogLine>,
     /// Resources used.
     pub usage: Usage,
-    /// What the guest observed of time and randomness.
+    /// The seed, and the digest of the rows.
     pub transcript: Transcript,
     /// State to keep, if the guest stored any.
     pub state: Option<Vec<u8>>,

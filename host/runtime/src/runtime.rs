@@ -25,7 +25,8 @@ use crate::guest::{self, Guest};
 use crate::inspect::{Inspection, inspect};
 use crate::loaded::{Caps, Loaded};
 use crate::plugin::Plugin;
-use crate::request::{Facts, Limits, Nondeterminism, SessionRequest};
+use crate::request::{Facts, Limits, SessionRequest};
+use crate::tape::Tape;
 use crate::ticker::Ticker;
 use crate::{budget, compile, shipped, wasi, world_v1};
 
@@ -387,7 +388,9 @@ impl Shared {
             grants: Grants::default(),
             substrate: None,
             state: None,
-            nondeterminism: Nondeterminism::Live,
+            seed: None,
+            tape: Tape::default(),
+            tapes_rows: false,
             cancel: CancellationToken::new(),
             listener: None,
         };

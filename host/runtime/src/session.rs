@@ -26,7 +26,7 @@ pub struct SessionEnd {
     pub logs: Vec<LogLine>,
     /// Resources used.
     pub usage: Usage,
-    /// What the guest observed of time and randomness.
+    /// The seed, and the digest of the rows.
     pub transcript: Transcript,
     /// State to keep, if the guest stored any.
     pub state: Option<Vec<u8>>,
@@ -183,6 +183,17 @@ impl Session {
         self.store.data_mut().table.iter_mut().filter(|entry| entry.is::<TcpSocket>()).count()
     }
 
+    /// Like [`Self::connections`]. A replay has none, so it takes their number from the tape.
+    pub(crate) fn taped_connections(&mut self) -> u64 {
+        let connections = self.connections() as u64;
+        self.store.data().tape.answer("connections", || connections).unwrap_or(0)
+    }
+
+    /// The number of the attempt that used the session last.
+    pub fn attempt(&self) -> u32 {
+        self.store.data().facts.attempt
+    }
+
     /// Take what the session gives back, and leave it open. It goes on with [`Session::resume`].
     pub(crate) fn pause(&mut self) -> SessionEnd {
         let end = brought(self.store.data_mut(), self.wall, self.fuel);
@@ -210,7 +221,7 @@ impl Session {
             }
         }
         let mut guest = self.store.into_data();
-        // First drop the streams and answers that the guest left open: they still write to the log and the record.
+        // First drop the streams and answers that the guest left open: they still write to the log.
         drop(std::mem::take(&mut guest.table));
         brought(&mut guest, self.wall, self.fuel)
     }
@@ -257,8 +268,15 @@ impl Session {
 
 /// What a session gives back for the time since it was opened or resumed. `wall` is in nanoseconds.
 fn brought(guest: &mut Guest, wall: u64, fuel: u64) -> SessionEnd {
-    let mut transcript = guest.recorder.transcript();
-    transcript.complete &= !guest.wasi.reached_out();
+    let transcript = Transcript {
+        seed: guest.seed.filter(|_| guest.random.is_some()).unwrap_or_default(),
+        substrate_digest: guest
+            .rows_digest
+            .as_ref()
+            .map(|rows| rows.finalize().to_string())
+            .unwrap_or_default(),
+        ..Transcript::default()
+    };
     SessionEnd {
         logs: guest.logs.take(),
         usage: Usage {

@@ -1,16 +1,20 @@
 //! Opens sources outside an inquiry, for commands that the user runs on their own files.
 
+use std::fmt::Display;
 use std::fs::File;
+use std::io::{Seek as _, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
 use inquisitor_substrate::table::Table;
 
+use crate::shared::parse::one_table;
 use crate::shared::subprocess::Error;
 use crate::shared::tables;
 use crate::synthetic;
@@ -65,4 +69,29 @@ pub async fn open_file(
     parsed
         .await
         .map_err(|error| OpenError::Unavailable { path: path.to_owned(), message: error.to_string() })?
+}
+
+/// Parses the contents of a source's files, each with its path in the plan, as a step does.
+///
+/// # Errors
+/// As for [`open_file`], and if the source refers to a secret.
+pub async fn open_contents(
+    source: &Substrate,
+    contents: &[(String, impl AsRef<[u8]>)],
+    timeout: Duration,
+) -> Result<Arc<dyn Source>, OpenError> {
+    let mut parts = Vec::new();
+    for (path, content) in contents {
+        let failed =
+            |error: &dyn Display| OpenError::Unavailable { path: path.clone(), message: error.to_string() };
+        let parameters =
+            secret::resolve(source.parameters(), &mut |_| None).map_err(|error| failed(&error))?;
+        let written = tempfile::tempfile().and_then(|mut file| {
+            file.write_all(content.as_ref())?;
+            file.rewind().map(|()| file)
+        });
+        let file = written.map_err(|error| failed(&error))?;
+        parts.push((path.clone(), open_file(file, path, &parameters.value, timeout).await?));
+    }
+    one_table(parts)
 }

@@ -1,27 +1,35 @@
 //! The findings of the examples, compared with the expected values in their folders.
 
+use std::path::Path;
+use std::process::Command;
+
 use inquisitor_tests::peers::free_port;
-use inquisitor_tests::{Ended, inquisitor_beside, inquisitor_by, repository, run};
+use inquisitor_tests::{Ended, inquisitor, inquisitor_beside, inquisitor_by, repository};
 use serde_json::Value;
+
+use crate::proof::support::assert_agrees;
 
 fn finding(example: &str) -> Value {
     finding_of(example, "inquiry.yaml", 0)
 }
 
 fn finding_of(example: &str, manifest: &str, code: i32) -> Value {
-    let manifest = repository().join("examples").join(example).join(manifest);
-    let ended = run(["run", manifest.to_str().unwrap(), "--output", "json", "--quiet"]);
-    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
-    ended.json()["finding"].clone()
+    verified_finding(inquisitor(), &repository().join("examples").join(example).join(manifest), code)
 }
 
 /// The finding of an example that has a script to simulate its devices.
 fn finding_beside(example: &str, simulator: &str) -> Value {
     let folder = repository().join("examples").join(example);
-    let mut command = inquisitor_beside(&folder.join(simulator));
-    let command = command.arg("run").arg(folder.join("inquiry.yaml")).args(["--output", "json", "--quiet"]);
+    verified_finding(inquisitor_beside(&folder.join(simulator)), &folder.join("inquiry.yaml"), 0)
+}
+
+/// Runs a manifest, and verifies its bundle after the simulated devices are gone.
+fn verified_finding(mut command: Command, manifest: &Path, code: i32) -> Value {
+    let bundle = tempfile::NamedTempFile::new().unwrap();
+    command.arg("run").arg(manifest).args(["--output", "json", "--quiet", "--bundle"]).arg(bundle.path());
     let ended: Ended = command.output().unwrap().into();
-    assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
+    assert_eq!(ended.code, code, "{}{}", ended.stdout, ended.stderr);
+    assert_agrees(bundle.path());
     ended.json()["finding"].clone()
 }
 
@@ -76,7 +84,7 @@ fn the_readme_shows_what_check_prints() {
     for file in files {
         std::fs::copy(repository().join("examples/loggers").join(file), folder.path().join(file)).unwrap();
     }
-    let mut command = inquisitor_tests::inquisitor();
+    let mut command = inquisitor();
     let command = command.current_dir(folder.path()).arg("check").args(files).args(options.split(' '));
     let ended: Ended = command.output().unwrap().into();
     assert!(ended.stdout.starts_with(shown), "{}{}", ended.stdout, ended.stderr);

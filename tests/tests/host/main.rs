@@ -25,6 +25,7 @@ mod mqtt;
 mod pages;
 mod periods;
 mod pods;
+mod proof;
 mod python;
 mod relay;
 mod reports;

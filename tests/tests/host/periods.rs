@@ -5,14 +5,15 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use crate::fridge::{FRIDGE, entries, json, push, read, submit, succeeded};
+use crate::proof::support::{export, verify};
 
 /// A zone in which it is never near midnight while a test runs.
-fn daily() -> String {
+pub(crate) fn daily() -> String {
     let hour = Timestamp::now().as_second() / 3600 % 24;
     format!("period: day\ntime_zone: '{:+03}:00'\n", 12 - hour)
 }
 
-fn periods(server: &Server, id: &str, count: usize) -> Vec<Value> {
+pub(crate) fn periods(server: &Server, id: &str, count: usize) -> Vec<Value> {
     server.until("the periods", || {
         json(server, &format!("period list {id}")).as_array().filter(|all| all.len() == count).cloned()
     })
@@ -55,6 +56,10 @@ fn a_day_ends_at_midnight_with_all_its_readings_and_a_dated_report() {
         entries(&server, "period-closed")[0]["artifacts"][0]["digest"],
         inquisitor_manifest::digest(&delivered)
     );
+
+    let proved = verify(&export(&server, &id, &["--period", name]), &[]);
+    assert!(proved["proved"].to_string().contains("it was drawn again"), "{proved:#}");
+    assert!(proved["gaps"].to_string().contains("No replay gave"), "the history is shorter than the day");
 
     let running = server.run(["period", "show", &id]);
     assert!(running.code == 4 && running.stdout.contains("has not ended"), "{}", running.stdout);

@@ -361,12 +361,24 @@ pub(crate) struct PolicyOptions {
     /// Keep so many of its inquiries, those that ended last.
     #[arg(long, value_name = "COUNT")]
     pub(crate) keep_newest: Option<u64>,
+    /// What is kept of the rows, files and answers that its instruments saw.
+    #[arg(long, value_enum, value_name = "WHAT")]
+    pub(crate) recordings: Option<Recordings>,
     /// Inquiries that may be kept, ended or not.
     #[arg(long, value_name = "COUNT")]
     pub(crate) quota_inquiries: Option<u64>,
     /// Size of all that may be stored.
     #[arg(long, value_name = "SIZE")]
     pub(crate) quota_bytes: Option<Size>,
+}
+
+/// What is kept of what instruments saw.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum Recordings {
+    /// All of it, so that steps can be replayed.
+    Whole,
+    /// Only digests.
+    Digests,
 }
 
 fn plugin_secret(text: &str) -> Result<(String, String), String> {

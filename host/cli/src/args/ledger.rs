@@ -3,6 +3,9 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand, ValueHint};
+use inquisitor_ledger::VerifierKey;
+
+use crate::quantity::Period;
 
 /// Read and verify the ledger of a host, or of a data directory.
 #[derive(Debug, Subcommand)]
@@ -18,7 +21,25 @@ Examples:
         /// The checkpoint as it was when there were this many entries.
         #[arg(long, value_name = "ENTRIES")]
         size: Option<u64>,
+        /// Print it as a signed note in the format of C2SP.
+        #[arg(long)]
+        signed: bool,
     },
+    /// Print the key that verifies the ledger's signatures. Give it to everybody who will check bundles.
+    ///
+    /// During a rotation there are several keys, and the current one is the first.
+    #[command(after_help = "\
+Examples:
+  inquisitor ledger key --server https://inquisitor.example:8000
+  inquisitor ledger key --local                    # the key that `run` and `check` sign with")]
+    Key {
+        #[command(flatten)]
+        source: LedgerSource,
+        /// Print the key that `run` and `check` sign with on this machine.
+        #[arg(long)]
+        local: bool,
+    },
+    Monitor(Monitor),
     /// Print every entry, one JSON document on each line, then the checkpoint.
     Export {
         #[command(flatten)]
@@ -52,6 +73,9 @@ Examples:
         /// The ledger to prove it for, by its number of entries. [default: the ledger as it is now]
         #[arg(long, value_name = "ENTRIES")]
         size: Option<u64>,
+        /// Print it with a signed checkpoint, as a tlog-proof in the format of C2SP.
+        #[arg(long, conflicts_with = "from")]
+        signed: bool,
     },
     /// Check an export or a proof with nothing else at hand.
     ///
@@ -63,6 +87,31 @@ Examples:
   inquisitor ledger verify --proof proof.json
   inquisitor ledger verify --consistency growth.json --checkpoint noted.txt")]
     Verify(Verify),
+}
+
+/// Follow a host from another machine, and prove that its ledger only grows.
+///
+/// The command keeps the last checkpoint in a file, and has the host prove each new one from it. Whoever holds the host's key can sign
+/// a rewritten ledger, and only a checkpoint that was kept elsewhere exposes that.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Example:
+  inquisitor ledger monitor --server https://inquisitor.example:8000 --signer inquisitor+1a2b3c4d+AT… --state checkpoint.txt
+
+Exit codes: 0 the ledger has only grown, 1 error, 4 the ledger has forked, shrunk, or has another signer or origin.")]
+pub(crate) struct Monitor {
+    /// The key that must have signed each checkpoint, as `ledger key` prints it.
+    #[arg(long, value_name = "KEY")]
+    pub(crate) signer: VerifierKey,
+    /// The file that keeps the last checkpoint. The first run makes it.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) state: PathBuf,
+    /// The time between two checks.
+    #[arg(long, value_name = "TIME", default_value = "1min")]
+    pub(crate) interval: Period,
+    /// Check once and end.
+    #[arg(long, conflicts_with = "interval")]
+    pub(crate) once: bool,
 }
 
 /// Where a ledger is.
@@ -92,4 +141,7 @@ pub(crate) struct Verify {
     /// export or a proof that was made up as a whole looks as good as a real one.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) checkpoint: Option<PathBuf>,
+    /// The key that must have signed a signed proof or checkpoint, as `ledger key` prints it.
+    #[arg(long, value_name = "KEY")]
+    pub(crate) signer: Option<VerifierKey>,
 }

@@ -9,6 +9,7 @@ pub(crate) mod ledger;
 pub(crate) mod monitoring;
 pub(crate) mod plugin;
 pub(crate) mod plugin_sources;
+pub(crate) mod proof;
 pub(crate) mod remote;
 pub(crate) mod serve;
 
@@ -27,6 +28,7 @@ use ledger::Ledger;
 use monitoring::{AlarmCommand, PauseCommand, PeriodCommand};
 use plugin::Plugin;
 use plugin_sources::PluginSources;
+use proof::{Export, Verify};
 use remote::Remote;
 use serve::Serve;
 
@@ -61,8 +63,15 @@ impl Cli {
 
     /// The whole command line, with its help.
     pub(crate) fn described() -> clap::Command {
-        remote::hidden_where_nobody_is_asked(Self::command())
+        remote::hidden_where_nobody_is_asked(with_short_option_for_file(Self::command()))
     }
+}
+
+/// In `export`, `-o` names the file. A copy of `--output` without its short form replaces the general option there.
+fn with_short_option_for_file(command: clap::Command) -> clap::Command {
+    let output = command.get_arguments().filter(|option| option.get_id() == "output");
+    let output: Vec<_> = output.map(|option| option.clone().short(None)).collect();
+    command.mut_subcommand("export", |export| export.args(output))
 }
 
 /// Treat an empty variable as not set: deployments also name variables that they have no value for.
@@ -166,6 +175,8 @@ pub(crate) enum Command {
     /// Fetch the daily, weekly or monthly findings and reports of a continuous inquiry.
     #[command(subcommand)]
     Period(PeriodCommand),
+    Export(Export),
+    Verify(Verify),
     /// Write, build, check and try instruments, and put them on a host.
     #[command(subcommand)]
     Plugin(Plugin),
@@ -231,6 +242,10 @@ pub(crate) struct Run {
     /// Write the reports and charts that the manifest asks for into this folder.
     #[arg(long, value_name = "DIR", env = "ARTIFACT_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) artifact_dir: Option<PathBuf>,
+
+    /// Write the finding and all that it rests on to this file, for `inquisitor verify`.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) bundle: Option<PathBuf>,
 
     /// A secret that the manifest may refer to as `${NAME}`, taken from the environment or the secret folder. Repeatable.
     #[arg(long, value_name = "NAME")]

@@ -48,6 +48,7 @@ pub(crate) struct Remote {
 const ASK_NOBODY: &[&[&str]] = &[
     &["run"],
     &["validate"],
+    &["verify"],
     &["schema"],
     &["serve"],
     &["completions"],

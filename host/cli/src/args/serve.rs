@@ -125,6 +125,22 @@ pub(crate) struct Serve {
     )]
     pub(crate) previous_worker_secret: Option<Secret>,
 
+    /// The key that signs the ledger, the same on all members: 32 bytes in Base64. To rotate it, give the new key, a comma, and the
+    /// old one. [default: a key that the host makes in its data directory]
+    #[arg(
+        long,
+        value_name = "KEY",
+        env = "LEDGER_KEY",
+        hide_env_values = true,
+        conflicts_with = "ledger_key_file",
+        help_heading = "Cluster"
+    )]
+    pub(crate) ledger_key: Option<Secret>,
+
+    /// File with the key that signs the ledger; `-` reads standard input.
+    #[arg(long, value_name = "FILE", env = "LEDGER_KEY_FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
+    pub(crate) ledger_key_file: Option<PathBuf>,
+
     /// If true, a member that starts with the data of a removed member clears its log and state, and joins again. [default: false]
     #[arg(long, value_name = "BOOL", env = "RAFT_REJOIN", num_args = 0..=1, default_missing_value = "true", help_heading = "Cluster")]
     pub(crate) raft_rejoin: Option<bool>,
@@ -255,12 +271,13 @@ pub(crate) struct OwnSecret<'a> {
 
 impl Serve {
     /// The host's own secrets, whether they are set or not.
-    pub(crate) fn own_secrets(&mut self) -> [OwnSecret<'_>; 6] {
+    pub(crate) fn own_secrets(&mut self) -> [OwnSecret<'_>; 7] {
         let secret = |name, value, file| OwnSecret { name, value, file };
         [
             secret("API_KEY", &mut self.api_key, self.api_key_file.as_deref()),
             secret("CLUSTER_SECRET", &mut self.cluster_secret, self.cluster_secret_file.as_deref()),
             secret("WORKER_SECRET", &mut self.worker_secret, self.worker_secret_file.as_deref()),
+            secret("LEDGER_KEY", &mut self.ledger_key, self.ledger_key_file.as_deref()),
             secret("PREVIOUS_API_KEY", &mut self.previous_api_key, None),
             secret("PREVIOUS_CLUSTER_SECRET", &mut self.previous_cluster_secret, None),
             secret("PREVIOUS_WORKER_SECRET", &mut self.previous_worker_secret, None),

@@ -1,13 +1,13 @@
 //! Downloads reports from a host into files.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, bail};
+use anyhow::bail;
 use inquisitor_report::printable;
 use reqwest::Method;
 
 use crate::client::Client;
+use crate::new_file::NewFile;
 use crate::print;
 
 /// Largest artifact in bytes.
@@ -32,22 +32,22 @@ pub(super) fn within(dir: &Path, name: &str) -> anyhow::Result<PathBuf> {
 
 /// Downloads the answer of a route to `path`. The file appears only when it is complete.
 pub(super) async fn to_file(client: &Client, route: &[&str], path: &Path) -> anyhow::Result<()> {
+    into(client, route, NewFile::begin(path)?).await
+}
+
+/// Like [`to_file`], into a file that is already begun.
+pub(super) async fn into(client: &Client, route: &[&str], mut file: NewFile) -> anyhow::Result<()> {
     let request = client.request(Method::GET, route, &[])?;
     let mut response = client.open(&request).await?;
-    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let cannot = || format!("cannot write {}", path.display());
-    let mut file = tempfile::NamedTempFile::new_in(dir).with_context(cannot)?;
     let mut size = 0;
     while let Some(chunk) = client.chunk(&mut response).await? {
         size += chunk.len() as u64;
         if size > MAX_ARTIFACT {
-            bail!("{} would be larger than {}", path.display(), print::bytes(MAX_ARTIFACT));
+            bail!("the file would be larger than {}", print::bytes(MAX_ARTIFACT));
         }
-        file.write_all(&chunk).with_context(cannot)?;
+        file.write(&chunk)?;
     }
-    file.persist(path).with_context(cannot)?;
-    print::note(&format!("wrote {}", path.display()));
-    Ok(())
+    file.finish()
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ mod completions;
 mod context;
 mod download;
 mod example;
+mod export;
 mod inquiry;
 mod key;
 mod ledger;
@@ -25,6 +26,7 @@ mod status;
 mod submit;
 mod tenant;
 mod validate;
+mod verify;
 mod watch;
 
 use std::process::ExitCode;
@@ -47,6 +49,8 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Schema => schema::run(),
         Command::Plugin(plugin) => plugin::run(global, settings, remote, plugin),
         Command::Ledger(ledger) => ledger::run(global, settings, remote, ledger),
+        Command::Export(args) => block_on(export::run(settings, remote, args))?,
+        Command::Verify(args) => block_on(verify::run(global, settings, args))?,
         Command::Serve(serve) => block_on(serve::run(global, settings, serve))?,
         Command::Submit(submit) => block_on(submit::run(global, settings, remote, submit))?,
         Command::Inquiry(args) => block_on(inquiry::run(global, settings, remote, args))?,

@@ -9,6 +9,7 @@ use inquisitor_conductor::Conductor;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_executor::AllowedSecrets;
 use inquisitor_journal::events::Observer;
+use inquisitor_journal::policy::Recordings;
 use inquisitor_journal::{
     Abort, AttemptStore as _, Checkpoint, DataFormat, Inquiry, InquiryId, Journal, Status,
 };
@@ -19,9 +20,10 @@ use tokio_util::sync::CancellationToken;
 
 use crate::args::{Global, Output, Run};
 use crate::commands::signals::Signals;
-use crate::commands::validate;
+use crate::commands::{export, validate};
+use crate::new_file::NewFile;
 use crate::settings::Settings;
-use crate::{exit, host, input, print, progress};
+use crate::{exit, host, input, ledger_key, print, progress};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest)?;
@@ -68,9 +70,22 @@ pub(super) async fn execute(
             .with_context(|| format!("cannot make the folder {}", folder.display()))?;
     }
 
+    let bundle = args.bundle.as_deref().map(NewFile::bundle).transpose()?;
+    let kept_in = args.data_dir.as_ref().or(settings.data_dir.as_ref());
+    // Otherwise nobody can ever ask for a signature or a recording.
+    let is_provable = bundle.is_some() || kept_in.is_some();
+    let signer = ledger_key::local(settings, kept_in.map(PathBuf::as_path))?;
+    // A data directory that is kept gets a key of its own.
+    if signer.is_none() && bundle.is_some() && kept_in.is_none() {
+        print::note(&format!(
+            "warning: the bundle is signed with a key that nobody keeps, because {}",
+            ledger_key::NO_KEY
+        ));
+    }
+
     // Keeps the temporary folder until this function returns.
     let mut temporary = None;
-    let data_dir: PathBuf = match args.data_dir.as_ref().or(settings.data_dir.as_ref()) {
+    let data_dir: PathBuf = match kept_in {
         Some(folder) => folder.clone(),
         None => temporary
             .insert(
@@ -82,13 +97,17 @@ pub(super) async fn execute(
             .path()
             .to_owned(),
     };
-    let host = host::open(&data_dir, runtime, catalogue, secrets(args, settings), serial_ports).await?;
+    let host =
+        host::open(&data_dir, runtime, catalogue, secrets(args, settings), serial_ports, signer).await?;
     if temporary.is_some() {
         // No earlier version will open this folder, and later formats store readings more quickly.
         host.conductor.use_format(DataFormat::NEWEST).await?;
     }
     let base_dir = Some(manifest.folder.clone());
-    let submission = Submission::local(plan, manifest.text, base_dir);
+    let mut submission = Submission::local(plan, manifest.text, base_dir);
+    if !is_provable {
+        submission.bounds.recordings = Recordings::Digests;
+    }
     let outcome = drive(&host.engine, &host.conductor, submission, args.quiet).await;
     let shown = match outcome {
         Ok(Some(driven)) => {
@@ -99,7 +118,12 @@ pub(super) async fn execute(
             if let Some(failures) = validate::failed_scripts(&validated.parsed, &steps, color) {
                 print::note(&failures);
             }
-            shown
+            match bundle.filter(|_| shown.is_ok() && driven.inquiry.status.verdict().is_some()) {
+                Some(file) => {
+                    export::to_file(&host.conductor, &driven.inquiry.id, None, file).await.and(shown)
+                }
+                None => shown,
+            }
         }
         Ok(None) => {
             let hint = if temporary.is_some() { "" } else { "; run the same command again to finish it" };

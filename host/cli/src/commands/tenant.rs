@@ -5,13 +5,13 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_server::api::policy::{FileGrant, Policy};
+use inquisitor_server::api::policy::{FileGrant, Policy, Recordings};
 use inquisitor_server::api::tenants::{NewTenant, Stored, Tenant, TenantChange};
 use reqwest::Method;
 use serde_json::Value;
 
 use crate::args::Global;
-use crate::args::client::{PolicyOptions, TenantArgs, TenantChange as Change, TenantCommand};
+use crate::args::client::{self, PolicyOptions, TenantArgs, TenantChange as Change, TenantCommand};
 use crate::args::remote::Remote;
 use crate::client::Client;
 use crate::settings::Settings;
@@ -142,6 +142,11 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
     let readings = options.keep_readings.map(|period| period.to_string());
     retention.readings = readings.or_else(|| retention.readings.take());
     retention.keep = options.keep_newest.or(retention.keep);
+    policy.recordings = match options.recordings {
+        None => policy.recordings,
+        Some(client::Recordings::Whole) => Recordings::Whole,
+        Some(client::Recordings::Digests) => Recordings::Digests,
+    };
     let quota = &mut policy.quota;
     quota.inquiries = options.quota_inquiries.or(quota.inquiries);
     quota.bytes = options.quota_bytes.map(|size| size.to_string()).or_else(|| quota.bytes.take());

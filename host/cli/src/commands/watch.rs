@@ -21,6 +21,7 @@ pub(crate) struct Ended {
     pub(crate) code: ExitCode,
     /// The names of its reports and charts.
     pub(crate) artifacts: Vec<String>,
+    pub(crate) has_finding: bool,
 }
 
 /// Follow an inquiry to its end and print its finding.
@@ -56,11 +57,16 @@ pub(crate) async fn to_its_end(
         print::note(&format!(
             "the inquiry goes on; `inquisitor inquiry events {id} --follow` follows it again"
         ));
-        return Ok(Ended { code: ExitCode::from(exit::INTERRUPTED), artifacts: Vec::new() });
+        return Ok(Ended {
+            code: ExitCode::from(exit::INTERRUPTED),
+            artifacts: Vec::new(),
+            has_finding: false,
+        });
     }
     let answer = client.get(&["v1", "inquiries", id], &[]).await?;
     let code = conclusion(global, client, &answer, audience).await?;
-    Ok(Ended { code, artifacts: answer.typed::<InquiryDetails>()?.artifacts })
+    let details: InquiryDetails = answer.typed()?;
+    Ok(Ended { code, has_finding: details.finding.is_some(), artifacts: details.artifacts })
 }
 
 /// Print the finding of an ended inquiry, or the reason why it has none.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_journal::DataFormat;
+use inquisitor_ledger::Signer;
 use inquisitor_peer::{Credentials, MemberName, Resolver, SystemResolver};
 use openraft::SnapshotPolicy;
 
@@ -28,6 +29,8 @@ pub struct ConductorConfig {
     pub snapshot_every: u64,
     /// The cluster that the member belongs to. `None` for a single member, which listens to nobody.
     pub cluster: Option<ClusterConfig>,
+    /// The keys that sign checkpoints. `None`: the key in the data directory, which is made at the first start.
+    pub signer: Option<Arc<Signer>>,
 }
 
 /// How a member takes part in a cluster.
@@ -81,6 +84,7 @@ impl ConductorConfig {
             node_name: node_name.into(),
             snapshot_every: SNAPSHOT_EVERY,
             cluster: None,
+            signer: None,
         }
     }
 

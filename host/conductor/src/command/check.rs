@@ -11,8 +11,8 @@ use crate::error::{ConductorError, Result};
 
 /// Bytes of an inquiry's id; part of every key.
 pub const MAX_INQUIRY_ID_BYTES: usize = 64;
-/// Reports of one inquiry; all are named in one ledger entry.
-pub const MAX_ARTIFACTS: usize = inquisitor_manifest::MAX_REPORTS;
+/// Reports of one inquiry, and its basis; all are named in one ledger entry.
+pub const MAX_ARTIFACTS: usize = inquisitor_manifest::MAX_REPORTS + 1;
 /// Bytes of rows that are pushed at once: they are a part of the log, and sent to every member.
 pub const MAX_PUSH_BYTES: usize = 1 << 20;
 /// Bytes of a tenant's name.

@@ -3,7 +3,7 @@
 use inquisitor_findings::alarm::{Signature, Transition};
 use inquisitor_journal::BlobDigest;
 use inquisitor_journal::policy::Access;
-use inquisitor_journal::thread::{ChunkData, ThreadChange};
+use inquisitor_journal::thread::ThreadChange;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
 use serde_json::{Map, Value, json};
 
@@ -212,10 +212,6 @@ fn thread_entry(change: &ThreadChange, index: u64, note: &Note) -> (&'static str
         ThreadChange::EndPause { pause } => ("pause-ended", json!({ "pause": pause })),
         ThreadChange::ClosePeriod(closed) => {
             let period = &closed.period;
-            let readings = match &closed.readings.data {
-                ChunkData::Inline(bytes) => Hash::digest(bytes).to_string(),
-                ChunkData::Blob(digest) => digest.clone(),
-            };
             let body = json!({
                 "period": period.name,
                 "from": rfc3339(period.from),
@@ -223,7 +219,7 @@ fn thread_entry(change: &ThreadChange, index: u64, note: &Note) -> (&'static str
                 "judged_by": period.inquiry,
                 "verdict": period.verdict,
                 "finding": Hash::digest(closed.finding.json.as_bytes()),
-                "readings": readings,
+                "readings": closed.readings.digest(),
                 "count": period.readings,
                 "artifacts": artifact_list(&period.artifacts),
             });

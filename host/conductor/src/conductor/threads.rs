@@ -109,7 +109,9 @@ impl ThreadStore for Conductor {
         limit: usize,
     ) -> Result<Vec<Period>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| {
-            threads::periods(view, &threads::link(view, id)?.thread, &ends, limit)
+            let periods = threads::periods(view, &threads::link(view, id)?.thread, &ends, limit)?;
+            let listed = |period: Period| Period { artifacts: read::reports(period.artifacts), ..period };
+            Ok(periods.into_iter().map(listed).collect())
         })
         .await
     }

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use inquisitor_findings::finding::Finding;
 use inquisitor_journal::{
-    BlobDigest, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
+    BASIS, BlobDigest, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
 };
 use inquisitor_ledger::{
     Checkpoint, Hash, LedgerError, NodeReader, consistency_proof, export_checkpoint_line, inclusion_proof,
@@ -18,7 +18,8 @@ use inquisitor_manifest::plan::Plan;
 use crate::error::{ConductorError, Result};
 use crate::state::head::Head;
 use crate::state::keys::{
-    LOWEST_STORED_LEVEL, inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key, round_key,
+    LOWEST_STORED_LEVEL, inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key,
+    round_key, step_key,
 };
 use crate::state::record::{
     EndRow, InquiryRow, InquiryStage, MadeRow, PlanRow, PushCursorRow, RecordRow, Removed, StepRow,
@@ -121,8 +122,39 @@ fn defined(view: &View, id: &str, row: InquiryRow, status: Status) -> Result<Inq
 }
 
 pub(crate) fn plan(store: &StateStore, id: &str) -> Result<Option<Plan>> {
-    let row: Option<PlanRow> = View::new(store)?.row(Table::Plans, id.as_bytes())?;
-    row.map(|row| decode_json("a plan", &row.plan)).transpose()
+    stored_plan(store, id)?.map(|json| decode_json("a plan", &json)).transpose()
+}
+
+pub(crate) fn stored_plan(store: &StateStore, id: &str) -> Result<Option<Bytes>> {
+    Ok(View::new(store)?.row::<PlanRow>(Table::Plans, id.as_bytes())?.map(|row| row.plan))
+}
+
+/// The record of an attempt, in the bytes that the ledger has the digest of.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoredRecord {
+    /// The round, from 0.
+    pub round: u32,
+    /// The number of the attempt, from 1.
+    pub attempt: u32,
+    /// JSON of the [`StepRecord`].
+    pub json: Bytes,
+}
+
+/// The kept records of a step that come after an attempt, given with its round.
+pub(crate) fn stored_records(
+    store: &StateStore,
+    id: &str,
+    step: u32,
+    (round, attempt): (u32, u32),
+) -> Result<Vec<StoredRecord>> {
+    let (from, to) =
+        (record_key(id, step, round, attempt.saturating_add(1)), prefix_end(&step_key(id, step)));
+    let round_at = inquiry_prefix(id).len() + 4;
+    let record = |(key, row): (Vec<u8>, Vec<u8>)| {
+        let json = decode::<RecordRow>("a record", &row)?.json;
+        Ok(StoredRecord { round: number_at(&key, round_at)?, attempt: number_at(&key, round_at + 4)?, json })
+    };
+    View::new(store)?.range(Table::Records, &from, &to, MAX_PAGE, false)?.into_iter().map(record).collect()
 }
 
 /// How an attempt at a step ended.
@@ -158,9 +190,15 @@ pub(crate) fn attempts(
 
 pub(crate) fn artifacts(store: &StateStore, id: &str) -> Result<Vec<(String, BlobDigest)>> {
     Ok(match View::new(store)?.row(Table::Ends, id.as_bytes())? {
-        Some(EndRow::Concluded { artifacts, .. }) => artifacts,
+        Some(EndRow::Concluded { artifacts, .. }) => reports(artifacts),
         _ => Vec::new(),
     })
+}
+
+/// The artifacts that are reports.
+pub(crate) fn reports(mut artifacts: Vec<(String, BlobDigest)>) -> Vec<(String, BlobDigest)> {
+    artifacts.retain(|(name, _)| name != BASIS);
+    artifacts
 }
 
 pub(crate) fn inline_reports(store: &StateStore, id: &str) -> Result<InlineReports> {
@@ -253,7 +291,7 @@ fn standing(view: &View, id: &str, stage: &InquiryStage) -> Result<(Option<Inter
         }
         (InquiryStage::Concluded { at, .. }, Some(EndRow::Concluded { finding, artifacts, .. })) => {
             let finding: Finding = decode_json("a finding", &finding)?;
-            (None, Status::Concluded { finding: Box::new(finding), artifacts, at: *at })
+            (None, Status::Concluded { finding: Box::new(finding), artifacts: reports(artifacts), at: *at })
         }
         (InquiryStage::Aborted { at, .. }, Some(EndRow::Aborted { reason })) => {
             (None, Status::Aborted { reason: decode_json("a reason", &reason)?, at: *at })

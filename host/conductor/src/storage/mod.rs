@@ -10,5 +10,6 @@ pub(crate) mod compression;
 pub(crate) mod database;
 pub(crate) mod encoding;
 pub(crate) mod format;
+pub(crate) mod key_file;
 pub(crate) mod pieces;
 pub(crate) mod volume;

@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::deliver::Destinations;
 use super::outcomes::outcomes;
-use super::reports::{self, KeptReports, Report, render};
+use super::reports::{self, KeptReports, Report, render, send_basis};
 use crate::clock::Clock;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
@@ -130,7 +130,7 @@ impl Concluder {
         };
         // A successor has the same destinations, and must not overwrite these reports.
         let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
-        let checkpoint = self.journal.checkpoint().await?;
+        let (checkpoint, signer) = (self.journal.checkpoint().await?, self.journal.verifier_key());
         let outcomes = outcomes(&inquiry);
         let (id, submitted, plan) = (inquiry.id.clone(), inquiry.submitted, inquiry.plan.clone());
         let (rendered, reports) = mpsc::channel::<Report>(1);
@@ -145,10 +145,13 @@ impl Concluder {
                 finding: &finding,
                 submitted,
                 checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),
+                signer: signer.as_deref(),
                 steps: &outcomes,
                 log: log.as_ref(),
             };
             let done = render(&input, &Numbers::new(&plan, history.observed(), stop), |_| true, &rendered);
+            let done =
+                done.and_then(|()| history.basis.iter().try_for_each(|basis| send_basis(basis, &rendered)));
             (!stop.load(Ordering::Relaxed)).then(|| done.map(|()| finding))
         };
         let keep = reports::store(self.journal.as_ref(), reports);

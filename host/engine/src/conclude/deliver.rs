@@ -11,7 +11,7 @@ use futures::future::join_all;
 use http::{Request, StatusCode};
 use inquisitor_folder::Folder;
 use inquisitor_folder::confine::{Refusal, destination_folder};
-use inquisitor_journal::{AttemptStore, Inquiry};
+use inquisitor_journal::{AttemptStore, BASIS, Inquiry};
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Destination, Parameters};
 use inquisitor_net::Egress;
@@ -72,7 +72,7 @@ impl Destinations {
         let mut destinations: Vec<(usize, &Destination)> = places.iter().enumerate().collect();
         let mut all = Ok(());
         let mut left = DELIVERY;
-        for (name, digest) in &reports.artifacts {
+        for (name, digest) in reports.artifacts.iter().filter(|(name, _)| name != BASIS) {
             if destinations.is_empty() {
                 break;
             }

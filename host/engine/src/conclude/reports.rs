@@ -2,9 +2,10 @@
 //! larger than the memory of the host.
 
 use inquisitor_findings::numbers::Numbers;
-use inquisitor_journal::{BlobDigest, InlineReports, Journal};
+use inquisitor_journal::{BASIS, BlobDigest, InlineReports, Journal};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::ReportInput;
+use serde::Serialize;
 use tokio::sync::mpsc;
 
 use crate::error::EngineError;
@@ -80,6 +81,15 @@ pub(crate) fn render(
             break;
         }
     }
+    Ok(())
+}
+
+/// Sends the basis of a finding after its reports.
+pub(crate) fn send_basis(basis: &impl Serialize, to: &mpsc::Sender<Report>) -> Result<(), EngineError> {
+    let failed =
+        |error: serde_json::Error| EngineError::Report { name: BASIS.to_owned(), message: error.to_string() };
+    // The receiver is gone only if it has failed, and it reports that itself.
+    let _ = to.blocking_send((BASIS.to_owned(), serde_json::to_vec(basis).map_err(failed)?));
     Ok(())
 }
 

@@ -1,7 +1,7 @@
 //! Turns the journal's records into the rounds of a history, and decides whether that stays in memory.
 
 use inquisitor_findings::loss::{Loss, MAX_WHY, Part};
-use inquisitor_findings::reading::Observed;
+use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_journal::text::escape;
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult, decode_readings};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
@@ -138,14 +138,24 @@ async fn round(
     number: u32,
     record: &StepRecord,
 ) -> Result<Round, EngineError> {
+    Ok(round_of(plan, position, number, record, outcome(journal, &plan.steps[position], record).await?))
+}
+
+pub(crate) fn round_of(
+    plan: &Plan,
+    position: usize,
+    number: u32,
+    record: &StepRecord,
+    outcome: Result<Observed, String>,
+) -> Round {
     let step = &plan.steps[position];
-    Ok(Round {
+    Round {
         position,
         number,
-        outcome: outcome(journal, step, record).await?,
+        outcome,
         broken_at: failed_on_rows(plan, step, record).then_some(record.started),
         reported: reported(plan, step, record, number),
-    })
+    }
 }
 
 /// The readings of a record, or why it has none.
@@ -157,23 +167,35 @@ pub async fn outcome(
     step: &PlannedStep,
     record: &StepRecord,
 ) -> Result<Result<Observed, String>, EngineError> {
-    let outcome = match &record.result {
-        StepResult::Failed(failure) => Err(failure.to_string()),
-        StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
-        StepResult::Inline(observation) => Ok(observation.clone()),
+    let readings = match &record.result {
+        StepResult::Failed(_) | StepResult::Skipped { .. } => None,
+        StepResult::Inline(observation) => Some(observation.clone()),
         StepResult::Blob { digest, .. } => {
             let bytes = journal.blob(digest).await?;
-            Ok(decode_readings(&bytes).map_err(|error| EngineError::Corrupt {
+            Some(decode_readings(&bytes).map_err(|error| EngineError::Corrupt {
                 digest: digest.clone(),
                 step: step.name.clone(),
                 message: error.to_string(),
             })?)
         }
     };
-    Ok(outcome.map(|observation| Observed {
-        instrument: step.action.instrument().unwrap_or_default().to_owned(),
-        step: step.name.clone(),
-        time: record.data_written.map_or(record.started, |written| written.min(record.started)),
-        observation,
-    }))
+    Ok(observed(step, record, readings))
+}
+
+/// Like [`outcome`], with the record's readings at hand.
+pub(crate) fn observed(
+    step: &PlannedStep,
+    record: &StepRecord,
+    readings: Option<Observation>,
+) -> Result<Observed, String> {
+    match &record.result {
+        StepResult::Failed(failure) => Err(failure.to_string()),
+        StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
+        StepResult::Inline(_) | StepResult::Blob { .. } => Ok(Observed {
+            instrument: step.action.instrument().unwrap_or_default().to_owned(),
+            step: step.name.clone(),
+            time: record.data_written.map_or(record.started, |written| written.min(record.started)),
+            observation: readings.unwrap_or_default(),
+        }),
+    }
 }

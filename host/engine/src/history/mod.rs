@@ -21,6 +21,8 @@ use inquisitor_resources::shares::Share;
 use losses::{Reported, StepLosses};
 use reread::{Beginning, is_read_again};
 
+use crate::basis::{JudgedRound, RoundsBasis};
+
 /// Most memory, in bytes, of the readings that a finding is drawn from: a million readings. Beyond that the oldest rounds are
 /// forgotten, but never the last one of a step. So an inquiry that runs once keeps all its readings.
 const MAX_KEPT: usize = 256_000_000;
@@ -102,6 +104,8 @@ pub(crate) struct History {
     is_news: bool,
     /// The alarms that open and close with the last finding.
     pub(crate) transitions: Vec<Transition>,
+    /// What the last finding of a continuous inquiry was drawn from, once it is drawn.
+    pub(crate) basis: Option<RoundsBasis>,
     /// The host's memory that the history occupies between two findings.
     _share: Option<Share>,
 }
@@ -132,6 +136,7 @@ impl History {
             memory: Memory::default(),
             is_news: false,
             transitions: Vec::new(),
+            basis: None,
             _share: None,
         }
     }
@@ -292,6 +297,12 @@ impl History {
         let (finding, mut next) =
             inquisitor_findings::conclude_unless(stop, plan, &self.observed, &failures, clock, &self.memory)?;
         self.transitions = std::mem::take(&mut next.transitions);
+        self.basis = clock.filter(|_| has_ended).map(|clock| {
+            let judged = self.rounds.iter().zip(&self.observed);
+            let rounds =
+                judged.map(|(&(step, round), one)| JudgedRound { step, round, time: one.time }).collect();
+            RoundsBasis { rounds, failures, clock, summary: self.memory.clone().into() }
+        });
         let Some(since) = self.since else { return Some(finding) };
         // Replace the summary when the next one covers a third more of the time that the kept rounds span. That is seldom enough
         // for the journal, and early enough that no round is forgotten first. More than a third may never settle in a short

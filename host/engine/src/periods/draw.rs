@@ -1,24 +1,26 @@
 //! Draws the finding of one period, and renders its reports.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_findings::Memory;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::{Memory, conclude_period, lead_in};
-use inquisitor_journal::Failure;
 use inquisitor_journal::archive::Archive;
 use inquisitor_journal::thread::{Chunk, Period};
+use inquisitor_journal::{BASIS, Failure};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
 use inquisitor_report::{AlarmLog, ReportInput, StepOutcome};
 use tokio::sync::mpsc;
 
 use super::chunks::{problem, read_chunk};
+use super::judge::{Judged, judge, lead_from, lead_in_of, plan_of};
 use super::remarks;
 use super::spans::Span;
+use crate::basis::{EarlierPeriod, PeriodBasis};
 use crate::commit::load;
 use crate::conclude::reports::{self, Report};
 use crate::conclude::{Concluder, outcomes, readings_memory};
@@ -44,7 +46,7 @@ pub(super) struct Drawing {
     pub(super) chunks: Vec<Chunk>,
     pub(super) unarchived: Archive,
     /// Readings outside this range belong to no period that is open. They are late, or from a clock that is far ahead.
-    pub(super) open: std::ops::Range<i64>,
+    pub(super) open: Range<i64>,
     /// A remark for the finding, if the span is not the whole period.
     pub(super) remark: Option<String>,
 }
@@ -80,80 +82,66 @@ pub(super) async fn draw(
 
     let behind = behind(journal, executor.sources(), &inquiry, false).await?;
     let unread = read_history(journal, &inquiry, true).await?.unread(&inquiry.plan, &behind);
-    let (steps, plan) = (outcomes(&inquiry), plan_of(&span));
+    let times = span.from..span.until;
+    let (steps, plan) = (outcomes(&inquiry), plan_of(&span.inquiry.plan, &times));
     drop(inquiry);
     for chunk in chunks {
         readings.extend(read_chunk(journal, chunk).await?);
     }
-    let lead_from = span.from.saturating_sub_unsigned(lead_in(&plan));
-    let lead = earlier_readings(concluder, id, lead_from, span.from).await?;
+    let (lead, earlier) = earlier_readings(concluder, id, &plan, &times).await?;
     let log = concluder.alarm_log(id, Some(span.name.clone()), span.from, span.until).await?;
     let takeovers = remarks::takeovers(journal.threads()?, &span).await?;
-    let checkpoint = journal.checkpoint().await?;
+    let (checkpoint, signer) = (journal.checkpoint().await?, journal.verifier_key());
     let work = move |stop: &AtomicBool| {
         // Held until the thread is done, also if nobody waits for it any more.
         let _held = held;
-        let own = readings.filtered(|time| (span.from..span.until).contains(&time));
-        let mut longer = lead;
-        longer.extend(readings.filtered(|time| (lead_from..span.until).contains(&time)));
+        let own = readings.filtered(|time| times.contains(&time));
         let (steps, unread) = (steps_of(steps, &own), unread_in(unread, &span, &plan, &own));
-        let (own, longer) = (observed(own, &plan), observed(longer.filtered(|_| true), &plan));
-        let mut finding = conclude_period(stop, &plan, &own, &longer, &unread)
+        let Judged { mut finding, own } = judge(&plan, &times, own, &readings, lead, &unread, stop)
             .ok_or_else(|| problem("its finding takes too long"))?;
         let own_remarks = [remark, remarks::carried(&finding, &span), remarks::strays(&readings, &open)];
-        finding.remarks.splice(0..0, takeovers.into_iter().chain(own_remarks.into_iter().flatten()));
+        let remarks: Vec<String> = takeovers.into_iter().chain(own_remarks.into_iter().flatten()).collect();
+        finding.remarks.splice(0..0, remarks.clone());
         let input = ReportInput {
             inquiry: &span.inquiry.id,
             plan: &plan,
             finding: &finding,
             submitted: span.inquiry.submitted,
             checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),
+            signer: signer.as_deref(),
             steps: &steps,
             log: Some(&log),
         };
-        reports::render(&input, &Numbers::new(&plan, &own, stop), is_wanted, &rendered)?;
+        reports::render(&input, &Numbers::new(&plan, &own, stop), &is_wanted, &rendered)?;
+        if is_wanted(BASIS) {
+            let basis =
+                PeriodBasis { from: span.from, until: span.until, earlier, unread: unread.into(), remarks };
+            reports::send_basis(&basis, &rendered)?;
+        }
         Ok(DrawnPeriod { period: summary(&span, &plan, &finding, &own, &log), finding, readings })
     };
     concluder.draw(work, std::future::pending()).await?
 }
 
-/// The plan whose requirements cover the span. Their `until` is inclusive, so it is a nanosecond before the next period.
-fn plan_of(span: &Span) -> Plan {
-    let mut plan = span.inquiry.plan.clone();
-    for asked in &mut plan.requirements {
-        asked.from = asked.from.max(Some(span.from));
-        asked.until = Some(asked.until.unwrap_or(i64::MAX).min(span.until - 1));
-    }
-    plan.requirements.retain(|asked| asked.from <= asked.until);
-    if plan.reporting.artifacts.is_empty() {
-        let (kind, format) = (ArtifactKind::ComplianceReport, ArtifactFormat::Pdf);
-        plan.reporting.artifacts.push(Artifact { kind, format, parameters: Default::default() });
-    }
-    plan
-}
-
-/// The readings of closed periods from `from` on, as far as they are kept and fit into memory.
+/// The lead-in from closed periods, as far as they are kept and fit into memory, and those periods.
 async fn earlier_readings(
     concluder: &Concluder,
     id: &str,
-    from: i64,
-    until: i64,
-) -> Result<Archive, EngineError> {
-    let (store, mut lead) = (concluder.journal.threads()?, Archive::default());
-    for period in store.periods(id, from + 1..until + 1, MAX_LEAD_IN_PERIODS).await? {
-        let Some(chunk) = store.period_readings(id, period.until).await? else { break };
-        let kept = read_chunk(concluder.journal.as_ref(), chunk).await?;
-        lead.extend(kept.filtered(|time| (from..period.until).contains(&time)));
+    plan: &Plan,
+    span: &Range<i64>,
+) -> Result<(Archive, Vec<EarlierPeriod>), EngineError> {
+    let (store, mut lead, mut earlier) = (concluder.journal.threads()?, Archive::default(), Vec::new());
+    for Period { until, .. } in
+        store.periods(id, lead_from(plan, span) + 1..span.start + 1, MAX_LEAD_IN_PERIODS).await?
+    {
+        let Some(chunk) = store.period_readings(id, until).await? else { break };
+        earlier.push(EarlierPeriod { until, readings: chunk.digest() });
+        lead.extend(lead_in_of(plan, span, until, &read_chunk(concluder.journal.as_ref(), chunk).await?));
         if lead.readings() as u64 > max_readings(concluder) / 2 {
             break;
         }
     }
-    Ok(lead)
-}
-
-/// A predecessor or a successor may have other instruments.
-fn observed(archive: Archive, plan: &Plan) -> Vec<Observed> {
-    archive.into_observed().into_iter().filter(|one| plan.instruments.contains_key(&one.instrument)).collect()
+    Ok((lead, earlier))
 }
 
 /// The unread data that concern the span. Rows that a round failed on have no times, so they count where rounds failed.

@@ -8,6 +8,7 @@
 //! | `keeper` | decides when rounds are archived and when a period closes |
 //! | `close`, `running` | close one period; draw the period that has not ended |
 //! | `draw` | the finding and the reports of a span of time |
+//! | `judge` | the finding alone, without I/O |
 //! | `remarks` | what a finding says about the bounds of its period |
 //! | `chunks` | turns rounds into chunks, and chunks into readings |
 //! | `spans` | where the next period begins and ends, and whose plan judges it |
@@ -15,6 +16,7 @@
 mod chunks;
 mod close;
 mod draw;
+pub(crate) mod judge;
 mod keeper;
 mod remarks;
 mod running;

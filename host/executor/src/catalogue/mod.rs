@@ -125,8 +125,13 @@ impl Catalogue {
 
     /// A catalogue of one plugin.
     pub fn of(plugin: Plugin, path: PathBuf) -> Self {
+        Self::of_all([(plugin, path)])
+    }
+
+    /// A catalogue of these plugins.
+    pub fn of_all(files: impl IntoIterator<Item = (Plugin, PathBuf)>) -> Self {
         let mut plugins = Plugins::default();
-        plugins.add_file(plugin, Source::File(path));
+        files.into_iter().for_each(|(plugin, path)| plugins.add_file(plugin, Source::File(path)));
         Self::from(plugins)
     }
 

@@ -6,8 +6,8 @@ use inquisitor_journal::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{Diagnostic, Validated};
 use inquisitor_net::Grants;
-use inquisitor_runtime::request::{Facts, Limits, Nondeterminism, SessionRequest};
-use inquisitor_runtime::{Plugin, Runtime};
+use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
+use inquisitor_runtime::{Plugin, Runtime, Tape};
 use tokio_util::sync::CancellationToken;
 
 use super::view::View;
@@ -67,7 +67,9 @@ async fn open(runtime: &Runtime, tenant: &str, plugin: &Plugin, parameters: Para
         grants: Grants::default(),
         substrate: None,
         state: None,
-        nondeterminism: Nondeterminism::Live,
+        seed: None,
+        tape: Tape::default(),
+        tapes_rows: false,
         cancel: CancellationToken::new(),
         listener: None,
     };

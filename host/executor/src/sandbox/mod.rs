@@ -6,6 +6,7 @@ mod small_first;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
 use inquisitor_journal::{Failure, Usage, now};
 use inquisitor_resources::shares::{Share, Shares};
@@ -20,6 +21,7 @@ use crate::breaker::PluginUse;
 use crate::crash_guard::CrashGuard;
 use crate::devices::{Devices, Turn, Turns};
 use crate::limits::{attempt_timeout, timed_out};
+use crate::recording::{Taped, new_tape};
 use crate::request::{Call, Prepared};
 use crate::secrets::redact_report;
 
@@ -49,6 +51,8 @@ pub(crate) struct Running {
     memory: Option<Share>,
     /// When the plugin was called. The wait before does not count as the plugin's time.
     pub(crate) since: Option<Instant>,
+    /// `None` if the plugin was not called.
+    pub(crate) taped: Option<Taped>,
 }
 
 impl Sandbox {
@@ -111,11 +115,12 @@ impl Sandbox {
             let of = PluginUse::new(tenant, call.instrument);
             if let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits) {
                 let report = self.call_within(small, attempt, plugin, prepared, running).await;
-                if !self.small_first.wants_more(&of, &report) {
+                let has_overflowed = running.taped.as_ref().is_some_and(|taped| taped.tape.has_overflowed());
+                if !self.small_first.wants_more(&of, &report) && !has_overflowed {
                     return report;
                 }
                 // Free the small share before waiting for the large one.
-                running.memory = None;
+                (running.memory, running.taped) = (None, None);
             }
         }
         self.call_within(limits.clone(), attempt, plugin, prepared, running).await
@@ -148,10 +153,16 @@ impl Sandbox {
         };
         running.since.get_or_insert_with(Instant::now);
         let timeout = attempt_timeout(attempt.inquiry, &limits);
-        let request = SessionRequest { limits, ..prepared.request.clone() };
+        let request = SessionRequest { tape: new_tape(&limits), limits, ..prepared.request.clone() };
         let (plugin, parameters) = (plugin.clone(), prepared.step_parameters.clone());
         let next_round = next_round_begun(attempt);
         let open = self.idle.take(&owner(attempt));
+        let session = match (&open, parameters.as_ref().and(next_round)) {
+            (_, None) => SessionUse::Once,
+            (None, Some(_)) => SessionUse::Opens,
+            (Some(open), Some(_)) => SessionUse::Continues(open.attempt()),
+        };
+        running.taped = Some(Taped { tape: request.tape.clone(), session });
         for port in &request.grants.serial {
             port.discard_input();
         }

@@ -54,7 +54,14 @@ pub struct Finding {
     pub instruments: Vec<InstrumentSummary>,
     /// Readings that are not numbers, such as presence events and texts: counts and last values.
     pub observations: Vec<Categorical>,
+    /// The version of the rules that drew it. Findings of early releases have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rules: Option<u32>,
 }
+
+/// The version of the rules of this program. Raise it with every change after which the same manifest and the same files give another
+/// plan, other rows or another finding, even if only a word or the last digit differs.
+pub const RULES: u32 = 1;
 
 impl Finding {
     /// The present state of each requirement and subject. Empty unless the inquiry is running.

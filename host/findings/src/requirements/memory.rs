@@ -13,7 +13,7 @@ use crate::loss::Losses;
 use crate::table::Table;
 
 /// The time of a running inquiry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clock {
     /// When it began, nanoseconds since the Unix epoch.
     pub since: i64,
@@ -80,6 +80,19 @@ impl Memory {
     /// The time up to which the memory covers the record, nanoseconds since the Unix epoch; `None` for a new memory.
     pub fn settled(&self) -> Option<i64> {
         self.settled
+    }
+
+    /// What it says of the data that were not read, without its summaries of readings.
+    #[must_use]
+    pub fn only_unread(&self) -> Self {
+        let (lost, losses) = (self.lost.clone(), self.losses.clone());
+        Self {
+            lost,
+            losses,
+            recoverable: self.recoverable.clone(),
+            behind: self.behind.clone(),
+            ..Self::default()
+        }
     }
 
     /// This memory with what the table adds to it, apart from the courses. `asked` are the quantities that an answer

@@ -7,6 +7,10 @@ use inquisitor_findings::reading::Value;
 use serde::{Deserialize, Serialize};
 
 use super::{Archive, Column, MAX_EXACT, Shape};
+use crate::recording::decompress;
+
+/// The most bytes of an archive before compression. Three million readings take some 30 MB.
+const MAX_PACKED_BYTES: usize = 1 << 30;
 
 const LEVEL: i32 = 9;
 /// The most decimal places with which a number is stored as an integer.
@@ -119,7 +123,7 @@ impl Archive {
     /// If the bytes are not from [`Self::encode`].
     pub fn decode(bytes: &[u8]) -> Result<Self, ArchiveError> {
         let mut archive = Self::default();
-        for packed in postcard::from_bytes::<Vec<Packed>>(&zstd::decode_all(bytes)?)? {
+        for packed in postcard::from_bytes::<Vec<Packed>>(&decompress(bytes, MAX_PACKED_BYTES)?)? {
             let Packed { shape, tick, times, numbers, others, uncertainties } = packed;
             let times: Vec<i64> = sums(sums(times)).into_iter().map(|time| time.wrapping_mul(tick)).collect();
             let (numbers, uncertainties) = (numbers.unpack(), uncertainties.unpack());

@@ -86,7 +86,6 @@ where
         gate.deny(&format!("http {host}:{port} without TLS, to which secrets would be added"));
         return Err(HttpError::Denied);
     }
-    gate.reach_out();
     for added in &added {
         redact::add(&mut request, added);
     }

@@ -91,9 +91,10 @@ impl Report<'_, '_> {
             format!("{}, root {root}", text::count(size as usize, "entry", "entries"))
         };
         facts.extend(self.input.checkpoint.map(|checkpoint| fact("Ledger", ledger(checkpoint))));
+        facts.extend(self.input.signer.map(|key| fact("Ledger key", key)));
         self.heading("Provenance");
         self.blocks.push(Block::Facts(facts));
-        let check = "The command \"inquisitor ledger verify\" gives the root of the ledger. With as many entries as above, it must be this root";
+        let check = "The command \"inquisitor verify\" checks this finding from its bundle, without the host. Get the ledger key from the host's operator, and compare it";
         self.note(self.input.checkpoint.map(|_| check.to_owned()));
         self.attachments();
     }

@@ -18,8 +18,8 @@ use std::time::{Duration, Instant};
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
-use inquisitor_runtime::request::{Facts, Limits, Nondeterminism, SessionRequest};
-use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, compile_child_if_requested};
+use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
+use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, Tape, compile_child_if_requested};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
@@ -121,7 +121,9 @@ fn request(source: Option<Arc<dyn Source>>) -> SessionRequest {
         grants: Grants::default(),
         substrate: source,
         state: None,
-        nondeterminism: Nondeterminism::Live,
+        seed: None,
+        tape: Tape::default(),
+        tapes_rows: false,
         cancel: CancellationToken::new(),
         listener: None,
     }

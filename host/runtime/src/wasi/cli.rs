@@ -71,10 +71,6 @@ impl Guest {
 impl preopens::Host for Guest {
     fn get_directories(&mut self) -> wasmtime::Result<Vec<(Resource<Descriptor>, String)>> {
         let granted = self.wasi.folders();
-        if !granted.is_empty() {
-            // What is in files is not in the record.
-            self.recorder.incomplete();
-        }
         let mut directories = Vec::with_capacity(granted.len());
         for FolderGrant { path, folder, read_only } in granted {
             let (perms, mode) = if read_only {

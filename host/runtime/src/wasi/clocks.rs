@@ -1,4 +1,4 @@
-//! `wasi:clocks`: the host's clocks, which are recorded; in a replay, the record.
+//! `wasi:clocks`: the host's clocks.
 
 use std::time::Duration;
 
@@ -6,7 +6,6 @@ use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::clocks::{monotonic_clock, wall_clock};
 use wasmtime_wasi::p2::{DynPollable, Pollable, subscribe};
 
-use crate::ended::Ended;
 use crate::guest::Guest;
 
 /// What both clocks claim as their resolution. A constant, so that it is the same wherever the component runs.
@@ -17,7 +16,7 @@ const SECOND: i64 = 1_000_000_000;
 impl wall_clock::Host for Guest {
     fn now(&mut self) -> wasmtime::Result<wall_clock::Datetime> {
         // A clock before 1970 is shown as 1970: the type has no sign.
-        let now = self.recorder.wall_clock().map_err(Ended)?.max(0);
+        let now = inquisitor_journal::now().max(0);
         Ok(wall_clock::Datetime {
             seconds: (now / SECOND).unsigned_abs(),
             nanoseconds: u32::try_from(now % SECOND).unwrap_or_default(),
@@ -31,7 +30,7 @@ impl wall_clock::Host for Guest {
 
 impl monotonic_clock::Host for Guest {
     fn now(&mut self) -> wasmtime::Result<u64> {
-        Ok(self.recorder.monotonic_clock().map_err(Ended)?)
+        Ok(u64::try_from(self.opened.elapsed().as_nanos()).unwrap_or(u64::MAX))
     }
 
     fn resolution(&mut self) -> wasmtime::Result<u64> {
@@ -39,8 +38,7 @@ impl monotonic_clock::Host for Guest {
     }
 
     fn subscribe_instant(&mut self, when: u64) -> wasmtime::Result<Resource<DynPollable>> {
-        // The guest does not see this reading, but waits by it. It is recorded so that a replay waits alike.
-        let now = self.recorder.monotonic_clock().map_err(Ended)?;
+        let now = monotonic_clock::Host::now(self)?;
         self.subscribe_duration(when.saturating_sub(now))
     }
 

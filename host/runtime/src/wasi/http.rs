@@ -1,4 +1,4 @@
-//! `wasi:http`: passes a guest's requests to the guarded client, bounds each answer, and records its digest.
+//! `wasi:http`: passes a guest's requests to the guarded client, and bounds each answer.
 
 use std::sync::Arc;
 
@@ -6,10 +6,7 @@ use ::http::{Request, Response};
 use http_body_util::{BodyExt, Limited};
 use inquisitor_net::http::{Body, HttpError, Timeouts, send};
 use inquisitor_net::{Gate, LookupError};
-use sha2::{Digest, Sha256};
 use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpHooks};
-
-use crate::recorder::{NetworkAnswers, push_answer};
 
 /// Bytes of one answer's body to a guest. It is streamed: what the guest has not read yet is not in the host's memory.
 const MAX_BODY: usize = 64 << 20;
@@ -20,12 +17,11 @@ const CHUNK: usize = 64 << 10;
 /// The gate, in the form in which wasmtime's HTTP calls it.
 pub(crate) struct HttpGate {
     gate: Arc<Gate>,
-    answers: NetworkAnswers,
 }
 
 impl HttpGate {
-    pub(crate) fn new(gate: Arc<Gate>, answers: NetworkAnswers) -> Self {
-        Self { gate, answers }
+    pub(crate) fn new(gate: Arc<Gate>) -> Self {
+        Self { gate }
     }
 }
 
@@ -51,12 +47,11 @@ impl WasiHttpHooks for HttpGate {
             between_bytes: between_bytes_timeout,
         };
         let sending = send(Arc::clone(&self.gate), request, timeouts);
-        let answers = Arc::clone(&self.answers);
         Box::new(async move {
             let (response, connection) = sending.map_err(error_code)?.await.map_err(error_code)?;
             let closed: Box<dyn Future<Output = _> + Send> =
                 Box::new(async move { connection.closed().await.map_err(error_code) });
-            Ok((bound_and_digest(response, answers), closed))
+            Ok((response.map(bounded), closed))
         })
     }
 
@@ -86,33 +81,10 @@ fn error_code(error: HttpError) -> Error {
     }
 }
 
-fn bound_and_digest(response: Response<Body>, answers: NetworkAnswers) -> Response<WasiBody> {
-    let mut digest = Answer { hash: Sha256::new(), answers };
-    digest.hash.update(response.status().as_u16().to_le_bytes());
-    response.map(|body| {
-        let bounded = Limited::new(body, MAX_BODY).map_err(|error| match error.downcast::<HttpError>() {
-            Ok(error) => error_code(*error),
-            Err(_) => Error::HttpResponseBodySize(Some(MAX_BODY as u64)),
-        });
-        let digested = bounded.map_frame(move |frame| {
-            if let Some(data) = frame.data_ref() {
-                digest.hash.update(data);
-            }
-            frame
-        });
-        digested.boxed_unsync()
-    })
-}
-
-/// The digest of an answer's status and of as much of its body as the guest read; recorded when this is dropped.
-/// Headers are left out, because the date differs in every answer.
-struct Answer {
-    hash: Sha256,
-    answers: NetworkAnswers,
-}
-
-impl Drop for Answer {
-    fn drop(&mut self) {
-        push_answer(&self.answers, hex::encode(std::mem::take(&mut self.hash).finalize()));
-    }
+fn bounded(body: Body) -> WasiBody {
+    let bounded = Limited::new(body, MAX_BODY).map_err(|error| match error.downcast::<HttpError>() {
+        Ok(error) => error_code(*error),
+        Err(_) => Error::HttpResponseBodySize(Some(MAX_BODY as u64)),
+    });
+    bounded.boxed_unsync()
 }

@@ -1,12 +1,11 @@
 //! All of WASI 0.2, interface by interface. Every interface links, whatever is granted. What was not granted is empty
 //! or refuses at the call, and the refusal is remembered by name.
-//!
-//! Clocks, randomness, standard streams, exit and environment are ours, because they are recorded, bounded or empty. The
-//! mechanics of streams, files, sockets and HTTP are wasmtime's, behind our gate. TLS and serial ports are ours.
 
+mod answers;
 mod cli;
 mod clocks;
 pub(crate) mod http;
+mod link;
 mod random;
 mod readable;
 mod serial;
@@ -15,15 +14,10 @@ mod sockets;
 pub(crate) mod state;
 mod tls;
 
-use wasmtime::component::{HasData, HasSelf, Linker, ResourceTable};
-use wasmtime_wasi::cli::{WasiCli, WasiCliView};
-use wasmtime_wasi::filesystem::{WasiFilesystem, WasiFilesystemView};
-use wasmtime_wasi::p2::bindings as p2;
-use wasmtime_wasi::sockets::{WasiSockets, WasiSocketsView};
 use wasmtime_wasi::{WasiCtxView, WasiView};
-use wasmtime_wasi_http::p2::bindings as p2_http;
-use wasmtime_wasi_http::{WasiHttp, WasiHttpCtxView, WasiHttpView};
+use wasmtime_wasi_http::{WasiHttpCtxView, WasiHttpView};
 
+pub(crate) use self::link::link;
 use crate::guest::Guest;
 use crate::version::serves;
 
@@ -89,58 +83,6 @@ impl WasiHttpView for Guest {
     fn http(&mut self) -> WasiHttpCtxView<'_> {
         WasiHttpCtxView { hooks: &mut self.wasi.http_gate, table: &mut self.table, ctx: &mut self.wasi.http }
     }
-}
-
-struct HasTable;
-
-impl HasData for HasTable {
-    type Data<'a> = &'a mut ResourceTable;
-}
-
-pub(crate) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
-    let l = linker;
-    fn ours(guest: &mut Guest) -> &mut Guest {
-        guest
-    }
-    type Ours = HasSelf<Guest>;
-
-    // Ours.
-    p2::clocks::wall_clock::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::clocks::monotonic_clock::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::random::random::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::random::insecure::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::random::insecure_seed::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::cli::exit::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::cli::environment::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::cli::stdin::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::cli::stdout::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::cli::stderr::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::filesystem::preopens::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::sockets::ip_name_lookup::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::sockets::tcp_create_socket::add_to_linker::<Guest, Ours>(l, ours)?;
-    p2::sockets::udp_create_socket::add_to_linker::<Guest, Ours>(l, ours)?;
-
-    // wasmtime's own. `poll` needs no limit here: the limit on arguments bounds the list of pollables, and the limit on
-    // resources bounds the futures that are made of it.
-    p2::io::error::add_to_linker::<Guest, HasTable>(l, |guest| &mut guest.table)?;
-    p2::io::poll::add_to_linker::<Guest, HasTable>(l, |guest| &mut guest.table)?;
-    p2::io::streams::add_to_linker::<Guest, HasTable>(l, |guest| &mut guest.table)?;
-    p2::cli::terminal_input::add_to_linker::<Guest, WasiCli>(l, Guest::cli)?;
-    p2::cli::terminal_output::add_to_linker::<Guest, WasiCli>(l, Guest::cli)?;
-    p2::cli::terminal_stdin::add_to_linker::<Guest, WasiCli>(l, Guest::cli)?;
-    p2::cli::terminal_stdout::add_to_linker::<Guest, WasiCli>(l, Guest::cli)?;
-    p2::cli::terminal_stderr::add_to_linker::<Guest, WasiCli>(l, Guest::cli)?;
-    p2::filesystem::types::add_to_linker::<Guest, WasiFilesystem>(l, Guest::filesystem)?;
-    p2::sockets::instance_network::add_to_linker::<Guest, WasiSockets>(l, Guest::sockets)?;
-    let network = p2::sockets::network::LinkOptions::default();
-    p2::sockets::network::add_to_linker::<Guest, WasiSockets>(l, &network, Guest::sockets)?;
-    p2::sockets::tcp::add_to_linker::<Guest, WasiSockets>(l, Guest::sockets)?;
-    readable::link(l)?;
-    p2::sockets::udp::add_to_linker::<Guest, WasiSockets>(l, Guest::sockets)?;
-    p2_http::http::outgoing_handler::add_to_linker::<Guest, WasiHttp>(l, Guest::http)?;
-    let types = p2_http::http::types::LinkOptions::default();
-    p2_http::http::types::add_to_linker::<Guest, WasiHttp>(l, &types, Guest::http)?;
-    Ok(())
 }
 
 #[cfg(test)]

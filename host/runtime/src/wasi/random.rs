@@ -1,7 +1,8 @@
-//! `wasi:random`: one seeded generator for all three interfaces, so that one seed in the record is enough.
+//! `wasi:random`: one seeded generator for all three interfaces, so that a replay needs only the seed.
 
 use inquisitor_journal::Failure;
-use rand::Rng;
+use rand::{Rng, SeedableRng as _};
+use rand_chacha::ChaCha20Rng;
 use wasmtime_wasi::p2::bindings::random::{insecure, insecure_seed, random};
 
 use crate::ended::Ended;
@@ -11,18 +12,24 @@ use crate::guest::Guest;
 const MAX_RANDOM_BYTES: u64 = 64 << 10;
 
 impl Guest {
+    fn generator(&mut self) -> &mut ChaCha20Rng {
+        let seed = &mut self.seed;
+        self.random
+            .get_or_insert_with(|| Box::new(ChaCha20Rng::from_seed(*seed.get_or_insert_with(rand::random))))
+    }
+
     fn random_bytes(&mut self, length: u64) -> wasmtime::Result<Vec<u8>> {
         if length > MAX_RANDOM_BYTES {
             let what = "random bytes".to_owned();
             return Err(Ended(Failure::ResultLimit { what, limit: MAX_RANDOM_BYTES, asked: length }).into());
         }
         let mut bytes = vec![0; usize::try_from(length).unwrap_or_default()];
-        self.recorder.random().fill_bytes(&mut bytes);
+        self.generator().fill_bytes(&mut bytes);
         Ok(bytes)
     }
 
     fn random_u64(&mut self) -> u64 {
-        self.recorder.random().next_u64()
+        self.generator().next_u64()
     }
 }
 

@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use inquisitor_net::Secured;
 use tokio::time::timeout;
-use wasmtime::component::{Linker, Resource};
+use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::network::ErrorCode;
 use wasmtime_wasi::p2::bindings::sockets::tcp::HostTcpSocket as _;
 use wasmtime_wasi::p2::pipe::{ClosedInputStream, ClosedOutputStream};
@@ -33,27 +33,7 @@ const TLS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The streams that a guest gets for a connection.
 pub(super) type Streams = (Resource<DynInputStream>, Resource<DynOutputStream>);
 
-/// Give connected sockets such a stream: replaces the function that wasmtime has linked before.
-pub(super) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
-    linker.allow_shadowing(true);
-    let mut tcp = linker.instance("wasi:sockets/tcp@0.2.12")?;
-    tcp.func_wrap_async(
-        "[method]tcp-socket.finish-connect",
-        |mut store, (socket,): (Resource<TcpSocket>,)| {
-            Box::new(async move { answer(finish_connect(store.data_mut(), socket).await) })
-        },
-    )?;
-    serial::link(&mut tcp)?;
-    linker.allow_shadowing(false);
-    Ok(())
-}
-
-/// The result of a socket's method as the linker takes it: an error code goes to the guest, and any other error traps.
-pub(super) fn answer<T>(result: SocketResult<T>) -> wasmtime::Result<(Result<T, ErrorCode>,)> {
-    Ok((result.map(Ok).or_else(|error| error.downcast().map(Err))?,))
-}
-
-async fn finish_connect(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<Streams> {
+pub(super) async fn finish_connect(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<Streams> {
     if guest.wasi.serial_sockets.contains_key(&socket.rep()) {
         return serial::finish_connect(guest, &socket);
     }

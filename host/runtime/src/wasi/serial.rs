@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use inquisitor_net::Gate;
 use inquisitor_net::serial::{Line, Port, PortError};
-use wasmtime::component::{LinkerInstance, Resource};
+use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::network::{ErrorCode, IpSocketAddress, Network};
 use wasmtime_wasi::p2::bindings::sockets::tcp::{HostTcpSocket as _, ShutdownType};
 use wasmtime_wasi::p2::{
@@ -19,7 +19,7 @@ use wasmtime_wasi::p2::{
 };
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
-use super::readable::{Streams, answer};
+use super::readable::Streams;
 use crate::guest::Guest;
 
 /// What a guest is told about its own end of the connection.
@@ -32,29 +32,7 @@ pub(super) struct SerialSocket {
     connecting: Option<Arc<Port>>,
 }
 
-/// Replaces the methods that wasmtime has linked before, except `finish-connect`, which `readable` replaces.
-pub(super) fn link(tcp: &mut LinkerInstance<'_, Guest>) -> wasmtime::Result<()> {
-    tcp.func_wrap(
-        "[method]tcp-socket.start-connect",
-        |mut store, (socket, network, address): (Resource<TcpSocket>, Resource<Network>, IpSocketAddress)| {
-            answer(start_connect(store.data_mut(), socket, network, address))
-        },
-    )?;
-    tcp.func_wrap("[method]tcp-socket.local-address", |mut store, (socket,): (Resource<TcpSocket>,)| {
-        answer(local_address(store.data_mut(), socket))
-    })?;
-    tcp.func_wrap("[method]tcp-socket.remote-address", |mut store, (socket,): (Resource<TcpSocket>,)| {
-        answer(remote_address(store.data_mut(), socket))
-    })?;
-    tcp.func_wrap(
-        "[method]tcp-socket.shutdown",
-        |mut store, (socket, how): (Resource<TcpSocket>, ShutdownType)| {
-            answer(shutdown(store.data_mut(), socket, how))
-        },
-    )
-}
-
-fn start_connect(
+pub(super) fn start_connect(
     guest: &mut Guest,
     socket: Resource<TcpSocket>,
     network: Resource<Network>,
@@ -67,7 +45,6 @@ fn start_connect(
     let Some(port) = guest.wasi.gate.serial_port_at(asked.ip()) else {
         return guest.sockets().start_connect(socket, network, address);
     };
-    guest.wasi.gate.reach_out();
     guest.wasi.serial_sockets.insert(socket.rep(), SerialSocket { address: asked, connecting: Some(port) });
     Ok(())
 }
@@ -89,21 +66,28 @@ pub(super) fn finish_connect(guest: &mut Guest, socket: &Resource<TcpSocket>) ->
     Ok((guest.table.push_child(input, socket)?, guest.table.push_child(output, socket)?))
 }
 
-fn local_address(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<IpSocketAddress> {
+pub(super) fn local_address(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<IpSocketAddress> {
     if guest.wasi.serial_sockets.contains_key(&socket.rep()) {
         return Ok(SocketAddr::from(LOCAL).into());
     }
     guest.sockets().local_address(socket)
 }
 
-fn remote_address(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<IpSocketAddress> {
+pub(super) fn remote_address(
+    guest: &mut Guest,
+    socket: Resource<TcpSocket>,
+) -> SocketResult<IpSocketAddress> {
     if let Some(serial) = guest.wasi.serial_sockets.get(&socket.rep()) {
         return Ok(serial.address.into());
     }
     guest.sockets().remote_address(socket)
 }
 
-fn shutdown(guest: &mut Guest, socket: Resource<TcpSocket>, how: ShutdownType) -> SocketResult<()> {
+pub(super) fn shutdown(
+    guest: &mut Guest,
+    socket: Resource<TcpSocket>,
+    how: ShutdownType,
+) -> SocketResult<()> {
     // A serial line cannot tell the device that nothing more comes.
     if guest.wasi.serial_sockets.contains_key(&socket.rep()) {
         return Ok(());

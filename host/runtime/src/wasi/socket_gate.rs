@@ -21,10 +21,7 @@ pub(super) fn allow<'a>(builder: &'a mut WasiCtxBuilder, gate: &Arc<Gate>) -> &'
 fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
     match used_for {
         SocketAddrUse::TcpConnect if gate.allows_tcp(address) => match gate.refusal(address) {
-            None => {
-                gate.reach_out();
-                true
-            }
+            None => true,
             Some(why) => {
                 gate.deny_reserved("tcp", &address.to_string(), why);
                 false

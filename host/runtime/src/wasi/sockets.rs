@@ -63,7 +63,6 @@ impl ip_name_lookup::Host for Guest {
         name: String,
     ) -> SocketResult<Resource<ResolveAddressStream>> {
         if let Some(address) = self.wasi.gate.serial_address(&name) {
-            self.wasi.gate.reach_out();
             // wasmtime resolves an address to itself, without asking a name server.
             return ip_name_lookup::Host::resolve_addresses(
                 &mut self.sockets(),
@@ -75,7 +74,6 @@ impl ip_name_lookup::Host for Guest {
             self.wasi.gate.deny(&format!("lookup {name}"));
             return Err(ErrorCode::AccessDenied.into());
         }
-        self.wasi.gate.reach_out();
         let stream = ip_name_lookup::Host::resolve_addresses(&mut self.sockets(), network, name.clone())?;
         self.wasi.lookups.insert(stream.rep(), name);
         Ok(stream)

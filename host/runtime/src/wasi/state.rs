@@ -11,7 +11,6 @@ use wasmtime_wasi_http::WasiHttpCtx;
 use super::http::HttpGate;
 use super::serial::SerialSocket;
 use super::socket_gate;
-use crate::recorder::Recorder;
 
 /// Bytes of the headers of one request that a guest makes. They are held by the host.
 const MAX_HEADER_BYTES: usize = 16 << 10;
@@ -31,11 +30,9 @@ pub(crate) struct Wasi {
 }
 
 impl Wasi {
-    pub(crate) fn new(grants: Grants, recorder: &Recorder) -> Self {
-        // A replay reaches nothing outside: what the earlier session did there is not in its record.
-        let grants = if recorder.replays() { Grants::default() } else { grants };
+    pub(crate) fn new(grants: Grants) -> Self {
         let gate = Arc::new(Gate::new(grants));
-        let http_gate = HttpGate::new(Arc::clone(&gate), recorder.network());
+        let http_gate = HttpGate::new(Arc::clone(&gate));
         let mut http = WasiHttpCtx::new();
         http.set_field_size_limit(MAX_HEADER_BYTES);
         Self { gate, context: None, http, http_gate, lookups: HashMap::new(), serial_sockets: HashMap::new() }
@@ -67,11 +64,6 @@ impl Wasi {
     pub(crate) fn full_disk(&self, kept: Option<u64>) -> Option<&str> {
         let mut folders = self.gate.grants().files.iter().filter(|folder| !folder.read_only);
         folders.find(|granted| !granted.folder.has_room(kept)).map(|granted| granted.path.as_str())
-    }
-
-    /// Whether the guest reached something outside that no record holds.
-    pub(crate) fn reached_out(&self) -> bool {
-        self.gate.reached_out()
     }
 
     pub(super) fn folders(&self) -> Vec<FolderGrant> {

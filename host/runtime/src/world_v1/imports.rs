@@ -5,10 +5,8 @@ use std::time::{Duration, Instant};
 use inquisitor_journal::LogLevel;
 
 use super::bindings::inquisitor::instrument::{context, state, types};
-use crate::ended::Ended;
 use crate::guest::Guest;
 use crate::logs::{self, MAX_ATTRIBUTES};
-use crate::recorder::wall_now;
 
 /// Reports of progress that come faster than this are dropped, save the last one.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
@@ -34,13 +32,10 @@ impl types::Host for Guest {}
 impl context::Host for Guest {
     fn current(&mut self) -> wasmtime::Result<context::Facts> {
         let end = self.meter.deadline;
-        let deadline = self
-            .recorder
-            .wall_value(|| {
-                let left = end.saturating_duration_since(Instant::now());
-                wall_now().saturating_add(i64::try_from(left.as_nanos()).unwrap_or(i64::MAX))
-            })
-            .map_err(Ended)?;
+        let deadline = self.tape.answer("current", || {
+            let left = end.saturating_duration_since(Instant::now());
+            inquisitor_journal::now().saturating_add(i64::try_from(left.as_nanos()).unwrap_or(i64::MAX))
+        })?;
         Ok(context::Facts {
             inquiry: self.facts.inquiry.clone(),
             step: self.facts.step.clone(),
@@ -85,12 +80,7 @@ impl context::Host for Guest {
     }
 
     fn cancelled(&mut self) -> wasmtime::Result<bool> {
-        let cancelled = self.cancel.is_cancelled();
-        if cancelled {
-            // What the guest does next depends on the moment of the cancellation.
-            self.recorder.incomplete();
-        }
-        Ok(cancelled)
+        Ok(self.tape.answer("cancelled", || self.cancel.is_cancelled())?)
     }
 }
 

@@ -59,7 +59,7 @@ pub(crate) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     own::types::add_to_linker::<Guest, HasSelf<Guest>>(linker, ours)?;
     own::context::add_to_linker::<Guest, HasSelf<Guest>>(linker, ours)?;
     own::state::add_to_linker::<Guest, HasSelf<Guest>>(linker, ours)?;
-    own::substrate::add_to_linker::<Guest, HasSelf<Guest>>(linker, ours)
+    substrate::link(linker)
 }
 
 /// A component whose imports are linked and whose exports are found.

@@ -6,13 +6,16 @@ use inquisitor_journal::Failure;
 use inquisitor_substrate::batch::{
     Batch, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source, SourceError,
 };
-use wasmtime::component::Resource;
+use wasmtime::component::{Linker, Resource};
 
 use super::bindings::inquisitor::instrument::substrate::{self, SubstrateError};
 use super::bindings::inquisitor::instrument::types::Value;
 use super::reader::Reader;
 use crate::ended::Ended;
 use crate::guest::Guest;
+use crate::linking::{Interface, async_functions};
+use crate::rows_digest::digest_batch;
+use crate::tape::{fields, variants};
 
 /// Most columns, and most conditions, of one selection. The guest chooses how many it asks for; a source has few.
 const MAX_SELECTED: usize = 4_096;
@@ -21,6 +24,27 @@ const MAX_SELECTED: usize = 4_096;
 const FIRST_REPORTED_ROW: u64 = 100_000;
 
 type Answer<T> = wasmtime::Result<Result<T, SubstrateError>>;
+
+fields!(substrate::ColumnInfo: name, type_, unit);
+fields!(substrate::Batch: first_row, rows, columns);
+fields!(substrate::Column: values, present);
+variants!(substrate::ColumnType: Number, Integer, Text, Boolean, Bytes, Timestamp);
+variants! {
+    substrate::ColumnValues:
+    Number(values), Integer(values), Text(values), Boolean(values), Bytes(values), Timestamp(values),
+}
+variants!(SubstrateError: None, NoSuchColumn(text), Unavailable(text), Malformed(text), LimitExceeded(text));
+
+pub(super) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
+    use substrate::{Host, HostRows};
+
+    let mut rows = Interface::new(linker, "inquisitor:instrument/substrate@1.0.0", |guest| &guest.rows_tape)?;
+    rows.resource("rows", <Guest as HostRows>::drop)?;
+    async_functions!(rows, "", Host, |guest| guest, columns());
+    async_functions!(rows, "[static]rows.", HostRows, |guest| guest, open(selection));
+    async_functions!(rows, "[method]rows.", HostRows, |guest| guest, next(this, max_rows));
+    Ok(())
+}
 
 /// Run `work` on a thread that may block, or right here if the source never blocks.
 async fn off_thread<T: Send + 'static>(
@@ -109,7 +133,7 @@ impl substrate::HostRows for Guest {
         match batch {
             Ok(None) => Ok(Ok(None)),
             Ok(Some(batch)) => {
-                self.recorder.batch(&batch);
+                digest_batch(self.rows_digest.get_or_insert_default(), &batch);
                 self.meter.rows += batch.rows as u64;
                 Ok(Ok(Some(wit_batch(batch))))
             }

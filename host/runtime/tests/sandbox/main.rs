@@ -10,5 +10,6 @@
 mod hostile;
 mod load;
 mod outside;
+mod replay;
 mod session;
 mod support;

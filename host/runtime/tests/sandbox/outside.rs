@@ -1,29 +1,27 @@
 //! What a component reaches outside of itself: clocks, randomness, files, network. Everything links; only what is
-//! granted works; a refusal names what was refused; what was observed can be replayed.
-
-use std::sync::Arc;
+//! granted works; a refusal names what was refused.
 
 use inquisitor_folder::Folder;
 use inquisitor_folder::confine::FolderGrant;
 use inquisitor_journal::{Failure, LogLevel};
 use inquisitor_net::Grants;
-use inquisitor_runtime::request::{Nondeterminism, SessionRequest};
+use inquisitor_runtime::request::SessionRequest;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use crate::support::{failure, misbehave, request, text};
 
-fn granted(grants: Grants) -> SessionRequest {
+pub(crate) fn granted(grants: Grants) -> SessionRequest {
     SessionRequest { grants, ..request() }
 }
 
-fn tcp(grant: &str) -> SessionRequest {
+pub(crate) fn tcp(grant: &str) -> SessionRequest {
     granted(Grants { tcp: vec![grant.to_owned()], named: vec![grant.to_owned()], ..Grants::default() })
 }
 
 /// A server on loopback that answers each connection with `answer` and closes.
-async fn server(answer: &'static str) -> std::net::SocketAddr {
+pub(crate) async fn server(answer: &'static str) -> std::net::SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {
@@ -39,52 +37,15 @@ async fn server(answer: &'static str) -> std::net::SocketAddr {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_observed_is_given_again_to_the_same_bytes() {
-    for step in [json!({"behaviour": "clocks", "count": 20}), json!({"behaviour": "random"})] {
-        let live = misbehave(request(), step.clone()).await;
-        assert!(live.transcript.complete);
-        let replay = SessionRequest {
-            nondeterminism: Nondeterminism::Recorded(Arc::new(live.transcript.clone())),
-            ..request()
-        };
-        let replayed = misbehave(replay, step.clone()).await;
-        assert_eq!(replayed.result, live.result);
-        assert_eq!(replayed.transcript, live.transcript);
-        let other = misbehave(request(), step).await;
-        assert_ne!(other.result, live.result, "a session of its own sees another time and other bytes");
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_seed_decides_what_is_random() {
     let draw = async |seed| {
-        let request = SessionRequest { nondeterminism: Nondeterminism::Seeded([seed; 32]), ..request() };
+        let request = SessionRequest { seed: Some([seed; 32]), ..request() };
         let report = misbehave(request, json!({"behaviour": "random"})).await;
         assert_eq!(report.transcript.seed, [seed; 32]);
         text(&report.result.unwrap())
     };
     assert_eq!(draw(1).await, draw(1).await);
     assert_ne!(draw(1).await, draw(2).await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_replay_that_reads_more_than_was_recorded_is_told_apart() {
-    let live = misbehave(request(), json!({"behaviour": "clocks", "count": 2})).await;
-    let replay =
-        SessionRequest { nondeterminism: Nondeterminism::Recorded(Arc::new(live.transcript)), ..request() };
-    let failed = failure(replay, json!({"behaviour": "clocks", "count": 3})).await;
-    assert!(
-        matches!(&failed, Failure::Host { message } if message.contains("differs from the record")),
-        "{failed:?}"
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_clock_read_without_end_keeps_a_bounded_record() {
-    let report = misbehave(request(), json!({"behaviour": "clocks", "count": 150_000})).await;
-    assert!(report.result.is_ok());
-    assert!(!report.transcript.complete);
-    assert_eq!(report.transcript.wall_clock.len(), 100_000);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -108,7 +69,6 @@ async fn tcp_works_where_it_is_granted() {
     let report = misbehave(tcp(&address.to_string()), step).await;
     assert_eq!(report.result.map(|observation| text(&observation)), Ok("pong".to_owned()));
     assert!(report.denials.is_empty());
-    assert!(!report.transcript.complete, "what came over the network is in no record");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -120,7 +80,6 @@ async fn tcp_elsewhere_is_denied_by_name() {
         let report = misbehave(request, step("tcp")).await;
         assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: asked.clone() }));
         assert_eq!(report.denials, [asked.as_str()]);
-        assert!(report.transcript.complete);
     }
     let report = misbehave(request(), step("tcp-survive")).await;
     assert_eq!(report.result.map(|observation| text(&observation)), Ok("got over it".to_owned()));
@@ -144,25 +103,13 @@ async fn names_are_looked_up_where_their_host_is_granted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn http_works_where_it_is_granted_and_leaves_a_digest() {
+async fn http_works_where_it_is_granted() {
     let address = server("HTTP/1.1 200 OK\r\ncontent-length: 5\r\nconnection: close\r\n\r\nhello").await;
     let step = json!({"behaviour": "http", "target": address.to_string()});
     let grants =
         Grants { http: vec![address.to_string()], named: vec![address.to_string()], ..Grants::default() };
-    let report = misbehave(granted(grants.clone()), step.clone()).await;
+    let report = misbehave(granted(grants), step).await;
     assert_eq!(report.result.map(|observation| text(&observation)), Ok("200 hello".to_owned()));
-    assert_eq!(report.transcript.network.len(), 1);
-    assert!(!report.transcript.complete);
-    let again = misbehave(granted(grants.clone()), step.clone()).await;
-    assert_eq!(again.transcript.network, report.transcript.network, "the same answer has the same digest");
-
-    let nondeterminism = Nondeterminism::Recorded(Arc::new(report.transcript));
-    let failed = failure(SessionRequest { nondeterminism, ..granted(grants) }, step).await;
-    assert_eq!(
-        failed,
-        Failure::CapabilityDenied { asked: format!("http {address}") },
-        "a replay stays inside"
-    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -174,7 +121,7 @@ async fn http_elsewhere_is_denied_by_name() {
     assert_eq!(report.denials, [format!("http {target}")]);
 }
 
-fn files(path: &std::path::Path, read_only: bool) -> SessionRequest {
+pub(crate) fn files(path: &std::path::Path, read_only: bool) -> SessionRequest {
     let folder = Folder::open(path).unwrap();
     let files = vec![FolderGrant { path: path.to_str().unwrap().to_owned(), folder, read_only }];
     granted(Grants { files, ..Grants::default() })
@@ -188,7 +135,6 @@ async fn files_are_seen_where_they_are_granted() {
     let read = json!({"behaviour": "read-file", "target": path});
     let report = misbehave(files(folder.path(), true), read.clone()).await;
     assert_eq!(report.result.map(|observation| text(&observation)), Ok("content".to_owned()));
-    assert!(!report.transcript.complete, "what is in files is in no record");
     assert!(misbehave(request(), read).await.result.is_err());
 
     let outside = json!({"behaviour": "read-file", "target": folder.path().join("../../../../etc/hostname")});

@@ -39,7 +39,7 @@ async fn a_step_opens_calibrates_and_observes() {
     assert_eq!(report.usage.rows, 1000);
     assert!(report.usage.wall > 0 && report.usage.host_calls > 0 && report.usage.peak_memory > 0);
     assert_eq!(report.transcript.substrate_digest.len(), 64);
-    assert!(report.transcript.complete && report.denials.is_empty() && report.state.is_none());
+    assert!(report.denials.is_empty() && report.state.is_none());
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -3,6 +3,7 @@
 //! Its text comes from untrusted manifests and plugins. So browsers get it as a download and sandboxed: no scripts, no requests, no
 //! guessing of its type.
 
+use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderValue, header};
 use inquisitor_resources::shares::Share;
@@ -14,14 +15,18 @@ const POLICY: &str =
     "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
 pub(super) fn response(turn: Share, name: &str, media_type: &'static str, bytes: Vec<u8>) -> Response {
+    streamed(name, media_type, bytes.len() as u64, large::body(turn, bytes.into()))
+}
+
+pub(super) fn streamed(name: &str, media_type: &'static str, length: u64, body: Body) -> Response {
     let headers = [
         (header::CONTENT_TYPE, HeaderValue::from_static(media_type)),
-        (header::CONTENT_LENGTH, HeaderValue::from(bytes.len())),
+        (header::CONTENT_LENGTH, HeaderValue::from(length)),
         (header::CONTENT_DISPOSITION, disposition(name)),
         (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)),
         (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     ];
-    (headers, large::body(turn, bytes.into())).into_response()
+    (headers, body).into_response()
 }
 
 /// Tells browsers to save the report under its name. All but plain characters become `_`.

@@ -44,9 +44,9 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-struct CheckpointQuery {
+pub(super) struct CheckpointQuery {
     /// How many entries the ledger had then. If left out, the checkpoint is the current one.
-    size: Option<u64>,
+    pub(super) size: Option<u64>,
 }
 
 /// Size and root of the ledger.
@@ -96,11 +96,11 @@ async fn entries(
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-struct InclusionQuery {
+pub(super) struct InclusionQuery {
     /// Position of the entry.
-    index: u64,
+    pub(super) index: u64,
     /// Size of the ledger that the proof is for. If left out, the current size.
-    size: Option<u64>,
+    pub(super) size: Option<u64>,
 }
 
 /// Proof that an entry is in the ledger.

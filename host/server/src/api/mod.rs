@@ -9,6 +9,7 @@ pub mod artifacts;
 pub(crate) mod auth;
 mod backup;
 mod binary;
+mod bundles;
 mod consistency;
 mod download;
 pub mod events;
@@ -30,6 +31,7 @@ pub mod raft;
 pub mod readings;
 pub mod roles;
 pub mod rows;
+pub mod signed;
 pub mod tenants;
 #[cfg(test)]
 mod tests;
@@ -73,11 +75,13 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(rows::routes())
         .merge(measurements::routes())
         .merge(artifacts::routes())
+        .merge(bundles::routes())
         .merge(alarms::routes())
         .merge(pauses::routes())
         .merge(periods::routes())
         .merge(events::routes())
         .merge(ledger::routes())
+        .merge(signed::routes())
         .merge(manifests::routes())
         .merge(tenants::routes())
         .merge(keys::routes())

@@ -28,6 +28,7 @@ pub(crate) fn bounds(tenant: &str, policy: &Policy) -> Bounds {
         addresses: Some(named(policy.capabilities.http.iter().chain(&policy.capabilities.tcp))),
         substrate_files: Some(policy.substrate_files.clone()),
         limits: policy.limits.clone(),
+        recordings: policy.recordings,
     }
 }
 

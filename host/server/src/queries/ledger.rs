@@ -2,7 +2,9 @@
 
 use std::collections::HashMap;
 
-use inquisitor_ledger::{Checkpoint, leaf_hash};
+use inquisitor_conductor::Conductor;
+use inquisitor_journal::JournalError;
+use inquisitor_ledger::{Checkpoint, Hash, TlogProof, leaf_hash};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -61,6 +63,33 @@ pub struct ConsistencyProof {
     pub to_root: String,
     /// The proof (RFC 6962, section 2.1.2), lower-case hex.
     pub proof: Vec<String>,
+}
+
+/// The name of a ledger, and the keys that verify its checkpoints.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LedgerKeys {
+    /// The first line of its signed checkpoints. A restored backup has another one.
+    pub origin: String,
+    /// The verifier keys, the current one first. There are several during a rotation.
+    pub keys: Vec<String>,
+}
+
+impl LedgerKeys {
+    /// Those of a member.
+    ///
+    /// # Errors
+    /// If its cluster has not formed yet.
+    pub fn of(conductor: &Conductor) -> Result<Self, JournalError> {
+        Ok(Self {
+            origin: conductor.origin()?,
+            keys: conductor.signer().verifier_keys().map(ToString::to_string).collect(),
+        })
+    }
+}
+
+pub(crate) async fn keys(app: &App, principal: &Principal) -> Result<LedgerKeys> {
+    app.gate.require(principal, Action::LedgerRead).await?;
+    Ok(LedgerKeys::of(&app.conductor)?)
 }
 
 /// The checkpoint of this size, or the current one.
@@ -178,6 +207,38 @@ pub(crate) async fn inclusion(
     index: u64,
     size: Option<u64>,
 ) -> Result<InclusionProof> {
+    let Proved { checkpoint, item, path, .. } = prove(app, principal, index, size).await?;
+    Ok(InclusionProof {
+        index,
+        size: checkpoint.size,
+        root: checkpoint.root.to_string(),
+        leaf_hash: item.leaf_hash,
+        entry: item.entry,
+        proof: path.iter().map(ToString::to_string).collect(),
+        rounds: Vec::new(),
+    })
+}
+
+/// Like [`inclusion`], with a signed checkpoint.
+pub(crate) async fn tlog_proof(
+    app: &App,
+    principal: &Principal,
+    index: u64,
+    size: Option<u64>,
+) -> Result<TlogProof> {
+    let Proved { checkpoint, item, bytes, path } = prove(app, principal, index, size).await?;
+    Ok(TlogProof { extra: item.entry.map(|_| bytes), index, path, signed: app.conductor.sign(checkpoint)? })
+}
+
+struct Proved {
+    checkpoint: Checkpoint,
+    /// What the principal may see of the entry.
+    item: LedgerItem,
+    bytes: Vec<u8>,
+    path: Vec<Hash>,
+}
+
+async fn prove(app: &App, principal: &Principal, index: u64, size: Option<u64>) -> Result<Proved> {
     let checkpoint = checkpoint(app, principal, size).await?;
     let outside = || {
         let size = checkpoint.size;
@@ -189,16 +250,7 @@ pub(crate) async fn inclusion(
     let found = app.conductor.ledger_entries(index, 1).await?;
     let (index, bytes) = found.into_iter().next().ok_or_else(outside)?;
     let item = Owners::new(app, principal).item(index, &bytes).await?;
-    let proof = app.conductor.inclusion_proof(index, checkpoint.size).await?;
-    Ok(InclusionProof {
-        index,
-        size: checkpoint.size,
-        root: checkpoint.root.to_string(),
-        leaf_hash: item.leaf_hash,
-        entry: item.entry,
-        proof: proof.iter().map(ToString::to_string).collect(),
-        rounds: Vec::new(),
-    })
+    Ok(Proved { checkpoint, item, bytes, path: app.conductor.inclusion_proof(index, checkpoint.size).await? })
 }
 
 /// Proof that the ledger of size `from` is the beginning of the one of size `to`, or of the current one.

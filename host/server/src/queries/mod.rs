@@ -5,6 +5,7 @@
 
 pub(crate) mod alarms;
 pub(crate) mod board;
+pub(crate) mod bundle;
 pub(crate) mod chart;
 pub(crate) mod entry;
 pub(crate) mod inquiries;

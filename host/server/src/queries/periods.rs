@@ -102,18 +102,31 @@ enum Found {
     Running(Box<RunningPeriod>),
 }
 
+pub(super) async fn closed(app: &App, id: &str, name: &str) -> Result<Option<thread::Period>> {
+    Ok(app
+        .conductor
+        .periods(id, 0..i64::MAX, usize::MAX)
+        .await?
+        .into_iter()
+        .find(|period| period.name == name))
+}
+
+pub(super) fn not_closed(id: &str, name: &str) -> Problem {
+    let name = shortened(name);
+    Problem::not_found(format!(
+        "the inquiry has no closed period `{name}`; `inquisitor period list {id}` shows them"
+    ))
+}
+
 /// Finds a closed period by its name. The name `current` draws the running period, and renders `report` for it.
 async fn find(app: &App, principal: &Principal, id: &str, name: &str, report: Option<&str>) -> Result<Found> {
     inquiries::readable(app, principal, id).await?;
-    let closed = app.conductor.periods(id, 0..i64::MAX, usize::MAX).await?;
-    if let Some(period) = closed.into_iter().find(|period| period.name == name) {
+    if let Some(period) = closed(app, id, name).await? {
         return Ok(Found::Closed(period));
     }
     if name != RUNNING {
-        let name = shortened(name);
-        return Err(Problem::not_found(format!(
-            "the inquiry has no closed period `{name}`; `inquisitor period list {id}` shows them, and `{RUNNING}` is the one that runs"
-        )));
+        let problem = not_closed(id, name);
+        return Err(Problem::not_found(format!("{}, and `{RUNNING}` is the one that runs", problem.detail)));
     }
     let newest = app.conductor.thread(id).await?.1.newest;
     let running = app.execution.engine.running_period(&newest, report.map(str::to_owned)).await?;

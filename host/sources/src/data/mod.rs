@@ -1,7 +1,7 @@
 //! The open data of one attempt, and what a step records about their files.
 
 mod description;
-mod digest;
+mod original;
 
 use std::sync::Arc;
 
@@ -9,12 +9,13 @@ use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::Loss;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::Inquiry;
+use inquisitor_journal::recording::MAX_KEPT_FILE_BYTES;
 use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::batch::Source;
 
 use self::description::file_read;
-pub(crate) use self::digest::Original;
+pub(crate) use self::original::Original;
 use crate::context::Host;
 use crate::push::watched::Watched;
 
@@ -43,8 +44,28 @@ pub(crate) struct DataFile {
     /// The path as the manifest has it.
     pub(crate) path: String,
     pub(crate) rows: Arc<dyn Source>,
-    /// `None` if the file gets no digest.
+    /// Whether it came with the submission.
+    pub(crate) is_sent: bool,
+    /// `None` unless it is a file of the host that can be read again.
     pub(crate) original: Option<Original>,
+}
+
+/// A copy of a file of the host, to be stored as a [`KeptFile`](inquisitor_journal::recording::KeptFile).
+pub struct FileCopy {
+    /// The path as the manifest has it.
+    pub path: String,
+    /// SHA-256 of the content, lower-case hex.
+    pub sha256: String,
+    /// The bytes of the blob.
+    pub blob: Vec<u8>,
+}
+
+/// The blob for a file of a tenant.
+///
+/// The blob begins with the tenant's name, so the same file of two tenants is two blobs. A tenant can therefore neither tell from the
+/// duration of an upload that another tenant has the file, nor read that file by the digest of its content.
+pub fn blob_of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {
+    [tenant.as_bytes(), &[0], content].concat()
 }
 
 impl Data {
@@ -66,6 +87,28 @@ impl Data {
         self.losses.iter().cloned().chain(self.watched.iter().flat_map(|watched| watched.losses())).collect()
     }
 
+    /// Whether a replay can get the rows from the files: each came with the submission, or can be copied.
+    pub fn can_keep_files(&self) -> bool {
+        let to_copy = self.files.iter().filter(|file| !file.is_sent);
+        let bytes: Option<u64> = to_copy.map(|file| file.original.as_ref().map(Original::bytes)).sum();
+        !self.files.is_empty() && bytes.is_some_and(|bytes| bytes <= MAX_KEPT_FILE_BYTES as u64)
+    }
+
+    /// Copies the files of the host.
+    ///
+    /// # Errors
+    /// The path of a file that has changed since it was opened.
+    pub async fn copy_files(&self, host: &Host, inquiry: &Inquiry) -> Result<Vec<FileCopy>, &str> {
+        let mut copies = Vec::new();
+        for file in &self.files {
+            let Some(original) = &file.original else { continue };
+            let copy = original.copy(host, inquiry, blob_of_tenant(&inquiry.bounds.tenant, &[])).await;
+            let (sha256, blob) = copy.ok_or(file.path.as_str())?;
+            copies.push(FileCopy { path: file.path.clone(), sha256, blob });
+        }
+        Ok(copies)
+    }
+
     /// How each file was read. Files that the instrument did not read to their end are left out.
     pub(crate) async fn files_read(
         &self,
@@ -83,7 +126,10 @@ impl Data {
                 continue;
             };
             let mut read = file_read(&file.path, description, unit, details);
-            if let Some(original) = &file.original {
+            // Only reports show the digest.
+            if let Some(original) =
+                file.original.as_ref().filter(|_| !inquiry.plan.reporting.artifacts.is_empty())
+            {
                 read.sha256 = original.digest(host, inquiry).await;
             }
             reads.push(read);

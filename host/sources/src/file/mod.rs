@@ -8,7 +8,6 @@ use async_trait::async_trait;
 use inquisitor_journal::now;
 use inquisitor_manifest::spec::{NamedFile, Substrate};
 use inquisitor_manifest::{ParameterProblem, secret};
-use inquisitor_substrate::concatenate;
 use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
 
@@ -16,7 +15,7 @@ use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::Context;
 use crate::data::{Data, DataFile, Original};
 use crate::failure::{ReadError, invalid_at, unavailable};
-use crate::shared::parse::{Input, parse, table_problems};
+use crate::shared::parse::{Input, one_table, parse, table_problems};
 use crate::shared::spool::spool_parts;
 
 /// A continuous inquiry takes a file as still growing if it was written within this many nanoseconds.
@@ -61,11 +60,8 @@ impl Connector for Files {
             written = written.max(data.written);
             bytes = bytes.saturating_add(data.bytes);
         }
-        let rows = match files.as_slice() {
-            [only] => only.rows.clone(),
-            all => concatenate(all.iter().map(|file| (file.path.clone(), file.rows.clone())).collect())
-                .map_err(unavailable)?,
-        };
+        let parts = files.iter().map(|file| (file.path.clone(), file.rows.clone()));
+        let rows = one_table(parts.collect()).map_err(unavailable)?;
         // The description of a file may repeat its parameters.
         if !secret::names_in(source.parameters()).is_empty() {
             files.clear();
@@ -86,6 +82,7 @@ async fn read_one(context: &mut Context<'_>, NamedFile { path, sent }: NamedFile
     };
     let parameters = context.parameters()?;
     let format = Table::of(&name, &parameters).map_err(table_problems)?.map(|table| table.format);
+    let is_sent = sent.is_some();
     let (file, written, original, origin) = match sent {
         Some(sent) => {
             let blob = host.store.blob(&sent.blob).await.map_err(unavailable)?;
@@ -102,16 +99,8 @@ async fn read_one(context: &mut Context<'_>, NamedFile { path, sent }: NamedFile
     };
     let table = Table::of_content(&name, &parameters, &file).map_err(table_problems)?;
     let data = parse(context, Input { file, name, parameters, origin, table }).await?;
-    let files = vec![DataFile { path, rows: data.rows.clone(), original }];
+    let files = vec![DataFile { path, rows: data.rows.clone(), is_sent, original }];
     Ok(Data { written, files, ..data })
-}
-
-/// The blob for a file that a tenant sends with a submission.
-///
-/// The blob begins with the tenant's name, so the same file of two tenants is two blobs. A tenant can therefore neither tell from the
-/// duration of an upload that another tenant has the file, nor read that file by the digest of its content.
-pub fn blob_of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {
-    [tenant.as_bytes(), &[0], content].concat()
 }
 
 /// When a file was written, in nanoseconds since the Unix epoch.

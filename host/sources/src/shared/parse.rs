@@ -2,12 +2,14 @@
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
+use std::sync::Arc;
 
 use inquisitor_journal::Failure;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::OpenError;
+use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
 use inquisitor_substrate::table::Table;
 
@@ -51,6 +53,14 @@ pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Dat
         _ => unavailable(error).into(),
     })?;
     Ok(Data { bytes, stops: vec![stop], ..Data::new(rows) })
+}
+
+/// The rows of several files, each with its path, as one table.
+pub(crate) fn one_table(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Source>, OpenError> {
+    match parts.as_slice() {
+        [(_, only)] => Ok(only.clone()),
+        _ => inquisitor_substrate::concatenate(parts),
+    }
 }
 
 /// The failure for wrong parameters of a table, in the same form as for those of a text file.

@@ -20,6 +20,7 @@ use crate::args::check::Check;
 use crate::args::remote::Remote;
 use crate::args::{Global, Run};
 use crate::client::Client;
+use crate::new_file::NewFile;
 use crate::settings::Settings;
 use crate::{exit, input, print};
 
@@ -46,6 +47,7 @@ pub(crate) async fn run(
             manifest: manifest.name.clone().into(),
             data_dir: args.data_dir.clone(),
             artifact_dir: None,
+            bundle: args.bundle.clone(),
             allow_secret: Vec::new(),
             secret_dir: None,
             serial_port: Vec::new(),
@@ -61,7 +63,8 @@ pub(crate) async fn run(
         )
         .await;
     }
-    let client = Client::new(remote, settings)?;
+    let (client, bundle) =
+        (Client::new(remote, settings)?, args.bundle.as_deref().map(NewFile::bundle).transpose()?);
     let mut files = BTreeMap::new();
     for input in &inputs {
         let file = std::fs::File::open(&input.file)
@@ -75,6 +78,9 @@ pub(crate) async fn run(
     let ended = watch::to_its_end(global, &client, &id, args.quiet, Audience::Flags).await?;
     if let Some(((path, _), name)) = outputs.report.as_ref().zip(ended.artifacts.first()) {
         download::to_file(&client, &["v1", "inquiries", &id, "artifacts", name], path).await?;
+    }
+    if let Some(file) = bundle.filter(|_| ended.has_finding) {
+        download::into(&client, &["v1", "inquiries", &id, "bundle"], file).await?;
     }
     Ok(ended.code)
 }

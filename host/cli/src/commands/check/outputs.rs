@@ -18,7 +18,13 @@ pub(super) struct Outputs {
 
 impl Outputs {
     pub(super) fn new(args: &Check) -> anyhow::Result<Self> {
-        for (option, path) in [("--report", &args.report), ("--save", &args.save)] {
+        let outputs = [("--report", &args.report), ("--save", &args.save), ("--bundle", &args.bundle)];
+        for (position, (option, path)) in outputs.into_iter().enumerate() {
+            if let Some((other, _)) =
+                outputs[..position].iter().find(|(_, other)| path.is_some() && *other == path)
+            {
+                bail!("{other} and {option} name the same file");
+            }
             let Some(path) = path else { continue };
             if !folder_of(path)?.is_dir() || path.is_dir() {
                 bail!("{option} {}: name a file in a folder that exists", path.display());
@@ -29,9 +35,6 @@ impl Outputs {
             {
                 bail!("{option} {} would overwrite one of the files to check", path.display());
             }
-        }
-        if args.report.is_some() && args.report == args.save {
-            bail!("--report and --save name the same file");
         }
         let report =
             args.report.as_ref().map(|path| anyhow::Ok((path.clone(), format_of(path)?))).transpose()?;

@@ -5,44 +5,26 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_journal::Journal as _;
+use inquisitor_conductor::Conductor;
 use inquisitor_ledger::Checkpoint;
 use serde_json::json;
 
 use super::verified::{Verified, verdict};
 use crate::args::Global;
-use crate::{host, print};
+use crate::print;
 
-pub(super) async fn checkpoint(
-    global: &Global,
-    data_dir: &Path,
-    size: Option<u64>,
-) -> anyhow::Result<ExitCode> {
-    let conductor = host::existing_conductor(data_dir).await?;
-    let checkpoint = match size {
-        None => {
-            conductor.checkpoint().await.map_err(anyhow::Error::from).and_then(|now| ledger_checkpoint(&now))
-        }
-        Some(size) => conductor.checkpoint_at(size).await.map_err(anyhow::Error::from),
-    };
-    conductor.shutdown().await;
-    let checkpoint = checkpoint?;
-    print::result(global.output, &checkpoint, || Ok(checkpoint.to_string()))?;
-    Ok(ExitCode::SUCCESS)
+pub(super) async fn checkpoint(conductor: &Conductor, size: Option<u64>) -> anyhow::Result<Checkpoint> {
+    Ok(match size {
+        None => conductor.ledger_checkpoint()?,
+        Some(size) => conductor.checkpoint_at(size).await?,
+    })
 }
 
-/// The conductor's checkpoint in the ledger's own type.
-fn ledger_checkpoint(checkpoint: &inquisitor_journal::Checkpoint) -> anyhow::Result<Checkpoint> {
-    let root = checkpoint.root.parse().context("the conductor's root is not a hash")?;
-    Ok(Checkpoint { size: checkpoint.size, root })
-}
-
-pub(super) async fn export(data_dir: &Path) -> anyhow::Result<ExitCode> {
-    let conductor = host::existing_conductor(data_dir).await?;
+pub(super) fn export(conductor: &Conductor) -> anyhow::Result<ExitCode> {
     print::begun();
-    let exported = conductor.export_ledger(&mut std::io::BufWriter::new(std::io::stdout().lock()));
-    conductor.shutdown().await;
-    exported.context("cannot export the ledger")?;
+    conductor
+        .export_ledger(&mut std::io::BufWriter::new(std::io::stdout().lock()))
+        .context("cannot export the ledger")?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -2,23 +2,26 @@
 
 mod asked;
 mod local;
+mod monitor;
 mod proof;
+mod signed;
+mod source;
 mod verified;
 
-use std::path::Path;
 use std::process::ExitCode;
 
-use anyhow::Context as _;
-use inquisitor_ledger::Checkpoint;
+use anyhow::{Context as _, bail};
+use inquisitor_ledger::{Checkpoint, SignedCheckpoint, TlogProof, VerifierKey};
 
+pub(super) use self::source::Source;
 use self::verified::verdict;
 use crate::args::Global;
-use crate::args::ledger::{Ledger, LedgerSource, Verify};
+use crate::args::ledger::{Ledger, Verify};
 use crate::args::remote::Remote;
 use crate::client::Client;
 use crate::commands::async_runtime::block_on;
-use crate::input;
 use crate::settings::Settings;
+use crate::{input, print};
 
 pub(crate) fn run(
     global: &Global,
@@ -27,24 +30,40 @@ pub(crate) fn run(
     command: &Ledger,
 ) -> anyhow::Result<ExitCode> {
     match command {
-        Ledger::Checkpoint { source, size } => block_on(async {
+        Ledger::Key { local: true, .. } => signed::local_keys(global, settings),
+        Ledger::Key { source, .. } => {
+            block_on(async { signed::keys(global, Source::of(source, remote, settings)?).await })?
+        }
+        Ledger::Monitor(args) => {
+            block_on(async { monitor::run(global, &Client::new(remote, settings)?, args).await })?
+        }
+        Ledger::Checkpoint { source, size, signed: true } => {
+            block_on(async { signed::checkpoint(Source::of(source, remote, settings)?, *size).await })?
+        }
+        Ledger::Checkpoint { source, size, .. } => block_on(async {
             match Source::of(source, remote, settings)? {
                 Source::Host(client) => asked::checkpoint(global, &client, *size).await,
-                Source::Folder(folder) => local::checkpoint(global, folder, *size).await,
+                Source::Folder(folder) => {
+                    let checkpoint =
+                        folder.read(async |conductor| local::checkpoint(conductor, *size).await).await?;
+                    print::result(global.output, &checkpoint, || Ok(checkpoint.to_string()))
+                        .map(|()| ExitCode::SUCCESS)
+                }
             }
         })?,
         Ledger::Export { source } => block_on(async {
             match Source::of(source, remote, settings)? {
                 Source::Host(client) => asked::export(&client).await,
-                Source::Folder(folder) => local::export(folder).await,
+                Source::Folder(folder) => folder.read(async |conductor| local::export(conductor)).await,
             }
         })?,
         Ledger::Entries { from, limit } => {
             block_on(async { asked::entries(global, &Client::new(remote, settings)?, *from, *limit).await })?
         }
-        Ledger::Prove { index, from, size } => block_on(async {
+        Ledger::Prove { index, from, size, signed } => block_on(async {
             let client = Client::new(remote, settings)?;
             match (index, from) {
+                (Some(index), _) if *signed => signed::proof(&client, *index, *size).await,
                 (Some(index), _) => asked::inclusion(global, &client, *index, *size).await,
                 (None, from) => asked::consistency(global, &client, from.unwrap_or(0), *size).await,
             }
@@ -53,36 +72,35 @@ pub(crate) fn run(
     }
 }
 
-/// Where a ledger is read from.
-enum Source<'a> {
-    Host(Box<Client>),
-    Folder(&'a Path),
-}
-
-impl<'a> Source<'a> {
-    /// The host if one is named, else the data directory if one is named, else the host of the current context.
-    fn of(source: &'a LedgerSource, remote: &Remote, settings: &'a Settings) -> anyhow::Result<Self> {
-        match source.data_dir.as_deref().or(settings.data_dir.as_deref()) {
-            Some(folder) if !remote.is_named() => Ok(Self::Folder(folder)),
-            _ => Ok(Self::Host(Box::new(Client::new(remote, settings)?))),
-        }
-    }
-}
-
 fn verify(global: &Global, args: &Verify) -> anyhow::Result<ExitCode> {
-    let noted: Option<Checkpoint> = match &args.checkpoint {
-        None => None,
-        Some(path) => {
-            let text = input::text(path)?.text;
-            Some(text.parse().with_context(|| format!("{} is not a checkpoint", path.display()))?)
-        }
-    };
-    match (&args.file, &args.proof, &args.consistency) {
+    let (noted, signer) = (args.checkpoint.as_deref().map(input::text).transpose()?, args.signer.as_ref());
+    let text = args.proof.as_deref().map(input::text).transpose()?.map(|proof| proof.text);
+    let tlog: Option<TlogProof> = text.as_ref().and_then(|text| text.parse().ok());
+    if signer.is_some()
+        && tlog.is_none()
+        && noted.as_ref().is_none_or(|noted| noted.text.parse::<SignedCheckpoint>().is_err())
+    {
+        bail!(
+            "--signer needs something that is signed: a proof or a checkpoint that was printed with --signed"
+        );
+    }
+    let noted = noted.map(|noted| checkpoint(&noted.text, signer).with_context(|| noted.name)).transpose()?;
+    match (&args.file, tlog, text, &args.consistency) {
         (Some(file), ..) => local::verify(global, file, noted.as_ref()),
-        (None, Some(file), _) => verdict(global, proof::inclusion(&input::text(file)?.text, noted.as_ref())),
-        (None, None, Some(file)) => {
+        (None, Some(tlog), ..) => verdict(global, proof::signed(&tlog, signer, noted.as_ref())),
+        (None, None, Some(text), _) => verdict(global, proof::inclusion(&text, noted.as_ref())),
+        (None, None, None, Some(file)) => {
             verdict(global, proof::consistency(&input::text(file)?.text, noted.as_ref()))
         }
-        (None, None, None) => anyhow::bail!("name an export, a proof or a proof of consistency"),
+        (None, None, None, None) => bail!("name an export, a proof or a proof of consistency"),
     }
+}
+
+/// Reads a checkpoint in either form.
+fn checkpoint(text: &str, signer: Option<&VerifierKey>) -> anyhow::Result<Checkpoint> {
+    let Ok(signed) = text.parse::<SignedCheckpoint>() else {
+        return text.parse().context("it is not a checkpoint");
+    };
+    signer.map_or(Ok(()), |signer| signed.verify(signer))?;
+    Ok(signed.checkpoint())
 }

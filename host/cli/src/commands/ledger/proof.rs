@@ -1,9 +1,10 @@
 //! Checks a host's proofs. Needs only the proof, and optionally a checkpoint that was noted earlier. Pure.
 
 use inquisitor_ledger::{
-    Checkpoint, Entry, Frontier, Hash, LedgerError, canonical_bytes, leaf_hash, verify_consistency,
-    verify_inclusion,
+    Checkpoint, Entry, Frontier, Hash, LedgerError, NoteError, TlogProof, VerifierKey, canonical_bytes,
+    leaf_hash, verify_consistency, verify_inclusion,
 };
+use inquisitor_report::printable;
 use inquisitor_server::api::ledger::{ConsistencyProof, InclusionProof};
 use serde_json::{Value, json};
 
@@ -24,8 +25,12 @@ pub(super) enum ProofError {
     OtherRounds,
     #[error("it is about {}, and the checkpoint that was noted is {}", of(.found), of(.noted))]
     OtherLedger { noted: Checkpoint, found: Checkpoint },
+    #[error("it has no line `extra` with the entry, because the entry is another tenant's")]
+    NoEntry,
     #[error(transparent)]
     Ledger(#[from] LedgerError),
+    #[error(transparent)]
+    Signature(#[from] NoteError),
 }
 
 /// Check that an entry is in the ledger.
@@ -69,6 +74,33 @@ pub(super) fn inclusion(text: &str, noted: Option<&Checkpoint>) -> Result<Verifi
     Ok(Verified {
         text: format!("valid: {what} {} is in the ledger of {}{with}", proof.index, of(&checkpoint)),
         document: json!({ "valid": true, "index": proof.index, "checkpoint": checkpoint }),
+    })
+}
+
+/// Checks that the entry in a signed proof is in the ledger.
+pub(super) fn signed(
+    proof: &TlogProof,
+    signer: Option<&VerifierKey>,
+    noted: Option<&Checkpoint>,
+) -> Result<Verified, ProofError> {
+    let (checkpoint, origin) = (proof.signed.checkpoint(), proof.signed.origin());
+    compare(&checkpoint, noted)?;
+    signer.map_or(Ok(()), |signer| proof.signed.verify(signer))?;
+    let entry = proof.extra.as_ref().ok_or(ProofError::NoEntry)?;
+    verify_inclusion(&leaf_hash(entry), proof.index, &proof.path, &checkpoint)?;
+    let signature = if signer.is_some() {
+        "the signer has signed it"
+    } else {
+        "without --signer, its signature was not checked"
+    };
+    Ok(Verified {
+        text: format!(
+            "valid: entry {} is in the ledger {} of {}; {signature}",
+            proof.index,
+            printable(origin),
+            of(&checkpoint)
+        ),
+        document: json!({ "valid": true, "index": proof.index, "checkpoint": checkpoint, "origin": origin, "signed": signer.is_some() }),
     })
 }
 

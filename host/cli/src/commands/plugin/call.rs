@@ -16,7 +16,8 @@ use inquisitor_manifest::spec::{self, Parameters};
 use inquisitor_net::networks::named;
 use inquisitor_net::serial::Ports;
 use inquisitor_net::{Grants, Trust};
-use inquisitor_runtime::request::{Facts, Limits, Nondeterminism, Report, SessionRequest};
+use inquisitor_runtime::Tape;
+use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
 use serde::Serialize;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
@@ -93,7 +94,9 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
         },
         substrate,
         state: None,
-        nondeterminism: Nondeterminism::Seeded(seed(args.seed)),
+        seed: Some(seed(args.seed)),
+        tape: Tape::default(),
+        tapes_rows: false,
         cancel: CancellationToken::new(),
         listener: None,
     };

@@ -8,6 +8,7 @@ use inquisitor_conductor::{CertificatePaths, ClusterConfig, ConductorConfig, Cre
 
 use super::config::RAFT_PORT;
 use super::volumes;
+use crate::ledger_key;
 use crate::quantity::Period;
 use crate::secret::Secret;
 use crate::settings::Settings;
@@ -23,6 +24,7 @@ const MAX_ELECTION_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorConfig> {
     let data_dir = effective.data_dir.clone().context("there is no data directory")?;
     let mut config = ConductorConfig::new(data_dir, effective.raft_node_id.clone().unwrap_or_default());
+    config.signer = ledger_key::configured(effective)?;
     let Some(peers) = &effective.raft_peers else {
         if worker_secret(effective)?.is_some() || effective.max_steps == Some(0) {
             bail!(
@@ -33,6 +35,12 @@ pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorC
         return Ok(config);
     };
     let peers: PeerList = peers.parse().context("RAFT_PEERS")?;
+    if config.signer.is_none() {
+        tracing::warn!(
+            "LEDGER_KEY is not set, so each member signs the ledger with a key of its own; set the same on all, as \
+             `openssl rand -base64 32` prints one"
+        );
+    }
     let listen = effective.raft_listen.unwrap_or((Ipv4Addr::UNSPECIFIED, RAFT_PORT).into());
     let mut cluster = ClusterConfig::new(peers, listen, member_credentials(effective).await?);
     cluster.rejoins = effective.raft_rejoin.unwrap_or(false);

@@ -68,6 +68,11 @@ pub(super) fn effective(
         (&args.worker_secret, &args.worker_secret_file),
         (&settings.worker_secret, &settings.worker_secret_file),
     )?;
+    let (ledger_key, ledger_key_file) = secret_or_file(
+        "ledger-key",
+        (&args.ledger_key, &args.ledger_key_file),
+        (&settings.ledger_key, &settings.ledger_key_file),
+    )?;
     let role = either(&args.role, &settings.role);
     let is_worker = role == Some(HostRole::Worker);
     let raft_peers = either(&args.raft_peers, &settings.raft_peers);
@@ -127,6 +132,8 @@ pub(super) fn effective(
         strict_readiness: either(&args.strict_readiness, &settings.strict_readiness),
         worker_secret,
         worker_secret_file,
+        ledger_key,
+        ledger_key_file,
         raft_tls_ca: either(&args.raft_tls_ca, &settings.raft_tls_ca),
         raft_tls_cert: either(&args.raft_tls_cert, &settings.raft_tls_cert),
         raft_tls_key: either(&args.raft_tls_key, &settings.raft_tls_key),

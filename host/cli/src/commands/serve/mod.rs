@@ -132,6 +132,10 @@ async fn member_parts(
     let data_dir = effective.data_dir.clone().context("there is no data directory")?;
     let plugins = plugins(&args.sources, effective)?;
     let conductor = host::member_of(cluster::conductor(effective).await?).await?;
+    conductor
+        .signer()
+        .verifier_keys()
+        .for_each(|key| tracing::info!(%key, "the ledger is signed with this key"));
     // Uploaded rows pass through temporary files, and `/tmp` is memory on many systems. Fails after a restart, when
     // the folder is already set.
     let _ = tempfile::env::override_temp_dir(&data_dir.join(INCOMING));

@@ -260,6 +260,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         result,
         usage: Usage::default(),
         transcript: None,
+        recording: None,
         logs: None,
         state: None,
         denials: Vec::new(),
@@ -306,6 +307,7 @@ pub fn finding(reason: &str) -> Finding {
         silent: Vec::new(),
         losses: Vec::new(),
         remarks: Vec::new(),
+        rules: None,
     }
 }
 

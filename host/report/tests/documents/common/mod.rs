@@ -88,6 +88,7 @@ impl Case {
             finding: &self.finding,
             submitted: START + 4 * DAY,
             checkpoint: Some((14, ROOT)),
+            signer: Some("inquisitor+5d6bdb7c+AepKbGPinFIKvvVQexMuxfmVR3auvr57kkIe6mkURtIs"),
             steps: &self.steps,
             log: None,
         }

@@ -10,8 +10,8 @@ use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{Failure, LogLine};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
-use inquisitor_runtime::request::{Facts, Limits, Listener, Nondeterminism, Report, SessionRequest};
-use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, compile_child_if_requested};
+use inquisitor_runtime::request::{Facts, Limits, Listener, Report, SessionRequest};
+use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, Tape, compile_child_if_requested};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
@@ -119,7 +119,9 @@ pub(crate) fn request() -> SessionRequest {
         grants: Grants::default(),
         substrate: None,
         state: None,
-        nondeterminism: Nondeterminism::Live,
+        seed: None,
+        tape: Tape::default(),
+        tapes_rows: false,
         cancel: CancellationToken::new(),
         listener: None,
     }

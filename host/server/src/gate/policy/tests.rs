@@ -130,6 +130,7 @@ fn fitting() -> Policy {
         rates: Rates { steps: Some(1), ..Rates::default() },
         retention: Retention::default(),
         quota: Quota::default(),
+        recordings: Default::default(),
     }
 }
 

@@ -176,6 +176,13 @@ impl Inquiry {
         self.details.inquiry.status == InquiryStatus::Running
     }
 
+    fn has_final_finding(&self) -> bool {
+        match &self.period {
+            Some(period) => period.name != periods::RUNNING,
+            None => self.details.inquiry.status == InquiryStatus::Concluded,
+        }
+    }
+
     fn may_acknowledge(&self) -> bool {
         self.frame.may(Action::AlarmAcknowledge)
     }

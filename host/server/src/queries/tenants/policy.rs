@@ -16,7 +16,7 @@ use utoipa::ToSchema;
 use crate::gate::policy::secret_entry;
 use crate::problem::Result;
 
-pub use inquisitor_journal::policy::Rates;
+pub use inquisitor_journal::policy::{Rates, Recordings};
 
 /// What the inquiries of a tenant may do. The default allows every kind of inquiry and every plugin that the tenant can see,
 /// but no network, files or secrets.
@@ -53,6 +53,9 @@ pub struct Policy {
     pub retention: Retention,
     /// How much may be stored. Measured each minute; beyond it no inquiry is submitted and no plugin uploaded.
     pub quota: Quota,
+    /// What is kept of the rows, files and answers that instruments saw. With `digests`, no step can be replayed.
+    #[serde(skip_serializing_if = "Recordings::is_whole")]
+    pub recordings: Recordings,
 }
 
 /// How much a tenant may have stored; null means as much as there is room.

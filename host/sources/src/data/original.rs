@@ -1,13 +1,15 @@
-//! The SHA-256 of the host's files, for reports. A file that came with a submission has its digest in the plan.
+//! Reads a file of the host once more after a step: for its SHA-256, and for the copy that a replay needs. A file that came with a
+//! submission has both in the plan.
 //!
-//! A reader may unpack a file or seek in it, so the digest takes a pass of its own. The file's version is noted before the step reads
-//! it, and compared after it was hashed. If the versions are equal, the digest is that of the bytes that the step read.
+//! A reader may unpack a file or seek in it, so this takes a pass of its own. The file's version is noted before the step reads
+//! it, and compared after this pass. If the versions are equal, these are the bytes that the step read.
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self, Read as _, Write};
 use std::os::unix::fs::MetadataExt as _;
 
 use inquisitor_journal::Inquiry;
+use inquisitor_journal::recording::COMPRESSION_LEVEL;
 use sha2::{Digest as _, Sha256};
 
 use crate::context::Host;
@@ -42,28 +44,50 @@ impl Version {
 }
 
 impl Original {
-    /// `None` if the file needs no digest. A continuous inquiry reads other bytes in every round.
+    /// `None` if the file cannot be read again. A continuous inquiry reads other bytes in every round.
     pub(crate) fn of(inquiry: &Inquiry, path: &str, file: &File) -> Option<Self> {
-        if inquiry.plan.reporting.artifacts.is_empty() || inquiry.plan.is_continuous() {
+        if inquiry.plan.is_continuous() || !file.metadata().ok()?.is_file() {
             return None;
         }
         let version = Version::of(file)?;
         (version.bytes <= MAX_BYTES).then(|| Self { path: path.to_owned(), version })
     }
 
+    pub(super) fn bytes(&self) -> u64 {
+        self.version.bytes
+    }
+
     /// `None` if the file has changed since it was opened.
     pub(super) async fn digest(&self, host: &Host, inquiry: &Inquiry) -> Option<String> {
         let (file, version) = (host.open_file(inquiry, &self.path, None).ok()?, self.version);
-        host.threads.spawn_blocking(move || digest(&file, version)).await.ok()?
+        host.threads.spawn_blocking(move || digest(&file, version, &mut io::sink())).await.ok()?
+    }
+
+    /// The digest, and the compressed content after `prefix`. `None` if the file has changed since it was opened.
+    pub(super) async fn copy(
+        &self,
+        host: &Host,
+        inquiry: &Inquiry,
+        prefix: Vec<u8>,
+    ) -> Option<(String, Vec<u8>)> {
+        let (file, version) = (host.open_file(inquiry, &self.path, None).ok()?, self.version);
+        let copy = move || {
+            let mut compressed = zstd::Encoder::new(prefix, COMPRESSION_LEVEL).ok()?;
+            Some((digest(&file, version, &mut compressed)?, compressed.finish().ok()?))
+        };
+        host.threads.spawn_blocking(copy).await.ok()?
     }
 }
 
-fn digest(file: &File, version: Version) -> Option<String> {
+fn digest(file: &File, version: Version, copy: &mut impl Write) -> Option<String> {
     let (mut hash, mut buffer, mut content) = (Sha256::new(), vec![0; 1 << 18], file.take(version.bytes));
     loop {
         match content.read(&mut buffer) {
             Ok(0) => return (Version::of(file)? == version).then(|| hex::encode(hash.finalize())),
-            Ok(length) => hash.update(&buffer[..length]),
+            Ok(length) => {
+                hash.update(&buffer[..length]);
+                copy.write_all(&buffer[..length]).ok()?;
+            }
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(_) => return None,
         }
@@ -81,8 +105,11 @@ mod tests {
         let mut file = tempfile::NamedTempFile::new().unwrap();
         file.write_all(b"abc").unwrap();
         let version = Version::of(file.as_file()).unwrap();
-        assert_eq!(digest(&file.reopen().unwrap(), version), Some(inquisitor_manifest::digest(b"abc")));
+        assert_eq!(
+            digest(&file.reopen().unwrap(), version, &mut io::sink()),
+            Some(inquisitor_manifest::digest(b"abc"))
+        );
         file.write_all(b"d").unwrap();
-        assert_eq!(digest(&file.reopen().unwrap(), version), None);
+        assert_eq!(digest(&file.reopen().unwrap(), version, &mut io::sink()), None);
     }
 }

@@ -1,0 +1,59 @@
+//! Options of `inquisitor export` and `inquisitor verify`.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueHint};
+use inquisitor_ledger::VerifierKey;
+
+use super::ledger::LedgerSource;
+
+/// Write a finding and all that it rests on into one file, which anybody can verify.
+///
+/// The bundle is a tar file. It has the manifest, the plugins, the input files, all that the instruments saw, their readings, the
+/// reports, and the signed proofs of the ledger.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  inquisitor export ID -o shipment.tar
+  inquisitor export ID --period 2026-03-29 -o march-29.tar
+  inquisitor export ID --data-dir ./state -o shipment.tar")]
+pub(crate) struct Export {
+    /// An inquiry that has concluded, or that has the period.
+    pub(crate) id: String,
+
+    /// Export this closed period of the inquiry.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) period: Option<String>,
+
+    /// The file to write.
+    #[arg(short = 'o', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) file: PathBuf,
+
+    #[command(flatten)]
+    pub(crate) source: LedgerSource,
+}
+
+/// Check a bundle without its host and without a network.
+///
+/// The command checks the signature and the proofs, parses the input files again, replays every step in the sandbox, draws the
+/// finding again, and compares. It says what was proved and what was not.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  inquisitor verify shipment.tar --signer inquisitor+1a2b3c4d+AT…
+  inquisitor verify shipment.tar --output json
+
+Exit codes: 0 all agrees, 1 something differs, 2 the file is no bundle, 3 nothing differs but something cannot be checked.")]
+pub(crate) struct Verify {
+    /// The bundle, as `inquisitor export` or `--bundle` writes it.
+    #[arg(value_hint = ValueHint::FilePath)]
+    pub(crate) file: PathBuf,
+
+    /// The key that must have signed it, as `inquisitor ledger key` prints it. Get it from the host's operator.
+    #[arg(long, value_name = "KEY")]
+    pub(crate) signer: Option<VerifierKey>,
+
+    /// Where compiled code is kept between runs. [default: inquisitor in the user's cache folder]
+    #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) cache_dir: Option<PathBuf>,
+}

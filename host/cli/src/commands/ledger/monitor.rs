@@ -1,0 +1,123 @@
+//! `inquisitor ledger monitor`: proves each checkpoint of a host from the one before.
+
+use std::io::ErrorKind;
+use std::path::Path;
+use std::process::ExitCode;
+
+use anyhow::Context as _;
+use inquisitor_ledger::{Hash, SignedCheckpoint, verify_consistency};
+use inquisitor_report::printable;
+use inquisitor_server::api::ledger::ConsistencyProof;
+use serde_json::json;
+
+use super::signed::fetch_checkpoint;
+use crate::args::ledger::Monitor;
+use crate::args::{Global, Output};
+use crate::client::Client;
+use crate::new_file::NewFile;
+use crate::{exit, print};
+
+pub(super) async fn run(global: &Global, client: &Client, args: &Monitor) -> anyhow::Result<ExitCode> {
+    let (mut kept, mut is_first) = (read(&args.state)?, true);
+    loop {
+        match check(client, args, kept.as_ref()).await {
+            Ok((latest, None)) if is_first || kept.as_ref() != Some(&latest) => {
+                write(&args.state, &latest)?;
+                tell(global, kept.as_ref(), &latest)?;
+                kept = Some(latest);
+            }
+            Ok((_, None)) => {}
+            Ok((latest, Some(why))) => return alarm(global, &args.state, &latest, &why),
+            // A wrong address or key shows at once. Later, the host may only be restarting.
+            Err(error) if is_first => return Err(error),
+            Err(error) => print::note(&format!("warning: the ledger was not checked this time: {error:#}")),
+        }
+        if args.once {
+            return Ok(ExitCode::SUCCESS);
+        }
+        is_first = false;
+        tokio::time::sleep(args.interval.0).await;
+    }
+}
+
+/// The host's latest checkpoint, and why it does not follow from the kept one.
+async fn check(
+    client: &Client,
+    args: &Monitor,
+    kept: Option<&SignedCheckpoint>,
+) -> anyhow::Result<(SignedCheckpoint, Option<String>)> {
+    let latest = fetch_checkpoint(client, None).await?;
+    let new = latest.checkpoint();
+    let why = match (latest.verify(&args.signer), kept.map(|kept| (kept.origin(), kept.checkpoint()))) {
+        (Err(error), _) => Some(format!("the host's checkpoint is not the signer's: {error}")),
+        (Ok(()), None) => None,
+        (Ok(()), Some((origin, _))) if origin != latest.origin() => Some(format!(
+            "the ledger was {origin} and is now {}; a host that was restored from a backup has a new origin",
+            latest.origin()
+        )),
+        (Ok(()), Some((_, old))) if new.size < old.size => {
+            Some(format!("the ledger had {} entries and now has {}", old.size, new.size))
+        }
+        (Ok(()), Some((_, old))) => {
+            let sizes = [("from", old.size.to_string()), ("to", new.size.to_string())];
+            let proof: ConsistencyProof =
+                client.get(&["v1", "ledger", "proofs", "consistency"], &sizes).await?.typed()?;
+            let path: Option<Vec<Hash>> = proof.proof.iter().map(|hash| hash.parse().ok()).collect();
+            let has_grown = path.is_some_and(|path| verify_consistency(&old, &new, &path).is_ok());
+            (!has_grown).then(|| {
+                format!("the ledger has forked: its first {} entries are not the ones that it had", old.size)
+            })
+        }
+    };
+    Ok((latest, why))
+}
+
+fn tell(global: &Global, kept: Option<&SignedCheckpoint>, latest: &SignedCheckpoint) -> anyhow::Result<()> {
+    let (from, size) = (kept.map(|kept| kept.checkpoint().size), latest.checkpoint().size);
+    if global.output != Output::Text {
+        return print::json_line(
+            &json!({ "consistent": true, "origin": latest.origin(), "from": from, "size": size }),
+        );
+    }
+    print::text(&printable(&match from {
+        None => format!("{}: {size} entries; this first checkpoint is taken on trust", latest.origin()),
+        Some(from) => format!("{}: {size} entries; the first {from} are unchanged", latest.origin()),
+    }))
+}
+
+/// The kept checkpoint stays, so the next run fails too. The two signed notes together are the evidence.
+fn alarm(global: &Global, state: &Path, latest: &SignedCheckpoint, why: &str) -> anyhow::Result<ExitCode> {
+    print::note(&printable(&format!("error: {why}")));
+    if global.output != Output::Text {
+        print::json_line(&json!({ "consistent": false, "error": why }))?;
+    }
+    let evidence = state.with_added_extension("conflict");
+    let advice = match write(&evidence, latest) {
+        Ok(()) => format!(
+            "the host's checkpoint is in {}; keep it together with {}",
+            evidence.display(),
+            state.display()
+        ),
+        Err(error) => format!("{error:#}"),
+    };
+    print::note(&printable(&advice));
+    Ok(ExitCode::from(exit::FALSIFIED))
+}
+
+fn read(state: &Path) -> anyhow::Result<Option<SignedCheckpoint>> {
+    match std::fs::read_to_string(state) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        text => {
+            let text = text.with_context(|| format!("cannot read {}", state.display()))?;
+            text.parse()
+                .map(Some)
+                .with_context(|| format!("{} does not hold a signed checkpoint", state.display()))
+        }
+    }
+}
+
+fn write(path: &Path, checkpoint: &SignedCheckpoint) -> anyhow::Result<()> {
+    let mut file = NewFile::begin(path)?;
+    file.write(checkpoint.to_string().as_bytes())?;
+    file.persist().map(drop)
+}

@@ -1,0 +1,50 @@
+//! Where a ledger is read from.
+
+use std::path::Path;
+
+use inquisitor_conductor::Conductor;
+
+use crate::args::ledger::LedgerSource;
+use crate::args::remote::Remote;
+use crate::client::Client;
+use crate::settings::Settings;
+use crate::{host, ledger_key};
+
+pub(crate) enum Source<'a> {
+    Host(Box<Client>),
+    Folder(Folder<'a>),
+}
+
+impl<'a> Source<'a> {
+    /// The host if one is named, else the data directory if one is named, else the host of the current context.
+    pub(crate) fn of(
+        source: &'a LedgerSource,
+        remote: &Remote,
+        settings: &'a Settings,
+    ) -> anyhow::Result<Self> {
+        match source.data_dir.as_deref().or(settings.data_dir.as_deref()) {
+            Some(path) if !remote.is_named() => Ok(Self::Folder(Folder { path, settings })),
+            _ => Ok(Self::Host(Box::new(Client::new(remote, settings)?))),
+        }
+    }
+}
+
+/// A data directory on which no host runs.
+pub(crate) struct Folder<'a> {
+    path: &'a Path,
+    settings: &'a Settings,
+}
+
+impl Folder<'_> {
+    /// Opens the directory for some work, and closes it again.
+    pub(crate) async fn read<T>(
+        &self,
+        work: impl AsyncFnOnce(&Conductor) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let conductor =
+            host::existing_conductor(self.path, ledger_key::local(self.settings, Some(self.path))?).await?;
+        let done = work(&conductor).await;
+        conductor.shutdown().await;
+        done
+    }
+}

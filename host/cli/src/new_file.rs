@@ -1,0 +1,72 @@
+//! A file that appears under its name only when it is complete.
+
+use std::fs::{File, Permissions};
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, bail};
+use inquisitor_proof::Bundle;
+use inquisitor_report::printable;
+use tempfile::NamedTempFile;
+
+use crate::print;
+
+pub(crate) struct NewFile {
+    draft: NamedTempFile,
+    path: PathBuf,
+}
+
+impl NewFile {
+    pub(crate) fn begin(path: &Path) -> anyhow::Result<Self> {
+        // Renaming the draft would replace a device or a pipe, too.
+        if path.metadata().is_ok_and(|there| !there.is_file()) || path == Path::new("-") {
+            bail!("{} is not a plain file; choose another name", path.display());
+        }
+        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        if !folder.is_dir() {
+            bail!("{}: there is no folder {}", cannot(path), folder.display());
+        }
+        // The umask applies, as for any other new file.
+        let draft = tempfile::Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(folder);
+        // The error would name the draft.
+        let draft =
+            draft.map_err(|error| std::io::Error::from(error.kind())).with_context(|| cannot(path))?;
+        Ok(Self { draft, path: path.to_owned() })
+    }
+
+    /// Begins a bundle. It replaces only an earlier bundle: `--bundle *.csv` names a logger's export.
+    pub(crate) fn bundle(path: &Path) -> anyhow::Result<Self> {
+        let new = Self::begin(path)?;
+        if path.metadata().is_ok_and(|there| there.len() > 0) && !File::open(path).is_ok_and(Bundle::begins) {
+            bail!("the bundle would overwrite {}, which is no bundle; choose another name", path.display());
+        }
+        Ok(new)
+    }
+
+    pub(crate) fn write(&mut self, bytes: &[u8]) -> anyhow::Result<()> {
+        self.draft.write_all(bytes).with_context(|| cannot(&self.path))
+    }
+
+    /// Another handle that writes to the file.
+    pub(crate) fn handle(&self) -> anyhow::Result<File> {
+        self.draft.as_file().try_clone().with_context(|| cannot(&self.path))
+    }
+
+    /// Gives the file its name.
+    pub(crate) fn persist(self) -> anyhow::Result<PathBuf> {
+        self.draft.as_file().sync_all().with_context(|| cannot(&self.path))?;
+        self.draft.persist(&self.path).with_context(|| cannot(&self.path))?;
+        Ok(self.path)
+    }
+
+    /// Gives the file its name, and tells the user.
+    pub(crate) fn finish(self) -> anyhow::Result<()> {
+        print::note(&printable(&format!("wrote {}", self.persist()?.display())));
+        Ok(())
+    }
+}
+
+fn cannot(path: &Path) -> String {
+    format!("cannot write {}", path.display())
+}

@@ -1,0 +1,59 @@
+//! Signed checkpoints, and the stored bytes that a proof is made of.
+
+use bytes::Bytes;
+use inquisitor_journal::JournalError;
+use inquisitor_ledger::{Checkpoint, SignedCheckpoint, Signer};
+
+use super::Conductor;
+use crate::command::facts::number;
+use crate::error::Result;
+use crate::state::read::{self, StoredRecord};
+
+impl Conductor {
+    /// The keys that this member signs with.
+    pub fn signer(&self) -> &Signer {
+        &self.signer
+    }
+
+    /// The name of the ledger. It has the id of the cluster, so a restored backup has another one.
+    ///
+    /// # Errors
+    /// If the cluster has not formed yet.
+    pub fn origin(&self) -> Result<String, JournalError> {
+        let cluster = *self.node.published.cluster.borrow();
+        let cluster =
+            cluster.ok_or_else(|| JournalError::Unavailable("the cluster has not formed yet".to_owned()))?;
+        Ok(format!("inquisitor/{cluster}"))
+    }
+
+    /// Signs a checkpoint of this ledger.
+    ///
+    /// # Errors
+    /// As for [`Self::origin`].
+    pub fn sign(&self, checkpoint: Checkpoint) -> Result<SignedCheckpoint, JournalError> {
+        Ok(SignedCheckpoint::new(&self.origin()?, checkpoint, &self.signer))
+    }
+
+    /// The JSON of an inquiry's plan, in the bytes that the ledger has the digest of.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub async fn stored_plan(&self, id: &str) -> Result<Option<Bytes>> {
+        let id = id.to_owned();
+        self.read(move |store| read::stored_plan(store, &id)).await
+    }
+
+    /// The next kept records of a step after a round and an attempt. `(0, 0)` comes before all of them.
+    ///
+    /// # Errors
+    /// If the state cannot be read.
+    pub async fn stored_records(
+        &self,
+        id: &str,
+        step: usize,
+        after: (u32, u32),
+    ) -> Result<Vec<StoredRecord>> {
+        let (id, step) = (id.to_owned(), number("step", step)?);
+        self.read(move |store| read::stored_records(store, &id, step, after)).await
+    }
+}

@@ -1,0 +1,65 @@
+//! The file with the private key of a ledger. It lies beside the log and the state, so no snapshot and no backup has it.
+
+use std::io::{self, ErrorKind, Write as _};
+use std::path::Path;
+
+use inquisitor_ledger::Signer;
+
+use crate::error::{ConductorError, Result};
+use crate::storage::blobs::sync_dir;
+
+/// The name of that file in a folder.
+pub const KEY_FILE: &str = "ledger.key";
+
+/// The keys in the key file of a folder. If there is no such file, it is made with a new key, which only its owner can read.
+///
+/// # Errors
+/// If the file cannot be made or read, or holds no key.
+pub fn own_signer(folder: &Path) -> Result<Signer> {
+    let path = &folder.join(KEY_FILE);
+    if !path.exists() {
+        create(folder, path).map_err(ConductorError::io("create the ledger key", path))?;
+    }
+    let read = std::fs::read_to_string(path).and_then(|text| text.parse().map_err(io::Error::other));
+    read.map_err(ConductorError::io("read the ledger key", path))
+}
+
+fn create(folder: &Path, path: &Path) -> io::Result<()> {
+    let key = Signer::key_text(&rand::random());
+    std::fs::create_dir_all(folder)?;
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    writeln!(file, "{key}")?;
+    file.as_file().sync_all()?;
+    match file.persist_noclobber(path) {
+        // Another process was quicker, and its key counts.
+        Err(error) if error.error.kind() != ErrorKind::AlreadyExists => Err(error.error),
+        _ => sync_dir(folder),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use super::*;
+
+    #[test]
+    fn a_key_is_made_once_and_for_its_owner_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let key = |name| own_signer(&folder.path().join(name)).unwrap().verifier_keys().next().cloned();
+        assert_eq!(key("a"), key("a"));
+        assert_ne!(key("a"), key("b"));
+        assert_eq!(
+            folder.path().join("a").join(KEY_FILE).metadata().unwrap().permissions().mode() & 0o777,
+            0o600
+        );
+    }
+
+    #[test]
+    fn a_damaged_key_is_not_replaced() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(KEY_FILE), "damaged").unwrap();
+        assert!(own_signer(folder.path()).is_err());
+        assert_eq!(std::fs::read_to_string(folder.path().join(KEY_FILE)).unwrap(), "damaged");
+    }
+}

@@ -1,0 +1,72 @@
+//! What a finding of a continuous inquiry was drawn from, beside its readings. It is stored with the finding, so that the finding can
+//! be drawn again. An inquiry that runs once needs none: its records are all there is.
+
+use std::collections::BTreeSet;
+
+use inquisitor_findings::loss::Losses;
+use inquisitor_findings::{Clock, Memory, StepFailure};
+use inquisitor_journal::BlobDigest;
+use serde::{Deserialize, Serialize};
+
+/// The basis of the last finding of a continuous inquiry.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RoundsBasis {
+    /// The rounds whose readings were judged.
+    pub(crate) rounds: Vec<JudgedRound>,
+    pub(crate) failures: Vec<StepFailure>,
+    pub(crate) clock: Clock,
+    pub(crate) summary: Summary,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct JudgedRound {
+    /// Position in the plan.
+    pub(crate) step: usize,
+    pub(crate) round: u32,
+    /// The time of its readings that have none.
+    pub(crate) time: i64,
+}
+
+/// The basis of the finding of a period.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PeriodBasis {
+    /// The start of the period, in nanoseconds since the Unix epoch.
+    pub from: i64,
+    /// Its end, exclusive.
+    pub until: i64,
+    /// The earlier periods that gave the lead-in, newest first.
+    pub earlier: Vec<EarlierPeriod>,
+    pub(crate) unread: Summary,
+    /// What the host remarked on the bounds of the period.
+    pub(crate) remarks: Vec<String>,
+}
+
+/// A period that ended before the one that is judged.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EarlierPeriod {
+    /// Its end, in nanoseconds since the Unix epoch.
+    pub until: i64,
+    /// SHA-256 of its stored readings.
+    pub readings: BlobDigest,
+}
+
+/// A [`Memory`] with the fields that its own stored form leaves out.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Summary {
+    memory: Memory,
+    recoverable: Losses,
+    behind: BTreeSet<String>,
+}
+
+impl From<Memory> for Summary {
+    fn from(memory: Memory) -> Self {
+        Self { recoverable: memory.recoverable.clone(), behind: memory.behind.clone(), memory }
+    }
+}
+
+impl From<Summary> for Memory {
+    fn from(Summary { mut memory, recoverable, behind }: Summary) -> Self {
+        (memory.recoverable, memory.behind) = (recoverable, behind);
+        memory
+    }
+}

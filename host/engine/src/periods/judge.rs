@@ -1,0 +1,64 @@
+//! The finding of a span of time from its readings. Pure.
+
+use std::ops::Range;
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::{Memory, conclude_period, lead_in};
+use inquisitor_journal::archive::Archive;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
+
+pub(crate) struct Judged {
+    /// Without the host's remarks on the bounds of the period.
+    pub(crate) finding: Finding,
+    /// The readings of the span.
+    pub(crate) own: Vec<Observed>,
+}
+
+/// The plan whose requirements cover the span. Their `until` is inclusive, so it is a nanosecond before the next period.
+pub(crate) fn plan_of(plan: &Plan, span: &Range<i64>) -> Plan {
+    let mut plan = plan.clone();
+    for asked in &mut plan.requirements {
+        asked.from = asked.from.max(Some(span.start));
+        asked.until = Some(asked.until.unwrap_or(i64::MAX).min(span.end.saturating_sub(1)));
+    }
+    plan.requirements.retain(|asked| asked.from <= asked.until);
+    if plan.reporting.artifacts.is_empty() {
+        let (kind, format) = (ArtifactKind::ComplianceReport, ArtifactFormat::Pdf);
+        plan.reporting.artifacts.push(Artifact { kind, format, parameters: Default::default() });
+    }
+    plan
+}
+
+/// When the lead-in of the span begins.
+pub(super) fn lead_from(plan: &Plan, span: &Range<i64>) -> i64 {
+    span.start.saturating_sub_unsigned(lead_in(plan))
+}
+
+/// The part of the lead-in that is among the readings of the earlier period that ends at `until`.
+pub(crate) fn lead_in_of(plan: &Plan, span: &Range<i64>, until: i64, readings: &Archive) -> Archive {
+    let times = lead_from(plan, span)..until;
+    readings.filtered(|time| times.contains(&time))
+}
+
+/// `own` is the part of `readings` that lies in the span. The result is `None` if `stop` was set.
+pub(crate) fn judge(
+    plan: &Plan,
+    span: &Range<i64>,
+    own: Archive,
+    readings: &Archive,
+    mut lead: Archive,
+    unread: &Memory,
+    stop: &AtomicBool,
+) -> Option<Judged> {
+    lead.extend(lead_in_of(plan, span, span.end, readings));
+    let (own, longer) = (observed(own, plan), observed(lead.filtered(|_| true), plan));
+    Some(Judged { finding: conclude_period(stop, plan, &own, &longer, unread)?, own })
+}
+
+/// A predecessor or a successor may have other instruments.
+fn observed(archive: Archive, plan: &Plan) -> Vec<Observed> {
+    archive.into_observed().into_iter().filter(|one| plan.instruments.contains_key(&one.instrument)).collect()
+}

@@ -1,0 +1,150 @@
+//! Draws a finding again from what was stored, with the code that drew it first. Pure, but it may take minutes.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::reading::{Observation, Observed};
+use inquisitor_findings::{Memory, conclude_unless};
+use inquisitor_journal::StepRecord;
+use inquisitor_journal::archive::Archive;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
+
+pub use crate::basis::{EarlierPeriod, PeriodBasis, RoundsBasis};
+use crate::history::load::{observed, round_of};
+use crate::history::{History, Occasion, counts};
+use crate::periods::judge::{self, Judged};
+
+static NEVER: AtomicBool = AtomicBool::new(false);
+
+/// The final record of a round.
+pub struct FinalRecord {
+    /// The record.
+    pub record: StepRecord,
+    /// Its readings, if it has any.
+    pub readings: Option<Observation>,
+}
+
+/// Final records by the position of their step, and by round.
+pub type FinalRecords = BTreeMap<(usize, u32), FinalRecord>;
+
+/// Why a finding cannot be drawn again.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum RedrawError {
+    /// A record that the finding needs is not there.
+    #[error(
+        "the host has removed the record of the step `{step}` (round {round}), by retention or from its history"
+    )]
+    NotKept {
+        /// Name of the step.
+        step: String,
+        /// The round, from 0.
+        round: u32,
+    },
+    /// The basis leaves out readings that count.
+    #[error("the finding leaves out the readings of round {round} of the step `{step}`")]
+    LeftOut {
+        /// Name of the step.
+        step: String,
+        /// The round, from 0.
+        round: u32,
+    },
+}
+
+/// The finding of an inquiry that ran once.
+///
+/// # Errors
+/// If a step has no record.
+pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Finding>, RedrawError> {
+    let mut history = History::new(plan, None);
+    for (position, step) in plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
+        let FinalRecord { record, readings } =
+            records.remove(&(position, 0)).ok_or_else(|| not_kept(plan, position, 0))?;
+        history.push(round_of(plan, position, 0, &record, observed(step, &record, readings)));
+    }
+    Ok(history.conclude(plan, Occasion::default(), &NEVER))
+}
+
+/// The last finding of a continuous inquiry, drawn again.
+pub struct Continuous {
+    /// The finding.
+    pub finding: Finding,
+    /// Whether it rests on the host's summary: rounds were forgotten, or the kept ones alone give another verdict.
+    pub needs_summary: bool,
+}
+
+/// Draws the last finding of a continuous inquiry.
+///
+/// # Errors
+/// If a round of the basis has no record, or the basis skips a round that has new readings.
+pub fn rounds(
+    plan: &Plan,
+    mut records: FinalRecords,
+    basis: RoundsBasis,
+) -> Result<Option<Continuous>, RedrawError> {
+    let has_forgotten = records.keys().any(|(step, _)| !records.contains_key(&(*step, 0)));
+    let (mut judged, mut oldest) = (Vec::new(), BTreeMap::new());
+    for round in &basis.rounds {
+        let found = records.remove(&(round.step, round.round)).zip(plan.steps.get(round.step));
+        let found = found.and_then(|(one, step)| observed(step, &one.record, one.readings).ok());
+        judged.push(Observed {
+            time: round.time,
+            ..found.ok_or_else(|| not_kept(plan, round.step, round.round))?
+        });
+        oldest.entry(round.step).or_insert(round.round);
+    }
+    // A history forgets old rounds and repeated ones, and no others.
+    for ((position, round), FinalRecord { readings, .. }) in records {
+        let (Some(step), Some(readings)) = (plan.steps.get(position).filter(|step| counts(step)), readings)
+        else {
+            continue;
+        };
+        let is_old = oldest.get(&position).is_some_and(|oldest| round < *oldest);
+        if !is_old && !judged.iter().any(|one| one.observation == readings) {
+            return Err(RedrawError::LeftOut { step: step.name.clone(), round });
+        }
+    }
+    let draw = |memory: &Memory| {
+        Some(conclude_unless(&NEVER, plan, &judged, &basis.failures, Some(basis.clock), memory)?.0)
+    };
+    let memory = Memory::from(basis.summary);
+    Ok(draw(&memory).map(|finding| {
+        let differs = |alone: Finding| alone.verdict != finding.verdict;
+        Continuous {
+            needs_summary: has_forgotten || draw(&memory.only_unread()).is_none_or(differs),
+            finding,
+        }
+    }))
+}
+
+/// The finding of a period. `earlier` has the readings of [`PeriodBasis::earlier`].
+pub fn period(plan: &Plan, readings: &Archive, earlier: &[Archive], basis: PeriodBasis) -> Option<Finding> {
+    let span = basis.from..basis.until;
+    let (plan, mut lead) = (judge::plan_of(plan, &span), Archive::default());
+    for (period, readings) in basis.earlier.iter().zip(earlier) {
+        lead.extend(judge::lead_in_of(&plan, &span, period.until, readings));
+    }
+    let own = readings.filtered(|time| span.contains(&time));
+    let Judged { mut finding, .. } =
+        judge::judge(&plan, &span, own, readings, lead, &basis.unread.into(), &NEVER)?;
+    finding.remarks.splice(0..0, basis.remarks);
+    Some(finding)
+}
+
+/// The readings of these records, as a period keeps them.
+pub fn archive(plan: &Plan, records: FinalRecords) -> Archive {
+    let mut archive = Archive::default();
+    for ((position, _), FinalRecord { record, readings }) in records {
+        let Some(step) = plan.steps.get(position).filter(|step| counts(step)) else { continue };
+        if let Ok(observed) = observed(step, &record, readings) {
+            archive.add_round(observed, plan.source_of_step(step).is_some_and(Substrate::is_read_again));
+        }
+    }
+    archive.filtered(|_| true)
+}
+
+fn not_kept(plan: &Plan, position: usize, round: u32) -> RedrawError {
+    let step = plan.steps.get(position).map_or_else(|| position.to_string(), |step| step.name.clone());
+    RedrawError::NotKept { step, round }
+}

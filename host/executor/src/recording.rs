@@ -1,0 +1,127 @@
+//! Turns the tape of a call into its recording, or says why it has none.
+
+use inquisitor_journal::policy::Recordings;
+use inquisitor_journal::recording::{
+    COMPRESSION_LEVEL, KeptFile, MAX_TAPE_BYTES, Recording, SessionUse, StoredTape,
+};
+use inquisitor_journal::{AttemptStore, Inquiry, JournalError, MAX_INLINE_READINGS_BYTES};
+use inquisitor_net::redact::Redactor;
+use inquisitor_runtime::Tape;
+use inquisitor_runtime::request::Limits;
+use inquisitor_sources::{FileCopy, Host};
+
+use crate::request::Prepared;
+
+/// A larger tape is compressed on a thread that may block. This size takes about 0.2 ms.
+const SMALL_TAPE: usize = 64 << 10;
+
+/// The tape of a call, and how the call used its session.
+pub(crate) struct Taped {
+    pub(crate) tape: Tape,
+    pub(crate) session: SessionUse,
+}
+
+/// A tape for a call. It lies in the host's memory, so it is no larger than a result may be.
+pub(crate) fn new_tape(limits: &Limits) -> Tape {
+    Tape::recording(usize::try_from(limits.result_bytes).unwrap_or(usize::MAX).min(MAX_TAPE_BYTES))
+}
+
+/// A recording whose blobs are not stored yet.
+pub(crate) enum Captured {
+    Whole { compressed: Vec<u8>, session: SessionUse, files: Option<Vec<FileCopy>> },
+    Missing { why: String, digest: Option<String> },
+}
+
+impl Captured {
+    pub(crate) async fn of(host: &Host, inquiry: &Inquiry, prepared: &Prepared, taped: Taped) -> Self {
+        let Some(tape) = taped.tape.take() else {
+            return Self::missing("the instrument read more than a recording holds");
+        };
+        let (is_small, policy) = (tape.len() <= SMALL_TAPE, inquiry.bounds.recordings);
+        let secrets = prepared.redactor.clone();
+        let work = move || Self::of_tape(&tape, taped.session, &secrets, policy);
+        let mut captured = match is_small {
+            true => work(),
+            false => host.threads.spawn_blocking(work).await.unwrap_or_else(Self::missing),
+        };
+        let data = prepared.data.as_ref().filter(|_| !prepared.request.tapes_rows);
+        if let (Self::Whole { files, .. }, Some(data)) = (&mut captured, data) {
+            match data.copy_files(host, inquiry).await {
+                Ok(copies) => *files = Some(copies),
+                Err(path) => return Self::missing(format!("the file {path} changed while the step read it")),
+            }
+        }
+        captured
+    }
+
+    fn of_tape(tape: &[u8], session: SessionUse, secrets: &Redactor, policy: Recordings) -> Self {
+        // Such a tape gets no digest either, because that would let somebody test guesses of the secret.
+        if secrets.is_in(tape) {
+            return Self::missing("what the instrument read held a secret, so it was not recorded");
+        }
+        match policy {
+            Recordings::Digests => Self::Missing {
+                why: "the tenant's policy keeps only digests".to_owned(),
+                digest: Some(inquisitor_manifest::digest(tape)),
+            },
+            Recordings::Whole => zstd::bulk::compress(tape, COMPRESSION_LEVEL)
+                .map_or_else(Self::missing, |compressed| Self::Whole { compressed, session, files: None }),
+        }
+    }
+
+    fn missing(why: impl std::fmt::Display) -> Self {
+        Self::Missing { why: why.to_string(), digest: None }
+    }
+
+    /// The bytes that it will take on the disk.
+    pub(crate) fn bytes(&self) -> usize {
+        let Self::Whole { compressed, files, .. } = self else { return 0 };
+        compressed.len() + files.iter().flatten().map(|file| file.blob.len()).sum::<usize>()
+    }
+
+    pub(crate) async fn store(self, store: &dyn AttemptStore) -> Result<Recording, JournalError> {
+        let (compressed, session, copies) = match self {
+            Self::Whole { compressed, session, files } => (compressed, session, files),
+            Self::Missing { why, digest } => return Ok(Recording::Missing { why, digest }),
+        };
+        // A blob must reach the disks of a majority first, which takes longer than a small observation.
+        let tape = match compressed.len() {
+            ..=MAX_INLINE_READINGS_BYTES => StoredTape::inline(&compressed),
+            _ => StoredTape::Blob(store.put_blob(compressed).await?),
+        };
+        let mut files = copies.is_some().then(Vec::new);
+        for FileCopy { path, sha256, blob } in copies.into_iter().flatten() {
+            files.get_or_insert_default().push(KeptFile { path, sha256, blob: store.put_blob(blob).await? });
+        }
+        Ok(Recording::Kept { tape, session, files })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn missing(tape: &[u8], policy: Recordings) -> Option<(String, Option<String>)> {
+        match Captured::of_tape(tape, SessionUse::Once, &Redactor::new(["hunter22".to_owned()]), policy) {
+            Captured::Whole { .. } => None,
+            Captured::Missing { why, digest } => Some((why, digest)),
+        }
+    }
+
+    #[test]
+    fn a_tape_with_a_secret_leaves_neither_bytes_nor_a_digest() {
+        assert_eq!(missing(b"welcome", Recordings::Whole), None);
+        for policy in [Recordings::Whole, Recordings::Digests] {
+            for tape in [&b"token=hunter22"[..], b"Basic aHVudGVyMjI="] {
+                let (why, digest) = missing(tape, policy).unwrap();
+                assert!(why.contains("held a secret") && digest.is_none(), "{why}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_policy_may_keep_the_digest_alone() {
+        let (_, digest) = missing(b"welcome", Recordings::Digests).unwrap();
+        assert_eq!(digest, Some(inquisitor_manifest::digest(b"welcome")));
+    }
+}

@@ -1,0 +1,117 @@
+//! Runs a recorded attempt again. The instrument gets every answer from the tape, and is granted nothing.
+
+use std::sync::Arc;
+
+use inquisitor_findings::loss::Loss;
+use inquisitor_findings::reading::Observation;
+use inquisitor_journal::Failure;
+use inquisitor_journal::recording::SessionUse;
+use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
+use inquisitor_manifest::secret;
+use inquisitor_manifest::spec::Parameters;
+use inquisitor_net::Grants;
+use inquisitor_net::redact::REDACTED;
+use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
+use inquisitor_runtime::{Plugin, Session, Tape};
+use inquisitor_sources::seed;
+use inquisitor_substrate::batch::Source;
+use tokio_util::sync::CancellationToken;
+
+use crate::limits::LONGEST_CALL;
+use crate::losses;
+
+/// A recorded attempt.
+pub struct Replay<'a> {
+    /// Id of the inquiry.
+    pub inquiry: &'a str,
+    /// Its plan.
+    pub plan: &'a Plan,
+    /// The step.
+    pub step: &'a PlannedStep,
+    /// The round, from 0.
+    pub round: u32,
+    /// The number of the attempt, from 1.
+    pub attempt: u32,
+    /// When the attempt began, in nanoseconds since the Unix epoch.
+    pub started: i64,
+    /// The tape, decompressed.
+    pub tape: Vec<u8>,
+    /// How the attempt used its session.
+    pub session: SessionUse,
+    /// The rows, unless they are on the tape.
+    pub rows: Option<Arc<dyn Source>>,
+}
+
+/// What a replay came to.
+pub struct Replayed {
+    /// The readings, or why there are none.
+    pub result: Result<Observation, Failure>,
+    /// The losses that the instrument reported.
+    pub losses: Vec<Loss>,
+    /// As in the transcript.
+    pub rows_digest: String,
+    /// Where the instrument first asked for something else than the tape has.
+    pub divergence: Option<String>,
+    /// The names of the secrets for which the instrument got a placeholder.
+    pub secrets: Vec<String>,
+}
+
+impl Replay<'_> {
+    /// Runs the attempt. `open` has the session that the attempt continues, and then the one that it leaves open.
+    ///
+    /// # Errors
+    /// If the plan has no call for the step.
+    pub async fn run(self, plugin: &Plugin, open: &mut Option<Session>) -> Result<Replayed, String> {
+        let id = self.step.action.instrument().ok_or("the step calls no instrument")?;
+        let instrument = self.plan.instruments.get(id).ok_or("the plan lacks the step's instrument")?;
+        let mut secrets = Vec::new();
+        // Recorded readings have the same text in place of a secret.
+        let mut with_placeholders = |parameters: &Parameters| {
+            let resolved = secret::resolve(parameters, &mut |_| Some(REDACTED.to_owned()));
+            resolved.map_err(|error| error.to_string()).map(|resolved| {
+                secrets.extend(resolved.used);
+                resolved.value
+            })
+        };
+        let tape = Tape::playing(self.tape);
+        let request = SessionRequest {
+            parameters: with_placeholders(&instrument.parameters)?,
+            facts: Facts {
+                inquiry: self.inquiry.to_owned(),
+                step: self.step.name.clone(),
+                instrument: id.to_owned(),
+                attempt: self.attempt,
+                started: self.started,
+            },
+            // The tape has the other limits. This machine may be slower than the host.
+            limits: Limits { wall: LONGEST_CALL, ..Limits::default() },
+            grants: Grants::default(),
+            tapes_rows: self.rows.is_none(),
+            substrate: self.rows,
+            state: None,
+            seed: Some(seed(&self.plan.manifest_digest, id, &self.step.name, self.round)),
+            tape: tape.clone(),
+            cancel: CancellationToken::new(),
+            listener: None,
+        };
+        let continued = open.take().filter(|_| matches!(self.session, SessionUse::Continues(_)));
+        let mut report = match &self.step.action {
+            Action::Observe { parameters, .. } if self.session == SessionUse::Once => {
+                plugin.run(request, &with_placeholders(parameters)?).await
+            }
+            Action::Observe { parameters, .. } => {
+                let report;
+                (report, *open) = plugin.run_again(continued, request, &with_placeholders(parameters)?).await;
+                report
+            }
+            _ => plugin.self_test(request).await,
+        };
+        Ok(Replayed {
+            losses: report.result.as_mut().map(losses::take_reported).unwrap_or_default(),
+            result: report.result,
+            rows_digest: report.transcript.substrate_digest,
+            divergence: tape.divergence(),
+            secrets,
+        })
+    }
+}

@@ -1,0 +1,133 @@
+//! What an attempt keeps so that it can be replayed.
+
+use std::io::{self, Read as _};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use serde::{Deserialize, Serialize};
+
+use crate::ids::BlobDigest;
+
+/// The most bytes of the answers that one attempt gets, before compression.
+pub const MAX_TAPE_BYTES: usize = 32 << 20;
+/// The largest file of the host that is kept. Of a larger one, the tape has the rows that were read.
+pub const MAX_KEPT_FILE_BYTES: usize = 128 << 20;
+/// The fastest level that still halves tables of readings.
+pub const COMPRESSION_LEVEL: i32 = 1;
+
+/// What the component of an attempt saw.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Recording {
+    /// The attempt can be replayed.
+    Kept {
+        /// Every answer of the host.
+        tape: StoredTape,
+        /// How the attempt used its session.
+        #[serde(default, skip_serializing_if = "SessionUse::is_once")]
+        session: SessionUse,
+        /// If the rows are not on the tape, the files of the host that they are from. The plan names the files that came
+        /// with the submission.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        files: Option<Vec<KeptFile>>,
+    },
+    /// The attempt cannot be replayed.
+    Missing {
+        /// The reason, as a clause.
+        why: String,
+        /// SHA-256 of the tape, if a policy keeps only that.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        digest: Option<String>,
+    },
+}
+
+impl Recording {
+    /// The blobs that it names.
+    pub fn blobs(&self) -> Vec<&BlobDigest> {
+        let Self::Kept { tape, files, .. } = self else { return Vec::new() };
+        tape.blob().into_iter().chain(files.iter().flatten().map(|file| &file.blob)).collect()
+    }
+}
+
+/// A tape that is compressed with Zstandard.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum StoredTape {
+    /// A small one, in Base64.
+    Inline(String),
+    /// A large one.
+    Blob(BlobDigest),
+}
+
+impl StoredTape {
+    /// A compressed tape that lies in its record.
+    pub fn inline(compressed: &[u8]) -> Self {
+        Self::Inline(BASE64.encode(compressed))
+    }
+
+    /// The compressed bytes of an inline tape.
+    pub fn inline_bytes(&self) -> Option<Vec<u8>> {
+        if let Self::Inline(text) = self { BASE64.decode(text).ok() } else { None }
+    }
+
+    /// The blob of a large tape.
+    pub fn blob(&self) -> Option<&BlobDigest> {
+        if let Self::Blob(digest) = self { Some(digest) } else { None }
+    }
+}
+
+/// How an attempt used the session of its instrument.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SessionUse {
+    /// It opened the session and closed it.
+    #[default]
+    Once,
+    /// It opened a session that a later round may continue.
+    Opens,
+    /// It continued the session that the attempt with this number left open.
+    Continues(u32),
+}
+
+impl SessionUse {
+    fn is_once(&self) -> bool {
+        *self == Self::Once
+    }
+}
+
+/// A file of the host as an attempt read it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeptFile {
+    /// The path as the plan has it.
+    pub path: String,
+    /// SHA-256 of the content, lower-case hex.
+    pub sha256: String,
+    /// The name of the tenant, a zero byte, and the content compressed with Zstandard.
+    pub blob: BlobDigest,
+}
+
+/// Decompresses bytes that may be from anybody.
+///
+/// # Errors
+/// If they are damaged, or give more than `most` bytes.
+pub fn decompress(compressed: &[u8], most: usize) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    zstd::Decoder::with_buffer(compressed)?.take(most as u64 + 1).read_to_end(&mut bytes)?;
+    if bytes.len() > most {
+        return Err(io::Error::other(format!("it has more than {} MiB when it is decompressed", most >> 20)));
+    }
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn few_bytes_that_stand_for_very_many_are_refused() {
+        let compressed = zstd::encode_all(&vec![0; 2 << 20][..], COMPRESSION_LEVEL).unwrap();
+        assert_eq!(decompress(&compressed, 2 << 20).unwrap().len(), 2 << 20);
+        let error = decompress(&compressed, 1 << 20).unwrap_err();
+        assert_eq!(error.to_string(), "it has more than 1 MiB when it is decompressed");
+    }
+}

@@ -1,0 +1,190 @@
+//! Reads and writes the tar file of a bundle.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read, Write};
+
+use bytes::Bytes;
+use tar::{Builder, EntryType, Header};
+
+use crate::layout::{CONTENTS, README};
+
+/// The largest bundle. A verifier holds all of it in memory.
+pub const MAX_BUNDLE_BYTES: u64 = 1 << 30;
+/// The most members of a bundle.
+pub const MAX_MEMBERS: usize = 200_000;
+const MAX_PATH_BYTES: usize = 255;
+/// A member takes a header, perhaps two more blocks for a long name, and up to a block of padding.
+const MEMBER_OVERHEAD: u64 = 4 * 512;
+
+/// Why a bundle cannot be read or written.
+#[derive(Debug, thiserror::Error)]
+pub enum ArchiveError {
+    /// It exceeds a limit.
+    #[error("a bundle has at most {} GiB and {MAX_MEMBERS} members", MAX_BUNDLE_BYTES >> 30)]
+    TooLarge,
+    /// A member is a link, a device or the like, or its path is too long.
+    #[error("the member {0:?} is not a plain file with a path of at most {MAX_PATH_BYTES} bytes")]
+    NotPlain(String),
+    /// Programs would disagree on which of the two counts.
+    #[error("it has the member {0:?} twice")]
+    Twice(String),
+    /// Its first header is not that of a tar file.
+    #[error("it is not a tar file; if it is compressed, decompress it first")]
+    NotTar,
+    /// It is a tar file of something else.
+    #[error("it has no {CONTENTS}")]
+    NoContents,
+    /// The file is damaged, or the disk has failed.
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+/// The members of a bundle. Nothing about them is checked yet.
+#[derive(Debug, Clone, Default)]
+pub struct Bundle(pub(crate) BTreeMap<String, Bytes>);
+
+impl Bundle {
+    /// Reads a tar file from anybody. Nothing is unpacked to the disk.
+    ///
+    /// # Errors
+    /// If it is no tar file, exceeds a limit, or has a member that no bundle has.
+    pub fn read(input: impl Read) -> Result<Self, ArchiveError> {
+        let mut archive = tar::Archive::new(input.take(MAX_BUNDLE_BYTES + 1));
+        let members = members(&mut archive);
+        if archive.into_inner().limit() == 0 {
+            return Err(ArchiveError::TooLarge);
+        }
+        without_folder(members?).map(Self)
+    }
+
+    /// Whether a file begins as the bundles of this program do.
+    pub fn begins(mut file: impl Read) -> bool {
+        let mut start = [0; README.len() + 1];
+        file.read_exact(&mut start).is_ok() && start.strip_suffix(&[0]) == Some(README.as_bytes())
+    }
+}
+
+/// Somebody may have unpacked the bundle into a folder, and packed that folder.
+fn without_folder(members: BTreeMap<String, Bytes>) -> Result<BTreeMap<String, Bytes>, ArchiveError> {
+    let folders = members.keys().filter_map(|path| path.strip_suffix(CONTENTS));
+    let folder = folders.min_by_key(|folder| folder.len()).ok_or(ArchiveError::NoContents)?.to_owned();
+    let within =
+        |path: String| path.strip_prefix(&folder).map_or_else(|| format!("../{path}"), str::to_owned);
+    Ok(members.into_iter().map(|(path, bytes)| (within(path), bytes)).collect())
+}
+
+fn members(archive: &mut tar::Archive<impl Read>) -> Result<BTreeMap<String, Bytes>, ArchiveError> {
+    let mut members = BTreeMap::new();
+    // Otherwise members could hide behind the end of the archive.
+    archive.set_ignore_zeros(true);
+    for entry in archive.entries()? {
+        let mut entry = match entry {
+            Err(error) if members.is_empty() && error.raw_os_error().is_none() => {
+                return Err(ArchiveError::NotTar);
+            }
+            entry => entry?,
+        };
+        let (kind, path) = (entry.header().entry_type(), entry.path_bytes());
+        let shown = String::from_utf8_lossy(&path[..path.len().min(MAX_PATH_BYTES)]).into_owned();
+        match kind {
+            EntryType::Directory => continue,
+            EntryType::Regular if path.len() <= MAX_PATH_BYTES => {}
+            _ => return Err(ArchiveError::NotPlain(shown)),
+        }
+        if members.len() == MAX_MEMBERS || entry.size() > MAX_BUNDLE_BYTES {
+            return Err(ArchiveError::TooLarge);
+        }
+        let mut bytes = Vec::new();
+        if entry.read_to_end(&mut bytes)? as u64 != entry.size() {
+            return Err(io::Error::other(format!("it ends within the member {shown:?}")).into());
+        }
+        if members.insert(shown.trim_start_matches("./").to_owned(), bytes.into()).is_some() {
+            return Err(ArchiveError::Twice(shown));
+        }
+    }
+    Ok(members)
+}
+
+/// Writes members, and refuses to write a bundle that could not be read.
+pub(crate) struct Writer<W: Write> {
+    tar: Builder<W>,
+    members: usize,
+    bytes: u64,
+    /// The time of all members, in seconds since the Unix epoch.
+    time: u64,
+}
+
+impl<W: Write> Writer<W> {
+    pub(crate) fn new(output: W, time: u64) -> Self {
+        Self { tar: Builder::new(output), members: 0, bytes: MEMBER_OVERHEAD, time }
+    }
+
+    pub(crate) fn add(&mut self, path: &str, bytes: &[u8]) -> Result<(), ArchiveError> {
+        self.members += 1;
+        self.bytes += bytes.len() as u64 + MEMBER_OVERHEAD;
+        if self.members > MAX_MEMBERS || self.bytes > MAX_BUNDLE_BYTES {
+            return Err(ArchiveError::TooLarge);
+        }
+        let mut header = Header::new_gnu();
+        header.set_size(bytes.len() as u64);
+        header.set_mode(0o644);
+        header.set_uid(0);
+        header.set_gid(0);
+        header.set_mtime(self.time);
+        Ok(self.tar.append_data(&mut header, path, bytes)?)
+    }
+
+    pub(crate) fn finish(self) -> Result<(), ArchiveError> {
+        Ok(self.tar.into_inner()?.flush()?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn tar(paths: &[&str]) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        let mut writer = Writer::new(&mut bytes, 0);
+        paths.iter().for_each(|path| writer.add(path, &[7; 600]).unwrap());
+        writer.finish().unwrap();
+        bytes
+    }
+
+    fn refusal(bytes: &[u8]) -> String {
+        Bundle::read(bytes).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn what_was_written_is_read() {
+        let long = "inputs/".to_owned() + &"x".repeat(150);
+        let bundle = Bundle::read(&tar(&[CONTENTS, &long])[..]).unwrap();
+        assert_eq!(bundle.0.keys().collect::<Vec<_>>(), [CONTENTS, &long]);
+        assert_eq!(bundle.0[CONTENTS], [7; 600][..]);
+    }
+
+    #[test]
+    fn a_second_member_of_a_name_is_refused_also_behind_the_end() {
+        assert_eq!(refusal(&tar(&["a", "a"])), "it has the member \"a\" twice");
+        assert_eq!(refusal(&[tar(&["a"]), tar(&["a"])].concat()), "it has the member \"a\" twice");
+    }
+
+    #[test]
+    fn a_file_that_is_cut_off_is_refused() {
+        assert_eq!(refusal(&tar(&["a"])[..700]), "it ends within the member \"a\"");
+    }
+
+    #[test]
+    fn links_and_huge_members_are_refused_before_they_are_read() {
+        let refused = |kind, size| {
+            let mut header = Header::new_gnu();
+            header.set_path("a").unwrap();
+            header.set_entry_type(kind);
+            header.set_size(size);
+            header.set_cksum();
+            refusal(header.as_bytes())
+        };
+        assert!(refused(EntryType::Symlink, 0).contains("not a plain file"));
+        assert_eq!(refused(EntryType::Regular, 1 << 40), "a bundle has at most 1 GiB and 200000 members");
+    }
+}

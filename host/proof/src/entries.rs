@@ -1,0 +1,61 @@
+//! The ledger entries that a bundle holds, with the fields that a proof needs.
+
+use inquisitor_ledger::Entry;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::layout::Attempt;
+
+/// What an entry says.
+#[derive(Debug, Deserialize)]
+#[serde(tag = "kind", content = "body", rename_all = "kebab-case")]
+pub(crate) enum Said {
+    InquirySubmitted(Submitted),
+    StepRecorded(Recorded),
+    RoundsRecorded { first: u64, count: u64, root: String },
+    InquiryConcluded(Concluded),
+    PeriodClosed(Closed),
+}
+
+impl Said {
+    /// `None` for an entry of another kind.
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
+        serde_json::from_value(json!({ "kind": entry.kind, "body": entry.body })).ok()
+    }
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct Submitted {
+    pub(crate) manifest: String,
+    pub(crate) plan: String,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct Recorded {
+    #[serde(flatten)]
+    pub(crate) attempt: Attempt,
+    pub(crate) record: String,
+    #[serde(rename = "final")]
+    pub(crate) is_final: bool,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct Concluded {
+    pub(crate) finding: String,
+    pub(crate) artifacts: Vec<Artifact>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct Closed {
+    #[serde(flatten)]
+    pub(crate) concluded: Concluded,
+    pub(crate) period: String,
+    pub(crate) judged_by: String,
+    pub(crate) readings: String,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct Artifact {
+    pub(crate) name: String,
+    pub(crate) digest: String,
+}

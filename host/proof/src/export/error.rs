@@ -1,0 +1,44 @@
+//! Why there is no bundle.
+
+use inquisitor_conductor::ConductorError;
+use inquisitor_journal::JournalError;
+
+use crate::archive::ArchiveError;
+
+pub(super) type Result<T> = std::result::Result<T, ExportError>;
+
+/// Why there is no bundle.
+#[derive(Debug, thiserror::Error)]
+pub enum ExportError {
+    /// The inquiry is running, or was aborted.
+    #[error(
+        "the inquiry has no final finding; export it once it has concluded, or name one of its closed periods"
+    )]
+    NoFinding,
+    /// Retention, or somebody, has removed the finding or its plan.
+    #[error("the finding was removed; the ledger keeps only its digest")]
+    Removed,
+    /// The bundle is too large, or cannot be written.
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+    /// A blob cannot be had.
+    #[error(transparent)]
+    Journal(#[from] JournalError),
+    /// The state cannot be read.
+    #[error(transparent)]
+    Conductor(#[from] ConductorError),
+    /// What is stored is damaged.
+    #[error("the stored data cannot be read: {0}")]
+    Damaged(String),
+}
+
+macro_rules! damaged_if {
+    ($($error:ty),*) => {$(
+        impl From<$error> for ExportError {
+            fn from(error: $error) -> Self {
+                Self::Damaged(error.to_string())
+            }
+        }
+    )*};
+}
+damaged_if!(serde_json::Error, std::io::Error, inquisitor_ledger::LedgerError, tokio::task::JoinError);

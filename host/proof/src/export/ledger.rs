@@ -1,0 +1,146 @@
+//! Finds the ledger entries of a bundle, and proves them against one signed checkpoint.
+
+use std::collections::BTreeSet;
+
+use inquisitor_conductor::{Conductor, MAX_PAGE};
+use inquisitor_journal::ThreadStore as _;
+use inquisitor_journal::thread::Period;
+use inquisitor_ledger::{Entry, SignedCheckpoint, TlogProof};
+
+use super::error::{ExportError, Result};
+use super::members::Members;
+use crate::entries::Said;
+use crate::layout::{self, Attempt};
+
+/// An entry of a kind that bundles hold.
+pub(super) struct Found {
+    bytes: Vec<u8>,
+    pub(super) entry: Entry,
+    pub(super) said: Said,
+}
+
+impl Found {
+    fn of((index, bytes): (u64, Vec<u8>)) -> Result<Option<Self>> {
+        let entry = Entry::parse(&bytes, index)?;
+        Ok(Said::of(&entry).map(|said| Self { bytes, entry, said }))
+    }
+}
+
+/// The ledger as it was when the export began.
+pub(super) struct Ledger<'a> {
+    conductor: &'a Conductor,
+    pub(super) signed: SignedCheckpoint,
+}
+
+impl<'a> Ledger<'a> {
+    pub(super) fn new(conductor: &'a Conductor) -> Result<Self> {
+        Ok(Self { conductor, signed: conductor.sign(conductor.ledger_checkpoint()?)? })
+    }
+
+    fn size(&self) -> u64 {
+        self.signed.checkpoint().size
+    }
+
+    /// The entry with the final finding of an inquiry.
+    pub(super) async fn conclusion(&self, id: &str) -> Result<Found> {
+        // Otherwise the search would read all entries of an inquiry that has run for years.
+        if self.conductor.finding(id).await?.is_none_or(|finding| finding.interim) {
+            return Err(ExportError::NoFinding);
+        }
+        self.last(id, "inquiry-concluded", self.size()).await?.ok_or(ExportError::NoFinding)
+    }
+
+    /// The entry with the finding of a period. It belongs to the inquiry that judged the period, or to a successor.
+    pub(super) async fn closing(&self, period: &Period) -> Result<Found> {
+        let mut next = Some(period.inquiry.clone());
+        while let Some(id) = next {
+            let mut before = self.size();
+            while let Some(found) = self.last(&id, "period-closed", before).await? {
+                if matches!(&found.said, Said::PeriodClosed(closed) if closed.period == period.name) {
+                    return Ok(found);
+                }
+                before = found.entry.index;
+            }
+            next = self.conductor.thread(&id).await?.0.successor;
+        }
+        Err(ExportError::Removed)
+    }
+
+    /// The last entry of a kind that an inquiry has before an index.
+    async fn last(&self, id: &str, kind: &str, mut before: u64) -> Result<Option<Found>> {
+        // A canonical entry has its kind after its body, and in this form. Searching for that is quicker than parsing.
+        let mark = format!(r#""kind":"{kind}","time":"#);
+        while let page @ [.., (earliest, _)] =
+            self.conductor.last_entries(id, before, MAX_PAGE).await?.as_slice()
+        {
+            let is_it =
+                |(_, bytes): &&(u64, Vec<u8>)| str::from_utf8(bytes).is_ok_and(|text| text.contains(&mark));
+            if let Some(entry) = page.iter().find(is_it) {
+                return Found::of(entry.clone());
+            }
+            before = *earliest;
+            tokio::task::yield_now().await;
+        }
+        Ok(None)
+    }
+
+    /// Adds an entry and its proof.
+    pub(super) async fn add(&self, members: &mut Members, found: Found) -> Result<()> {
+        let index = found.entry.index;
+        let path = self.conductor.inclusion_proof(index, self.size()).await?;
+        let proof = TlogProof { extra: None, index, path, signed: self.signed.clone() };
+        members.add(layout::entry(index), found.bytes).await?;
+        members.add(layout::proof(index), proof.to_string()).await
+    }
+
+    /// Adds the entry of the submission, and those of these attempts as far as they are kept.
+    pub(super) async fn add_steps(
+        &self,
+        members: &mut Members,
+        id: &str,
+        attempts: BTreeSet<Attempt>,
+    ) -> Result<()> {
+        let (mut first_round, later): (BTreeSet<_>, _) = attempts.into_iter().partition(|one| one.round == 0);
+        let (mut from, mut is_submitted) = (0, false);
+        while !is_submitted || !first_round.is_empty() {
+            let page = self.conductor.inquiry_entries(id, from, MAX_PAGE).await?;
+            let Some((last, _)) = page.last() else { break };
+            from = last + 1;
+            for entry in page.into_iter().filter(|(index, _)| *index < self.size()) {
+                let Some(found) = Found::of(entry)? else { continue };
+                match &found.said {
+                    Said::InquirySubmitted(_) => is_submitted = true,
+                    Said::StepRecorded(recorded) if first_round.remove(&recorded.attempt) => {}
+                    _ => continue,
+                }
+                self.add(members, found).await?;
+            }
+        }
+        self.add_rounds(members, id, later).await
+    }
+
+    /// Later rounds have one entry for each minute. The entries that it stands for prove it only while all of them are kept.
+    async fn add_rounds(&self, members: &mut Members, id: &str, mut wanted: BTreeSet<Attempt>) -> Result<()> {
+        let mut before = self.size();
+        while !wanted.is_empty()
+            && let Some(found) = self.last(id, "rounds-recorded", before).await?
+            && let Said::RoundsRecorded { first, count, .. } = found.said
+        {
+            before = found.entry.index;
+            let (rounds, missing) = (self.conductor.gathered_entries(id, first, count).await?, wanted.len());
+            if rounds.len() as u64 != count {
+                break;
+            }
+            for entry in (first..).zip(rounds.iter().cloned()) {
+                if let Some(Found { said: Said::StepRecorded(recorded), .. }) = Found::of(entry)? {
+                    wanted.remove(&recorded.attempt);
+                }
+            }
+            if wanted.len() < missing {
+                members.add(layout::rounds(before), [rounds.join(&b'\n'), vec![b'\n']].concat()).await?;
+                self.add(members, found).await?;
+            }
+        }
+        Ok(())
+    }
+}

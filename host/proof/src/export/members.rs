@@ -1,0 +1,58 @@
+//! Writes the members of a bundle on a thread that may block, and at last the signed list of them.
+
+use std::collections::BTreeSet;
+use std::io::Write;
+
+use bytes::Bytes;
+use inquisitor_ledger::{Hash, Signer};
+
+use super::error::{ExportError, Result};
+use crate::archive::Writer;
+use crate::layout;
+
+pub(super) struct Members {
+    /// `None` while a member is written, and after that has failed.
+    writer: Option<Writer<Box<dyn Write + Send>>>,
+    paths: BTreeSet<String>,
+    /// The text of the list.
+    contents: String,
+}
+
+impl Members {
+    /// `time` is that of the finding, in nanoseconds since the Unix epoch.
+    pub(super) fn new(output: impl Write + Send + 'static, time: i64) -> Self {
+        let output: Box<dyn Write + Send> = Box::new(output);
+        let writer = Writer::new(output, u64::try_from(time / 1_000_000_000).unwrap_or(0));
+        Self { writer: Some(writer), paths: BTreeSet::new(), contents: format!("{}\n", layout::HEADER) }
+    }
+
+    pub(super) fn has(&self, path: &str) -> bool {
+        self.paths.contains(path)
+    }
+
+    /// Adds a member, unless there is one at this path.
+    pub(super) async fn add(&mut self, path: impl Into<String>, bytes: impl Into<Bytes>) -> Result<()> {
+        let (path, bytes) = (path.into(), bytes.into());
+        if !self.paths.insert(path.clone()) {
+            return Ok(());
+        }
+        let mut writer = self.take_writer()?;
+        let write = move || {
+            writer.add(&path, &bytes).map(|()| (writer, format!("{}  {path}\n", Hash::digest(&bytes))))
+        };
+        let (writer, line) = tokio::task::spawn_blocking(write).await??;
+        self.writer = Some(writer);
+        self.contents.push_str(&line);
+        Ok(())
+    }
+
+    pub(super) async fn finish(mut self, signer: &Signer) -> Result<()> {
+        self.add(layout::CONTENTS, signer.sign(&self.contents)).await?;
+        let writer = self.take_writer()?;
+        Ok(tokio::task::spawn_blocking(move || writer.finish()).await??)
+    }
+
+    fn take_writer(&mut self) -> Result<Writer<Box<dyn Write + Send>>> {
+        self.writer.take().ok_or_else(|| ExportError::Damaged("an earlier member was not written".to_owned()))
+    }
+}

@@ -1,0 +1,179 @@
+//! Collects the members of a bundle from the journal. It reads only rows and entries of one inquiry and its thread, so a bundle
+//! holds nothing of another tenant.
+
+mod error;
+mod ledger;
+mod members;
+
+use std::collections::BTreeSet;
+use std::io::Write;
+
+use inquisitor_conductor::Conductor;
+use inquisitor_engine::redraw::PeriodBasis;
+use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording, decompress};
+use inquisitor_journal::thread::{ChunkData, Period};
+use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, StepRecord, ThreadStore as _};
+use inquisitor_ledger::Entry;
+use inquisitor_manifest::plan::Plan;
+
+pub use self::error::ExportError;
+use self::error::Result;
+use self::ledger::{Found, Ledger};
+use self::members::Members;
+use crate::entries::Said;
+use crate::layout::{self, Attempt};
+
+/// Writes the bundle of an inquiry that has concluded, or of one of its closed periods.
+///
+/// # Errors
+/// If there is no such finding, the bundle would exceed its limits, or something cannot be read or written.
+pub async fn export(
+    conductor: &Conductor,
+    id: &str,
+    period: Option<&Period>,
+    output: impl Write + Send + 'static,
+) -> Result<()> {
+    let ledger = Ledger::new(conductor)?;
+    let closing = match period {
+        None => ledger.conclusion(id).await?,
+        Some(period) => ledger.closing(period).await?,
+    };
+    let closed = time(&closing.entry);
+    let id = period.map_or(id, |period| &period.inquiry);
+    let mut export = Export { conductor, id, members: Members::new(output, closed) };
+
+    let keys: String = conductor.signer().verifier_keys().map(|key| format!("{key}\n")).collect();
+    export.members.add(layout::README, include_str!("README.txt")).await?;
+    export.members.add(layout::SIGNERS, keys).await?;
+    export.members.add(layout::CHECKPOINT, ledger.signed.to_string()).await?;
+    export.finding(&closing, period).await?;
+    let plan = export.question().await?;
+    let attempts = export.steps(&plan, period.map(|_| closed)).await?;
+    ledger.add(&mut export.members, closing).await?;
+    ledger.add_steps(&mut export.members, id, attempts).await?;
+    export.members.finish(conductor.signer()).await
+}
+
+/// When an entry was made, in nanoseconds since the Unix epoch.
+fn time(entry: &Entry) -> i64 {
+    let time = entry.time.parse::<jiff::Timestamp>().ok();
+    time.and_then(|time| time.as_nanosecond().try_into().ok()).unwrap_or(i64::MAX)
+}
+
+struct Export<'a> {
+    conductor: &'a Conductor,
+    /// The inquiry whose plan the finding has.
+    id: &'a str,
+    members: Members,
+}
+
+impl Export<'_> {
+    /// Adds the finding and its artifacts, and for a period the readings that it was drawn from.
+    async fn finding(&mut self, closing: &Found, period: Option<&Period>) -> Result<()> {
+        let (json, inline) = match period {
+            None => (self.conductor.finding(self.id).await?.map(|stored| stored.json), InlineReports::new()),
+            Some(period) => match self.conductor.period_finding(self.id, period.until).await? {
+                Some(stored) => (Some(stored.json.into()), stored.inline),
+                None => (None, InlineReports::new()),
+            },
+        };
+        self.members.add(layout::FINDING, json.ok_or(ExportError::Removed)?).await?;
+        let mut ends = Vec::from_iter(period.map(|period| period.until));
+        let artifacts = match &closing.said {
+            Said::InquiryConcluded(concluded) => concluded.artifacts.as_slice(),
+            Said::PeriodClosed(closed) => &closed.concluded.artifacts,
+            _ => &[],
+        };
+        for artifact in artifacts {
+            let bytes = match inline.get(&artifact.digest) {
+                Some(text) => text.clone().into_bytes(),
+                None => self.conductor.artifact(self.id, &artifact.digest).await?,
+            };
+            if artifact.name == BASIS && period.is_some() {
+                let basis: PeriodBasis = serde_json::from_slice(&bytes)?;
+                ends.extend(basis.earlier.iter().map(|earlier| earlier.until));
+            }
+            self.members.add(layout::artifact(&artifact.name), bytes).await?;
+        }
+        for until in ends {
+            // Retention may have removed them, and the verifier says so.
+            let Some(chunk) = self.conductor.period_readings(self.id, until).await? else { continue };
+            let path = layout::readings(&chunk.digest());
+            match chunk.data {
+                ChunkData::Inline(bytes) => self.members.add(path, bytes).await?,
+                ChunkData::Blob(digest) => self.blob(path, &digest).await?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the manifest, the plan, the plugins, and the files that came with the submission.
+    async fn question(&mut self) -> Result<Plan> {
+        let json = self.conductor.stored_plan(self.id).await?.ok_or(ExportError::Removed)?;
+        let plan: Plan = serde_json::from_slice(&json)?;
+        self.members.add(layout::PLAN, json).await?;
+        let inquiry = self.conductor.definition(self.id).await?.ok_or(ExportError::Removed)?;
+        self.blob(layout::MANIFEST.to_owned(), &inquiry.manifest).await?;
+        for instrument in plan.instruments.values() {
+            self.blob(layout::plugin(&instrument.digest), &instrument.digest).await?;
+        }
+        for (path, sent) in plan.sent_files() {
+            let blob = self.conductor.blob(&sent.blob).await?;
+            self.members.add(layout::input(&sent.sha256, &path), without_tenant(blob)).await?;
+        }
+        Ok(plan)
+    }
+
+    /// Adds the kept records with all that they name. A period leaves out those that began after it `closed`.
+    async fn steps(&mut self, plan: &Plan, closed: Option<i64>) -> Result<BTreeSet<Attempt>> {
+        let mut attempts = BTreeSet::new();
+        for step in 0..plan.steps.len() {
+            let mut after = (0, 0);
+            while let page @ [.., last] =
+                self.conductor.stored_records(self.id, step, after).await?.as_slice()
+            {
+                after = (last.round, last.attempt);
+                for stored in page {
+                    let record: StepRecord = serde_json::from_slice(&stored.json)?;
+                    if closed.is_none_or(|closed| record.started < closed) {
+                        let attempt = Attempt { step, round: stored.round, attempt: stored.attempt };
+                        self.members.add(attempt.path(), stored.json.clone()).await?;
+                        self.parts_of(&record).await?;
+                        attempts.insert(attempt);
+                    }
+                }
+            }
+        }
+        Ok(attempts)
+    }
+
+    async fn parts_of(&mut self, record: &StepRecord) -> Result<()> {
+        for (path, digest) in layout::blobs(record) {
+            self.blob(path, digest).await?;
+        }
+        let Some(Recording::Kept { files: Some(files), .. }) = &record.recording else { return Ok(()) };
+        for file in files {
+            let path = layout::input(&file.sha256, &file.path);
+            if !self.members.has(&path) {
+                let compressed = without_tenant(self.conductor.blob(&file.blob).await?);
+                let content =
+                    tokio::task::spawn_blocking(move || decompress(&compressed, MAX_KEPT_FILE_BYTES));
+                self.members.add(path, content.await??).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn blob(&mut self, path: String, digest: &str) -> Result<()> {
+        if self.members.has(&path) {
+            return Ok(());
+        }
+        self.members.add(path, self.conductor.blob(digest).await?).await
+    }
+}
+
+/// The opposite of [`inquisitor_sources::blob_of_tenant`].
+fn without_tenant(blob: Vec<u8>) -> bytes::Bytes {
+    let start = blob.iter().position(|byte| *byte == 0).map_or(0, |zero| zero + 1);
+    bytes::Bytes::from(blob).slice(start..)
+}

@@ -1,0 +1,127 @@
+//! The path of each member of a bundle.
+
+use inquisitor_journal::recording::Recording;
+use inquisitor_journal::{Attached, BASIS, StepRecord, StepResult};
+
+/// The first line of [`CONTENTS`]. It has spaces, so that this note cannot pass for a checkpoint.
+pub(crate) const HEADER: &str = "inquisitor bundle 1";
+
+/// A signed note with the SHA-256 of every other member.
+pub(crate) const CONTENTS: &str = "contents.txt";
+pub(crate) const README: &str = "README.txt";
+/// The verifier keys, one on each line.
+pub(crate) const SIGNERS: &str = "signers.txt";
+pub(crate) const CHECKPOINT: &str = "checkpoint.txt";
+pub(crate) const MANIFEST: &str = "manifest.yaml";
+pub(crate) const PLAN: &str = "plan.json";
+pub(crate) const FINDING: &str = "finding.json";
+
+/// The most characters of a name that a user chose.
+const MAX_NAME: usize = 100;
+
+/// The index of the ledger entry that is at this path.
+pub(crate) fn entry_index(path: &str) -> Option<u64> {
+    path.strip_prefix("ledger/")?.strip_suffix(".json")?.parse().ok().filter(|index| entry(*index) == path)
+}
+
+pub(crate) fn entry(index: u64) -> String {
+    format!("ledger/{index}.json")
+}
+
+pub(crate) fn proof(index: u64) -> String {
+    format!("ledger/{index}.tlog-proof")
+}
+
+/// The entries that an entry `rounds-recorded` stands for.
+pub(crate) fn rounds(index: u64) -> String {
+    format!("ledger/{index}.rounds.jsonl")
+}
+
+/// A report, or the basis of the finding.
+pub(crate) fn artifact(name: &str) -> String {
+    if name == BASIS { name.to_owned() } else { format!("reports/{}", plain(name)) }
+}
+
+pub(crate) fn plugin(digest: &str) -> String {
+    format!("plugins/{digest}.wasm")
+}
+
+pub(crate) fn input(sha256: &str, path: &str) -> String {
+    format!("inputs/{sha256}/{}", plain(inquisitor_manifest::pattern::name_of(path)))
+}
+
+/// An attempt at a step. They sort in the order in which each step made them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Deserialize)]
+pub(crate) struct Attempt {
+    /// Position in the plan.
+    pub(crate) step: usize,
+    pub(crate) round: u32,
+    pub(crate) attempt: u32,
+}
+
+impl Attempt {
+    /// The path of its record.
+    pub(crate) fn path(self) -> String {
+        format!("steps/{}/round-{}-attempt-{}.json", self.step, self.round, self.attempt)
+    }
+
+    pub(crate) fn at(path: &str) -> Option<Self> {
+        let (step, rest) = path.strip_prefix("steps/")?.strip_suffix(".json")?.split_once("/round-")?;
+        let (round, attempt) = rest.split_once("-attempt-")?;
+        let found =
+            Self { step: step.parse().ok()?, round: round.parse().ok()?, attempt: attempt.parse().ok()? };
+        (found.path() == path).then_some(found)
+    }
+}
+
+/// The readings of an attempt or of a period.
+pub(crate) fn readings(digest: &str) -> String {
+    format!("readings/{digest}")
+}
+
+/// The paths and the digests of the blobs of a record that a bundle holds as they are. The state that an instrument left is not among
+/// them, because it was not searched for secrets.
+pub(crate) fn blobs(record: &StepRecord) -> Vec<(String, &str)> {
+    let mut blobs = Vec::new();
+    if let StepResult::Blob { digest, .. } = &record.result {
+        blobs.push((readings(digest), digest.as_str()));
+    }
+    if let Some(Attached::Blob(digest)) = &record.logs {
+        blobs.push((format!("logs/{digest}.json"), digest));
+    }
+    if let Some(Recording::Kept { tape: stored, .. }) = &record.recording {
+        blobs.extend(stored.blob().map(|digest| (tape(digest), digest.as_str())));
+    }
+    blobs
+}
+
+pub(crate) fn tape(digest: &str) -> String {
+    format!("tapes/{digest}.zst")
+}
+
+/// A file name that is safe to unpack anywhere. It keeps the end of the name, which tells the type.
+fn plain(name: &str) -> String {
+    let end = name.chars().skip(name.chars().count().saturating_sub(MAX_NAME));
+    let end: String =
+        end.map(|one| if one.is_ascii_alphanumeric() || "-.".contains(one) { one } else { '_' }).collect();
+    if end.is_empty() || end.starts_with(['.', '-']) { format!("_{end}") } else { end }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_a_file_cannot_lead_out_of_its_folder() {
+        assert_eq!(input("ab", "../Kühl raum/logger 1.csv"), "inputs/ab/logger_1.csv");
+        assert_eq!(input("ab", "a/.."), "inputs/ab/_..");
+        assert_eq!(artifact("../x\n"), "reports/_.._x_");
+    }
+
+    #[test]
+    fn an_attempt_has_one_path() {
+        let attempt = Attempt { step: 2, round: 0, attempt: 1 };
+        assert_eq!(Attempt::at(&attempt.path()), Some(attempt));
+        assert_eq!(Attempt::at("steps/02/round-0-attempt-1.json"), None);
+    }
+}

@@ -1,0 +1,22 @@
+//! Bundles. A bundle is a tar file with a finding and all that it rests on. [`export`] writes one from a conductor. [`verify`]
+//! checks one without a host and without the network.
+//!
+//! `docs/reference/bundles.md` describes the format.
+//!
+//! | module | job |
+//! |---|---|
+//! | `export` | collects the members from the journal |
+//! | `verify` | follows the digests from the signed checkpoint to each member, replays the steps, and draws the finding again |
+//! | `archive` | reads and writes the tar file, within its limits |
+//! | `entries` | the ledger entries that a bundle holds |
+//! | `layout` | the path of each member |
+
+mod archive;
+mod entries;
+mod export;
+mod layout;
+mod verify;
+
+pub use self::archive::{ArchiveError, Bundle, MAX_BUNDLE_BYTES, MAX_MEMBERS};
+pub use self::export::{ExportError, export};
+pub use self::verify::{Difference, Outcome, Subject, Verification, verify};

@@ -1,0 +1,105 @@
+//! Checks that the entries of a bundle are in the signed ledger, and that they are about one finding.
+
+use std::collections::BTreeMap;
+
+use inquisitor_ledger::{Entry, Frontier, SignedCheckpoint, TlogProof, leaf_hash, verify_inclusion};
+
+use super::audit::{Audit, Result, unreadable};
+use super::verification::Difference;
+use crate::entries::{Concluded, Recorded, Said, Submitted};
+use crate::layout::{self, Attempt, CHECKPOINT};
+
+/// What an entry says, and the member that it is in.
+pub(super) struct Stated<T> {
+    pub(super) said: T,
+    pub(super) member: String,
+}
+
+/// What the ledger says about a finding.
+pub(super) struct Entries {
+    /// The inquiry whose plan the finding has.
+    pub(super) inquiry: String,
+    pub(super) submitted: Stated<Submitted>,
+    pub(super) concluded: Stated<Concluded>,
+    /// When the finding was recorded (RFC 3339).
+    pub(super) time: String,
+    /// The name of the period and the digest of its readings, if the finding is that of a period.
+    pub(super) period: Option<(String, String)>,
+    pub(super) attempts: BTreeMap<Attempt, Stated<Recorded>>,
+}
+
+pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entries> {
+    let indexes: Vec<u64> = audit.members().filter_map(|(path, _)| layout::entry_index(path)).collect();
+    let mut entries = Vec::new();
+    for index in indexes {
+        entries.extend(proved(audit, signed, index)?);
+    }
+    let is_finding = |entry: &Stated<(Entry, Said)>| {
+        matches!(entry.said.1, Said::InquiryConcluded(_) | Said::PeriodClosed(_))
+    };
+    let lacks = |what: &str| Difference::new("ledger/", format!("it has no entry of {what}"));
+    let Stated { said: (entry, said), member } =
+        entries.swap_remove(entries.iter().position(is_finding).ok_or_else(|| lacks("a finding"))?);
+    let (inquiry, concluded, period) = match said {
+        Said::PeriodClosed(closed) => {
+            (closed.judged_by, closed.concluded, Some((closed.period, closed.readings)))
+        }
+        Said::InquiryConcluded(concluded) => (entry.inquiry, concluded, None),
+        _ => return Err(lacks("a finding")),
+    };
+    let (concluded, mut submitted, mut attempts) =
+        (Stated { said: concluded, member }, None, BTreeMap::new());
+    for Stated { said: (entry, said), member } in entries {
+        match said {
+            _ if entry.inquiry != inquiry => {
+                audit.differs(&member, "it is about another inquiry than the finding");
+            }
+            Said::InquirySubmitted(said) if submitted.is_none() => submitted = Some(Stated { said, member }),
+            Said::StepRecorded(said) if !attempts.contains_key(&said.attempt) => {
+                attempts.insert(said.attempt, Stated { said, member });
+            }
+            Said::RoundsRecorded { .. } => {}
+            _ => audit.differs(&member, "another entry of the bundle records the same event"),
+        }
+    }
+    let submitted = submitted.ok_or_else(|| lacks("the submission"))?;
+    Ok(Entries { inquiry, submitted, concluded, time: entry.time, period, attempts })
+}
+
+/// The entry at an index, and the records of rounds that it stands for.
+fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Vec<Stated<(Entry, Said)>>> {
+    let (path, proof_path) = (layout::entry(index), layout::proof(index));
+    let bytes = audit.member(&path)?;
+    let proof: TlogProof =
+        audit.text(&proof_path)?.parse().map_err(|error| Difference::new(&proof_path, error))?;
+    if proof.index != index || proof.signed != *signed || proof.extra.is_some() {
+        audit.differs(
+            &proof_path,
+            format!("it is not the proof of entry {index} in the ledger of {CHECKPOINT}"),
+        );
+    } else if verify_inclusion(&leaf_hash(&bytes), index, &proof.path, &signed.checkpoint()).is_err() {
+        audit.differs(
+            &path,
+            format!("it is not in the signed ledger: {proof_path} leads from it to another root"),
+        );
+    }
+    let entry = Entry::parse(&bytes, index).map_err(|error| unreadable(&path, error))?;
+    let said =
+        Said::of(&entry).ok_or_else(|| Difference::new(&path, "it is not an entry that a bundle holds"))?;
+    let mut entries = Vec::new();
+    if let Said::RoundsRecorded { first, root, .. } = &said {
+        let (member, mut tree) = (layout::rounds(index), Frontier::new());
+        for line in audit.text(&member)?.split_terminator('\n') {
+            let number = first.saturating_add(tree.size());
+            let round = Entry::parse(line.as_bytes(), number).map_err(|error| unreadable(&member, error))?;
+            tree.append(line.as_bytes());
+            entries
+                .extend(Said::of(&round).map(|said| Stated { said: (round, said), member: member.clone() }));
+        }
+        if tree.root().to_string() != *root {
+            audit.differs(&member, format!("these are not the entries that {path} stands for"));
+        }
+    }
+    entries.push(Stated { said: (entry, said), member: path });
+    Ok(entries)
+}

@@ -1,0 +1,85 @@
+//! Loads the plugins of a bundle, and checks that its plan follows from its manifest.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use inquisitor_executor::catalogue::Catalogue;
+use inquisitor_manifest::pattern::{folder_of, name_of};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_manifest::{parse_bytes, validate_parsed};
+use inquisitor_runtime::{Plugin, Runtime};
+
+use super::audit::{Audit, Result, parse};
+use super::compare::first_difference;
+use super::ledger::Stated;
+use super::verification::Difference;
+use crate::entries::Submitted;
+use crate::layout::{self, MANIFEST, PLAN};
+
+/// What was asked, and of which instruments.
+pub(super) struct Question {
+    pub(super) plan: Plan,
+    /// By digest.
+    pub(super) plugins: BTreeMap<String, Plugin>,
+    /// Where the plan first differs from the one that this program makes of the manifest.
+    pub(super) mismatch: Option<String>,
+}
+
+/// `None` if this machine cannot load one of the plugins.
+pub(super) async fn check(
+    audit: &mut Audit,
+    runtime: &Runtime,
+    submitted: &Stated<Submitted>,
+) -> Result<Option<Question>> {
+    let manifest = audit.pinned(MANIFEST, &submitted.said.manifest, &submitted.member)?;
+    let plan: Plan = parse(PLAN, &audit.pinned(PLAN, &submitted.said.plan, &submitted.member)?)?;
+    for (path, sent) in plan.sent_files() {
+        audit.pinned(&layout::input(&sent.sha256, &path), &sent.sha256, PLAN)?;
+    }
+    let mut plugins = BTreeMap::new();
+    for digest in plan.instruments.values().map(|instrument| &instrument.digest) {
+        if !plugins.contains_key(digest) {
+            let path = layout::plugin(digest);
+            let component = audit.pinned(&path, digest, PLAN)?;
+            // A changed component is not worth the minutes that compiling it may take.
+            if audit.found.differences.iter().any(|difference| difference.member == path) {
+                return Err(Difference::new(path, "it was changed"));
+            }
+            match runtime.load(&component).await {
+                Ok(plugin) => plugins.insert(digest.clone(), plugin),
+                Err(error) => {
+                    audit.give_up(format!(
+                        "No step was replayed, because this machine cannot load {path}: {error}."
+                    ));
+                    return Ok(None);
+                }
+            };
+        }
+    }
+    let catalogue = Catalogue::of_all(
+        plugins.iter().map(|(digest, plugin)| (plugin.clone(), PathBuf::from(layout::plugin(digest)))),
+    );
+    let paths: BTreeSet<String> = plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
+    let names_in = |folder: &str| {
+        paths.iter().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
+    };
+    let mismatch =
+        match validate_parsed(parse_bytes(MANIFEST, &manifest).with_files(names_in), &catalogue).plan {
+            Some(compiled) => first_difference(&unsent(plan.clone()), &unsent(compiled), "the manifest"),
+            None => Some(format!("{MANIFEST} is not a valid manifest")),
+        };
+    Ok(Some(Question { plan, plugins, mismatch }))
+}
+
+/// The plan without the digests of the files that came with the submission. The manifest does not have them.
+fn unsent(mut plan: Plan) -> Plan {
+    for source in plan.sources_mut() {
+        let mut files = source.files();
+        if !files.is_empty() {
+            files.iter_mut().for_each(|file| file.sent = None);
+            *source = Substrate::of_files(files, source.parameters().clone());
+        }
+    }
+    plan
+}

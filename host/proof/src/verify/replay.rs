@@ -1,0 +1,165 @@
+//! Replays one attempt, and compares the result with its record.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_executor::{Replay, Replayed};
+use inquisitor_findings::reading::Observation;
+use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse, decompress};
+use inquisitor_journal::{Attached, Failure, StepRecord, StepResult};
+use inquisitor_manifest::plan::PlannedStep;
+use inquisitor_runtime::Session;
+use inquisitor_substrate::batch::Source;
+
+use super::audit::{Audit, Result, unreadable};
+use super::compare::first_difference;
+use super::question::Question;
+use super::verification::Difference;
+use crate::layout::{self, Attempt};
+
+/// The processor time for converting one file that is not text.
+const CONVERSION: Duration = Duration::from_secs(600);
+
+/// What the replay of an attempt has shown.
+pub(super) enum Shown {
+    /// The step calls no instrument.
+    NoCall,
+    /// The host ended the attempt or never began its call. It has no readings, and a replay could not show why.
+    EndedByHost,
+    Agrees,
+    /// The reason why it cannot be replayed, as a clause.
+    NotReplayed(String),
+    Differs(String),
+    /// The files give other rows than the instrument read. Other rules may explain that.
+    OtherRows(String),
+}
+
+/// An attempt with its record.
+pub(super) struct Attempted<'a> {
+    pub(super) attempt: Attempt,
+    pub(super) step: &'a PlannedStep,
+    pub(super) record: &'a StepRecord,
+    pub(super) readings: Option<&'a Observation>,
+}
+
+/// `open` has the session that the attempt before has left open, and then the one that this attempt leaves.
+pub(super) async fn replay(
+    audit: &mut Audit,
+    inquiry: &str,
+    question: &Question,
+    attempted: &Attempted<'_>,
+    open: &mut Option<Session>,
+) -> Result<Shown> {
+    let Attempted { attempt, step, record, readings } = *attempted;
+    let instrument = step.action.instrument().and_then(|id| question.plan.instruments.get(id));
+    let Some(plugin) = instrument.and_then(|instrument| question.plugins.get(&instrument.digest)) else {
+        let is_empty = readings.is_none_or(Observation::is_empty);
+        return Ok(if is_empty {
+            Shown::NoCall
+        } else {
+            Shown::Differs("it has readings, and no instrument".to_owned())
+        });
+    };
+    let (stored, session, files) = match (&record.result, &record.recording) {
+        (StepResult::Skipped { .. }, _) => return Ok(Shown::NoCall),
+        (StepResult::Failed(Failure::WallLimit { .. } | Failure::Cancelled | Failure::Host { .. }), _)
+        | (StepResult::Failed(_), None) => return Ok(Shown::EndedByHost),
+        (_, None) => return Ok(Shown::NotReplayed("the host that ran it did not record yet".to_owned())),
+        (_, Some(Recording::Missing { why, .. })) => return Ok(Shown::NotReplayed(why.clone())),
+        (_, Some(Recording::Kept { tape, session, files })) => (tape, *session, files),
+    };
+    if matches!(session, SessionUse::Continues(earlier) if open.as_ref().map(Session::attempt) != Some(earlier))
+    {
+        return Ok(Shown::NotReplayed(
+            "the instrument stayed connected since an earlier round, which is not kept or was not replayed"
+                .to_owned(),
+        ));
+    }
+    let compressed = match stored.blob() {
+        Some(digest) => audit.member(&layout::tape(digest))?,
+        None => stored.inline_bytes().unwrap_or_default().into(),
+    };
+    let tape = decompress(&compressed, MAX_TAPE_BYTES)
+        .map_err(|error| unreadable(&attempt.path(), format!("its tape: {error}")))?;
+    let rows = match files {
+        None => None,
+        Some(files) => match rows(audit, question, attempted, files).await? {
+            Ok(rows) => Some(rows),
+            Err(why) => return Ok(Shown::OtherRows(why)),
+        },
+    };
+    let (plan, started, reads_files) = (&question.plan, record.started, rows.is_some());
+    let replay = Replay {
+        inquiry,
+        plan,
+        step,
+        round: attempt.round,
+        attempt: attempt.attempt,
+        started,
+        tape,
+        session,
+        rows,
+    };
+    let replayed = replay.run(plugin, open).await.map_err(|error| Difference::new(attempt.path(), error))?;
+    let Some(difference) = difference(attempted, &replayed) else { return Ok(Shown::Agrees) };
+    *open = None;
+    if let (Err(failure @ (Failure::WallLimit { .. } | Failure::Host { .. })), None) =
+        (&replayed.result, &replayed.divergence)
+    {
+        return Ok(Shown::NotReplayed(format!("this machine could not finish the call: {failure}")));
+    }
+    let has_other_rows = matches!(&record.transcript, Some(Attached::Inline(seen)) if seen.substrate_digest != replayed.rows_digest);
+    Ok(match replayed.secrets.first() {
+        Some(secret) => {
+            Shown::NotReplayed(format!("the instrument needs the secret {secret}, which no recording has"))
+        }
+        None if reads_files && has_other_rows => {
+            Shown::OtherRows(format!("its files in inputs/ give other rows than it read; {difference}"))
+        }
+        None => Shown::Differs(difference),
+    })
+}
+
+/// Parses the files of an attempt again. The inner error says why they give no rows.
+async fn rows(
+    audit: &mut Audit,
+    question: &Question,
+    attempted: &Attempted<'_>,
+    kept: &[KeptFile],
+) -> Result<std::result::Result<Arc<dyn Source>, String>> {
+    let lacks = |what: &str| Difference::new(attempted.attempt.path(), format!("it lacks {what}"));
+    let source =
+        question.plan.source_of_step(attempted.step).ok_or_else(|| lacks("a source for its files"))?;
+    let mut contents = Vec::new();
+    for file in source.files() {
+        let of_host = || kept.iter().find(|kept| kept.path == file.path).map(|kept| kept.sha256.clone());
+        let sha256 = file.sent.map(|sent| sent.sha256).or_else(of_host).ok_or_else(|| lacks(&file.path))?;
+        contents.push((file.path.clone(), audit.member(&layout::input(&sha256, &file.path))?));
+    }
+    let opened = inquisitor_sources::open_contents(source, &contents, CONVERSION).await;
+    Ok(opened.map_err(|error| format!("its files in inputs/ cannot be read: {error}")))
+}
+
+fn difference(attempted: &Attempted<'_>, replayed: &Replayed) -> Option<String> {
+    match (attempted.readings, &replayed.result) {
+        // The words of a failure may come from the host, so they are not compared.
+        (None, Err(_)) => None,
+        (None, Ok(_)) => Some("the record says that it failed, and the replay succeeds".to_owned()),
+        (Some(_), Err(failure)) => Some(match &replayed.divergence {
+            Some(place) => format!("the replay leaves the recording: {place}"),
+            None => format!("the record has readings, and the replay fails: {failure}"),
+        }),
+        (Some(recorded), Ok(found)) if recorded != found => Some(
+            first_difference(recorded, found, "the replay")
+                .unwrap_or_else(|| "the readings differ".to_owned()),
+        ),
+        (Some(_), Ok(_)) => {
+            let recorded = &attempted.record.losses;
+            let mut reported = replayed.losses.iter();
+            let left_out = reported
+                .find(|loss| !recorded.iter().any(|one| one.from <= loss.from && one.until >= loss.until));
+            left_out
+                .map(|loss| format!("the record leaves out a loss that the instrument reports: {}", loss.why))
+        }
+    }
+}

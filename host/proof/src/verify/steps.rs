@@ -1,0 +1,172 @@
+//! Checks the record of every attempt against the ledger, and has it replayed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use inquisitor_engine::redraw::{FinalRecord, FinalRecords};
+use inquisitor_findings::format::counted;
+use inquisitor_findings::reading::Observation;
+use inquisitor_journal::recording::{KeptFile, Recording};
+use inquisitor_journal::{StepRecord, StepResult, decode_readings};
+use inquisitor_manifest::spec::Substrate;
+
+use super::audit::{Audit, Result, parse, unreadable};
+use super::ledger::Entries;
+use super::question::Question;
+use super::replay::{Attempted, Shown, replay};
+use super::verification::Difference;
+use crate::layout::{self, Attempt};
+
+/// The records that a finding is drawn from.
+#[derive(Default)]
+pub(super) struct Steps {
+    pub(super) finals: FinalRecords,
+    /// Those among them whose replay agrees.
+    pub(super) replayed: BTreeSet<(usize, u32)>,
+}
+
+/// How many attempts came to what.
+#[derive(Default)]
+struct Tally {
+    agreed: u64,
+    files: BTreeSet<String>,
+    ended_by_host: u64,
+    without_entry: u64,
+    /// By the reason: the first such attempt, and how many there are.
+    not_replayed: BTreeMap<String, (String, u64)>,
+}
+
+/// `has_same_rules` says whether this program reads files as the host did.
+pub(super) async fn check(
+    audit: &mut Audit,
+    entries: &Entries,
+    question: &Question,
+    has_same_rules: bool,
+) -> Result<Steps> {
+    let attempts: BTreeSet<Attempt> = audit.members().filter_map(|(path, _)| Attempt::at(path)).collect();
+    // The ledger keeps a first round for ever, and the export has its entry only together with its record.
+    if let Some(missing) = entries.attempts.keys().find(|one| one.round == 0 && !attempts.contains(one)) {
+        audit.differs(&missing.path(), "it is missing");
+    }
+    let (mut steps, mut tally, mut open, mut position) = (Steps::default(), Tally::default(), None, 0);
+    for &attempt in &attempts {
+        let path = attempt.path();
+        let step = question
+            .plan
+            .steps
+            .get(attempt.step)
+            .ok_or_else(|| Difference::new(&path, "the plan has no such step"))?;
+        if std::mem::replace(&mut position, attempt.step) != attempt.step {
+            open = None;
+        }
+        let entry = entries.attempts.get(&attempt);
+        let bytes = match entry {
+            Some(entry) => audit.pinned(&path, &entry.said.record, &entry.member)?,
+            None if attempt.round == 0 => {
+                return Err(Difference::new(path, "the bundle has no ledger entry for it"));
+            }
+            None => audit.member(&path).inspect(|_| tally.without_entry += 1)?,
+        };
+        let mut record: StepRecord = parse(&path, &bytes)?;
+        let inputs = check_parts(audit, &path, &record)?;
+        let readings = take_readings(audit, &mut record)?;
+        let attempted = Attempted { attempt, step, record: &record, readings: readings.as_ref() };
+        let shown = replay(audit, &entries.inquiry, question, &attempted, &mut open).await?;
+        let agrees = matches!(shown, Shown::Agrees);
+        let name = format!("the step `{}`", step.name);
+        match shown {
+            Shown::NoCall => {}
+            Shown::EndedByHost => tally.ended_by_host += 1,
+            Shown::Agrees => {
+                tally.agreed += 1;
+                if matches!(record.recording, Some(Recording::Kept { files: Some(_), .. })) {
+                    let sent = question.plan.source_of_step(step).into_iter().flat_map(Substrate::files);
+                    tally
+                        .files
+                        .extend(inputs.into_iter().chain(sent.filter_map(|file| Some(file.sent?.sha256))));
+                }
+            }
+            Shown::OtherRows(why) if !has_same_rules => {
+                tally
+                    .skip("this program reads its files by other rules".to_owned(), format!("{name}: {why}"));
+            }
+            Shown::NotReplayed(why) => tally.skip(why, name),
+            Shown::Differs(why) | Shown::OtherRows(why) => audit.differs(&path, format!("{name}: {why}")),
+        }
+        // A later attempt at the same round replaces an earlier one.
+        if entry.is_none_or(|entry| entry.said.is_final) {
+            let round = (attempt.step, attempt.round);
+            steps.finals.insert(round, FinalRecord { record, readings });
+            if agrees {
+                steps.replayed.insert(round)
+            } else {
+                steps.replayed.remove(&round)
+            };
+        }
+    }
+    tally.tell(audit);
+    Ok(steps)
+}
+
+/// Checks the members that a record names. Returns the digests of its files.
+fn check_parts(audit: &mut Audit, path: &str, record: &StepRecord) -> Result<Vec<String>> {
+    for (member, digest) in layout::blobs(record) {
+        audit.pinned(&member, digest, path)?;
+    }
+    let Some(Recording::Kept { files: Some(files), .. }) = &record.recording else { return Ok(Vec::new()) };
+    let check = |file: &KeptFile| {
+        audit
+            .pinned(&layout::input(&file.sha256, &file.path), &file.sha256, path)
+            .map(|_| file.sha256.clone())
+    };
+    files.iter().map(check).collect()
+}
+
+fn take_readings(audit: &mut Audit, record: &mut StepRecord) -> Result<Option<Observation>> {
+    match &mut record.result {
+        StepResult::Inline(observation) => Ok(Some(std::mem::take(observation))),
+        StepResult::Blob { digest, .. } => {
+            let path = layout::readings(digest);
+            decode_readings(&audit.member(&path)?).map(Some).map_err(|error| unreadable(&path, error))
+        }
+        StepResult::Failed(_) | StepResult::Skipped { .. } => Ok(None),
+    }
+}
+
+impl Tally {
+    fn skip(&mut self, why: String, first: String) {
+        self.not_replayed.entry(why).or_insert((first, 0)).1 += 1;
+    }
+
+    fn tell(self, audit: &mut Audit) {
+        let (found, attempts) = (&mut audit.found, |count| counted(count, "attempt"));
+        if !self.files.is_empty() {
+            found.proved.push(format!(
+                "The rows come from the files in inputs/: {} parsed again.",
+                counted(self.files.len() as u64, "file")
+            ));
+        }
+        if self.agreed > 0 {
+            found.proved.push(format!(
+                "The plugins give the recorded results: {} replayed in the sandbox.",
+                attempts(self.agreed)
+            ));
+        }
+        for (why, (first, count)) in self.not_replayed {
+            found
+                .gaps
+                .push(format!("No replay of {}, because {why}. The first is {first}.", attempts(count)));
+        }
+        if self.ended_by_host > 0 {
+            found.not_proved.push(format!(
+                "Why {} gave no readings. The host ended the call, or could not make it.",
+                attempts(self.ended_by_host)
+            ));
+        }
+        if self.without_entry > 0 {
+            found.not_proved.push(format!(
+                "That the ledger recorded {} of later rounds at the time. Only the signed list of the bundle vouches for that.",
+                attempts(self.without_entry)
+            ));
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! Links functions of the host so that their answers go through the tape. In a replay, the functions themselves never run.
+
+use std::pin::Pin;
+
+use wasmtime::component::{ComponentNamedList, Lift, Linker, LinkerInstance, Lower, Resource, ResourceType};
+
+use crate::guest::Guest;
+use crate::tape::{Tape, Taped};
+
+/// What a function of the host returns. It becomes a value for the component, or a trap.
+pub(crate) trait Returned: 'static {
+    type Value: Taped + Send + 'static;
+
+    fn value(self, guest: &mut Guest) -> wasmtime::Result<Self::Value>;
+}
+
+impl<T: Taped + Send + 'static> Returned for wasmtime::Result<T> {
+    type Value = T;
+
+    fn value(self, _: &mut Guest) -> Self {
+        self
+    }
+}
+
+type Waiting<'a, R> = Pin<Box<dyn Future<Output = R> + Send + 'a>>;
+
+/// An interface that is being linked.
+pub(crate) struct Interface<'a> {
+    instance: LinkerInstance<'a, Guest>,
+    tape: fn(&Guest) -> &Tape,
+}
+
+impl<'a> Interface<'a> {
+    pub(crate) fn new(
+        linker: &'a mut Linker<Guest>,
+        name: &str,
+        tape: fn(&Guest) -> &Tape,
+    ) -> wasmtime::Result<Self> {
+        Ok(Self { instance: linker.instance(name)?, tape })
+    }
+
+    /// Links a function. Its name in WIT is `prefix` and then `call` with hyphens. `results` makes a tuple of its value.
+    pub(crate) fn function<P, R, O>(
+        &mut self,
+        (prefix, call): (&str, &'static str),
+        results: fn(R::Value) -> O,
+        live: fn(&mut Guest, P) -> R,
+    ) -> wasmtime::Result<()>
+    where
+        P: ComponentNamedList + Lift + 'static,
+        R: Returned,
+        O: ComponentNamedList + Lower + 'static,
+    {
+        let tape = self.tape;
+        self.instance.func_wrap(&wit_name(prefix, call), move |mut store, parameters| {
+            answer(store.data_mut(), tape, call, |guest| live(guest, parameters)).map(results)
+        })
+    }
+
+    /// Like [`Self::function`], for one that may wait.
+    pub(crate) fn async_function<P, R, O>(
+        &mut self,
+        (prefix, call): (&str, &'static str),
+        results: fn(R::Value) -> O,
+        live: for<'g> fn(&'g mut Guest, P) -> Waiting<'g, R>,
+    ) -> wasmtime::Result<()>
+    where
+        P: ComponentNamedList + Lift + 'static,
+        R: Returned,
+        O: ComponentNamedList + Lower + 'static,
+    {
+        let tape = self.tape;
+        self.instance.func_wrap_async(&wit_name(prefix, call), move |mut store, parameters| {
+            Box::new(async move {
+                await_answer(store.data_mut(), tape, call, live, parameters).await.map(results)
+            })
+        })
+    }
+
+    /// Links a resource. Dropping one may trap, so that goes through the tape too.
+    pub(crate) fn resource<T: 'static>(
+        &mut self,
+        name: &str,
+        drop: fn(&mut Guest, Resource<T>) -> wasmtime::Result<()>,
+    ) -> wasmtime::Result<()> {
+        let tape = self.tape;
+        self.instance.resource(name, ResourceType::host::<T>(), move |mut store, rep| {
+            answer(store.data_mut(), tape, "drop", |guest| drop(guest, Resource::new_own(rep)))
+        })
+    }
+
+    /// Like [`Self::resource`], for one that may wait when it is dropped.
+    pub(crate) fn async_resource<T: 'static>(
+        &mut self,
+        name: &str,
+        drop: for<'g> fn(&'g mut Guest, Resource<T>) -> Waiting<'g, wasmtime::Result<()>>,
+    ) -> wasmtime::Result<()> {
+        let tape = self.tape;
+        self.instance.resource_async(name, ResourceType::host::<T>(), move |mut store, rep| {
+            Box::new(async move {
+                await_answer(store.data_mut(), tape, "drop", drop, Resource::new_own(rep)).await
+            })
+        })
+    }
+}
+
+fn answer<R: Returned>(
+    guest: &mut Guest,
+    tape: fn(&Guest) -> &Tape,
+    call: &str,
+    live: impl FnOnce(&mut Guest) -> R,
+) -> wasmtime::Result<R::Value> {
+    if let Some(played) = tape(guest).play(call) {
+        return Ok(played?);
+    }
+    live(guest).value(guest).inspect(|value| tape(guest).record(call, value))
+}
+
+async fn await_answer<P, R: Returned>(
+    guest: &mut Guest,
+    tape: fn(&Guest) -> &Tape,
+    call: &str,
+    live: for<'g> fn(&'g mut Guest, P) -> Waiting<'g, R>,
+    parameters: P,
+) -> wasmtime::Result<R::Value> {
+    if let Some(played) = tape(guest).play(call) {
+        return Ok(played?);
+    }
+    live(guest, parameters).await.value(guest).inspect(|value| tape(guest).record(call, value))
+}
+
+/// A constructor has no name of its own in WIT.
+fn wit_name(prefix: &str, call: &str) -> String {
+    if call == "new" { prefix.to_owned() } else { format!("{prefix}{}", call.replace('_', "-")) }
+}
+
+/// Links functions of one trait or module that return a value. `$view` gives their first argument.
+macro_rules! functions {
+    ($interface:ident, $prefix:literal, $host:ident, |$guest:ident| $view:expr, $($call:ident($($argument:ident),*)),* $(,)?) => {$(
+        $interface.function(($prefix, stringify!($call)), |value| (value,), |$guest, ($($argument,)*)| {
+            $host::$call($view, $($argument),*)
+        })?;
+    )*};
+}
+pub(crate) use functions;
+
+/// Like [`functions`], for those that may wait.
+macro_rules! async_functions {
+    ($interface:ident, $prefix:literal, $host:ident, |$guest:ident| $view:expr, $($call:ident($($argument:ident),*)),* $(,)?) => {$(
+        $interface.async_function(($prefix, stringify!($call)), |value| (value,), |$guest, ($($argument,)*)| {
+            Box::pin(async move { $host::$call($view, $($argument),*).await })
+        })?;
+    )*};
+}
+pub(crate) use async_functions;

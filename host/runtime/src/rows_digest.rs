@@ -1,0 +1,73 @@
+//! The digest of the rows that a component has read.
+
+use bytemuck::NoUninit;
+use inquisitor_substrate::batch::{Batch, ColumnValues};
+
+/// Feed a batch to a digest: position, rows, and column by column a letter for the type, the values in little-endian form
+/// (texts and bytes with their length before them), and the presence bits.
+pub(crate) fn digest_batch(hash: &mut blake3::Hasher, batch: &Batch) {
+    hash.update(&batch.first_row.to_le_bytes());
+    hash.update(&(batch.rows as u64).to_le_bytes());
+    hash.update(&(batch.columns.len() as u64).to_le_bytes());
+    for column in &batch.columns {
+        match &column.values {
+            ColumnValues::Number(values) => plain(hash, b'n', values),
+            ColumnValues::Integer(values) => plain(hash, b'i', values),
+            ColumnValues::Timestamp(values) => plain(hash, b't', values),
+            ColumnValues::Boolean(values) => plain(hash, b'b', values),
+            ColumnValues::Text(values) => {
+                hash.update(b"s");
+                for value in values {
+                    hash.update(&(value.len() as u64).to_le_bytes());
+                    hash.update(value.as_bytes());
+                }
+            }
+            ColumnValues::Bytes(values) => {
+                hash.update(b"y");
+                for value in values {
+                    hash.update(&(value.len() as u64).to_le_bytes());
+                    hash.update(value);
+                }
+            }
+        }
+        match &column.present {
+            None => {
+                hash.update(&[0]);
+            }
+            Some(bits) => {
+                hash.update(&[1]);
+                hash.update(bits);
+            }
+        }
+    }
+}
+
+/// Feed the values as they lie in memory. All hosts are little-endian, so the digest is the same on all of them.
+fn plain<T: NoUninit>(hash: &mut blake3::Hasher, letter: u8, values: &[T]) {
+    const { assert!(cfg!(target_endian = "little"), "records of little-endian machines could not be compared") };
+    hash.update(&[letter]);
+    hash.update(bytemuck::cast_slice(values));
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_substrate::batch::Column;
+
+    use super::*;
+
+    #[test]
+    fn every_part_of_a_batch_changes_its_digest() {
+        let batch = |first_row, values: Vec<f64>, present: Option<Vec<u8>>| {
+            let rows = values.len();
+            let columns = vec![Column { values: ColumnValues::Number(values), present }];
+            let mut hash = blake3::Hasher::new();
+            digest_batch(&mut hash, &Batch { first_row, rows, columns });
+            hash.finalize()
+        };
+        let base = batch(0, vec![1.0, 2.0], None);
+        assert_eq!(base, batch(0, vec![1.0, 2.0], None));
+        assert_ne!(base, batch(1, vec![1.0, 2.0], None));
+        assert_ne!(base, batch(0, vec![1.0, 3.0], None));
+        assert_ne!(base, batch(0, vec![1.0, 2.0], Some(vec![3])));
+    }
+}

@@ -1,0 +1,162 @@
+//! The tape of a step: every answer that the host gave to the component, in order.
+//!
+//! A component is deterministic apart from these answers. So a replay needs no network, no files and no clock: it takes each
+//! answer from the tape. `docs/design/proof.md` describes the format.
+
+mod encoding;
+
+use std::sync::Arc;
+
+use inquisitor_journal::Failure;
+use parking_lot::Mutex;
+
+pub(crate) use self::encoding::{Reader, Taped, Writer, fields, variants};
+use crate::ended::Ended;
+
+/// The tape that a step writes or reads. Clones share it. The default records nothing.
+#[derive(Clone, Default)]
+pub struct Tape(Option<Arc<Mutex<State>>>);
+
+enum State {
+    Recording {
+        writer: Writer,
+        room: usize,
+    },
+    /// The answers took more than their room, and were dropped.
+    Overflowed,
+    Playing {
+        reader: Reader,
+        calls: u64,
+    },
+    /// The component left the tape. The text says where.
+    Diverged(String),
+}
+
+impl Tape {
+    /// A tape that records up to `room` bytes. The step goes on when it is full.
+    pub fn recording(room: usize) -> Self {
+        Self::of(State::Recording { writer: Writer::default(), room })
+    }
+
+    /// A tape that gives the answers in `bytes`, which may be damaged. The step then reaches nothing outside the sandbox.
+    pub fn playing(bytes: Vec<u8>) -> Self {
+        Self::of(State::Playing { reader: Reader::new(bytes), calls: 0 })
+    }
+
+    fn of(state: State) -> Self {
+        Self(Some(Arc::new(Mutex::new(state))))
+    }
+
+    /// Takes out what was recorded; `None` if that did not fit.
+    ///
+    /// All texts and bytes stand together at the end. So a search finds a secret that arrived in several reads.
+    pub fn take(&self) -> Option<Vec<u8>> {
+        match &mut *self.0.as_ref()?.lock() {
+            State::Recording { writer, .. } => Some(std::mem::take(writer).finish()),
+            _ => None,
+        }
+    }
+
+    /// Whether the answers took more than their room.
+    pub fn has_overflowed(&self) -> bool {
+        self.0.as_ref().is_some_and(|state| matches!(*state.lock(), State::Overflowed))
+    }
+
+    /// Where the component first asked for something else than the tape has.
+    pub fn divergence(&self) -> Option<String> {
+        match &*self.0.as_ref()?.lock() {
+            State::Diverged(place) => Some(place.clone()),
+            _ => None,
+        }
+    }
+
+    /// The next answer in a replay; `None` if this is no replay.
+    pub(crate) fn play<T: Taped>(&self, call: &str) -> Option<Result<T, Ended>> {
+        let mut state = self.0.as_ref()?.lock();
+        if let State::Playing { reader, calls } = &mut *state {
+            *calls += 1;
+            let problem = match u8::read(reader) {
+                None => "the recording has ended",
+                Some(found) if found != tag(call) => "the recording has another call",
+                Some(_) => match T::read(reader) {
+                    Some(answer) => return Some(Ok(answer)),
+                    None => "the recorded answer is damaged",
+                },
+            };
+            let call = call.replace('_', "-");
+            *state = State::Diverged(format!("call {calls} to the host is `{call}`, and {problem}"));
+        }
+        let State::Diverged(place) = &*state else { return None };
+        Some(Err(Ended(Failure::Host { message: place.clone() })))
+    }
+
+    /// Appends an answer if this tape records.
+    pub(crate) fn record<T: Taped>(&self, call: &str, answer: &T) {
+        let Some(state) = &self.0 else { return };
+        let mut state = state.lock();
+        if let State::Recording { writer, room } = &mut *state {
+            tag(call).write(writer);
+            answer.write(writer);
+            if writer.len() > *room {
+                *state = State::Overflowed;
+            }
+        }
+    }
+
+    /// The next answer in a replay. Otherwise the `live` one, which is recorded.
+    pub(crate) fn answer<T: Taped>(&self, call: &str, live: impl FnOnce() -> T) -> Result<T, Ended> {
+        self.play(call).unwrap_or_else(|| {
+            let answer = live();
+            self.record(call, &answer);
+            Ok(answer)
+        })
+    }
+}
+
+/// A byte that tells most calls apart, so that a replay stops close to the call at which it left the tape.
+fn tag(call: &str) -> u8 {
+    call.bytes().fold(0, |tag: u8, byte| tag.wrapping_mul(31).wrapping_add(byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn recorded() -> Vec<u8> {
+        let tape = Tape::recording(100);
+        tape.record("now", &7_u64);
+        tape.record("blocking_read", &b"hun".to_vec());
+        tape.record("blocking_read", &b"ter22".to_vec());
+        tape.take().unwrap()
+    }
+
+    #[test]
+    fn a_replay_gets_the_recorded_answers_and_not_the_live_ones() {
+        let tape = Tape::playing(recorded());
+        assert_eq!(tape.answer("now", || 8_u64).unwrap(), 7);
+        assert_eq!(tape.answer("blocking_read", Vec::<u8>::new).unwrap(), b"hun");
+        assert_eq!(tape.divergence(), None);
+    }
+
+    #[test]
+    fn the_first_call_that_is_not_on_the_tape_is_named() {
+        let tape = Tape::playing(recorded());
+        tape.answer("now", || 0_u64).unwrap();
+        assert!(tape.answer("check_write", || 0_u64).is_err());
+        assert!(tape.answer("blocking_read", Vec::<u8>::new).is_err());
+        let expected = "call 2 to the host is `check-write`, and the recording has another call";
+        assert_eq!(tape.divergence().unwrap(), expected);
+    }
+
+    #[test]
+    fn bytes_that_came_in_several_reads_stand_together() {
+        assert!(recorded().ends_with(b"hunter22"));
+    }
+
+    #[test]
+    fn a_full_tape_keeps_nothing_and_lets_the_step_go_on() {
+        let tape = Tape::recording(10);
+        assert_eq!(tape.answer("read", || vec![1_u8; 20]).unwrap().len(), 20);
+        assert!(tape.has_overflowed() && tape.take().is_none());
+    }
+}

@@ -1,0 +1,57 @@
+//! The ledger in the signed formats of C2SP.
+
+use std::sync::Arc;
+
+use axum::Json;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::auth::Caller;
+use super::extract::{NoQuery, Query};
+use super::ledger::{CheckpointQuery, InclusionQuery};
+use super::problems::{OfSomething, Usual};
+use crate::app::App;
+use crate::problem::Result;
+use crate::queries::ledger;
+
+pub use crate::queries::ledger::LedgerKeys;
+
+pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new().routes(routes!(keys)).routes(routes!(signed_checkpoint)).routes(routes!(tlog_proof))
+}
+
+/// The name of the ledger, and the keys that verify its checkpoints.
+#[utoipa::path(
+    get, path = "/v1/ledger/key", tag = "ledger", operation_id = "ledger_key",
+    responses((status = 200, description = "The origin and the keys.", body = LedgerKeys), Usual)
+)]
+async fn keys(Caller(app, principal): Caller, _: NoQuery) -> Result<Json<LedgerKeys>> {
+    ledger::keys(&app, &principal).await.map(Json)
+}
+
+/// The checkpoint as a signed note.
+///
+/// The format is that of <https://c2sp.org/tlog-checkpoint>.
+#[utoipa::path(
+    get, path = "/v1/ledger/signed-checkpoint", tag = "ledger",
+    params(CheckpointQuery),
+    responses((status = 200, description = "The note.", body = String, content_type = "text/plain"), OfSomething)
+)]
+async fn signed_checkpoint(
+    Caller(app, principal): Caller,
+    Query(query): Query<CheckpointQuery>,
+) -> Result<String> {
+    Ok(app.conductor.sign(ledger::checkpoint(&app, &principal, query.size).await?)?.to_string())
+}
+
+/// Proof that an entry is in the ledger, with a signed checkpoint.
+///
+/// The format is that of <https://c2sp.org/tlog-proof>. The line `extra` has the entry, unless it is another tenant's.
+#[utoipa::path(
+    get, path = "/v1/ledger/proofs/tlog", tag = "ledger",
+    params(InclusionQuery),
+    responses((status = 200, description = "The proof.", body = String, content_type = "text/plain"), OfSomething)
+)]
+async fn tlog_proof(Caller(app, principal): Caller, Query(query): Query<InclusionQuery>) -> Result<String> {
+    ledger::tlog_proof(&app, &principal, query.index, query.size).await.map(|proof| proof.to_string())
+}

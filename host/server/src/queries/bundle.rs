@@ -1,0 +1,69 @@
+//! Writes the bundle of an inquiry or a period into a temporary file. So an error is known before the answer begins.
+
+use std::fs::File;
+use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
+
+use inquisitor_proof::{ArchiveError, ExportError};
+
+use super::{inquiries, periods};
+use crate::app::App;
+use crate::gate::Principal;
+use crate::problem::{Kind, Problem, Result};
+
+/// MiB that an export reserves. It holds one member at a time.
+const MEMORY: usize = 64;
+/// Bytes that are written between two looks at the free space.
+const BUFFER: usize = 1 << 20;
+
+/// The file, from its beginning.
+pub(crate) async fn export(app: &App, principal: &Principal, id: &str, period: Option<&str>) -> Result<File> {
+    inquiries::readable(app, principal, id).await?;
+    let period = match period {
+        None => None,
+        Some(name) => {
+            Some(periods::closed(app, id, name).await?.ok_or_else(|| periods::not_closed(id, name))?)
+        }
+    };
+    let _memory = app.budgets.reading.wait(principal.sees(), MEMORY).await;
+    let failed = |error| problem(ArchiveError::Io(error).into());
+    let mut file = tempfile::tempfile().map_err(failed)?;
+    let output = BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?));
+    inquisitor_proof::export(&app.conductor, id, period.as_ref(), output).await.map_err(problem)?;
+    file.rewind().map_err(failed)?;
+    Ok(file)
+}
+
+fn problem(error: ExportError) -> Problem {
+    match error {
+        ExportError::NoFinding | ExportError::Archive(ArchiveError::TooLarge) => {
+            Problem::conflict(error.to_string())
+        }
+        ExportError::Removed => Problem::not_found(error.to_string()),
+        ExportError::Archive(ArchiveError::Io(error)) if error.kind() == ErrorKind::StorageFull => {
+            Problem::new(
+                Kind::Unavailable,
+                "the disk of this member is almost full; ask another member, or enlarge it",
+            )
+        }
+        ExportError::Journal(error) => error.into(),
+        ExportError::Conductor(error) => error.into(),
+        ExportError::Archive(_) | ExportError::Damaged(_) => Problem::internal(&error),
+    }
+}
+
+/// A file that leaves the last part of its disk to the log and the state.
+struct LeavingRoom(File);
+
+impl Write for LeavingRoom {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match inquisitor_folder::has_room_for_large_data(&self.0) {
+            Ok(false) => Err(ErrorKind::StorageFull.into()),
+            // Not every system tells.
+            _ => self.0.write(&bytes[..bytes.len().min(BUFFER)]),
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
