@@ -6,6 +6,8 @@ use inquisitor_tests::{fixture, run};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::proof::support::{export, verify};
+
 /// A folder with `data`, `backup.tar` and `expected.json`.
 fn unpack(format: u16) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
@@ -66,6 +68,10 @@ fn assert_whole(folder: TempDir, format: u16) {
         let then = std::fs::read(server.folder().join("report.pdf")).unwrap();
         assert!(body(&server, text("pdf")) == then, "the PDF report has changed");
     }
+    // An old finding can be exported. What its release did not record is a gap, and no difference.
+    let id = document(&server, "/v1/inquiries?state=concluded")["items"][0]["id"].clone();
+    let verification = verify(&export(&server, id.as_str().unwrap(), &[]), &[]);
+    assert_eq!(verification["differences"], serde_json::json!([]));
     for (key, status) in [("key", 200), ("revoked_key", 401)] {
         let headers = [("X-Inquisitor-Key", text(key))];
         let address = server.url().trim_start_matches("http://");
@@ -172,4 +178,14 @@ fn a_directory_of_format_7_opens_whole_and_keeps_its_format() {
 #[test]
 fn a_backup_of_format_7_is_restored_whole_and_keeps_its_format() {
     assert_whole(restore(7), 7);
+}
+
+#[test]
+fn a_directory_of_format_8_opens_whole_and_keeps_its_format() {
+    assert_whole(unpack(8), 8);
+}
+
+#[test]
+fn a_backup_of_format_8_is_restored_whole_and_keeps_its_format() {
+    assert_whole(restore(8), 8);
 }
