@@ -15,17 +15,19 @@ use crate::app::App;
 use crate::clock::now;
 use crate::gate::{Action, Permit, Principal};
 use crate::problem::{Kind, Problem, Result};
-use crate::queries::inquiries::{self, BroughtFile, InquirySummary, ValidationReport};
+use crate::queries::inquiries::{self, BroughtFile, InquirySummary, Predecessor, ValidationReport};
 use crate::queries::plan::from_plan;
 use crate::violation::Obstacles;
 
 pub(crate) enum Submitted {
-    Created(Box<InquirySummary>),
+    /// The new inquiry, and the one that it took over from.
+    Created(Box<InquirySummary>, Option<Predecessor>),
     /// The idempotency key has created this inquiry before.
     Earlier(InquiryId),
 }
 
-/// Commit the inquiry and have it run. If the idempotency key was used for the same manifest and files, nothing is created.
+/// Commit the inquiry. The leader finds it in the ledger and runs it. If the idempotency key was used for the same manifest and
+/// files, nothing is created.
 pub(crate) async fn submit(
     app: &App,
     principal: &Principal,
@@ -52,7 +54,7 @@ pub(crate) async fn submit(
     }
     let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
     let takeover = takeover(app, &tenant, &plan, replaces).await?;
-    let predecessor = takeover.as_ref().map(|takeover| takeover.predecessor.clone());
+    let predecessor = takeover.clone().map(Predecessor::from);
     let mut inquiry = inquiries::new_inquiry(&plan, &tenant, origin.clone());
     for blob in blobs {
         app.conductor.put_blob(blob).await?;
@@ -64,15 +66,12 @@ pub(crate) async fn submit(
     if submitted.earlier {
         return repeat(app, submitted.inquiry, &files).await;
     }
-    app.execution.dispatcher.wake(&submitted.inquiry);
-    predecessor.inspect(|predecessor| app.execution.dispatcher.cancel(predecessor));
     (inquiry.id, inquiry.submitted) = (submitted.inquiry, rfc3339(submitted.at));
-    Ok(Submitted::Created(Box::new(inquiry)))
+    Ok(Submitted::Created(Box::new(inquiry), predecessor))
 }
 
 /// Check that a repeated submission has the same files as the one that created the inquiry `id`.
 async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submitted> {
-    app.execution.dispatcher.wake(&id);
     // Another member may know more about the earlier inquiry, so catch up first.
     app.conductor.linearize().await?;
     let earlier = from_plan(app, &id, |plan| plan.sent_files()).await?.unwrap_or_default();
@@ -86,7 +85,6 @@ async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submi
 /// Ask for an inquiry to end.
 pub(crate) async fn cancel(app: &App, permit: Permit, id: &str) -> Result<()> {
     app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: now() }).await?;
-    app.execution.dispatcher.cancel(id);
     Ok(())
 }
 

@@ -17,8 +17,13 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Drive inquiries while this member leads, and pause them while it does not. Ends with the host.
 pub(crate) async fn follow(app: Arc<App>) {
     let mut leads = app.conductor.leads();
+    let (mut leading, mut next) = (false, 0);
     loop {
-        let leading = *leads.borrow_and_update();
+        if !leading {
+            // The dispatcher finds earlier submissions itself. This comes before it starts, so that none falls in between.
+            next = *app.conductor.subscribe().borrow();
+        }
+        leading = *leads.borrow_and_update();
         if leading {
             // Starting again changes nothing. Paused inquiries continue with what the journal says.
             app.execution.dispatcher.start();
@@ -28,7 +33,7 @@ pub(crate) async fn follow(app: Arc<App>) {
         }
         tokio::select! {
             changed = leads.changed() => if changed.is_err() { return },
-            () = follow_ledger(&app), if leading => {}
+            () = follow_ledger(&app, &mut next), if leading => {}
             () = app.conductor.follow_executors(app.execution.engine.pool().as_ref()), if leading => {}
             () = app.execution.workers.lead(), if leading => {}
             () = notices::follow(&app), if leading => {}
@@ -44,27 +49,24 @@ struct Entry<'a> {
     inquiry: &'a str,
 }
 
-/// Tells the dispatcher of all submissions and cancellations. The handlers of other members cannot reach it, and a handler of this
-/// member stops early if its client hangs up.
-async fn follow_ledger(app: &App) {
+/// Tells the dispatcher of the submissions and cancellations from the ledger entry `next` on. No handler of a request does that: it
+/// may run on another member, and it stops early if its client hangs up.
+async fn follow_ledger(app: &App, next: &mut u64) {
     let mut sizes = app.conductor.subscribe();
-    // The dispatcher itself finds earlier submissions when it starts and resumes.
-    let mut next = *sizes.borrow_and_update();
-    while sizes.changed().await.is_ok() {
-        let size = *sizes.borrow_and_update();
-        while next < size {
-            match app.conductor.ledger_entries(next, SLICE).await {
-                Ok(entries) if entries.is_empty() => break,
-                Ok(entries) => {
-                    for (index, bytes) in entries {
-                        next = index + 1;
-                        dispatch(app, &bytes);
-                    }
+    loop {
+        let Ok(size) = sizes.wait_for(|size| *size > *next).await.map(|size| *size) else { return };
+        // The conductor reads a few entries without a blocking thread, so ask for no more than there are.
+        let limit = usize::try_from(size - *next).map_or(SLICE, |new| new.min(SLICE));
+        match app.conductor.ledger_entries(*next, limit).await {
+            Ok(entries) => {
+                for (index, bytes) in entries {
+                    *next = index + 1;
+                    dispatch(app, &bytes);
                 }
-                Err(error) => {
-                    tracing::warn!(error = &error as &dyn std::error::Error, "the ledger cannot be followed");
-                    tokio::time::sleep(RETRY).await;
-                }
+            }
+            Err(error) => {
+                tracing::warn!(error = &error as &dyn std::error::Error, "the ledger cannot be followed");
+                tokio::time::sleep(RETRY).await;
             }
         }
     }

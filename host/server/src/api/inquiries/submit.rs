@@ -100,16 +100,17 @@ pub(super) async fn submit(
     let files: Vec<_> = validation.files.iter().map(|(_, file)| file.clone()).collect();
     let origin = Origin::Key { key: principal.key.clone() };
     let replaces = if query.replace == Some(true) { Replaces::Running } else { Replaces::Nothing };
-    let (status, replayed, inquiry) =
+    let (status, replayed, inquiry, predecessor) =
         match admission::submit(&app, &principal, validation, origin, idempotency_key, replaces).await? {
-            Submitted::Created(inquiry) => (StatusCode::CREATED, None, *inquiry),
+            Submitted::Created(inquiry, predecessor) => (StatusCode::CREATED, None, *inquiry, predecessor),
             Submitted::Earlier(id) => {
                 let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
-                (StatusCode::OK, Some([("idempotent-replayed", "true")]), inquiries::summary(summary))
+                let predecessor = app.conductor.thread(&id).await?.0.takeover.map(Into::into);
+                let replayed = Some([("idempotent-replayed", "true")]);
+                (StatusCode::OK, replayed, inquiries::summary(summary), predecessor)
             }
         };
     let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];
-    let predecessor = app.conductor.thread(&inquiry.id).await?.0.takeover.map(Into::into);
     let submitted = SubmittedInquiry { inquiry, predecessor, warnings, file: files.first().cloned(), files };
     Ok((status, location, replayed, Json(submitted)).into_response())
 }

@@ -50,7 +50,7 @@ pub(super) async fn submit(
     let origin = Origin::Declared { file: file.to_owned() };
     let key = idempotency_key(file, &wanted.digest, after);
     match admission::submit(app, principal, validation, origin, Some(key), replaces).await {
-        Ok(Submitted::Created(inquiry)) => Outcome::Submitted { inquiry: inquiry.id, earlier: false },
+        Ok(Submitted::Created(inquiry, _)) => Outcome::Submitted { inquiry: inquiry.id, earlier: false },
         Ok(Submitted::Earlier(inquiry)) => Outcome::Submitted { inquiry, earlier: true },
         // These pass: a rate limit, a missing leader, another running inquiry of the same manifest id, a full quota.
         Err(problem) if matches!(problem.status, 408 | 409 | 429 | 500..) || is_of_quota(&problem) => {

@@ -130,7 +130,7 @@ async fn run(
     app.metrics.validation(validation.validated.plan.is_some());
     let origin = Origin::Key { key: principal.key.clone() };
     let id = match admission::submit(app, principal, validation, origin, None, Replaces::Nothing).await? {
-        Submitted::Created(inquiry) => inquiry.id,
+        Submitted::Created(inquiry, _) => inquiry.id,
         Submitted::Earlier(id) => id,
     };
     let mut ledger = app.conductor.subscribe();

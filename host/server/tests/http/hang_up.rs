@@ -1,0 +1,46 @@
+//! A client that hangs up ends the handler of its request at any point. The worst point is just after the commit, so these tests
+//! commit the handler's command and do nothing else.
+
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, now};
+
+use crate::inquiries::{echoing, ended, submit};
+use crate::support::{Host, Setup};
+
+/// A host whose dispatcher has finished the search for unfinished inquiries that it makes at the start. The id is that of an
+/// inquiry that has concluded.
+async fn settled() -> (Host, String) {
+    let host = Setup::new().start().await;
+    let first = submit(&host, &echoing("quick", 1, 0)).await;
+    assert_eq!(ended(&host, &first).await["status"], "concluded");
+    (host, first)
+}
+
+#[tokio::test]
+async fn an_inquiry_runs_although_its_handler_ended_with_the_commit() {
+    let (host, first) = settled().await;
+    let model = host.conductor.inquiry(&first).await.unwrap().unwrap();
+    let id = uuid::Uuid::now_v7().to_string();
+    let command = Command::Submit {
+        inquiry: id.clone(),
+        plan: Box::new(model.plan),
+        manifest: model.manifest,
+        text: Some(echoing("quick", 1, 0)),
+        base_dir: model.base_dir,
+        bounds: Box::new(model.bounds),
+        origin: model.origin,
+        idempotency_key: None,
+        takeover: None,
+        at: now(),
+    };
+    assert_eq!(host.conductor.propose(command).await.unwrap(), Applied::Done);
+    assert_eq!(ended(&host, &id).await["status"], "concluded");
+}
+
+#[tokio::test]
+async fn an_inquiry_ends_although_the_handler_of_its_cancellation_ended_with_the_commit() {
+    let (host, _) = settled().await;
+    let id = submit(&host, &echoing("slow", 50, 20_000)).await;
+    let command = Command::Cancel { inquiry: id.clone(), at: now() };
+    assert_eq!(host.conductor.propose(command).await.unwrap(), Applied::Done);
+    assert_eq!(ended(&host, &id).await["status"], "aborted");
+}
