@@ -16,15 +16,15 @@ pub(super) struct Candidate<'a> {
     pub(super) chosen_at: u64,
 }
 
-/// What a step asks of its executor.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Wish<'a> {
+/// Which executor a step prefers.
+#[derive(Debug)]
+pub(crate) enum Affinity {
     /// The step runs once.
     Any,
     /// The step is continuous, and has no home.
     NewHome,
     /// The step is continuous, and ran its last round there. `None` means this host.
-    Home(Option<&'a str>),
+    Home(Option<String>),
 }
 
 /// Chooses by the first rule that applies:
@@ -33,16 +33,18 @@ pub(super) enum Wish<'a> {
 /// 2. A continuous step goes to the worker with the fewest homes.
 /// 3. Any step goes where most slots are free. In a tie this host wins, because it needs no network, and then the executor that has
 ///    waited longest.
-pub(super) fn choose<'a>(candidates: &[Candidate<'a>], wish: Wish<'_>) -> Option<Candidate<'a>> {
+pub(super) fn choose<'a>(candidates: &[Candidate<'a>], affinity: &Affinity) -> Option<Candidate<'a>> {
     let is_of_worker = |candidate: &&Candidate<'_>| candidate.name.is_some_and(is_worker);
     let emptiest = candidates.iter().filter(is_of_worker).min_by_key(|one| (one.homes, one.chosen_at));
     let is_crowded = |home: &&Candidate<'_>| {
         is_of_worker(home) && emptiest.is_some_and(|other| home.homes >= 2 * (other.homes + 1))
     };
-    let home = match wish {
-        Wish::Any => None,
-        Wish::NewHome => emptiest,
-        Wish::Home(name) => candidates.iter().find(|one| one.name == name && !is_crowded(one)).or(emptiest),
+    let home = match affinity {
+        Affinity::Any => None,
+        Affinity::NewHome => emptiest,
+        Affinity::Home(name) => {
+            candidates.iter().find(|one| one.name == name.as_deref() && !is_crowded(one)).or(emptiest)
+        }
     };
     let freest =
         || candidates.iter().min_by_key(|one| (Reverse(one.free), one.name.is_some(), one.chosen_at));
@@ -57,14 +59,14 @@ mod tests {
         Candidate { name: Some(name), free, homes, chosen_at }
     }
 
-    fn chosen<'a>(candidates: &[Candidate<'a>], wish: Wish<'_>) -> &'a str {
-        choose(candidates, wish).unwrap().name.unwrap()
+    fn chosen<'a>(candidates: &[Candidate<'a>], affinity: &Affinity) -> &'a str {
+        choose(candidates, affinity).unwrap().name.unwrap()
     }
 
     #[test]
     fn equal_executors_take_turns() {
         assert_eq!(
-            chosen(&[candidate("worker/a", 9, 0, 2), candidate("worker/b", 9, 0, 1)], Wish::Any),
+            chosen(&[candidate("worker/a", 9, 0, 2), candidate("worker/b", 9, 0, 1)], &Affinity::Any),
             "worker/b"
         );
     }
@@ -73,9 +75,9 @@ mod tests {
     fn a_continuous_step_goes_to_the_worker_with_the_fewest_even_if_a_member_has_more_room() {
         let all =
             [candidate("member", 9, 0, 0), candidate("worker/a", 9, 2, 0), candidate("worker/b", 1, 1, 0)];
-        assert_eq!(chosen(&all, Wish::NewHome), "worker/b");
-        assert_eq!(chosen(&all, Wish::Home(Some("worker/gone"))), "worker/b");
-        assert_eq!(chosen(&all, Wish::Home(Some("member"))), "member");
+        assert_eq!(chosen(&all, &Affinity::NewHome), "worker/b");
+        assert_eq!(chosen(&all, &Affinity::Home(Some("worker/gone".into()))), "worker/b");
+        assert_eq!(chosen(&all, &Affinity::Home(Some("member".into()))), "member");
     }
 
     #[test]
@@ -84,7 +86,11 @@ mod tests {
             [(1, 0, "worker/old"), (2, 0, "worker/new"), (68, 32, "worker/new"), (67, 33, "worker/old")]
         {
             let both = [candidate("worker/old", 9, old, 0), candidate("worker/new", 9, new, 0)];
-            assert_eq!(chosen(&both, Wish::Home(Some("worker/old"))), expected, "{old} and {new}");
+            assert_eq!(
+                chosen(&both, &Affinity::Home(Some("worker/old".into()))),
+                expected,
+                "{old} and {new}"
+            );
         }
     }
 }

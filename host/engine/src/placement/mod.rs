@@ -7,6 +7,7 @@ mod suspects;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use self::choice::Affinity;
 pub use self::pool::{Capacity, Pool};
-pub(crate) use self::pool::{Home, OwnSlots, Slot, Stay};
+pub(crate) use self::pool::{Home, OwnSlots, Slot};
 pub(crate) use self::suspects::Suspects;

@@ -12,7 +12,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
-use super::choice::{Candidate, Wish, choose};
+use super::choice::{Affinity, Candidate, choose};
 use super::ports::{Attached, Unplaced, host_of};
 
 /// How long an attempt waits for a member with its serial port. A new leader needs a moment to hear from the members.
@@ -67,16 +67,6 @@ pub(crate) struct Home {
     pool: Arc<Pool>,
     /// `None` for this host.
     pub(crate) executor: Option<String>,
-}
-
-/// Whether a step wants to stay with one executor.
-pub(crate) enum Stay {
-    /// The step runs once.
-    No,
-    /// The step is continuous, and has no home yet.
-    Anywhere,
-    /// The step has its home there. `None` means this host.
-    At(Option<String>),
 }
 
 /// This host's own slots.
@@ -255,9 +245,9 @@ impl Pool {
         self: &Arc<Self>,
         tenant: &str,
         own: impl Fn() -> OwnSlots,
-        stay: &Stay,
+        affinity: &Affinity,
     ) -> Slot {
-        self.wait_for(|| self.try_slot(tenant, own(), stay)).await
+        self.wait_for(|| self.try_slot(tenant, own(), affinity)).await
     }
 
     /// A slot at this executor as soon as it offers, even if none is free. `None` if it turns out to take no steps.
@@ -297,9 +287,9 @@ impl Pool {
         Some(self.take(state, tenant, elsewhere))
     }
 
-    fn try_slot(self: &Arc<Self>, tenant: &str, own: OwnSlots, stay: &Stay) -> Option<Slot> {
+    fn try_slot(self: &Arc<Self>, tenant: &str, own: OwnSlots, affinity: &Affinity) -> Option<Slot> {
         let mut state = self.state();
-        match state.choose(tenant, own, stay)? {
+        match state.choose(tenant, own, affinity)? {
             None => {
                 state.here += 1;
                 Some(self.take(&mut state, tenant, None))
@@ -319,7 +309,7 @@ impl State {
     }
 
     /// The name of the executor, or `Some(None)` for this host. `None` if nobody has a slot for the tenant.
-    fn choose(&self, tenant: &str, own: OwnSlots, stay: &Stay) -> Option<Option<String>> {
+    fn choose(&self, tenant: &str, own: OwnSlots, affinity: &Affinity) -> Option<Option<String>> {
         let others = self.slots();
         if others == 0 {
             return (own.slots > 0).then_some(None);
@@ -339,12 +329,7 @@ impl State {
             }
         });
         let candidates: Vec<_> = std::iter::once(here).chain(elsewhere).filter(|one| one.free > 0).collect();
-        let wish = match stay {
-            Stay::No => Wish::Any,
-            Stay::Anywhere => Wish::NewHome,
-            Stay::At(home) => Wish::Home(home.as_deref()),
-        };
-        Some(choose(&candidates, wish)?.name.map(str::to_owned))
+        Some(choose(&candidates, affinity)?.name.map(str::to_owned))
     }
 }
 

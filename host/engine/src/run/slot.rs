@@ -6,7 +6,7 @@ use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;
 
 use super::context::Run;
-use crate::placement::{OwnSlots, Slot, Stay};
+use crate::placement::{Affinity, OwnSlots, Slot};
 
 /// Attempts in a row that may be lost with their executors before the next one runs here.
 const MAX_LOST: u32 = 3;
@@ -46,11 +46,14 @@ impl Run<'_> {
             return self.pool.here(tenant);
         }
         if self.inquiry.plan.probe_interval(step).is_none() {
-            return self.pool.slot(tenant, || self.own_slots(), &Stay::No).await;
+            return self.pool.slot(tenant, || self.own_slots(), &Affinity::Any).await;
         }
-        let stay =
-            self.homes.lock().get(&position).map_or(Stay::Anywhere, |home| Stay::At(home.executor.clone()));
-        let slot = self.pool.slot(tenant, || self.own_slots(), &stay).await;
+        let affinity = self
+            .homes
+            .lock()
+            .get(&position)
+            .map_or(Affinity::NewHome, |home| Affinity::Home(home.executor.clone()));
+        let slot = self.pool.slot(tenant, || self.own_slots(), &affinity).await;
         // On a member, a step has a reason to stay only if its instrument may still be connected.
         let stays = granted.may_connect() || slot.elsewhere.as_ref().is_some_and(|(name, _)| is_worker(name));
         let mut homes = self.homes.lock();
