@@ -10,6 +10,7 @@ use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::plan::Plan;
 
 use crate::clock::Clock;
+use crate::conclude::Concluder;
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
@@ -31,27 +32,28 @@ impl Engine {
         executor: Arc<LocalExecutor>,
         artifact_root: Option<PathBuf>,
     ) -> Self {
-        Self::with_driver(Driver::new(journal, executor, artifact_root, Clock::Wall))
+        Self::around(Concluder::new(journal, executor, artifact_root, Clock::Wall))
     }
 
     /// An engine for simulations. Its schedule follows Tokio's clock, which a test can pause, and it is `now` at this moment.
     pub fn simulated(journal: Arc<dyn Journal>, executor: Arc<LocalExecutor>, now: i64) -> Self {
         let clock = Clock::Timer { epoch: now, start: tokio::time::Instant::now() };
-        Self::with_driver(Driver::new(journal, executor, None, clock))
+        Self::around(Concluder::new(journal, executor, None, clock))
     }
 
-    pub(crate) fn with_driver(driver: Driver) -> Self {
-        Self { intake: Intake::new(driver.journal.clone(), driver.executor.catalogue().clone()), driver }
+    fn around(concluder: Concluder) -> Self {
+        let intake = Intake::new(concluder.journal.clone(), concluder.executor.catalogue().clone());
+        Self { intake, driver: Driver::new(concluder) }
     }
 
     /// The journal that this engine records in.
     pub fn journal(&self) -> &Arc<dyn Journal> {
-        &self.driver.journal
+        &self.driver.concluder.journal
     }
 
     /// The executor of this host.
     pub fn executor(&self) -> &Arc<LocalExecutor> {
-        &self.driver.executor
+        &self.driver.concluder.executor
     }
 
     /// The other executors. While there are none, every attempt runs on this host.

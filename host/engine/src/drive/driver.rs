@@ -1,6 +1,5 @@
 //! The stages of driving an inquiry: preflight checks, steps, the finding, and notices.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +14,6 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use super::preflight::preflight;
-use crate::clock::Clock;
 use crate::commit::{commit, load};
 use crate::conclude::{Concluder, NOTICE_TIMEOUT, News, Notices, Notifier};
 use crate::continuous;
@@ -53,31 +51,21 @@ impl Drive {
 
 /// What all inquiries that this host drives have in common.
 pub(crate) struct Driver {
-    pub(crate) journal: Arc<dyn Journal>,
-    pub(crate) executor: Arc<LocalExecutor>,
-    pub(crate) pool: Arc<Pool>,
+    /// Has the journal, the executor and the clock.
     pub(crate) concluder: Concluder,
+    pub(crate) pool: Arc<Pool>,
     pub(crate) notifier: Notifier,
     log_lines: LogLines,
-    clock: Clock,
 }
 
 impl Driver {
-    pub(crate) fn new(
-        journal: Arc<dyn Journal>,
-        executor: Arc<LocalExecutor>,
-        artifact_root: Option<PathBuf>,
-        clock: Clock,
-    ) -> Self {
-        Self {
-            pool: Arc::default(),
-            concluder: Concluder::new(journal.clone(), executor.clone(), artifact_root, clock),
-            notifier: Notifier::new(executor.host()),
-            log_lines: LogLines::default(),
-            journal,
-            executor,
-            clock,
-        }
+    pub(crate) fn new(concluder: Concluder) -> Self {
+        let notifier = Notifier::new(concluder.executor.host());
+        Self { concluder, pool: Arc::default(), notifier, log_lines: LogLines::default() }
+    }
+
+    fn journal(&self) -> &dyn Journal {
+        self.concluder.journal.as_ref()
     }
 
     pub(crate) async fn drive(
@@ -86,7 +74,7 @@ impl Driver {
         observer: Arc<dyn Observer>,
         drive: Drive,
     ) -> Result<Inquiry, EngineError> {
-        let inquiry = load(self.journal.as_ref(), id).await?;
+        let inquiry = load(self.journal(), id).await?;
         if !matches!(inquiry.status, Status::Running) {
             return Ok(inquiry);
         }
@@ -105,6 +93,7 @@ impl Driver {
         observer: Arc<dyn Observer>,
         drive: Drive,
     ) -> Result<Inquiry, EngineError> {
+        let Concluder { executor, clock, .. } = &self.concluder;
         let id = inquiry.id.clone();
         let recorded = inquiry.steps.values().filter(|step| step.record.is_some()).count();
         observer.event(&id, Event::Started { steps: inquiry.plan.steps.len(), recorded });
@@ -125,7 +114,7 @@ impl Driver {
         let deadline = inquiry.plan.execution.timeout.map(|seconds| {
             // Time in the queue does not count, so the limit runs from the first attempt. A continuous inquiry forgets its first
             // attempts and hardly waits: for it the limit runs from the submission.
-            let now = self.clock.now();
+            let now = clock.now();
             let begun = if continuous { inquiry.submitted } else { first_attempt(&inquiry).unwrap_or(now) };
             let elapsed = u64::try_from(now.saturating_sub(begun)).unwrap_or(0);
             let left = Duration::from_secs(seconds).saturating_sub(Duration::from_nanos(elapsed));
@@ -134,14 +123,14 @@ impl Driver {
         // Cancels the calls under way when the work ends, also if this future is dropped.
         let calls = CancellationToken::new();
         let _ends_calls = calls.clone().drop_guard();
-        let _forgets = ForgetsAtEnd { executor: &self.executor, inquiry: &id };
+        let _forgets = ForgetsAtEnd { executor, inquiry: &id };
         let notices = self.notifier.of(&inquiry);
         let mut run = Run {
-            journal: self.journal.as_ref(),
-            executor: &self.executor,
+            journal: self.journal(),
+            executor,
             pool: &self.pool,
             log_lines: &self.log_lines,
-            clock: self.clock,
+            clock: *clock,
             inquiry: &inquiry,
             observer: observer.clone(),
             continuous,
@@ -167,7 +156,7 @@ impl Driver {
             outcome => (outcome, Ok(())),
         };
         let delivered = match outcome {
-            Some(Outcome::HandedBack) => return load(self.journal.as_ref(), &id).await,
+            Some(Outcome::HandedBack) => return load(self.journal(), &id).await,
             Some(Outcome::Aborted(reason)) => self.abort(&id, reason).await,
             None => delivered,
         };
@@ -176,7 +165,7 @@ impl Driver {
         {
             return delivered.map(|()| inquiry);
         }
-        let ended = load(self.journal.as_ref(), &id).await?;
+        let ended = load(self.journal(), &id).await?;
         if let Status::Concluded { finding, at, .. } = &ended.status {
             let news = News { verdict: finding.verdict, at: *at, is_last: true };
             let mut sending = notices.send(&news);
@@ -237,7 +226,7 @@ impl Driver {
 
     async fn abort(&self, id: &str, reason: Abort) -> Result<(), EngineError> {
         let command = Command::Abort { inquiry: id.to_owned(), reason, at: now() };
-        commit(self.journal.as_ref(), "ending the inquiry", command).await.map(|_| ())
+        commit(self.journal(), "ending the inquiry", command).await.map(|_| ())
     }
 }
 
