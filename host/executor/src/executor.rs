@@ -92,8 +92,8 @@ impl LocalExecutor {
         let retained_kib = (memory_mib << 10) / RETAINED_DIVISOR;
         let host = Host {
             store,
-            egress: egress.clone(),
-            threads: threads.clone(),
+            egress,
+            threads,
             memory: runtime.memory().clone(),
             descriptors: runtime.files().clone(),
             substrate_root: config.substrate_root,
@@ -104,14 +104,12 @@ impl LocalExecutor {
             catalogue,
             sources: Sources::new(host, retained_kib),
             requests: RequestBuilder {
-                egress,
                 limits,
                 grantable_folders: config.grantable_folders,
                 serial_ports: config.serial_ports,
             },
             sandbox: Sandbox::new(
                 runtime,
-                threads,
                 CrashGuard::new(config.running_dir),
                 retained_kib,
                 instances - calls,
@@ -232,7 +230,7 @@ impl LocalExecutor {
             false => tokio::time::timeout(timeout, fetching).await.map_err(|_| timed_out(timeout))?,
         };
         let opening = opening.map_err(|error| error.failure)?;
-        let mut secrets = self.requests.egress.resolver(&inquiry.bounds);
+        let mut secrets = self.host().egress.resolver(&inquiry.bounds);
         let opened = tokio::time::timeout(timeout, opening.open(&mut secrets)).await;
         opened.map_err(|_| timed_out(timeout))?.map(drop).map_err(|error| error.failure)
     }
@@ -264,8 +262,8 @@ impl LocalExecutor {
         let report = match attempt.inquiry.plan.instruments.get(id) {
             None => Report::failed(Failure::Host { message: format!("the plan has no instrument `{id}`") }),
             Some(instrument) => {
-                let call = Call { attempt, id, instrument, parameters, state, started };
-                let report = self.call(&call, &mut progress).await.unwrap_or_else(Report::failed);
+                let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
+                let report = self.call(&call, state, &mut progress).await.unwrap_or_else(Report::failed);
                 attempt.observer.event(&attempt.inquiry.id, called(&call, &report, progress.running.since));
                 report
             }
@@ -281,7 +279,12 @@ impl LocalExecutor {
     }
 
     /// An error means that the instrument was never called, so the circuit breaker does not count it.
-    async fn call(&self, call: &Call<'_>, progress: &mut Progress) -> Result<Report, Failure> {
+    async fn call(
+        &self,
+        call: &Call<'_>,
+        state: Option<Vec<u8>>,
+        progress: &mut Progress,
+    ) -> Result<Report, Failure> {
         let Call { attempt, instrument, .. } = *call;
         let inquiry = attempt.inquiry;
         let of = PluginUse::new(&inquiry.bounds.tenant, instrument);
@@ -306,7 +309,7 @@ impl LocalExecutor {
         }
         let _turn = self.sandbox.turn(attempt, timeout).await?;
         let _slot = self.call_slots.wait(Some(&of.tenant), 1).await;
-        let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, opening)).await;
+        let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
         let prepared = prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error))?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
 

@@ -9,28 +9,27 @@ use inquisitor_journal::text::bounded;
 use inquisitor_journal::{Failure, LogLine};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{self, FileGrant, Parameters};
+use inquisitor_net::Grants;
 use inquisitor_net::networks::named;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::ResolveError;
 use inquisitor_net::serial::Ports;
-use inquisitor_net::{Egress, Grants};
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
-use inquisitor_sources::{Data, Opening, ReadError, file_failure, seed};
+use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
 
 use crate::attempt::Attempt;
 use crate::limits::HostLimits;
 
 /// The call of an instrument that an attempt makes.
 pub(crate) struct Call<'a> {
+    pub(crate) host: &'a Host,
     pub(crate) attempt: &'a Attempt<'a>,
     /// The instrument's id in the manifest.
     pub(crate) id: &'a str,
     pub(crate) instrument: &'a PlannedInstrument,
     /// The step's parameters, or `None` for a self-test.
     pub(crate) parameters: Option<&'a Parameters>,
-    /// The state that the instrument stored in an earlier step.
-    pub(crate) state: Option<Vec<u8>>,
     /// Nanoseconds since the Unix epoch.
     pub(crate) started: i64,
 }
@@ -46,21 +45,22 @@ pub(crate) struct Prepared {
 
 /// What the host allows a call.
 pub(crate) struct RequestBuilder {
-    pub(crate) egress: Egress,
     pub(crate) limits: HostLimits,
     pub(crate) grantable_folders: Vec<FileGrant>,
     pub(crate) serial_ports: Ports,
 }
 
 impl RequestBuilder {
+    /// `state` is what the instrument stored in an earlier step.
     pub(crate) async fn prepare(
         &self,
         call: &Call<'_>,
+        state: Option<Vec<u8>>,
         source: Option<Opening<'_>>,
     ) -> Result<Prepared, ReadError> {
-        let Call { attempt, instrument, .. } = *call;
+        let Call { host, attempt, instrument, .. } = *call;
         let (inquiry, plan) = (attempt.inquiry, &attempt.inquiry.plan);
-        let mut resolver = self.egress.resolver(&inquiry.bounds);
+        let mut resolver = host.egress.resolver(&inquiry.bounds);
         let invalid = |pointer: &'static str| {
             move |error: ResolveError| Failure::InvalidParameters {
                 pointer: pointer.to_owned(),
@@ -115,12 +115,12 @@ impl RequestBuilder {
                     trust,
                     tcp: capabilities.tcp,
                     tls,
-                    networks: self.egress.networks().clone(),
+                    networks: host.egress.networks().clone(),
                     serial,
                     files,
                 },
                 substrate: data.as_ref().map(|data| data.rows.clone()),
-                state: call.state.clone(),
+                state,
                 seed: Some(seed),
                 // Each run of the call gets a tape of its own.
                 tape: Tape::default(),

@@ -10,7 +10,6 @@ use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
 use inquisitor_journal::{Failure, Usage, now};
 use inquisitor_resources::shares::{Share, Shares};
-use inquisitor_resources::threads::Threads;
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Session};
 
@@ -38,7 +37,6 @@ pub(crate) struct Sandbox {
     pub(crate) crash_guard: CrashGuard,
     /// KiB for what continuous inquiries keep between two rounds.
     pub(crate) retained_memory: Shares,
-    threads: Threads,
     small_first: SmallFirst,
     idle: Arc<IdleSessions>,
     turns: Turns,
@@ -58,7 +56,6 @@ pub(crate) struct Running {
 impl Sandbox {
     pub(crate) fn new(
         runtime: Runtime,
-        threads: Threads,
         crash_guard: CrashGuard,
         retained_kib: usize,
         idle_sessions: usize,
@@ -67,7 +64,6 @@ impl Sandbox {
             runtime,
             crash_guard,
             retained_memory: Shares::new(retained_kib),
-            threads,
             small_first: SmallFirst::default(),
             idle: IdleSessions::new(idle_sessions),
             turns: Turns::default(),
@@ -105,7 +101,7 @@ impl Sandbox {
         prepared: &Prepared,
         running: &mut Running,
     ) -> Report {
-        let (attempt, tenant) = (call.attempt, &call.attempt.inquiry.bounds.tenant);
+        let tenant = &call.attempt.inquiry.bounds.tenant;
         let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
         let limits = &prepared.request.limits;
         // The call may run twice here, so this is only for instruments that reach nothing outside the sandbox.
@@ -114,7 +110,7 @@ impl Sandbox {
         {
             let of = PluginUse::new(tenant, call.instrument);
             if let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits) {
-                let report = self.call_within(small, attempt, plugin, prepared, running).await;
+                let report = self.call_within(small, call, plugin, prepared, running).await;
                 let has_overflowed = running.taped.as_ref().is_some_and(|taped| taped.tape.has_overflowed());
                 if !self.small_first.wants_more(&of, &report) && !has_overflowed {
                     return report;
@@ -123,7 +119,7 @@ impl Sandbox {
                 (running.memory, running.taped) = (None, None);
             }
         }
-        self.call_within(limits.clone(), attempt, plugin, prepared, running).await
+        self.call_within(limits.clone(), call, plugin, prepared, running).await
     }
 
     /// Closes the sessions that an inquiry keeps open between its rounds.
@@ -134,11 +130,12 @@ impl Sandbox {
     async fn call_within(
         &self,
         limits: Limits,
-        attempt: &Attempt<'_>,
+        call: &Call<'_>,
         plugin: &Plugin,
         prepared: &Prepared,
         running: &mut Running,
     ) -> Report {
+        let Call { host, attempt, .. } = *call;
         let tenant = &attempt.inquiry.bounds.tenant;
         running.memory = Some(self.runtime.memory().wait(Some(tenant), reserved_mib(&limits)).await);
         // All rounds of a step have one name: if one round crashes a host, so will the next.
@@ -173,7 +170,7 @@ impl Sandbox {
                 (None, _) => (plugin.self_test(request).await, None),
             }
         };
-        let call = self.threads.run(self.threads.in_turns(tenant, call));
+        let call = host.threads.run(host.threads.in_turns(tenant, call));
         let (mut report, open) = match tokio::time::timeout(timeout, call).await {
             Ok(Ok(done)) => done,
             Ok(Err(error)) => (Report::failed(Failure::Host { message: error.to_string() }), None),
