@@ -26,7 +26,7 @@ pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorC
     let mut config = ConductorConfig::new(data_dir, effective.raft_node_id.clone().unwrap_or_default());
     config.signer = ledger_key::configured(effective)?;
     let Some(peers) = &effective.raft_peers else {
-        if worker_secret(effective)?.is_some() || effective.max_steps == Some(0) {
+        if effective.worker_secret.is_some() || effective.max_steps == Some(0) {
             bail!(
                 "a host without RAFT_PEERS has no Raft port for workers, and must run its steps itself; set RAFT_PEERS, \
                  which may name this host alone, or leave out WORKER_SECRET and MAX_STEPS=0"
@@ -74,7 +74,7 @@ async fn member_credentials(effective: &Settings) -> anyhow::Result<Credentials>
         }
         _ => bail!("members prove themselves with a secret or with certificates; leave one out"),
     };
-    let of_workers = [worker_secret(effective)?, effective.previous_worker_secret.clone()];
+    let of_workers = [effective.worker_secret.as_ref(), effective.previous_worker_secret.as_ref()];
     let of_members = [Some(&secret), previous].into_iter().flatten();
     if of_members.map(bytes).any(|secret| of_workers.iter().flatten().any(|other| bytes(other) == secret)) {
         bail!(
@@ -84,22 +84,21 @@ async fn member_credentials(effective: &Settings) -> anyhow::Result<Credentials>
     Ok(Credentials::from_secrets(bytes(&secret), previous.map(bytes))?)
 }
 
-/// The credentials of workers; `None` if there is no secret for them.
+/// The credentials of workers; `None` if there is no secret for them. A secret in a file is read only here, and put into the
+/// settings, because that file may be standard input.
 ///
 /// # Errors
 /// If the secret cannot be read, or is too short.
-pub(super) fn worker_credentials(effective: &Settings) -> anyhow::Result<Option<Credentials>> {
-    match (worker_secret(effective)?, effective.previous_worker_secret.as_ref()) {
-        (Some(secret), previous) => Ok(Some(Credentials::of_workers(bytes(&secret), previous.map(bytes))?)),
+pub(super) fn worker_credentials(effective: &mut Settings) -> anyhow::Result<Option<Credentials>> {
+    effective.worker_secret =
+        Secret::given_or_read(effective.worker_secret.as_ref(), effective.worker_secret_file.as_deref())?;
+    match (&effective.worker_secret, effective.previous_worker_secret.as_ref()) {
+        (Some(secret), previous) => Ok(Some(Credentials::of_workers(bytes(secret), previous.map(bytes))?)),
         (None, Some(_)) => {
             bail!("PREVIOUS_WORKER_SECRET is set without WORKER_SECRET; set the new secret too")
         }
         (None, None) => Ok(None),
     }
-}
-
-fn worker_secret(effective: &Settings) -> anyhow::Result<Option<Secret>> {
-    Secret::given_or_read(effective.worker_secret.as_ref(), effective.worker_secret_file.as_deref())
 }
 
 fn bytes(secret: &Secret) -> &[u8] {

@@ -48,7 +48,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         print_config(global, &effective)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let worker_credentials = cluster::worker_credentials(&effective)?;
+    let worker_credentials = cluster::worker_credentials(&mut effective)?;
     let mut server = ServerConfig { worker_credentials, is_data_ephemeral, ..config::server(&effective)? };
     // The ports outlive a restart within this process, so that they are not opened twice.
     let serial_ports = Ports::new(effective.serial_port.iter().cloned())?;
