@@ -15,6 +15,7 @@ use inquisitor_journal::thread::{ChunkData, Period};
 use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, StepRecord, ThreadStore as _};
 use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_sources::without_tenant;
 
 pub use self::error::ExportError;
 use self::error::Result;
@@ -170,10 +171,4 @@ impl Export<'_> {
         }
         self.members.add(path, self.conductor.blob(digest).await?).await
     }
-}
-
-/// The opposite of [`inquisitor_sources::blob_of_tenant`].
-fn without_tenant(blob: Vec<u8>) -> bytes::Bytes {
-    let start = blob.iter().position(|byte| *byte == 0).map_or(0, |zero| zero + 1);
-    bytes::Bytes::from(blob).slice(start..)
 }

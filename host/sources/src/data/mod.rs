@@ -5,6 +5,7 @@ mod original;
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::Loss;
 use inquisitor_findings::reading::Observation;
@@ -66,6 +67,12 @@ pub struct FileCopy {
 /// duration of an upload that another tenant has the file, nor read that file by the digest of its content.
 pub fn blob_of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {
     [tenant.as_bytes(), &[0], content].concat()
+}
+
+/// The content of a blob that [`blob_of_tenant`] made.
+pub fn without_tenant(blob: Vec<u8>) -> Bytes {
+    let start = blob.iter().position(|byte| *byte == 0).map_or(0, |zero| zero + 1);
+    Bytes::from(blob).slice(start..)
 }
 
 impl Data {
