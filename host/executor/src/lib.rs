@@ -22,6 +22,7 @@ mod recording;
 mod replay;
 mod request;
 mod sandbox;
+mod secret_url;
 mod secrets;
 #[cfg(test)]
 mod testing;

@@ -20,6 +20,7 @@ use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
 
 use crate::attempt::Attempt;
 use crate::limits::HostLimits;
+use crate::secret_url::SecretUrl;
 
 /// The call of an instrument that an attempt makes.
 pub(crate) struct Call<'a> {
@@ -40,6 +41,7 @@ pub(crate) struct Prepared {
     pub(crate) step_parameters: Option<Parameters>,
     /// Has the secrets of the parameters and of the source.
     pub(crate) redactor: Redactor,
+    pub(crate) secret_url: Option<SecretUrl>,
     pub(crate) data: Option<Data>,
 }
 
@@ -55,7 +57,7 @@ impl RequestBuilder {
     pub(crate) async fn prepare(
         &self,
         call: &Call<'_>,
-        state: Option<Vec<u8>>,
+        mut state: Option<Vec<u8>>,
         source: Option<Opening<'_>>,
     ) -> Result<Prepared, ReadError> {
         let Call { host, attempt, instrument, .. } = *call;
@@ -68,6 +70,10 @@ impl RequestBuilder {
             }
         };
         let parameters = resolver.parameters(&instrument.parameters).map_err(invalid("/parameters"))?;
+        let secret_url = SecretUrl::of(instrument, &parameters);
+        if let (Some(url), Some(state)) = (&secret_url, &mut state) {
+            url.restore(state);
+        }
         let step_parameters = call.parameters.map(|parameters| resolver.parameters(parameters)).transpose();
         let step_parameters = step_parameters.map_err(invalid("/parameters"))?;
         let data = match source {
@@ -136,6 +142,7 @@ impl RequestBuilder {
             },
             step_parameters,
             redactor,
+            secret_url,
             data,
         })
     }

@@ -180,6 +180,9 @@ impl Sandbox {
             self.keep_open(attempt, open, &report.usage, until);
         }
         redact_report(&mut report, &prepared.redactor);
+        if let (Some(url), Some(state)) = (&prepared.secret_url, &mut report.state) {
+            url.hide(state);
+        }
         report
     }
 
