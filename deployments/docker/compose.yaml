@@ -1,5 +1,5 @@
-# Three members on one machine, with Prometheus and Grafana: to try the cluster out, to develop against it, or to show it.
-# It is no production: one machine is one failure.
+# Three members on one machine, with Prometheus and Grafana, for demonstrations and development.
+# Do not use it in production, because all members stop if the machine fails.
 #
 #   export INQUISITOR_API_KEY=$(openssl rand -hex 24) INQUISITOR_CLUSTER_SECRET=$(openssl rand -hex 32)
 #   export INQUISITOR_LEDGER_KEY=$(openssl rand -base64 32)
@@ -83,7 +83,7 @@ services:
     restart: unless-stopped
     ports: ["127.0.0.1:3000:3000"]
     environment:
-      # It listens on loopback only, and shows; whoever edits signs in.
+      # The port is published on loopback only. Anyone can view the dashboards, but editing needs a login.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/dashboard.json
@@ -94,7 +94,7 @@ services:
       - grafana:/var/lib/grafana
 
 secrets:
-  # Prometheus reads what inquiries measure with it.
+  # Prometheus uses this key to read the measurements.
   inquisitor-key:
     environment: INQUISITOR_API_KEY
 

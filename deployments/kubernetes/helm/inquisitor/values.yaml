@@ -7,7 +7,7 @@
 replicaCount: 3
 
 image:
-  # -- Image of all pods.
+  # -- Image of all pods. The default is not published: build it and load it into the cluster, or name your own registry.
   repository: ghcr.io/wadelabs/inquisitor
   # -- If empty, the tag is `v` followed by the chart's `appVersion`.
   tag: ""
