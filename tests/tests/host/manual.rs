@@ -356,3 +356,16 @@ fn every_relative_link_leads_somewhere() {
     }
     assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
 }
+
+#[test]
+fn the_list_of_pages_is_complete() {
+    let docs = repository().join("docs");
+    let index = docs.join("README.md");
+    let text = read(&index);
+    let mut missing = pages_below(&docs);
+    missing.retain(|page| {
+        let link = format!("]({})", page.strip_prefix(&docs).unwrap().display());
+        *page != index && !text.contains(&link)
+    });
+    assert!(missing.is_empty(), "docs/README.md does not list {missing:?}");
+}
