@@ -1,5 +1,6 @@
 # Three members, the same objects as the Helm chart makes (a test compares them). Use an overlay: `single` or `ha`.
-# The Secrets inquisitor-secrets, inquisitor-cluster and inquisitor-ledger are yours to make: see docs/tutorials/kubernetes.md.
+# First build the image, and create the Secrets inquisitor-secrets, inquisitor-cluster and inquisitor-ledger.
+# docs/tutorials/kubernetes.md has the steps.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: inquisitor-system

@@ -44,7 +44,7 @@ spec:
       port: 4321
       targetPort: raft
 ---
-# Members that are not ready are measured too: those are the ones that somebody will want to look at.
+# Prometheus must also scrape members that are not ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -12,7 +12,7 @@ metadata:
 spec:
   serviceName: inquisitor-headless
   replicas: 3
-  # All at once: a member is ready when there is a majority, which never comes if they wait for each other.
+  # Pods start at once, because a member becomes ready only when a majority is running.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate

@@ -22,7 +22,7 @@ MANIFEST_DIR: "/app/manifests"
 INQUISITOR_CACHE_DIR: "/var/cache/inquisitor"
 HTTP_LISTEN: "0.0.0.0:8000"
 RAFT_PEERS: {{ include "inquisitor.peers" . | quote }}
-{{- /* The Services, and that of Kubernetes' own API: what no plugin has any business with. */}}
+{{- /* Plugins must not reach the release's Services or the Kubernetes API. */}}
 {{- $own := list $name (printf "%s-metrics" $name) "kubernetes.default" }}
 {{- if .Values.api.enabled }}
 {{- $own = concat $own (list (printf "%s-members" $name) (printf "%s-headless" $name) (printf "%s-api-metrics" $name)) }}

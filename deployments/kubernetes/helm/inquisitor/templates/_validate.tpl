@@ -1,4 +1,4 @@
-{{/* What a schema cannot say, or not with a reason. Every problem at once. */}}
+{{/* Checks that the schema cannot express or explain. All problems are reported at once. */}}
 {{- define "inquisitor.validate" -}}
 {{- $problems := list -}}
 {{- $replicas := int .Values.replicaCount -}}

@@ -4,7 +4,7 @@
 {{- if .Values.api.enabled }}{{ $_ := set $services "api-metrics" "inquisitor.workers" }}{{ end }}
 {{- range $component, $pods := $services }}
 ---
-# Pods that are not ready are measured too: those are the ones that somebody will want to look at.
+# Prometheus must also scrape pods that are not ready.
 apiVersion: v1
 kind: Service
 metadata:

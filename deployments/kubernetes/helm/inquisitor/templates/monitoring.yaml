@@ -65,7 +65,7 @@ spec:
         credentials:
           name: {{ .existingSecret }}
           key: key
-      # Every member tells the same, so that one may be missing. The alerts and the dashboard know this job by its name.
+      # Every member reports the same measurements, so one may be down. The alerts and the dashboard select this job by name.
       relabelings:
         - targetLabel: job
           replacement: inquisitor-measurements

@@ -1,4 +1,4 @@
-# One member: for trying out, and for work that may wait until a node is back.
+# One member, for trials and for work that can wait while a node is down.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: inquisitor-system

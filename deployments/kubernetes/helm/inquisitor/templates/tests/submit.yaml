@@ -16,7 +16,7 @@ data:
   inquiry.yaml: |
     {{- .Files.Get "files/test-inquiry.yaml" | nindent 4 }}
 ---
-# Submits an inquiry as a user would and waits for its finding; the command fails where none comes.
+# Submits an inquiry as a user would and waits for its finding; the command fails if the inquiry ends without one.
 apiVersion: v1
 kind: Pod
 metadata:
