@@ -1,11 +1,11 @@
 //! The conductor: opens the stores, starts Raft, and answers the engine.
 
 mod cluster;
+mod lineages;
 mod members;
 mod queries;
 mod signing;
 mod start;
-mod threads;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -22,10 +22,10 @@ pub use queries::{RaftStatus, StoreSizes};
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
-use inquisitor_journal::thread::ThreadChange;
+use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{
-    Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal, JournalError, Outline,
-    ThreadStore,
+    Applied, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal, JournalError,
+    LineageStore, Outline,
 };
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
@@ -381,7 +381,7 @@ fn is_large(command: &Command) -> bool {
         Command::Update { finding, .. } | Command::Conclude { finding, .. } => {
             finding.estimates.iter().map(|estimate| estimate.course.len()).sum::<usize>() > LARGE
         }
-        Command::Thread { change, .. } => matches!(change, ThreadChange::ClosePeriod(_)),
+        Command::Lineage { change, .. } => matches!(change, LineageChange::ClosePeriod(_)),
         Command::Authorized { change, .. } => is_large(change),
         _ => false,
     }
@@ -472,7 +472,7 @@ impl Journal for Conductor {
         Ok(self.read(move |store| read::behind(store, &inquiry)).await?)
     }
 
-    fn threads(&self) -> Result<&dyn ThreadStore, JournalError> {
+    fn lineages(&self) -> Result<&dyn LineageStore, JournalError> {
         Ok(self)
     }
 }

@@ -50,12 +50,12 @@ pub use inquisitor_peer::{
     Address, CertificatePaths, Credentials, PeerError, Resolver, Resolving, SystemResolver,
 };
 pub use state::apply::progress::Gathered;
+pub use state::lineages::{AlarmFilter, Unsettled};
 pub use state::list::{InquiryFilter, InquiryState, MAX_PAGE_SCAN, Page, Summary, SummaryStage};
 pub use state::read::{Attempted, MAX_PAGE, StoredFinding, StoredRecord};
 pub use state::record::Removed;
 pub use state::registry::Registry;
 pub use state::sweep::{MIN_SWEEP_AGE, Swept};
-pub use state::threads::{AlarmFilter, Unsettled};
 pub use state::usage::Usage;
 pub use storage::key_file::{KEY_FILE, own_signer};
 pub use storage::volume::Volume;

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_executor::catalogue::Catalogue;
+use inquisitor_journal::lineage::Takeover;
 use inquisitor_journal::policy::{Access, Bounds, Origin};
 use inquisitor_journal::recent::RecentDigests;
-use inquisitor_journal::thread::Takeover;
 use inquisitor_journal::{Applied, Command, InquiryId, Journal, JournalError, now};
 use inquisitor_manifest::plan::Plan;
 

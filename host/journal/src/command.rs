@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 use crate::inquiry::{Abort, Token};
+use crate::lineage::{LineageChange, Takeover};
 use crate::policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
 use crate::readings::MAX_JSON_READINGS;
 use crate::record::StepRecord;
-use crate::thread::{Takeover, ThreadChange};
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ pub enum Command {
         origin: Origin,
         /// The same manifest under the same key of the same tenant makes no second inquiry.
         idempotency_key: Option<String>,
-        /// The running inquiry that ends with this submission, and whose thread the new one continues.
+        /// The running inquiry that ends with this submission, and whose lineage the new one continues.
         takeover: Option<Takeover>,
         /// Nanoseconds since the Unix epoch.
         at: i64,
@@ -208,12 +208,13 @@ pub enum Command {
         /// Nanoseconds since the Unix epoch.
         at: i64,
     },
-    /// Change the alarms, pauses or periods of an inquiry's thread.
-    Thread {
+    /// Change the alarms, pauses or periods of an inquiry's lineage.
+    #[serde(rename = "thread")]
+    Lineage {
         /// The inquiry.
         inquiry: InquiryId,
         /// The change.
-        change: ThreadChange,
+        change: LineageChange,
         /// Nanoseconds since the Unix epoch.
         at: i64,
     },
@@ -230,7 +231,7 @@ impl Command {
             {
                 DataFormat::V8
             }
-            Self::Thread { .. } | Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
+            Self::Lineage { .. } | Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
             Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
             Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,
             Self::Submit { plan, .. } if plan.needs_format_5() => DataFormat::V5,

@@ -15,6 +15,7 @@ mod failure;
 mod format;
 mod ids;
 mod inquiry;
+pub mod lineage;
 pub mod policy;
 mod readings;
 pub mod recent;
@@ -22,7 +23,6 @@ mod record;
 pub mod recording;
 pub mod rounds;
 pub mod text;
-pub mod thread;
 mod traits;
 
 pub use self::call::{LogLevel, LogLine, Transcript, Usage};
@@ -33,7 +33,7 @@ pub use self::ids::{BASIS, BlobDigest, InlineReports, InquiryId, MAX_BLOB_BYTES}
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::readings::{DecodeError, Encoding, MAX_JSON_READINGS, decode_readings, encode_readings};
 pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
-pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, ThreadStore};
+pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, LineageStore};
 
 /// The current time as commands and records have it: nanoseconds since the Unix epoch. It saturates in the year 2262.
 pub fn now() -> i64 {

@@ -11,8 +11,8 @@ use crate::command::{Applied, Command};
 use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InquiryId};
 use crate::inquiry::{Inquiry, Outline};
+use crate::lineage::{Chunk, Lineage, Link, OpenReadings, Period, PeriodFinding};
 use crate::record::StepRecord;
-use crate::thread::{Chunk, Link, OpenReadings, Period, PeriodFinding, Thread};
 
 /// Size and root of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -114,18 +114,18 @@ pub trait Journal: AttemptStore {
     /// The alarms, pauses and periods.
     ///
     /// # Errors
-    /// If this journal does not support [`Command::Thread`].
-    fn threads(&self) -> Result<&dyn ThreadStore, JournalError> {
+    /// If this journal does not support [`Command::Lineage`].
+    fn lineages(&self) -> Result<&dyn LineageStore, JournalError> {
         Err(JournalError::Invalid("this journal keeps no alarms and no periods".to_owned()))
     }
 }
 
-/// Reads [threads](crate::thread). Each method takes the id of any inquiry of the thread. Times are nanoseconds since the Unix
+/// Reads [lineages](crate::lineage). Each method takes the id of any inquiry of the lineage. Times are nanoseconds since the Unix
 /// epoch.
 #[async_trait]
-pub trait ThreadStore: Send + Sync {
-    /// The place of the inquiry in its thread, and the state of that thread.
-    async fn thread(&self, inquiry: &str) -> Result<(Link, Thread), JournalError>;
+pub trait LineageStore: Send + Sync {
+    /// The place of the inquiry in its lineage, and the state of that lineage.
+    async fn lineage(&self, inquiry: &str) -> Result<(Link, Lineage), JournalError>;
 
     /// The inquiry without its steps and its interim finding.
     async fn definition(&self, inquiry: &str) -> Result<Option<Inquiry>, JournalError>;

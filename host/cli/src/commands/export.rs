@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
-use inquisitor_journal::ThreadStore as _;
-use inquisitor_journal::thread::Period;
+use inquisitor_journal::LineageStore as _;
+use inquisitor_journal::lineage::Period;
 use inquisitor_report::printable;
 
 use super::download;

@@ -10,16 +10,14 @@
 //! A change of these types needs a new data format, and an arm in [`Command::format`] for the commands that use it.
 
 use bytes::Bytes;
+use inquisitor_journal::lineage::{LineageChange, Takeover};
 use inquisitor_journal::policy::{Access, KeyRecord, PluginRecord};
-use inquisitor_journal::thread::{Takeover, ThreadChange};
 use inquisitor_journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::command::facts::{
-    PlanFacts, RecordFacts, TenantFacts, idempotency, number, rounds, to_json, word,
-};
+use crate::command::facts::{PlanFacts, RecordFacts, TenantFacts, idempotency, number, rounds, to_json};
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::{encode, last_if_there};
@@ -156,9 +154,10 @@ pub(crate) enum Change {
         inquiry: String,
         at: i64,
     },
-    Thread {
+    #[serde(rename = "Thread")]
+    Lineage {
         inquiry: String,
-        change: ThreadChange,
+        change: LineageChange,
         at: i64,
     },
 }
@@ -265,12 +264,12 @@ impl Change {
                 is_final,
             },
             Command::Update { inquiry, finding, at } => {
-                let (finding, verdict) = (to_json("the finding", &*finding)?, word(&finding.verdict)?);
+                let (finding, verdict) = (to_json("the finding", &*finding)?, finding.verdict.to_string());
                 Self::Update { inquiry, finding, verdict, at }
             }
             Command::Cancel { inquiry, at } => Self::Cancel { inquiry, at },
             Command::Conclude { inquiry, finding, artifacts, inline, at } => {
-                let (finding, verdict) = (to_json("the finding", &*finding)?, word(&finding.verdict)?);
+                let (finding, verdict) = (to_json("the finding", &*finding)?, finding.verdict.to_string());
                 Self::Conclude { inquiry, finding, verdict, artifacts, inline, at }
             }
             Command::Abort { inquiry, reason, at } => {
@@ -294,7 +293,7 @@ impl Change {
             Command::RemoveInquiry { inquiry, rule, at } => Self::RemoveInquiry { inquiry, rule, at },
             Command::RemoveReadings { inquiry, rule, at } => Self::RemoveReadings { inquiry, rule, at },
             Command::CloseRounds { inquiry, at } => Self::CloseRounds { inquiry, at },
-            Command::Thread { inquiry, change, at } => Self::Thread { inquiry, change, at },
+            Command::Lineage { inquiry, change, at } => Self::Lineage { inquiry, change, at },
         })
     }
 
@@ -317,7 +316,7 @@ impl Change {
             | Self::InstallPlugin { at, .. }
             | Self::RemovePlugin { at, .. }
             | Self::Push { at, .. }
-            | Self::Thread { at, .. }
+            | Self::Lineage { at, .. }
             | Self::RemoveInquiry { at, .. }
             | Self::RemoveReadings { at, .. } => *at,
         }
@@ -334,7 +333,7 @@ impl Change {
             | Self::Conclude { inquiry, .. }
             | Self::Abort { inquiry, .. }
             | Self::Push { inquiry, .. }
-            | Self::Thread { inquiry, .. }
+            | Self::Lineage { inquiry, .. }
             | Self::CloseRounds { inquiry, .. }
             | Self::RemoveInquiry { inquiry, .. }
             | Self::RemoveReadings { inquiry, .. } => Some(inquiry),
@@ -375,7 +374,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
             .filter(|digest| !inline.contains_key(*digest))
             .collect(),
         Command::InstallPlugin { plugin, .. } => vec![&plugin.digest],
-        Command::Thread { change, .. } => change.blobs(),
+        Command::Lineage { change, .. } => change.blobs(),
         Command::Authorized { change, .. } => blobs(change),
         Command::Lease { .. }
         | Command::Update { .. }
@@ -533,11 +532,11 @@ mod tests {
     }
 
     #[test]
-    fn the_encoding_of_threads_is_that_of_format_7() {
+    fn the_encoding_of_lineages_is_that_of_format_7() {
         use inquisitor_findings::alarm::{
             AlarmCause, Closing, Incident, Pause, Signature, Topic, Transition,
         };
-        use inquisitor_journal::thread::{Chunk, ChunkData, Delivery};
+        use inquisitor_journal::lineage::{Chunk, ChunkData, Delivery};
 
         let topic = Topic { requirement: "r".into(), subject: "s".into(), cause: AlarmCause::Below };
         let (quantity, unit) = ("t".into(), "K".into());
@@ -553,24 +552,24 @@ mod tests {
         let signature = Signature { key: "k".into(), name: "n".into(), reason: "why".into(), at: 5 };
         let chunk = Some(Chunk { readings: 2, bytes: 1, data: ChunkData::Inline(vec![9]) });
         let changes = [
-            ThreadChange::Alarm(Transition::Open(incident)),
-            ThreadChange::Alarm(Transition::Close(topic, Closing { until: 6, value: Some(2.5) })),
-            ThreadChange::Acknowledge { alarm: 7, signature: signature.clone() },
-            ThreadChange::Notified {
+            LineageChange::Alarm(Transition::Open(incident)),
+            LineageChange::Alarm(Transition::Close(topic, Closing { until: 6, value: Some(2.5) })),
+            LineageChange::Acknowledge { alarm: 7, signature: signature.clone() },
+            LineageChange::Notified {
                 alarm: 7,
                 receiver: "ab".into(),
                 delivery: Delivery { last: 8, is_closed: true },
             },
-            ThreadChange::Settled { alarm: 7 },
-            ThreadChange::Pause(Pause { id: 0, from: 1, until: 2, subjects: vec!["s".into()], signature }),
-            ThreadChange::EndPause { pause: 3 },
-            ThreadChange::Archive { batch: 1, archived: [(2, 3)].into(), chunk },
-            ThreadChange::Delivered { until: 4 },
-            ThreadChange::Expire { before: 5, only_readings: true, rule: "r".into() },
+            LineageChange::Settled { alarm: 7 },
+            LineageChange::Pause(Pause { id: 0, from: 1, until: 2, subjects: vec!["s".into()], signature }),
+            LineageChange::EndPause { pause: 3 },
+            LineageChange::Archive { batch: 1, archived: [(2, 3)].into(), chunk },
+            LineageChange::Delivered { until: 4 },
+            LineageChange::Expire { before: 5, only_readings: true, rule: "r".into() },
         ];
         let encode = |change| {
             hex::encode(
-                Proposal::Plain(Change::Thread { inquiry: "q".into(), change, at: 1 }).encode().unwrap(),
+                Proposal::Plain(Change::Lineage { inquiry: "q".into(), change, at: 1 }).encode().unwrap(),
             )
         };
         insta::assert_snapshot!(changes.map(encode).join("\n"));

@@ -86,7 +86,7 @@ impl Change {
             }
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. } => check_tenant(tenant)?,
             Self::CreateKey { key, .. } => check_key(key)?,
-            Self::Thread { change, .. } => {
+            Self::Lineage { change, .. } => {
                 change.blobs().into_iter().try_for_each(|blob| check_digest("a blob's digest", blob))?;
             }
             Self::InstallPlugin { plugin, .. } => check_plugin(plugin)?,

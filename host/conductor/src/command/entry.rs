@@ -2,8 +2,8 @@
 
 use inquisitor_findings::alarm::{Signature, Transition};
 use inquisitor_journal::BlobDigest;
+use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::policy::Access;
-use inquisitor_journal::thread::ThreadChange;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
 use serde_json::{Map, Value, json};
 
@@ -78,7 +78,7 @@ impl Change {
                 }
                 ("inquiry-submitted", body)
             }
-            Self::Thread { change, .. } => thread_entry(change, index, note),
+            Self::Lineage { change, .. } => lineage_entry(change, index, note),
             Self::Lease { step, round, attempt, executor, .. } => (
                 "step-leased",
                 json!({
@@ -173,14 +173,14 @@ impl Change {
 }
 
 /// The ledger has no fractions, so values are texts.
-fn thread_entry(change: &ThreadChange, index: u64, note: &Note) -> (&'static str, Value) {
+fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static str, Value) {
     let text = |number: Option<f64>| number.map(|number| number.to_string());
     let signed = |mut body: Value, Signature { key, name, reason, .. }: &Signature| {
         (body["key"], body["name"], body["reason"]) = (json!(key), json!(name), json!(reason));
         body
     };
     match change {
-        ThreadChange::Alarm(Transition::Open(incident)) => (
+        LineageChange::Alarm(Transition::Open(incident)) => (
             "alarm-opened",
             json!({
                 "alarm": index,
@@ -194,23 +194,23 @@ fn thread_entry(change: &ThreadChange, index: u64, note: &Note) -> (&'static str
                 "raised": rfc3339(incident.raised),
             }),
         ),
-        ThreadChange::Alarm(Transition::Close(_, closing)) => {
+        LineageChange::Alarm(Transition::Close(_, closing)) => {
             let alarm = if let Note::Alarm(alarm) = note { *alarm } else { index };
             (
                 "alarm-closed",
                 json!({ "alarm": alarm, "until": rfc3339(closing.until), "value": text(closing.value) }),
             )
         }
-        ThreadChange::Acknowledge { alarm, signature } => {
+        LineageChange::Acknowledge { alarm, signature } => {
             ("alarm-acknowledged", signed(json!({ "alarm": alarm }), signature))
         }
-        ThreadChange::Pause(pause) => {
+        LineageChange::Pause(pause) => {
             let (from, until) = (rfc3339(pause.from), rfc3339(pause.until));
             let body = json!({ "pause": index, "from": from, "until": until, "subjects": pause.subjects });
             ("pause-planned", signed(body, &pause.signature))
         }
-        ThreadChange::EndPause { pause } => ("pause-ended", json!({ "pause": pause })),
-        ThreadChange::ClosePeriod(closed) => {
+        LineageChange::EndPause { pause } => ("pause-ended", json!({ "pause": pause })),
+        LineageChange::ClosePeriod(closed) => {
             let period = &closed.period;
             let body = json!({
                 "period": period.name,
@@ -225,15 +225,15 @@ fn thread_entry(change: &ThreadChange, index: u64, note: &Note) -> (&'static str
             });
             ("period-closed", body)
         }
-        ThreadChange::Expire { before, only_readings, rule } => {
+        LineageChange::Expire { before, only_readings, rule } => {
             let kind = if *only_readings { "period-readings-removed" } else { "periods-removed" };
             (kind, json!({ "before": rfc3339(*before), "rule": rule }))
         }
         // These get no entry.
-        ThreadChange::Notified { .. }
-        | ThreadChange::Settled { .. }
-        | ThreadChange::Archive { .. }
-        | ThreadChange::Delivered { .. } => ("", json!({})),
+        LineageChange::Notified { .. }
+        | LineageChange::Settled { .. }
+        | LineageChange::Archive { .. }
+        | LineageChange::Delivered { .. } => ("", json!({})),
     }
 }
 

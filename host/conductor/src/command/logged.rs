@@ -96,7 +96,7 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
             | Command::Record { .. }
             | Command::Update { .. }
             | Command::CloseRounds { .. }
-            | Command::Thread { .. }
+            | Command::Lineage { .. }
             | Command::Cancel { .. }
             | Command::Conclude { .. }
             | Command::Abort { .. }

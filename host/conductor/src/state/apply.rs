@@ -4,12 +4,13 @@
 //! - `submission`: taking an inquiry in; `steps`: leases and records; `ending`: findings and ends.
 //! - `gathered`: one ledger entry a minute for a continuous inquiry; `removal`: what retention removes.
 //! - `gating`: tenants, keys and uploaded plugins; `once`: commands that may arrive twice; `pushed`: rows that wait for
-//!   instruments; `threads`: alarms, pauses, periods and takeovers.
+//!   instruments; `lineages`: alarms, pauses, periods and takeovers.
 
 mod ending;
 mod gathered;
 mod gating;
 mod inquiries;
+mod lineages;
 mod once;
 mod outcome;
 pub(crate) mod progress;
@@ -17,9 +18,8 @@ mod pushed;
 mod removal;
 mod steps;
 mod submission;
-mod threads;
 
-use inquisitor_journal::thread::ThreadChange;
+use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::{Entry, Frontier};
 use uuid::Uuid;
@@ -101,9 +101,9 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
 fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Applied> {
     // Before the end, because the end is the last entry that the inquiry writes.
     if let Change::Conclude { inquiry, at, .. } | Change::Abort { inquiry, at, .. } = change {
-        for transition in threads::left_open(rows, inquiry, *at)? {
-            let change = ThreadChange::Alarm(transition);
-            apply_and_tell(rows, progress, &Change::Thread { inquiry: inquiry.clone(), change, at: *at })?;
+        for transition in lineages::left_open(rows, inquiry, *at)? {
+            let change = LineageChange::Alarm(transition);
+            apply_and_tell(rows, progress, &Change::Lineage { inquiry: inquiry.clone(), change, at: *at })?;
         }
     }
     let outcome = apply_change(rows, progress, change)?;
@@ -181,8 +181,8 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         Change::InstallPlugin { plugin, .. } => gating::install_plugin(rows, plugin),
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_deref()),
         Change::Push { inquiry, rows: pushed, .. } => pushed::push(rows, inquiry, pushed, progress.format),
-        Change::Thread { inquiry, change, at } => {
-            threads::change(rows, inquiry, change, progress.ledger.size(), *at)
+        Change::Lineage { inquiry, change, at } => {
+            lineages::change(rows, inquiry, change, progress.ledger.size(), *at)
         }
         Change::RemoveInquiry { inquiry, rule, at } => removal::remove(rows, inquiry, rule, *at),
         Change::RemoveReadings { inquiry, rule, at } => removal::remove_readings(rows, inquiry, rule, *at),

@@ -49,19 +49,19 @@ pub(crate) fn numbered_key(texts: &[&str], number: u64) -> Vec<u8> {
     key
 }
 
-/// Key of a row of a thread that ends at a time. Times before 1970 count as 1970.
-pub(crate) fn timed_key(thread: &str, time: i64) -> Vec<u8> {
-    numbered_key(&[thread], u64::try_from(time).unwrap_or(0))
+/// Key of a row of a lineage that ends at a time. Times before 1970 count as 1970.
+pub(crate) fn timed_key(lineage: &str, time: i64) -> Vec<u8> {
+    numbered_key(&[lineage], u64::try_from(time).unwrap_or(0))
 }
 
-pub(crate) fn pause_key(thread: &str, pause: &Pause) -> Vec<u8> {
-    [timed_key(thread, pause.until).as_slice(), &pause.id.to_be_bytes()].concat()
+pub(crate) fn pause_key(lineage: &str, pause: &Pause) -> Vec<u8> {
+    [timed_key(lineage, pause.until).as_slice(), &pause.id.to_be_bytes()].concat()
 }
 
 /// Key of a topic. Names come from manifests and may be long, so the key has their digest.
-pub(crate) fn topic_key(thread: &str, topic: &Topic) -> Vec<u8> {
+pub(crate) fn topic_key(lineage: &str, topic: &Topic) -> Vec<u8> {
     let names = text_key(&[&topic.requirement, &topic.subject, topic.cause.name()]);
-    [text_key(&[thread]).as_slice(), &Hash::digest(&names).0].concat()
+    [text_key(&[lineage]).as_slice(), &Hash::digest(&names).0].concat()
 }
 
 /// Prefix of the keys of all inquiries that use a plugin: those of one tenant, or all.

@@ -5,7 +5,7 @@
 //! - `rows`: reading and writing them; `store`, `memtable`, `file`: where they are stored, and when they are durable.
 //! - `snapshot`: the state as a stream, for other members and for backups.
 //! - `read`, `list`: one inquiry, the ledger, and lists; `registry`: tenants, keys and plugins in memory.
-//! - `threads`: reading alarms, pauses and periods.
+//! - `lineages`: reading alarms, pauses and periods.
 //! - `references`: which blobs the rows name; `sweep`: deletes the others; `usage`: how much each tenant has stored.
 
 pub(crate) mod apply;
@@ -14,6 +14,7 @@ mod determinism_tests;
 pub(crate) mod file;
 pub(crate) mod head;
 pub(crate) mod keys;
+pub(crate) mod lineages;
 pub(crate) mod list;
 pub(crate) mod machine;
 pub(crate) mod memtable;
@@ -28,5 +29,4 @@ mod storage_tests;
 pub(crate) mod store;
 pub(crate) mod sweep;
 pub(crate) mod table;
-pub(crate) mod threads;
 pub(crate) mod usage;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use inquisitor_findings::alarm::{Standing, Topic};
-use inquisitor_journal::thread::Delivery;
+use inquisitor_journal::lineage::Delivery;
 use inquisitor_journal::{BlobDigest, InlineReports, InquiryId};
 use serde::{Deserialize, Serialize};
 

@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
+use inquisitor_journal::lineage::{Chunk, PeriodFinding};
 use inquisitor_journal::policy::PluginRecord;
-use inquisitor_journal::thread::{Chunk, PeriodFinding};
 
 use crate::command::parts::{Digest, digest};
 use crate::error::Result;

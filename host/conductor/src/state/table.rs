@@ -82,29 +82,31 @@ pub(crate) enum Table {
     Gathered = 30,
     /// How far the ledger has these entries; by id.
     GatheredUntil = 31,
-    /// The places of inquiries in their threads; by id. An inquiry without a row is alone in its thread.
+    /// The places of inquiries in their lineages; by id. An inquiry without a row is alone in its lineage.
     Links = 32,
-    /// The states of threads; by thread.
-    Threads = 33,
+    /// The states of lineages; by lineage.
+    #[strum(serialize = "threads")]
+    Lineages = 33,
     /// Alarms; by their id.
     Alarms = 34,
-    /// Which alarms a thread has: no values; by thread and alarm.
-    ThreadAlarms = 35,
-    /// The latest alarm of each topic; by thread, requirement, subject and cause.
+    /// Which alarms a lineage has: no values; by lineage and alarm.
+    #[strum(serialize = "thread-alarms")]
+    LineageAlarms = 35,
+    /// The latest alarm of each topic; by lineage, requirement, subject and cause.
     Topics = 36,
     /// The alarms that are open or unacknowledged: no values; by alarm.
     Attention = 37,
     /// The alarms that may still send notices, with what each receiver has accepted; by alarm.
     Outbox = 38,
-    /// Pauses; by thread, end and id.
+    /// Pauses; by lineage, end and id.
     Pauses = 39,
-    /// Archived readings that are in no closed period; by thread and number.
+    /// Archived readings that are in no closed period; by lineage and number.
     Chunks = 40,
-    /// Closed periods; by thread and end.
+    /// Closed periods; by lineage and end.
     Periods = 41,
-    /// Their findings; by thread and end.
+    /// Their findings; by lineage and end.
     PeriodFindings = 42,
-    /// Their readings; by thread and end.
+    /// Their readings; by lineage and end.
     PeriodReadings = 43,
 }
 

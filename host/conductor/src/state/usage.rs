@@ -10,13 +10,13 @@ use serde::{Deserialize, Serialize};
 use crate::command::parts::digest;
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{inquiry_prefix, number_of};
+use crate::state::lineages;
 use crate::state::list::text;
 use crate::state::record::{InquiryRow, InquiryStage, PlanRow, PushCursorRow, RecordRow};
 use crate::state::references::named_by;
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
 use crate::state::table::Table;
-use crate::state::threads;
 use crate::storage::blobs::Blobs;
 use crate::storage::encoding::{decode, decode_json};
 
@@ -110,7 +110,7 @@ fn size_of(view: &View, blobs: &Blobs, id: &str, manifest: &str) -> Result<u64> 
             bytes += blob(digest(&sent.blob)?)?;
         }
     }
-    bytes += threads::bytes_of(view, id)?;
+    bytes += lineages::bytes_of(view, id)?;
     let reading: Option<PushCursorRow> = view.row(Table::PushCursor, id.as_bytes())?;
     bytes += reading.map_or(0, |reading| reading.unread);
     if let Some(end) = view.get(Table::Ends, id.as_bytes())? {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use inquisitor_executor::{Guarded, LocalExecutor};
 use inquisitor_findings::finding::{SubjectState, Verdict};
 use inquisitor_findings::numbers::Numbers;
-use inquisitor_journal::thread::ThreadChange;
+use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Failure, Inquiry, Journal, JournalError, now};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::{AlarmLog, ReportInput};
@@ -195,7 +195,7 @@ impl Concluder {
         from: i64,
         until: i64,
     ) -> Result<AlarmLog, EngineError> {
-        let (alarms, pauses) = self.journal.threads()?.log(id, from, until).await?;
+        let (alarms, pauses) = self.journal.lineages()?.log(id, from, until).await?;
         Ok(AlarmLog { period, alarms, pauses })
     }
 
@@ -247,7 +247,7 @@ impl Concluder {
         };
         let watch = match plan.monitoring {
             Some(_) => {
-                Some(self.journal.threads()?.watch(&inquiry.id, self.clock.now() - PAUSES_MATTER).await?)
+                Some(self.journal.lineages()?.watch(&inquiry.id, self.clock.now() - PAUSES_MATTER).await?)
             }
             None => None,
         };
@@ -262,8 +262,8 @@ impl Concluder {
         let Some(finding) = finding else { return Ok(Ok(Drawn { history: Some(history), updated: None })) };
         // Before the summary can be stored: the next driver replays only the readings after it.
         for transition in std::mem::take(&mut history.transitions) {
-            let (inquiry, change) = (inquiry.id.clone(), ThreadChange::Alarm(transition));
-            let command = Command::Thread { inquiry, change, at: self.clock.now() };
+            let (inquiry, change) = (inquiry.id.clone(), LineageChange::Alarm(transition));
+            let command = Command::Lineage { inquiry, change, at: self.clock.now() };
             commit(self.journal.as_ref(), "opening or closing an alarm", command).await?;
         }
         let verdict = finding.verdict;

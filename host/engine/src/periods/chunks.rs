@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::archive::Archive;
+use inquisitor_journal::lineage::{Chunk, ChunkData};
 use inquisitor_journal::text::bounded;
-use inquisitor_journal::thread::{Chunk, ChunkData};
 use inquisitor_journal::{AttemptStore, Inquiry, Journal};
 use inquisitor_manifest::spec::Substrate;
 
@@ -41,7 +41,7 @@ pub(super) async fn collect(
         let mut first = done.map_or(0, |done| done.saturating_add((!is_read_again).into()));
         let mut previous: Option<Archive> = None;
         loop {
-            let rounds = journal.threads()?.rounds(&inquiry.id, position, first).await?;
+            let rounds = journal.lineages()?.rounds(&inquiry.id, position, first).await?;
             let Some((last, _)) = rounds.last() else { break };
             first = last.saturating_add(1);
             for (number, record) in rounds {

@@ -2,7 +2,7 @@
 
 use inquisitor_journal::Command;
 use inquisitor_journal::archive::Archive;
-use inquisitor_journal::thread::{ClosedPeriod, OpenReadings, Period, PeriodFinding, ThreadChange};
+use inquisitor_journal::lineage::{ClosedPeriod, LineageChange, OpenReadings, Period, PeriodFinding};
 use tokio::sync::mpsc;
 
 use super::chunks::{Encoded, problem};
@@ -18,9 +18,9 @@ pub(super) async fn change(
     concluder: &Concluder,
     id: &str,
     doing: &'static str,
-    change: ThreadChange,
+    change: LineageChange,
 ) -> Result<(), EngineError> {
-    let command = Command::Thread { inquiry: id.to_owned(), change, at: concluder.clock.now() };
+    let command = Command::Lineage { inquiry: id.to_owned(), change, at: concluder.clock.now() };
     commit(concluder.journal.as_ref(), doing, command).await.map(drop)
 }
 
@@ -33,7 +33,7 @@ pub(super) async fn close(
     remark: Option<String>,
 ) -> Result<(), EngineError> {
     let journal = concluder.journal.as_ref();
-    let OpenReadings { thread, chunks, .. } = journal.threads()?.open_readings(id).await?;
+    let OpenReadings { lineage, chunks, .. } = journal.lineages()?.open_readings(id).await?;
     let (open, later) = (span.from..horizon, span.until..horizon);
     let drawing = Drawing { span, chunks, unarchived: Archive::default(), open, remark };
     let (rendered, reports) = mpsc::channel(1);
@@ -63,15 +63,15 @@ pub(super) async fn close(
     };
     tracing::info!(period = period.name, verdict = ?period.verdict, readings = period.readings, "a period closes");
     let finding = PeriodFinding { json, inline, blobs };
-    let closed = ClosedPeriod { period, finding, readings, chunks_until: thread.next_chunk, rest };
-    change(concluder, id, "closing a period", ThreadChange::ClosePeriod(Box::new(closed))).await
+    let closed = ClosedPeriod { period, finding, readings, chunks_until: lineage.next_chunk, rest };
+    change(concluder, id, "closing a period", LineageChange::ClosePeriod(Box::new(closed))).await
 }
 
 /// Writes the reports of the periods that the destinations lack, each into a folder of its own. Reports are committed before they
 /// are delivered, so a second delivery writes the same bytes.
 pub(super) async fn deliver(concluder: &Concluder, id: &str) -> Result<(), EngineError> {
-    let store = concluder.journal.threads()?;
-    let delivered = store.thread(id).await?.1.delivered;
+    let store = concluder.journal.lineages()?;
+    let delivered = store.lineage(id).await?.1.delivered;
     let periods = store.periods(id, delivered + 1..i64::MAX, usize::MAX).await?;
     if periods.is_empty() {
         return Ok(());
@@ -90,7 +90,7 @@ pub(super) async fn deliver(concluder: &Concluder, id: &str) -> Result<(), Engin
         until = outcome.is_ok().then_some(period.until).or(until);
     }
     if let Some(until) = until {
-        change(concluder, id, "noting a delivery", ThreadChange::Delivered { until }).await?;
+        change(concluder, id, "noting a delivery", LineageChange::Delivered { until }).await?;
     }
     outcome
 }

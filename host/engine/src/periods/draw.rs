@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::Memory;
+use inquisitor_findings::Carryover;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
 use inquisitor_journal::archive::Archive;
-use inquisitor_journal::thread::{Chunk, Period};
+use inquisitor_journal::lineage::{Chunk, Period};
 use inquisitor_journal::{BASIS, Failure};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::{AlarmLog, ReportInput, StepOutcome};
@@ -60,7 +60,7 @@ pub(super) struct DrawnPeriod {
     pub(super) readings: Archive,
 }
 
-/// Draws the finding, and sends the wanted reports to `rendered`. `id` is any inquiry of the thread.
+/// Draws the finding, and sends the wanted reports to `rendered`. `id` is any inquiry of the lineage.
 pub(super) async fn draw(
     concluder: &Concluder,
     id: &str,
@@ -90,7 +90,7 @@ pub(super) async fn draw(
     }
     let (lead, earlier) = earlier_readings(concluder, id, &plan, &times).await?;
     let log = concluder.alarm_log(id, Some(span.name.clone()), span.from, span.until).await?;
-    let takeovers = remarks::takeovers(journal.threads()?, &span).await?;
+    let takeovers = remarks::takeovers(journal.lineages()?, &span).await?;
     let (checkpoint, signer) = (journal.checkpoint().await?, journal.verifier_key());
     let work = move |stop: &AtomicBool| {
         // Held until the thread is done, also if nobody waits for it any more.
@@ -130,7 +130,7 @@ async fn earlier_readings(
     plan: &Plan,
     span: &Range<i64>,
 ) -> Result<(Archive, Vec<EarlierPeriod>), EngineError> {
-    let (store, mut lead, mut earlier) = (concluder.journal.threads()?, Archive::default(), Vec::new());
+    let (store, mut lead, mut earlier) = (concluder.journal.lineages()?, Archive::default(), Vec::new());
     for Period { until, .. } in
         store.periods(id, lead_from(plan, span) + 1..span.start + 1, MAX_LEAD_IN_PERIODS).await?
     {
@@ -145,7 +145,7 @@ async fn earlier_readings(
 }
 
 /// The unread data that concern the span. Rows that a round failed on have no times, so they count where rounds failed.
-fn unread_in(mut unread: Memory, span: &Span, plan: &Plan, own: &Archive) -> Memory {
+fn unread_in(mut unread: Carryover, span: &Span, plan: &Plan, own: &Archive) -> Carryover {
     let failed: BTreeSet<&str> = own.failures().map(|(step, ..)| step).collect();
     let steps = plan.steps.iter().filter(|step| failed.contains(step.name.as_str()));
     let failed: BTreeSet<&str> = steps.filter_map(|step| step.action.instrument()).collect();

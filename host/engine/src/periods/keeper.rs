@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use inquisitor_journal::thread::ThreadChange;
+use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Inquiry, Status};
 use inquisitor_manifest::spec::MIN_PERIOD_HISTORY;
 use parking_lot::Mutex;
@@ -72,7 +72,7 @@ impl<'a> Keeper<'a> {
                 .backlogs
                 .lock()
                 .extend(steps.map(|(position, _)| (position, Backlog { first: 0, end: 0 })));
-            keeper.note(&concluder.journal.threads()?.thread(&inquiry.id).await?.0.archived);
+            keeper.note(&concluder.journal.lineages()?.lineage(&inquiry.id).await?.0.archived);
         }
         Ok(keeper)
     }
@@ -138,15 +138,15 @@ impl<'a> Keeper<'a> {
 
     /// Closes the next period if it is due, and returns how long to wait before the next look.
     async fn close_next(&self, earliest: i64) -> Result<Duration, EngineError> {
-        let (store, id) = (self.concluder.journal.threads()?, &self.inquiry.id);
-        let (link, thread) = store.thread(id).await?;
+        let (store, id) = (self.concluder.journal.lineages()?, &self.inquiry.id);
+        let (link, lineage) = store.lineage(id).await?;
         let Some(mut span) = Spans::of(store, id).await?.next().filter(|_| link.successor.is_none()) else {
             return Ok(MAX_SLEEP);
         };
         let (now, settling) = (self.concluder.clock.now(), span.inquiry.plan.settling());
         let (settled, most) = (now.saturating_sub_unsigned(settling), max_readings(self.concluder));
         let mut remark = None;
-        if thread.open_readings > most
+        if lineage.open_readings > most
             && (span.from.saturating_add_unsigned(settling)..span.until).contains(&settled)
         {
             span.until = settled;
@@ -161,7 +161,7 @@ impl<'a> Keeper<'a> {
         if span.inquiry.id != *id && span.inquiry.status == Status::Running {
             return Ok(PREDECESSOR);
         }
-        if thread.open_readings <= most && self.awaits_upload(&span, now).await? {
+        if lineage.open_readings <= most && self.awaits_upload(&span, now).await? {
             return Ok(Duration::from_nanos(self.inquiry.plan.longest_interval()).min(MAX_SLEEP));
         }
         self.archive().await?;
@@ -192,8 +192,8 @@ impl<'a> Keeper<'a> {
             return Ok(());
         }
         self.archive().await?;
-        let (store, id) = (self.concluder.journal.threads()?, &self.inquiry.id);
-        let successor = match store.thread(id).await?.0.successor {
+        let (store, id) = (self.concluder.journal.lineages()?, &self.inquiry.id);
+        let successor = match store.lineage(id).await?.0.successor {
             Some(successor) => store.definition(&successor).await?,
             None => None,
         };
@@ -228,8 +228,8 @@ impl<'a> Keeper<'a> {
         let _turn = self.turn.lock().await;
         let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
         loop {
-            let (link, thread) = journal.threads()?.thread(id).await?;
-            let open_from = thread.closed.map_or(i64::MIN, |(_, until)| until).max(self.inquiry.submitted);
+            let (link, lineage) = journal.lineages()?.lineage(id).await?;
+            let open_from = lineage.closed.map_or(i64::MIN, |(_, until)| until).max(self.inquiry.submitted);
             let mut archived = link.archived.clone();
             let Collected { archive, is_complete } =
                 collect(journal, self.inquiry, &mut archived, open_from).await?;
@@ -247,11 +247,11 @@ impl<'a> Keeper<'a> {
                     Some(encoded) => Some(encoded.store(journal).await?),
                     None => None,
                 };
-                let batch = ThreadChange::Archive { batch: link.batches, archived, chunk };
+                let batch = LineageChange::Archive { batch: link.batches, archived, chunk };
                 change(self.concluder, id, "archiving rounds", batch).await?;
             }
             // From the journal, where a batch of the driver before may have won.
-            self.note(&journal.threads()?.thread(id).await?.0.archived);
+            self.note(&journal.lineages()?.lineage(id).await?.0.archived);
             self.has_room.notify_one();
             self.has_grown.notify_one();
             if is_complete {

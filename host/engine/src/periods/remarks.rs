@@ -4,15 +4,15 @@ use std::ops::Range;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, time};
-use inquisitor_journal::ThreadStore;
+use inquisitor_journal::LineageStore;
 use inquisitor_journal::archive::Archive;
 
 use super::spans::Span;
 use crate::error::EngineError;
 
 /// Says that the span is only a part of its period, if a takeover begins or ends it.
-pub(super) async fn takeovers(store: &dyn ThreadStore, span: &Span) -> Result<Vec<String>, EngineError> {
-    let (link, _) = store.thread(&span.inquiry.id).await?;
+pub(super) async fn takeovers(store: &dyn LineageStore, span: &Span) -> Result<Vec<String>, EngineError> {
+    let (link, _) = store.lineage(&span.inquiry.id).await?;
     let mut remarks = Vec::new();
     if let Some(takeover) = link.takeover.filter(|_| span.from == span.inquiry.submitted) {
         let changes =

@@ -3,7 +3,7 @@
 use inquisitor_findings::finding::Finding;
 use inquisitor_journal::Status;
 use inquisitor_journal::archive::Archive;
-use inquisitor_journal::thread::{OpenReadings, Period};
+use inquisitor_journal::lineage::{OpenReadings, Period};
 use tokio::sync::mpsc;
 
 use super::chunks::{Collected, collect};
@@ -30,8 +30,8 @@ pub(crate) async fn running_period(
     report: Option<String>,
 ) -> Result<Option<RunningPeriod>, EngineError> {
     let (journal, now) = (concluder.journal.as_ref(), concluder.clock.now());
-    let OpenReadings { link, chunks, .. } = journal.threads()?.open_readings(id).await?;
-    let mut spans = Spans::of(journal.threads()?, id).await?.peekable();
+    let OpenReadings { link, chunks, .. } = journal.lineages()?.open_readings(id).await?;
+    let mut spans = Spans::of(journal.lineages()?, id).await?.peekable();
     let Some(open_from) = spans.peek().map(|first| first.from) else { return Ok(None) };
     let Some(span) =
         spans.find(|span| span.until > now).filter(|span| span.inquiry.status == Status::Running)

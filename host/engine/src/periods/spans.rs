@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::{Inquiry, ThreadStore};
+use inquisitor_journal::{Inquiry, LineageStore};
 
 use crate::error::EngineError;
 
@@ -17,7 +17,7 @@ pub(super) struct Span {
     pub(super) inquiry: Arc<Inquiry>,
 }
 
-/// The periods of a thread that are not closed, without end.
+/// The periods of a lineage that are not closed, without end.
 pub(super) struct Spans {
     /// The inquiries with periods that cover this time, oldest first.
     inquiries: Vec<Arc<Inquiry>>,
@@ -27,8 +27,8 @@ pub(super) struct Spans {
 
 impl Spans {
     /// The spans up to this inquiry's own. It is empty if the inquiry has no periods.
-    pub(super) async fn of(store: &dyn ThreadStore, id: &str) -> Result<Self, EngineError> {
-        let last = store.thread(id).await?.1.closed;
+    pub(super) async fn of(store: &dyn LineageStore, id: &str) -> Result<Self, EngineError> {
+        let last = store.lineage(id).await?.1.closed;
         let (mut inquiries, mut next) = (Vec::new(), Some(id.to_owned()));
         while let Some(id) = next.take() {
             let Some(inquiry) = store.definition(&id).await?.filter(|one| one.plan.calendar().is_some())
@@ -36,7 +36,7 @@ impl Spans {
                 break;
             };
             if last.as_ref().is_none_or(|(_, until)| *until < inquiry.submitted) {
-                next = store.thread(&id).await?.0.takeover.map(|takeover| takeover.predecessor);
+                next = store.lineage(&id).await?.0.takeover.map(|takeover| takeover.predecessor);
             }
             inquiries.insert(0, Arc::new(inquiry));
         }

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use inquisitor_conductor::Conductor;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
-use inquisitor_journal::thread::{Chunk, Link, OpenReadings, Period, PeriodFinding, Thread};
+use inquisitor_journal::lineage::{Chunk, Lineage, Link, OpenReadings, Period, PeriodFinding};
 use inquisitor_journal::{
     Applied, AttemptStore, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal,
-    JournalError, StepRecord, ThreadStore,
+    JournalError, LineageStore, StepRecord,
 };
 use tokio::runtime::Handle;
 
@@ -56,7 +56,7 @@ impl AttemptStore for Bridge {
 
 #[async_trait]
 impl Journal for Bridge {
-    fn threads(&self) -> Result<&dyn ThreadStore, JournalError> {
+    fn lineages(&self) -> Result<&dyn LineageStore, JournalError> {
         Ok(self)
     }
 
@@ -77,10 +77,10 @@ impl Journal for Bridge {
 }
 
 #[async_trait]
-impl ThreadStore for Bridge {
-    async fn thread(&self, id: &str) -> Result<(Link, Thread), JournalError> {
+impl LineageStore for Bridge {
+    async fn lineage(&self, id: &str) -> Result<(Link, Lineage), JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
-        on(&self.real, async move { member.thread(&id).await }).await
+        on(&self.real, async move { member.lineage(&id).await }).await
     }
 
     async fn definition(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {

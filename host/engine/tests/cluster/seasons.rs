@@ -15,9 +15,9 @@ use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
-use inquisitor_journal::thread::Period;
+use inquisitor_journal::lineage::Period;
 use inquisitor_journal::{
-    AttemptStore as _, Command, Journal as _, StepRecord, StepResult, ThreadStore as _,
+    AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
 };
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_runtime::{Runtime, RuntimeConfig};

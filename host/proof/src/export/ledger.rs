@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use inquisitor_conductor::{Conductor, MAX_PAGE};
-use inquisitor_journal::ThreadStore as _;
-use inquisitor_journal::thread::Period;
+use inquisitor_journal::LineageStore as _;
+use inquisitor_journal::lineage::Period;
 use inquisitor_ledger::{Entry, SignedCheckpoint, TlogProof};
 
 use super::error::{ExportError, Result};
@@ -61,7 +61,7 @@ impl<'a> Ledger<'a> {
                 }
                 before = found.entry.index;
             }
-            next = self.conductor.thread(&id).await?.0.successor;
+            next = self.conductor.lineage(&id).await?.0.successor;
         }
         Err(ExportError::Removed)
     }

@@ -1,4 +1,4 @@
-//! Collects the members of a bundle from the journal. It reads only rows and entries of one inquiry and its thread, so a bundle
+//! Collects the members of a bundle from the journal. It reads only rows and entries of one inquiry and its lineage, so a bundle
 //! holds nothing of another tenant.
 
 mod error;
@@ -10,9 +10,9 @@ use std::io::Write;
 
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::redraw::PeriodBasis;
+use inquisitor_journal::lineage::{ChunkData, Period};
 use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording, decompress};
-use inquisitor_journal::thread::{ChunkData, Period};
-use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, StepRecord, ThreadStore as _};
+use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, LineageStore as _, StepRecord};
 use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_sources::without_tenant;

@@ -1,8 +1,8 @@
 //! Acknowledges alarms, and plans and ends pauses.
 
 use inquisitor_findings::alarm::{self, Signature};
-use inquisitor_journal::thread::{StoredAlarm, ThreadChange};
-use inquisitor_journal::{Command, ThreadStore as _};
+use inquisitor_journal::lineage::{LineageChange, StoredAlarm};
+use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -70,9 +70,9 @@ pub(crate) async fn acknowledge(
 ) -> Result<Alarm> {
     let (stored, permit) = alarms::look_up(app, principal, Action::AlarmAcknowledge, id).await?;
     let signature = sign(app, principal, &new.reason)?;
-    let (inquiry, at) = (app.conductor.thread(&stored.thread).await?.1.newest, signature.at);
-    let change = ThreadChange::Acknowledge { alarm: stored.alarm.id, signature };
-    app.gate.commit(permit, Command::Thread { inquiry, change, at }).await?;
+    let (inquiry, at) = (app.conductor.lineage(&stored.lineage).await?.1.newest, signature.at);
+    let change = LineageChange::Acknowledge { alarm: stored.alarm.id, signature };
+    app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
     let acknowledged: Option<StoredAlarm> = app.conductor.alarm(stored.alarm.id)?;
     Ok(acknowledged.unwrap_or(stored).into())
 }
@@ -91,19 +91,19 @@ pub(crate) async fn pause(app: &App, principal: &Principal, id: &str, new: NewPa
     if until <= from {
         return Err(Problem::bad_request("the pause must end after its start, and in the future"));
     }
-    let inquiry = app.conductor.thread(id).await?.1.newest;
+    let inquiry = app.conductor.lineage(id).await?.1.newest;
     let subjects = new.subjects.clone();
     from_plan(app, &inquiry, move |plan| check_subjects(&plan, &subjects))
         .await?
         .ok_or_else(|| inquiries::missing(id))??;
-    let change = ThreadChange::Pause(alarm::Pause {
+    let change = LineageChange::Pause(alarm::Pause {
         id: 0,
         from,
         until,
         subjects: new.subjects,
         signature: signature.clone(),
     });
-    app.gate.commit(permit, Command::Thread { inquiry, change, at }).await?;
+    app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
     let planned =
         app.conductor.pauses(id, until - 1).await?.into_iter().find(|pause| pause.signature == signature);
     planned
@@ -149,9 +149,9 @@ fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
 
 pub(crate) async fn end_pause(app: &App, principal: &Principal, id: &str, pause: u64) -> Result<()> {
     let (_, permit) = inquiries::look_up(app, principal, Action::AlarmPause, id).await?;
-    let inquiry = app.conductor.thread(id).await?.1.newest;
+    let inquiry = app.conductor.lineage(id).await?.1.newest;
     app.gate
-        .commit(permit, Command::Thread { inquiry, change: ThreadChange::EndPause { pause }, at: now() })
+        .commit(permit, Command::Lineage { inquiry, change: LineageChange::EndPause { pause }, at: now() })
         .await
         .map(drop)
 }

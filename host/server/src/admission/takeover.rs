@@ -1,8 +1,8 @@
 //! Finds the inquiry that a submission takes over from.
 
 use inquisitor_journal::InquiryId;
+use inquisitor_journal::lineage::Takeover;
 use inquisitor_journal::policy::Origin;
-use inquisitor_journal::thread::Takeover;
 use inquisitor_manifest::plan::Plan;
 
 use crate::app::App;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
+use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::policy::Retention;
-use inquisitor_journal::thread::ThreadChange;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
 
@@ -124,15 +124,15 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
     for (name, period) in [("inquiries", retention.inquiries), ("readings", retention.readings)] {
         let Some(period) = period else { continue };
         let (before, only_readings) = (before(period), name == "readings");
-        let old = run.search(app.conductor.expiring_threads(tenant, before, only_readings)).await?;
-        let change = ThreadChange::Expire {
+        let old = run.search(app.conductor.expiring_lineages(tenant, before, only_readings)).await?;
+        let change = LineageChange::Expire {
             before,
             only_readings,
             rule: format!("retention: {name} {}", duration(period)),
         };
         propose_all(
             app,
-            old.into_iter().map(|inquiry| Command::Thread { inquiry, change: change.clone(), at: now() }),
+            old.into_iter().map(|inquiry| Command::Lineage { inquiry, change: change.clone(), at: now() }),
         )
         .await?;
     }

@@ -2,7 +2,7 @@
 
 use inquisitor_conductor::AlarmFilter;
 use inquisitor_findings::alarm::{self, AlarmCause};
-use inquisitor_journal::thread::StoredAlarm;
+use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_ledger::rfc3339;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};

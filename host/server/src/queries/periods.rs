@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use inquisitor_engine::{RunningPeriod, read_chunk};
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_journal::archive::{Archive, Entry};
-use inquisitor_journal::{AttemptStore as _, ThreadStore as _, thread};
+use inquisitor_journal::{AttemptStore as _, LineageStore as _, lineage};
 use inquisitor_ledger::rfc3339;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -45,8 +45,8 @@ pub struct Period {
     pub artifacts: Vec<String>,
 }
 
-impl From<thread::Period> for Period {
-    fn from(period: thread::Period) -> Self {
+impl From<lineage::Period> for Period {
+    fn from(period: lineage::Period) -> Self {
         Self {
             name: period.name,
             inquiry: period.inquiry,
@@ -98,11 +98,11 @@ pub(crate) async fn list(
 }
 
 enum Found {
-    Closed(thread::Period),
+    Closed(lineage::Period),
     Running(Box<RunningPeriod>),
 }
 
-pub(super) async fn closed(app: &App, id: &str, name: &str) -> Result<Option<thread::Period>> {
+pub(super) async fn closed(app: &App, id: &str, name: &str) -> Result<Option<lineage::Period>> {
     Ok(app
         .conductor
         .periods(id, 0..i64::MAX, usize::MAX)
@@ -128,14 +128,14 @@ async fn find(app: &App, principal: &Principal, id: &str, name: &str, report: Op
         let problem = not_closed(id, name);
         return Err(Problem::not_found(format!("{}, and `{RUNNING}` is the one that runs", problem.detail)));
     }
-    let newest = app.conductor.thread(id).await?.1.newest;
+    let newest = app.conductor.lineage(id).await?.1.newest;
     let running = app.execution.engine.running_period(&newest, report.map(str::to_owned)).await?;
     let none =
         || Problem::not_found("no period is running: the inquiry has ended, or its manifest has no `period`");
     running.map(|running| Found::Running(Box::new(running))).ok_or_else(none)
 }
 
-fn removed(period: &thread::Period, what: &str) -> Problem {
+fn removed(period: &lineage::Period, what: &str) -> Problem {
     Problem::not_found(format!(
         "retention has removed the {what} of the period {}; the ledger keeps the digest",
         period.name
@@ -163,7 +163,7 @@ pub(crate) async fn report(
     name: &str,
     report: &str,
 ) -> Result<(String, Vec<u8>)> {
-    let missing = |period: &thread::Period| {
+    let missing = |period: &lineage::Period| {
         let mut detail = format!("the period {} has no report `{}`; it has", period.name, shortened(report));
         for (name, _) in &period.artifacts {
             let _ = write!(detail, " `{name}`");

@@ -6,7 +6,7 @@ use inquisitor_journal::Refusal;
 use super::inquiries::inquiry_row;
 use super::outcome::{Outcome, already_done, done, no_such_inquiry, refused};
 use super::submission::count_manifest;
-use super::{gathered, threads};
+use super::{gathered, lineages};
 use crate::error::Result;
 use crate::state::keys::{inquiry_prefix, numbered_key};
 use crate::state::record::{InquiryStage, Removed};
@@ -23,7 +23,7 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -
         rows.delete_starting_with(table, &inquiry_prefix(inquiry))?;
     }
     gathered::remove(rows, inquiry)?;
-    threads::remove(rows, inquiry)?;
+    lineages::remove(rows, inquiry)?;
     for table in [Table::Inquiries, Table::Plans, Table::Ends] {
         rows.delete(table, id)?;
     }
@@ -54,7 +54,7 @@ pub(super) fn remove_readings(rows: &mut RowWriter, inquiry: &str, rule: &str, a
     }
     rows.delete_starting_with(Table::Records, &inquiry_prefix(inquiry))?;
     gathered::remove(rows, inquiry)?;
-    threads::remove_readings(rows, inquiry)?;
+    lineages::remove_readings(rows, inquiry)?;
     let removed = Removed { tenant: row.tenant, rule: rule.to_owned(), at };
     rows.put_row(Table::RemovedReadings, inquiry.as_bytes(), &removed)?;
     done()

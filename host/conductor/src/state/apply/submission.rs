@@ -6,9 +6,9 @@ use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
 
 use super::inquiries::{inquiry_row, put_inquiry};
+use super::lineages;
 use super::outcome::{Outcome, already_done, done, refused};
 use super::progress::Progress;
-use super::threads;
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};
@@ -52,7 +52,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     }
     let predecessor = takeover.as_ref().map(|takeover| &takeover.predecessor);
     if let Some(predecessor) = predecessor
-        && !threads::may_take_over(rows, predecessor, &facts.tenant)?
+        && !lineages::may_take_over(rows, predecessor, &facts.tenant)?
     {
         return refused(Refusal::CannotTakeOver { inquiry: predecessor.clone() });
     }
@@ -127,7 +127,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         rows.put(Table::Idempotency, id.as_bytes(), key)?;
     }
     if let Some(takeover) = takeover {
-        threads::take_over(rows, id, takeover)?;
+        lineages::take_over(rows, id, takeover)?;
     }
     tenant.unfinished += 1;
     rows.put_row(Table::TenantUse, row.tenant.as_bytes(), &tenant)?;

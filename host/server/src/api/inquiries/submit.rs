@@ -6,7 +6,7 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
-use inquisitor_journal::ThreadStore as _;
+use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::policy::Origin;
 use inquisitor_manifest::Severity;
 use serde::Deserialize;
@@ -105,7 +105,7 @@ pub(super) async fn submit(
             Submitted::Created(inquiry, predecessor) => (StatusCode::CREATED, None, *inquiry, predecessor),
             Submitted::Earlier(id) => {
                 let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
-                let predecessor = app.conductor.thread(&id).await?.0.takeover.map(Into::into);
+                let predecessor = app.conductor.lineage(&id).await?.0.takeover.map(Into::into);
                 let replayed = Some([("idempotent-replayed", "true")]);
                 (StatusCode::OK, replayed, inquiries::summary(summary), predecessor)
             }

@@ -16,7 +16,7 @@ use axum::Json;
 use axum::body::Body;
 use http::HeaderMap;
 use inquisitor_conductor::MAX_PUSH_BYTES;
-use inquisitor_journal::ThreadStore as _;
+use inquisitor_journal::LineageStore as _;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -95,14 +95,14 @@ async fn push(
     admit_bytes(&app, &principal, Action::InquiryPush, &inquiry.tenant, bytes.len()).await?;
     let precision = query.precision.unwrap_or_default();
     loop {
-        let newest = app.conductor.thread(&id).await?.1.newest;
+        let newest = app.conductor.lineage(&id).await?.1.newest;
         let kept = keep(&app, &principal, permit, newest.clone(), form, precision, bytes.clone()).await;
         if !kept.as_ref().is_err_and(|problem| problem.status == 409) {
             return kept.map(Json);
         }
         // A successor may have taken over in the meantime, through another member.
         app.conductor.linearize().await?;
-        if app.conductor.thread(&id).await?.1.newest == newest {
+        if app.conductor.lineage(&id).await?.1.newest == newest {
             return kept.map(Json);
         }
         permit = app.gate.permit(&principal, Action::InquiryPush, &id, Some(&inquiry.tenant)).await?;

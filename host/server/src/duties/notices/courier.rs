@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_conductor::Unsettled;
-use inquisitor_journal::thread::ThreadChange;
-use inquisitor_journal::{AttemptStore as _, Command, Inquiry, InquiryId, Journal as _, ThreadStore as _};
+use inquisitor_journal::lineage::LineageChange;
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry, InquiryId, Journal as _, LineageStore as _};
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Monitoring, Receiver, ReceiverKind};
 use inquisitor_resources::shares::Shares;
 use prometheus::IntGauge;
@@ -32,7 +32,7 @@ const MIN_ERRANDS: usize = 10;
 pub(in crate::duties) async fn follow(app: &Arc<App>) {
     let failing = app.metrics.gauges.alarm_receivers_failing.clone();
     let slots = Shares::with_least(MAX_ERRANDS, MIN_ERRANDS);
-    let mut courier = Courier { app: app.clone(), slots, threads: HashMap::new(), failing };
+    let mut courier = Courier { app: app.clone(), slots, lineages: HashMap::new(), failing };
     loop {
         if let Err(problem) = courier.round().await {
             tracing::warn!(problem = problem.detail, "the notices of alarms cannot be sent now");
@@ -44,8 +44,8 @@ pub(in crate::duties) async fn follow(app: &Arc<App>) {
 struct Courier {
     app: Arc<App>,
     slots: Shares,
-    /// The threads with unsettled alarms.
-    threads: HashMap<InquiryId, Served>,
+    /// The lineages with unsettled alarms.
+    lineages: HashMap<InquiryId, Served>,
     failing: IntGauge,
 }
 
@@ -55,7 +55,7 @@ impl Drop for Courier {
     }
 }
 
-/// What is remembered of a thread.
+/// What is remembered of a lineage.
 struct Served {
     /// Its newest inquiry, which names the receivers.
     inquiry: Arc<Inquiry>,
@@ -87,21 +87,21 @@ impl Courier {
     async fn round(&mut self) -> Result<()> {
         // Before the outbox is read, so that it has all that the ended errands have noted.
         self.collect().await;
-        let mut by_thread: BTreeMap<InquiryId, Vec<Unsettled>> = BTreeMap::new();
+        let mut by_lineage: BTreeMap<InquiryId, Vec<Unsettled>> = BTreeMap::new();
         for one in self.app.conductor.unsettled_alarms().await? {
-            by_thread.entry(one.stored.thread.clone()).or_default().push(one);
+            by_lineage.entry(one.stored.lineage.clone()).or_default().push(one);
         }
-        self.threads.retain(|thread, _| by_thread.contains_key(thread));
-        for (thread, alarms) in by_thread {
-            self.serve(thread, &alarms).await?;
+        self.lineages.retain(|lineage, _| by_lineage.contains_key(lineage));
+        for (lineage, alarms) in by_lineage {
+            self.serve(lineage, &alarms).await?;
         }
-        let lines = self.threads.values().flat_map(|served| served.lines.values());
+        let lines = self.lineages.values().flat_map(|served| served.lines.values());
         self.failing.set(gauge(lines.filter(|line| line.failures > 0).count() as u64));
         Ok(())
     }
 
     async fn collect(&mut self) {
-        for Served { inquiry, lines } in self.threads.values_mut() {
+        for Served { inquiry, lines } in self.lineages.values_mut() {
             for (key, line) in lines {
                 let Some(errand) = line.errand.take_if(|errand| errand.is_finished()) else { continue };
                 line.ended = Some(Instant::now());
@@ -126,18 +126,18 @@ impl Courier {
         }
     }
 
-    async fn serve(&mut self, thread: InquiryId, alarms: &[Unsettled]) -> Result<()> {
+    async fn serve(&mut self, lineage: InquiryId, alarms: &[Unsettled]) -> Result<()> {
         let conductor = self.app.conductor.clone();
-        let newest = conductor.thread(&thread).await?.1.newest;
-        if self.threads.get(&thread).is_none_or(|served| served.inquiry.id != newest) {
+        let newest = conductor.lineage(&lineage).await?.1.newest;
+        if self.lineages.get(&lineage).is_none_or(|served| served.inquiry.id != newest) {
             let Some(inquiry) = conductor.definition(&newest).await? else {
                 return self.settle(&newest, alarms.iter().collect()).await;
             };
-            let mut lines = self.threads.remove(&thread).map(|served| served.lines).unwrap_or_default();
+            let mut lines = self.lineages.remove(&lineage).map(|served| served.lines).unwrap_or_default();
             lines.retain(|key, _| inquiry.plan.receivers().iter().any(|one| receiver_key(one) == *key));
-            self.threads.insert(thread.clone(), Served { inquiry: Arc::new(inquiry), lines });
+            self.lineages.insert(lineage.clone(), Served { inquiry: Arc::new(inquiry), lines });
         }
-        let inquiry = self.threads[&thread].inquiry.clone();
+        let inquiry = self.lineages[&lineage].inquiry.clone();
         let nobody = Monitoring { remind: DEFAULT_REMIND, receivers: Vec::new(), calendar: None };
         let situation = Situation {
             monitoring: inquiry.plan.monitoring.as_ref().unwrap_or(&nobody),
@@ -146,14 +146,14 @@ impl Courier {
             now: now(),
         };
         for receiver in inquiry.plan.receivers() {
-            self.start(&thread, &situation, receiver, alarms);
+            self.start(&lineage, &situation, receiver, alarms);
         }
         let settled = alarms.iter().filter(|one| situation.is_settled(one)).collect();
         self.settle(&newest, settled).await
     }
 
-    fn start(&mut self, thread: &str, situation: &Situation<'_>, receiver: &Receiver, alarms: &[Unsettled]) {
-        let Some(Served { inquiry, lines }) = self.threads.get_mut(thread) else { return };
+    fn start(&mut self, lineage: &str, situation: &Situation<'_>, receiver: &Receiver, alarms: &[Unsettled]) {
+        let Some(Served { inquiry, lines }) = self.lineages.get_mut(lineage) else { return };
         let line = lines.entry(receiver_key(receiver)).or_default();
         if !line.is_free() {
             return;
@@ -185,8 +185,8 @@ impl Courier {
 
     async fn settle(&self, inquiry: &str, alarms: Vec<&Unsettled>) -> Result<()> {
         let settle = |one: &Unsettled| {
-            let change = ThreadChange::Settled { alarm: one.stored.alarm.id };
-            self.app.conductor.propose(Command::Thread { inquiry: inquiry.to_owned(), change, at: now() })
+            let change = LineageChange::Settled { alarm: one.stored.alarm.id };
+            self.app.conductor.propose(Command::Lineage { inquiry: inquiry.to_owned(), change, at: now() })
         };
         Ok(futures::future::try_join_all(alarms.into_iter().map(settle)).await.map(drop)?)
     }

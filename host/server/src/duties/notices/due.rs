@@ -14,10 +14,10 @@ pub(super) enum Notice {
     Reminder,
 }
 
-/// What the alarms of one thread have in common.
+/// What the alarms of one lineage have in common.
 pub(super) struct Situation<'a> {
     pub(super) monitoring: &'a Monitoring,
-    /// Whether the thread's newest inquiry runs.
+    /// Whether the lineage's newest inquiry runs.
     pub(super) is_running: bool,
     pub(super) pauses: &'a [Pause],
     /// Nanoseconds since the Unix epoch.
@@ -73,7 +73,7 @@ impl Situation<'_> {
 #[cfg(test)]
 mod tests {
     use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, Signature, Topic};
-    use inquisitor_journal::thread::{Delivery, StoredAlarm};
+    use inquisitor_journal::lineage::{Delivery, StoredAlarm};
 
     use super::Notice::{Closed, Opened, Reminder};
     use super::*;
@@ -107,7 +107,7 @@ mod tests {
         let alarm = Alarm { id: 7, inquiry: "q".into(), opened: 1, incident, closing, acknowledgement: None };
         let key = receiver_key(&monitoring(ReceiverKind::Webhook).receivers[0]);
         Unsettled {
-            stored: StoredAlarm { tenant: "t".into(), thread: "q".into(), manifest_id: "m".into(), alarm },
+            stored: StoredAlarm { tenant: "t".into(), lineage: "q".into(), manifest_id: "m".into(), alarm },
             deliveries: told_closed
                 .map(|is_closed| (key, Delivery { last: 10, is_closed }))
                 .into_iter()

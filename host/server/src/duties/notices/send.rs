@@ -7,7 +7,7 @@ use http::header::AUTHORIZATION;
 use http::{HeaderValue, StatusCode};
 use inquisitor_conductor::Unsettled;
 use inquisitor_engine::webhook;
-use inquisitor_journal::thread::{Delivery, ThreadChange};
+use inquisitor_journal::lineage::{Delivery, LineageChange};
 use inquisitor_journal::{Command, Inquiry, Journal as _};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{Receiver, ReceiverKind};
@@ -26,10 +26,10 @@ const KEEP_FIRING: i64 = 86_400_000_000_000;
 const FIRE_BRIEFLY: i64 = 300_000_000_000;
 const ALERTS_PATH: &str = "/api/v2/alerts";
 
-/// The work for one receiver of one thread.
+/// The work for one receiver of one lineage.
 pub(super) struct Errand {
     pub(super) app: Arc<App>,
-    /// The thread's newest inquiry.
+    /// The lineage's newest inquiry.
     pub(super) inquiry: Arc<Inquiry>,
     pub(super) receiver: Receiver,
     /// Each alarm with its notices. An open alarm that Alertmanager is to get again has none.
@@ -182,12 +182,12 @@ impl Errand {
 
     async fn note(&self, one: &Unsettled, is_closed: bool) -> Result<(), Undelivered> {
         let (receiver, at) = (receiver_key(&self.receiver), now());
-        let change = ThreadChange::Notified {
+        let change = LineageChange::Notified {
             alarm: one.stored.alarm.id,
             receiver,
             delivery: Delivery { last: at, is_closed },
         };
-        let command = Command::Thread { inquiry: self.inquiry.id.clone(), change, at };
+        let command = Command::Lineage { inquiry: self.inquiry.id.clone(), change, at };
         self.app.conductor.propose(command).await.map(drop).map_err(failed)
     }
 }

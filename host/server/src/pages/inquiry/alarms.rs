@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use axum::response::Redirect;
-use inquisitor_journal::ThreadStore as _;
+use inquisitor_journal::LineageStore as _;
 
 use super::MAX_ROWS;
 use crate::admission::alarms::{self as admission, NewAcknowledgement};
@@ -39,7 +39,7 @@ pub(in crate::pages) async fn show(
     Path(id): Path<String>,
 ) -> Result<Redirect> {
     let (stored, _permit) = alarms::look_up(&app, &principal, Action::InquiryRead, &id).await?;
-    let newest = app.conductor.thread(&stored.thread).await?.1.newest;
+    let newest = app.conductor.lineage(&stored.lineage).await?.1.newest;
     Ok(Redirect::to(&format!("/inquiries/{newest}#alarm-{}", stored.alarm.id)))
 }
 

@@ -6,7 +6,7 @@ mod view;
 
 use inquisitor_conductor::{Attempted, InquiryFilter, Removed, Summary, SummaryStage};
 use inquisitor_findings::finding::Verdict;
-use inquisitor_journal::{Attached, AttemptStore as _, LogLine, ThreadStore as _};
+use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _, LogLine};
 use inquisitor_ledger::{Hash, rfc3339};
 use inquisitor_report::media_type;
 use serde::Deserialize;
@@ -171,7 +171,7 @@ pub(crate) async fn details<T: Send + 'static>(
     let (id, engine) = (summary.id.clone(), app.execution.engine.clone());
     let room = room_for_plan(app, &id, summary.steps as usize / STEPS_IN_A_MIB).await?;
     let leads = app.conductor.leads_in().is_some();
-    let (link, _) = app.conductor.thread(&id).await?;
+    let (link, _) = app.conductor.lineage(&id).await?;
     let show = move |inquiry| {
         let _held = room;
         let details =

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::finding::{Finding, State, Verdict};
-use inquisitor_journal::thread::Takeover;
+use inquisitor_journal::lineage::Takeover;
 use inquisitor_manifest::Diagnostic;
 use inquisitor_report::StepOutcome;
 use serde::{Deserialize, Serialize};

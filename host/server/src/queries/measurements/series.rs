@@ -7,8 +7,8 @@ use inquisitor_findings::finding::{
     Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, SubjectFinding,
     Verdict,
 };
+use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::policy::Quota;
-use inquisitor_journal::thread::StoredAlarm;
 use inquisitor_manifest::plan::Plan;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 

@@ -1,5 +1,5 @@
-//! Threads. A thread is a continuous inquiry together with the inquiries that took over from it. Alarms, pauses and periods
-//! belong to the thread, so they go on across a takeover.
+//! Lineages. A lineage is a continuous inquiry together with the inquiries that took over from it. Alarms, pauses and periods
+//! belong to the lineage, so they go on across a takeover.
 //!
 //! The conductor stores these types in postcard, so any change of their fields needs a new data format. All times are
 //! nanoseconds since the Unix epoch.
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 
-/// The most pauses of a thread that have not ended.
+/// The most pauses of a lineage that have not ended.
 pub const MAX_PAUSES: usize = 100;
 
 /// Makes a new inquiry take over from one that runs.
@@ -24,11 +24,12 @@ pub struct Takeover {
     pub changes: Vec<String>,
 }
 
-/// The place of an inquiry in its thread.
+/// The place of an inquiry in its lineage.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Link {
-    /// The id of the thread, which is that of its first inquiry.
-    pub thread: InquiryId,
+    /// The id of the lineage, which is that of its first inquiry.
+    #[serde(rename = "thread")]
+    pub lineage: InquiryId,
     /// How this inquiry began, if it took over from another.
     pub takeover: Option<Takeover>,
     /// The inquiry that took over from this one.
@@ -39,9 +40,9 @@ pub struct Link {
     pub archived: BTreeMap<usize, u32>,
 }
 
-/// The state of a thread.
+/// The state of a lineage.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Thread {
+pub struct Lineage {
     /// Its newest inquiry.
     pub newest: InquiryId,
     /// How many of its inquiries are stored.
@@ -94,13 +95,13 @@ impl Chunk {
     }
 }
 
-/// The readings of a thread that are in no closed period, as they were at one moment.
+/// The readings of a lineage that are in no closed period, as they were at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OpenReadings {
     /// The inquiry that was asked about.
     pub link: Link,
-    /// Its thread.
-    pub thread: Thread,
+    /// Its lineage.
+    pub lineage: Lineage,
     /// The chunks, oldest first.
     pub chunks: Vec<Chunk>,
 }
@@ -161,8 +162,9 @@ pub struct ClosedPeriod {
 pub struct StoredAlarm {
     /// The tenant.
     pub tenant: String,
-    /// The id of the thread.
-    pub thread: InquiryId,
+    /// The id of the lineage.
+    #[serde(rename = "thread")]
+    pub lineage: InquiryId,
     /// The id of the manifest.
     pub manifest_id: String,
     /// The alarm.
@@ -178,9 +180,9 @@ pub struct Delivery {
     pub is_closed: bool,
 }
 
-/// A change of a thread.
+/// A change of a lineage.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub enum ThreadChange {
+pub enum LineageChange {
     /// Open or close an alarm. A transition that is not later than the last one of its topic changes nothing.
     Alarm(Transition),
     /// Acknowledge an alarm.
@@ -238,7 +240,7 @@ pub enum ThreadChange {
     },
 }
 
-impl ThreadChange {
+impl LineageChange {
     /// The blobs that the change names.
     pub fn blobs(&self) -> Vec<&BlobDigest> {
         match self {

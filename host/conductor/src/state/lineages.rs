@@ -1,11 +1,11 @@
-//! Reads threads: their links, alarms, pauses and periods.
+//! Reads lineages: their links, alarms, pauses and periods.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::InquiryId;
-use inquisitor_journal::thread::{Chunk, Delivery, Link, OpenReadings, Period, StoredAlarm, Thread};
+use inquisitor_journal::lineage::{Chunk, Delivery, Lineage, Link, OpenReadings, Period, StoredAlarm};
 use serde::de::DeserializeOwned;
 
 use crate::error::{ConductorError, Result};
@@ -24,7 +24,7 @@ const ALARM_BYTES: u64 = 400;
 pub struct AlarmFilter {
     /// Only those of this tenant.
     pub tenant: Option<String>,
-    /// Only those of this inquiry's thread.
+    /// Only those of this inquiry's lineage.
     pub inquiry: Option<InquiryId>,
     /// Whether alarms that are both closed and acknowledged are listed too.
     pub all: bool,
@@ -43,7 +43,7 @@ pub struct Unsettled {
 
 pub(crate) fn link(rows: &impl ReadRows, inquiry: &str) -> Result<Link> {
     let alone = || Link {
-        thread: inquiry.to_owned(),
+        lineage: inquiry.to_owned(),
         takeover: None,
         successor: None,
         batches: 0,
@@ -52,9 +52,9 @@ pub(crate) fn link(rows: &impl ReadRows, inquiry: &str) -> Result<Link> {
     Ok(rows.row(Table::Links, inquiry.as_bytes())?.unwrap_or_else(alone))
 }
 
-/// `id` is that of the thread.
-pub(crate) fn thread(rows: &impl ReadRows, id: &str) -> Result<Thread> {
-    let new = || Thread {
+/// `id` is that of the lineage.
+pub(crate) fn lineage(rows: &impl ReadRows, id: &str) -> Result<Lineage> {
+    let new = || Lineage {
         newest: id.to_owned(),
         inquiries: 1,
         next_chunk: 0,
@@ -62,22 +62,22 @@ pub(crate) fn thread(rows: &impl ReadRows, id: &str) -> Result<Thread> {
         closed: None,
         delivered: 0,
     };
-    Ok(rows.row(Table::Threads, id.as_bytes())?.unwrap_or_else(new))
+    Ok(rows.row(Table::Lineages, id.as_bytes())?.unwrap_or_else(new))
 }
 
-pub(crate) fn link_and_thread(rows: &impl ReadRows, inquiry: &str) -> Result<(Link, Thread)> {
+pub(crate) fn link_and_lineage(rows: &impl ReadRows, inquiry: &str) -> Result<(Link, Lineage)> {
     let link = link(rows, inquiry)?;
-    let thread = thread(rows, &link.thread)?;
-    Ok((link, thread))
+    let lineage = lineage(rows, &link.lineage)?;
+    Ok((link, lineage))
 }
 
 fn decoded<T: DeserializeOwned>(table: Table, rows: Vec<Row>) -> Result<Vec<T>> {
     rows.into_iter().map(|(_, row)| decode(table.into(), &row)).collect()
 }
 
-/// All rows of a thread in a table.
-pub(crate) fn all<T: DeserializeOwned>(rows: &impl ReadRows, table: Table, thread: &str) -> Result<Vec<T>> {
-    decoded(table, rows.starting_with(table, &text_key(&[thread]), usize::MAX)?)
+/// All rows of a lineage in a table.
+pub(crate) fn all<T: DeserializeOwned>(rows: &impl ReadRows, table: Table, lineage: &str) -> Result<Vec<T>> {
+    decoded(table, rows.starting_with(table, &text_key(&[lineage]), usize::MAX)?)
 }
 
 pub(crate) fn alarm(rows: &impl ReadRows, id: u64) -> Result<Option<StoredAlarm>> {
@@ -90,35 +90,35 @@ fn indexed(rows: &impl ReadRows, key: &[u8]) -> Result<StoredAlarm> {
     alarm(rows, id)?.ok_or_else(|| ConductorError::damaged("the state", format!("alarm {id} is missing")))
 }
 
-/// The alarms of a thread that pass a filter, oldest first.
+/// The alarms of a lineage that pass a filter, oldest first.
 pub(crate) fn alarms_of(
     rows: &impl ReadRows,
-    thread: &str,
+    lineage: &str,
     passes: impl Fn(&Alarm) -> bool,
 ) -> Result<Vec<Alarm>> {
-    let keys = rows.starting_with(Table::ThreadAlarms, &text_key(&[thread]), usize::MAX)?;
+    let keys = rows.starting_with(Table::LineageAlarms, &text_key(&[lineage]), usize::MAX)?;
     let alarms = keys.iter().map(|(key, _)| Ok(indexed(rows, key)?.alarm));
     alarms.filter(|alarm| alarm.as_ref().map_or(true, &passes)).collect()
 }
 
-/// The pauses of a thread that end after `since`, in the order of their ends.
-pub(crate) fn pauses(rows: &impl ReadRows, thread: &str, since: i64) -> Result<Vec<Pause>> {
-    let (from, to) = (timed_key(thread, since.saturating_add(1)), prefix_end(&text_key(&[thread])));
+/// The pauses of a lineage that end after `since`, in the order of their ends.
+pub(crate) fn pauses(rows: &impl ReadRows, lineage: &str, since: i64) -> Result<Vec<Pause>> {
+    let (from, to) = (timed_key(lineage, since.saturating_add(1)), prefix_end(&text_key(&[lineage])));
     decoded(Table::Pauses, rows.range(Table::Pauses, &from, &to, usize::MAX, false)?)
 }
 
 pub(crate) fn watch(view: &View, inquiry: &str, since: i64) -> Result<Watch> {
-    let thread = link(view, inquiry)?.thread;
-    let topics: Vec<TopicRow> = all(view, Table::Topics, &thread)?;
+    let lineage = link(view, inquiry)?.lineage;
+    let topics: Vec<TopicRow> = all(view, Table::Topics, &lineage)?;
     let standings = topics.into_iter().map(|row| (row.topic, row.standing)).collect();
-    Ok(Watch { standings, pauses: pauses(view, &thread, since)? })
+    Ok(Watch { standings, pauses: pauses(view, &lineage, since)? })
 }
 
 pub(crate) fn log(view: &View, inquiry: &str, from: i64, until: i64) -> Result<(Vec<Alarm>, Vec<Pause>)> {
-    let thread = link(view, inquiry)?.thread;
-    let mut pauses = pauses(view, &thread, from)?;
+    let lineage = link(view, inquiry)?.lineage;
+    let mut pauses = pauses(view, &lineage, from)?;
     pauses.retain(|pause| pause.from < until.min(pause.until));
-    Ok((alarms_of(view, &thread, |alarm| alarm.concerns(from, until))?, pauses))
+    Ok((alarms_of(view, &lineage, |alarm| alarm.concerns(from, until))?, pauses))
 }
 
 /// A page of alarms with ids below `before`, newest first.
@@ -128,10 +128,12 @@ pub(crate) fn list(
     before: u64,
     limit: usize,
 ) -> Result<Page<StoredAlarm>> {
-    let thread =
-        filter.inquiry.as_deref().map(|inquiry| link(view, inquiry)).transpose()?.map(|link| link.thread);
-    let (table, from, to) = match (&thread, filter.all) {
-        (Some(thread), true) => (Table::ThreadAlarms, text_key(&[thread]), numbered_key(&[thread], before)),
+    let lineage =
+        filter.inquiry.as_deref().map(|inquiry| link(view, inquiry)).transpose()?.map(|link| link.lineage);
+    let (table, from, to) = match (&lineage, filter.all) {
+        (Some(lineage), true) => {
+            (Table::LineageAlarms, text_key(&[lineage]), numbered_key(&[lineage], before))
+        }
         (None, true) => (Table::Alarms, Vec::new(), before.to_be_bytes().to_vec()),
         (_, false) => (Table::Attention, Vec::new(), before.to_be_bytes().to_vec()),
     };
@@ -144,7 +146,7 @@ pub(crate) fn list(
         }
         let stored = indexed(view, key)?;
         if filter.tenant.as_ref().is_none_or(|tenant| *tenant == stored.tenant)
-            && thread.as_ref().is_none_or(|thread| *thread == stored.thread)
+            && lineage.as_ref().is_none_or(|lineage| *lineage == stored.lineage)
         {
             page.items.push(stored);
         }
@@ -158,7 +160,7 @@ pub(crate) fn unsettled(view: &View) -> Result<Vec<Unsettled>> {
         let (key, deliveries) = row?;
         let stored = indexed(view, &key)?;
         let topic: Option<TopicRow> =
-            view.row(Table::Topics, &topic_key(&stored.thread, &stored.alarm.incident.topic))?;
+            view.row(Table::Topics, &topic_key(&stored.lineage, &stored.alarm.incident.topic))?;
         let is_latest = topic.is_some_and(|topic| topic.alarm == stored.alarm.id);
         Ok(Unsettled { stored, deliveries: decode("the notices of an alarm", &deliveries)?, is_latest })
     };
@@ -166,18 +168,18 @@ pub(crate) fn unsettled(view: &View) -> Result<Vec<Unsettled>> {
 }
 
 pub(crate) fn open_readings(view: &View, inquiry: &str) -> Result<OpenReadings> {
-    let (link, thread) = link_and_thread(view, inquiry)?;
-    Ok(OpenReadings { chunks: all(view, Table::Chunks, &link.thread)?, link, thread })
+    let (link, lineage) = link_and_lineage(view, inquiry)?;
+    Ok(OpenReadings { chunks: all(view, Table::Chunks, &link.lineage)?, link, lineage })
 }
 
 /// Newest first.
 pub(crate) fn periods(
     rows: &impl ReadRows,
-    thread: &str,
+    lineage: &str,
     ends: &Range<i64>,
     limit: usize,
 ) -> Result<Vec<Period>> {
-    let (from, to) = (timed_key(thread, ends.start), timed_key(thread, ends.end));
+    let (from, to) = (timed_key(lineage, ends.start), timed_key(lineage, ends.end));
     decoded(Table::Periods, rows.range(Table::Periods, &from, &to, limit, true)?)
 }
 
@@ -188,12 +190,12 @@ pub(crate) fn of_period<T: DeserializeOwned>(
     inquiry: &str,
     until: i64,
 ) -> Result<Option<T>> {
-    view.row(table, &timed_key(&link(view, inquiry)?.thread, until))
+    view.row(table, &timed_key(&link(view, inquiry)?.lineage, until))
 }
 
-/// The time before which a thread's rows expire. The newest period stays, because the next one begins with its end.
-pub(crate) fn expiry(thread: &Thread, before: i64) -> i64 {
-    thread.closed.as_ref().map_or(before, |(_, until)| before.min(*until))
+/// The time before which a lineage's rows expire. The newest period stays, because the next one begins with its end.
+pub(crate) fn expiry(lineage: &Lineage, before: i64) -> i64 {
+    lineage.closed.as_ref().map_or(before, |(_, until)| before.min(*until))
 }
 
 /// Whether an alarm is over and answered, and ended before a time.
@@ -201,7 +203,7 @@ pub(crate) fn has_expired(alarm: &Alarm, before: i64) -> bool {
     !alarm.needs_attention() && alarm.closing.is_some_and(|closing| closing.until < before)
 }
 
-/// The running inquiries of a tenant whose threads have something that ended before a time.
+/// The running inquiries of a tenant whose lineages have something that ended before a time.
 pub(crate) fn expiring(
     view: &View,
     tenant: &str,
@@ -212,10 +214,10 @@ pub(crate) fn expiring(
     for row in view.iter(Table::ManifestUse, &text_key(&[tenant]))? {
         let inquiry = decode::<MadeRow>("an unfinished inquiry", &row?.1)?.inquiry;
         let Some(link) = view.row::<Link>(Table::Links, inquiry.as_bytes())? else { continue };
-        let before = expiry(&thread(view, &link.thread)?, before);
-        let (from, to) = (text_key(&[&link.thread]), timed_key(&link.thread, before));
+        let before = expiry(&lineage(view, &link.lineage)?, before);
+        let (from, to) = (text_key(&[&link.lineage]), timed_key(&link.lineage, before));
         let has_old = |table| Ok::<_, ConductorError>(!view.range(table, &from, &to, 1, false)?.is_empty());
-        let oldest = view.starting_with(Table::ThreadAlarms, &from, 1)?.pop();
+        let oldest = view.starting_with(Table::LineageAlarms, &from, 1)?.pop();
         let oldest = oldest.map(|(key, _)| indexed(view, &key)).transpose()?;
         let has_old_alarm = oldest.is_some_and(|oldest| has_expired(&oldest.alarm, before));
         let is_due = match only_readings {
@@ -227,16 +229,16 @@ pub(crate) fn expiring(
     Ok(found)
 }
 
-/// The bytes of a thread, which count for its newest inquiry.
+/// The bytes of a lineage, which count for its newest inquiry.
 pub(crate) fn bytes_of(view: &View, inquiry: &str) -> Result<u64> {
     let Some(link) =
         view.row::<Link>(Table::Links, inquiry.as_bytes())?.filter(|link| link.successor.is_none())
     else {
         return Ok(0);
     };
-    let periods: Vec<Period> = all(view, Table::Periods, &link.thread)?;
-    let chunks: Vec<Chunk> = all(view, Table::Chunks, &link.thread)?;
-    let alarms = view.iter(Table::ThreadAlarms, &text_key(&[&link.thread]))?.count() as u64;
+    let periods: Vec<Period> = all(view, Table::Periods, &link.lineage)?;
+    let chunks: Vec<Chunk> = all(view, Table::Chunks, &link.lineage)?;
+    let alarms = view.iter(Table::LineageAlarms, &text_key(&[&link.lineage]))?.count() as u64;
     let of_periods = periods.iter().map(|period| period.report_bytes + period.readings_bytes.unwrap_or(0));
     Ok(of_periods.chain(chunks.iter().map(|chunk| chunk.bytes)).sum::<u64>() + alarms * ALARM_BYTES)
 }

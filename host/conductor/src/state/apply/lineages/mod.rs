@@ -1,4 +1,4 @@
-//! Changes of threads: `alarms` has alarms and pauses, `periods` the archive and closed periods, and `links` takeovers and
+//! Changes of lineages: `alarms` has alarms and pauses, `periods` the archive and closed periods, and `links` takeovers and
 //! removals.
 
 mod alarms;
@@ -6,7 +6,7 @@ mod links;
 mod periods;
 
 use inquisitor_journal::Refusal;
-use inquisitor_journal::thread::ThreadChange;
+use inquisitor_journal::lineage::LineageChange;
 
 pub(super) use self::alarms::left_open;
 use self::links::stored_link;
@@ -21,19 +21,19 @@ use crate::state::rows::RowWriter;
 pub(super) fn change(
     rows: &mut RowWriter,
     inquiry: &str,
-    change: &ThreadChange,
+    change: &LineageChange,
     entry: u64,
     at: i64,
 ) -> Result<Outcome> {
     // An alarm outlives the inquiry that opened it.
     match change {
-        ThreadChange::Acknowledge { alarm, signature } => {
+        LineageChange::Acknowledge { alarm, signature } => {
             return alarms::acknowledge(rows, *alarm, signature);
         }
-        ThreadChange::Notified { alarm, receiver, delivery } => {
+        LineageChange::Notified { alarm, receiver, delivery } => {
             return alarms::notified(rows, *alarm, receiver, *delivery);
         }
-        ThreadChange::Settled { alarm } => return alarms::settle(rows, *alarm),
+        LineageChange::Settled { alarm } => return alarms::settle(rows, *alarm),
         _ => {}
     }
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
@@ -42,21 +42,21 @@ pub(super) fn change(
     }
     let link = stored_link(rows, inquiry)?;
     match change {
-        ThreadChange::Alarm(transition) => {
+        LineageChange::Alarm(transition) => {
             alarms::transition(rows, (inquiry, &row), &link, transition, entry, at)
         }
-        ThreadChange::Pause(pause) => alarms::pause(rows, &link.thread, pause, entry, at),
-        ThreadChange::EndPause { pause } => alarms::end_pause(rows, &link.thread, *pause, at),
-        ThreadChange::Archive { batch, archived, chunk } => {
+        LineageChange::Pause(pause) => alarms::pause(rows, &link.lineage, pause, entry, at),
+        LineageChange::EndPause { pause } => alarms::end_pause(rows, &link.lineage, *pause, at),
+        LineageChange::Archive { batch, archived, chunk } => {
             periods::archive(rows, inquiry, link, *batch, archived, chunk.as_ref())
         }
-        ThreadChange::ClosePeriod(closed) => periods::close(rows, &link.thread, closed),
-        ThreadChange::Delivered { until } => periods::delivered(rows, &link.thread, *until),
-        ThreadChange::Expire { before, only_readings, .. } => {
-            links::expire(rows, &link.thread, *before, *only_readings)
+        LineageChange::ClosePeriod(closed) => periods::close(rows, &link.lineage, closed),
+        LineageChange::Delivered { until } => periods::delivered(rows, &link.lineage, *until),
+        LineageChange::Expire { before, only_readings, .. } => {
+            links::expire(rows, &link.lineage, *before, *only_readings)
         }
-        ThreadChange::Acknowledge { .. } | ThreadChange::Notified { .. } | ThreadChange::Settled { .. } => {
-            already_done()
-        }
+        LineageChange::Acknowledge { .. }
+        | LineageChange::Notified { .. }
+        | LineageChange::Settled { .. } => already_done(),
     }
 }

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_journal::thread::{Chunk, ClosedPeriod, Link, Period};
+use inquisitor_journal::lineage::{Chunk, ClosedPeriod, Link, Period};
 
 use crate::error::Result;
 use crate::state::apply::outcome::{Outcome, already_done, done, done_without_entry};
 use crate::state::keys::{numbered_key, text_key, timed_key};
+use crate::state::lineages;
 use crate::state::rows::{ReadRows as _, RowWriter};
 use crate::state::table::Table;
-use crate::state::threads;
 use crate::storage::encoding::decode;
 
 pub(super) fn archive(
@@ -24,11 +24,11 @@ pub(super) fn archive(
         return already_done();
     }
     if let Some(chunk) = chunk {
-        let mut thread = threads::thread(rows, &link.thread)?;
-        rows.put_row(Table::Chunks, &numbered_key(&[&link.thread], thread.next_chunk), chunk)?;
-        thread.next_chunk += 1;
-        thread.open_readings += chunk.readings;
-        rows.put_row(Table::Threads, link.thread.as_bytes(), &thread)?;
+        let mut lineage = lineages::lineage(rows, &link.lineage)?;
+        rows.put_row(Table::Chunks, &numbered_key(&[&link.lineage], lineage.next_chunk), chunk)?;
+        lineage.next_chunk += 1;
+        lineage.open_readings += chunk.readings;
+        rows.put_row(Table::Lineages, link.lineage.as_bytes(), &lineage)?;
     }
     rows.put_row(
         Table::Links,
@@ -40,48 +40,48 @@ pub(super) fn archive(
 
 pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Result<Outcome> {
     let ClosedPeriod { period, finding, readings, chunks_until, rest } = closed;
-    let mut thread = threads::thread(rows, id)?;
-    if thread.closed.as_ref().is_some_and(|(_, until)| *until > period.from) {
+    let mut lineage = lineages::lineage(rows, id)?;
+    if lineage.closed.as_ref().is_some_and(|(_, until)| *until > period.from) {
         return already_done();
     }
     let (first, end) = (text_key(&[id]), numbered_key(&[id], *chunks_until));
     for (key, chunk) in rows.range(Table::Chunks, &first, &end, usize::MAX, false)? {
-        thread.open_readings =
-            thread.open_readings.saturating_sub(decode::<Chunk>("a chunk", &chunk)?.readings);
+        lineage.open_readings =
+            lineage.open_readings.saturating_sub(decode::<Chunk>("a chunk", &chunk)?.readings);
         rows.delete(Table::Chunks, &key)?;
     }
     // The rest is older than the chunks that were added meanwhile, so it takes the last number that is free now.
     if let Some(number) = chunks_until.checked_sub(1) {
         rows.put_row(Table::Chunks, &numbered_key(&[id], number), rest)?;
-        thread.open_readings += rest.readings;
+        lineage.open_readings += rest.readings;
     }
     let key = timed_key(id, period.until);
     rows.put_row(Table::Periods, &key, period)?;
     rows.put_row(Table::PeriodFindings, &key, finding)?;
     rows.put_row(Table::PeriodReadings, &key, readings)?;
-    thread.closed = Some((period.name.clone(), period.until));
-    rows.put_row(Table::Threads, id.as_bytes(), &thread)?;
+    lineage.closed = Some((period.name.clone(), period.until));
+    rows.put_row(Table::Lineages, id.as_bytes(), &lineage)?;
     done()
 }
 
 pub(super) fn delivered(rows: &mut RowWriter, id: &str, until: i64) -> Result<Outcome> {
-    let mut thread = threads::thread(rows, id)?;
-    thread.delivered = thread.delivered.max(until);
-    rows.put_row(Table::Threads, id.as_bytes(), &thread)?;
+    let mut lineage = lineages::lineage(rows, id)?;
+    lineage.delivered = lineage.delivered.max(until);
+    rows.put_row(Table::Lineages, id.as_bytes(), &lineage)?;
     done_without_entry()
 }
 
-/// Removes the periods of a thread that pass a filter, or only their readings. Returns how many periods changed.
+/// Removes the periods of a lineage that pass a filter, or only their readings. Returns how many periods changed.
 pub(super) fn remove(
     rows: &mut RowWriter,
-    thread: &str,
+    lineage: &str,
     only_readings: bool,
     passes: impl Fn(&Period) -> bool,
 ) -> Result<usize> {
-    let mut periods: Vec<Period> = threads::all(rows, Table::Periods, thread)?;
+    let mut periods: Vec<Period> = lineages::all(rows, Table::Periods, lineage)?;
     periods.retain(|period| passes(period) && (!only_readings || period.readings_bytes.is_some()));
     for period in &periods {
-        let key = timed_key(thread, period.until);
+        let key = timed_key(lineage, period.until);
         rows.delete(Table::PeriodReadings, &key)?;
         if only_readings {
             rows.put_row(Table::Periods, &key, &Period { readings_bytes: None, ..period.clone() })?;

@@ -4,16 +4,16 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
-use inquisitor_journal::thread::{Chunk, Link, OpenReadings, Period, PeriodFinding, StoredAlarm, Thread};
-use inquisitor_journal::{Inquiry, InquiryId, JournalError, StepRecord, ThreadStore};
+use inquisitor_journal::lineage::{Chunk, Lineage, Link, OpenReadings, Period, PeriodFinding, StoredAlarm};
+use inquisitor_journal::{Inquiry, InquiryId, JournalError, LineageStore, StepRecord};
 
 use super::Conductor;
 use crate::error::Result;
+use crate::state::lineages::{self, AlarmFilter, Unsettled};
 use crate::state::list::Page;
 use crate::state::read;
 use crate::state::rows::View;
 use crate::state::table::Table;
-use crate::state::threads::{self, AlarmFilter, Unsettled};
 
 /// Attempts that are read at once. A round has at most ten.
 const ATTEMPTS_AT_ONCE: usize = 256;
@@ -21,37 +21,37 @@ const ATTEMPTS_AT_ONCE: usize = 256;
 impl Conductor {
     /// One alarm.
     pub fn alarm(&self, id: u64) -> Result<Option<StoredAlarm>> {
-        self.read_few(|store| threads::alarm(&View::new(store)?, id))
+        self.read_few(|store| lineages::alarm(&View::new(store)?, id))
     }
 
     /// At most `limit` alarms with ids below `before`, newest first. A page looks at no more than [`crate::MAX_PAGE_SCAN`] alarms.
     pub async fn alarms(&self, filter: AlarmFilter, before: u64, limit: usize) -> Result<Page<StoredAlarm>> {
-        self.read(move |store| threads::list(&View::new(store)?, &filter, before, limit)).await
+        self.read(move |store| lineages::list(&View::new(store)?, &filter, before, limit)).await
     }
 
-    /// The pauses of an inquiry's thread that end after `since`, in the order of their ends.
+    /// The pauses of an inquiry's lineage that end after `since`, in the order of their ends.
     pub async fn pauses(&self, inquiry: &str, since: i64) -> Result<Vec<Pause>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| {
-            threads::pauses(view, &threads::link(view, id)?.thread, since)
+            lineages::pauses(view, &lineages::link(view, id)?.lineage, since)
         })
         .await
     }
 
     /// The alarms that may still send notices, oldest first.
     pub async fn unsettled_alarms(&self) -> Result<Vec<Unsettled>> {
-        self.read(|store| threads::unsettled(&View::new(store)?)).await
+        self.read(|store| lineages::unsettled(&View::new(store)?)).await
     }
 
-    /// The running inquiries of a tenant whose threads have periods, alarms or pauses that ended before a time. With
+    /// The running inquiries of a tenant whose lineages have periods, alarms or pauses that ended before a time. With
     /// `only_readings`, only the readings of periods count.
-    pub async fn expiring_threads(
+    pub async fn expiring_lineages(
         &self,
         tenant: &str,
         before: i64,
         only_readings: bool,
     ) -> Result<Vec<InquiryId>> {
         let tenant = tenant.to_owned();
-        self.read(move |store| threads::expiring(&View::new(store)?, &tenant, before, only_readings)).await
+        self.read(move |store| lineages::expiring(&View::new(store)?, &tenant, before, only_readings)).await
     }
 
     async fn of_inquiry<T: Send + 'static>(
@@ -65,9 +65,9 @@ impl Conductor {
 }
 
 #[async_trait]
-impl ThreadStore for Conductor {
-    async fn thread(&self, inquiry: &str) -> Result<(Link, Thread), JournalError> {
-        Ok(self.read_few(|store| threads::link_and_thread(&View::new(store)?, inquiry))?)
+impl LineageStore for Conductor {
+    async fn lineage(&self, inquiry: &str) -> Result<(Link, Lineage), JournalError> {
+        Ok(self.read_few(|store| lineages::link_and_lineage(&View::new(store)?, inquiry))?)
     }
 
     async fn definition(&self, inquiry: &str) -> Result<Option<Inquiry>, JournalError> {
@@ -76,7 +76,7 @@ impl ThreadStore for Conductor {
     }
 
     async fn watch(&self, inquiry: &str, since: i64) -> Result<Watch, JournalError> {
-        self.of_inquiry(inquiry, move |view, id| threads::watch(view, id, since)).await
+        self.of_inquiry(inquiry, move |view, id| lineages::watch(view, id, since)).await
     }
 
     async fn log(
@@ -85,7 +85,7 @@ impl ThreadStore for Conductor {
         from: i64,
         until: i64,
     ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
-        self.of_inquiry(inquiry, move |view, id| threads::log(view, id, from, until)).await
+        self.of_inquiry(inquiry, move |view, id| lineages::log(view, id, from, until)).await
     }
 
     async fn rounds(
@@ -99,7 +99,7 @@ impl ThreadStore for Conductor {
     }
 
     async fn open_readings(&self, inquiry: &str) -> Result<OpenReadings, JournalError> {
-        self.of_inquiry(inquiry, threads::open_readings).await
+        self.of_inquiry(inquiry, lineages::open_readings).await
     }
 
     async fn periods(
@@ -109,7 +109,7 @@ impl ThreadStore for Conductor {
         limit: usize,
     ) -> Result<Vec<Period>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| {
-            let periods = threads::periods(view, &threads::link(view, id)?.thread, &ends, limit)?;
+            let periods = lineages::periods(view, &lineages::link(view, id)?.lineage, &ends, limit)?;
             let listed = |period: Period| Period { artifacts: read::reports(period.artifacts), ..period };
             Ok(periods.into_iter().map(listed).collect())
         })
@@ -117,12 +117,12 @@ impl ThreadStore for Conductor {
     }
 
     async fn period_finding(&self, inquiry: &str, until: i64) -> Result<Option<PeriodFinding>, JournalError> {
-        self.of_inquiry(inquiry, move |view, id| threads::of_period(view, Table::PeriodFindings, id, until))
+        self.of_inquiry(inquiry, move |view, id| lineages::of_period(view, Table::PeriodFindings, id, until))
             .await
     }
 
     async fn period_readings(&self, inquiry: &str, until: i64) -> Result<Option<Chunk>, JournalError> {
-        self.of_inquiry(inquiry, move |view, id| threads::of_period(view, Table::PeriodReadings, id, until))
+        self.of_inquiry(inquiry, move |view, id| lineages::of_period(view, Table::PeriodReadings, id, until))
             .await
     }
 }

@@ -1,7 +1,7 @@
 //! Opens, closes and acknowledges alarms, and plans pauses.
 
 use inquisitor_findings::alarm::{Alarm, Closing, Incident, Pause, Signature, Standing, Transition};
-use inquisitor_journal::thread::{Delivery, Link, MAX_PAUSES, StoredAlarm};
+use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, StoredAlarm};
 use inquisitor_journal::{Applied, Refusal};
 
 use crate::command::entry::Note;
@@ -9,10 +9,10 @@ use crate::error::Result;
 use crate::state::apply::inquiries::inquiry_row;
 use crate::state::apply::outcome::{Outcome, already_done, done, done_without_entry, refused};
 use crate::state::keys::{numbered_key, pause_key, topic_key};
+use crate::state::lineages;
 use crate::state::record::{InquiryRow, InquiryStage, OutboxRow, TopicRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
-use crate::state::threads;
 
 pub(super) fn transition(
     rows: &mut RowWriter,
@@ -23,10 +23,10 @@ pub(super) fn transition(
     at: i64,
 ) -> Result<Outcome> {
     let (Transition::Close(topic, _) | Transition::Open(Incident { topic, .. })) = transition;
-    let key = topic_key(&link.thread, topic);
+    let key = topic_key(&link.lineage, topic);
     let latest: Option<TopicRow> = rows.row(Table::Topics, &key)?;
     // If the successor has ended first, nothing would close an alarm that its predecessor opens.
-    let newest = inquiry_row(rows, &threads::thread(rows, &link.thread)?.newest)?;
+    let newest = inquiry_row(rows, &lineages::lineage(rows, &link.lineage)?.newest)?;
     let is_watched = newest.is_some_and(|newest| newest.stage == InquiryStage::Running);
     let (stored, standing) = match (transition, latest) {
         (Transition::Open(incident), latest)
@@ -35,7 +35,7 @@ pub(super) fn transition(
                     !latest.standing.is_open && latest.standing.at < incident.raised
                 }) =>
         {
-            rows.put(Table::ThreadAlarms, &numbered_key(&[&link.thread], entry), &[])?;
+            rows.put(Table::LineageAlarms, &numbered_key(&[&link.lineage], entry), &[])?;
             rows.put_row(Table::Outbox, &entry.to_be_bytes(), &OutboxRow::new())?;
             let alarm = Alarm {
                 id: entry,
@@ -45,10 +45,10 @@ pub(super) fn transition(
                 closing: None,
                 acknowledgement: None,
             };
-            let (tenant, thread, manifest_id) =
-                (row.tenant.clone(), link.thread.clone(), row.manifest_id.clone());
+            let (tenant, lineage, manifest_id) =
+                (row.tenant.clone(), link.lineage.clone(), row.manifest_id.clone());
             (
-                StoredAlarm { tenant, thread, manifest_id, alarm },
+                StoredAlarm { tenant, lineage, manifest_id, alarm },
                 Standing { is_open: true, at: incident.raised },
             )
         }
@@ -58,7 +58,7 @@ pub(super) fn transition(
                 && link.successor.is_none()
                 && (closing.value.is_none() || latest.standing.at < closing.until) =>
         {
-            let Some(mut stored) = threads::alarm(rows, latest.alarm)? else { return already_done() };
+            let Some(mut stored) = lineages::alarm(rows, latest.alarm)? else { return already_done() };
             let until = closing.until.max(latest.standing.at);
             stored.alarm.closing = Some(Closing { until, ..*closing });
             (stored, Standing { is_open: false, at: until })
@@ -78,13 +78,13 @@ pub(in crate::state::apply) fn left_open(
     at: i64,
 ) -> Result<Vec<Transition>> {
     let Some(link) = rows.row::<Link>(Table::Links, inquiry.as_bytes())? else { return Ok(Vec::new()) };
-    let topics: Vec<TopicRow> = threads::all(rows, Table::Topics, &link.thread)?;
+    let topics: Vec<TopicRow> = lineages::all(rows, Table::Topics, &link.lineage)?;
     let open = topics.into_iter().filter(|row| row.standing.is_open);
     Ok(open.map(|row| Transition::Close(row.topic, Closing { until: at, value: None })).collect())
 }
 
 pub(super) fn acknowledge(rows: &mut RowWriter, alarm: u64, signature: &Signature) -> Result<Outcome> {
-    let Some(mut stored) = threads::alarm(rows, alarm)? else {
+    let Some(mut stored) = lineages::alarm(rows, alarm)? else {
         return refused(Refusal::NoSuchAlarm { alarm });
     };
     if let Some(earlier) = stored.alarm.acknowledgement.replace(signature.clone()) {
@@ -110,11 +110,11 @@ fn put(rows: &mut RowWriter, stored: &StoredAlarm) -> Result<()> {
     }
 }
 
-/// Removes the alarms of a thread that pass a filter, and returns their number.
-pub(super) fn remove(rows: &mut RowWriter, thread: &str, passes: impl Fn(&Alarm) -> bool) -> Result<usize> {
-    let alarms = threads::alarms_of(rows, thread, passes)?;
+/// Removes the alarms of a lineage that pass a filter, and returns their number.
+pub(super) fn remove(rows: &mut RowWriter, lineage: &str, passes: impl Fn(&Alarm) -> bool) -> Result<usize> {
+    let alarms = lineages::alarms_of(rows, lineage, passes)?;
     for alarm in &alarms {
-        rows.delete(Table::ThreadAlarms, &numbered_key(&[thread], alarm.id))?;
+        rows.delete(Table::LineageAlarms, &numbered_key(&[lineage], alarm.id))?;
         for table in [Table::Alarms, Table::Attention, Table::Outbox] {
             rows.delete(table, &alarm.id.to_be_bytes())?;
         }
@@ -143,31 +143,31 @@ pub(super) fn settle(rows: &mut RowWriter, alarm: u64) -> Result<Outcome> {
 
 pub(super) fn pause(
     rows: &mut RowWriter,
-    thread: &str,
+    lineage: &str,
     pause: &Pause,
     entry: u64,
     at: i64,
 ) -> Result<Outcome> {
-    if threads::pauses(rows, thread, at)?.len() >= MAX_PAUSES {
+    if lineages::pauses(rows, lineage, at)?.len() >= MAX_PAUSES {
         return refused(Refusal::TooMany {
             what: "pauses that have not ended".to_owned(),
             limit: MAX_PAUSES,
         });
     }
     let pause = Pause { id: entry, ..pause.clone() };
-    rows.put_row(Table::Pauses, &pause_key(thread, &pause), &pause)?;
+    rows.put_row(Table::Pauses, &pause_key(lineage, &pause), &pause)?;
     done()
 }
 
 /// A pause that has not begun is removed. The ledger keeps both entries.
-pub(super) fn end_pause(rows: &mut RowWriter, thread: &str, id: u64, at: i64) -> Result<Outcome> {
-    let Some(pause) = threads::pauses(rows, thread, at)?.into_iter().find(|pause| pause.id == id) else {
+pub(super) fn end_pause(rows: &mut RowWriter, lineage: &str, id: u64, at: i64) -> Result<Outcome> {
+    let Some(pause) = lineages::pauses(rows, lineage, at)?.into_iter().find(|pause| pause.id == id) else {
         return refused(Refusal::NoSuchPause { pause: id });
     };
-    rows.delete(Table::Pauses, &pause_key(thread, &pause))?;
+    rows.delete(Table::Pauses, &pause_key(lineage, &pause))?;
     if pause.from < at {
         let pause = Pause { until: at, ..pause };
-        rows.put_row(Table::Pauses, &pause_key(thread, &pause), &pause)?;
+        rows.put_row(Table::Pauses, &pause_key(lineage, &pause), &pause)?;
     }
     done()
 }

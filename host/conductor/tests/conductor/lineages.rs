@@ -5,10 +5,10 @@ use std::time::Duration;
 use inquisitor_conductor::{AlarmFilter, Conductor, MIN_SWEEP_AGE};
 use inquisitor_findings::alarm::{AlarmCause, Closing, Incident, Signature, Topic, Transition};
 use inquisitor_findings::finding::Verdict;
-use inquisitor_journal::thread::{
-    Chunk, ChunkData, ClosedPeriod, Period, PeriodFinding, Takeover, ThreadChange,
+use inquisitor_journal::lineage::{
+    Chunk, ChunkData, ClosedPeriod, LineageChange, Period, PeriodFinding, Takeover,
 };
-use inquisitor_journal::{Abort, AttemptStore as _, Command, DataFormat, Refusal, ThreadStore as _};
+use inquisitor_journal::{Abort, AttemptStore as _, Command, DataFormat, LineageStore as _, Refusal};
 
 use crate::support::*;
 
@@ -29,8 +29,8 @@ async fn watching(dir: &tempfile::TempDir) -> Conductor {
     conductor
 }
 
-fn of(inquiry: &str, change: ThreadChange) -> Command {
-    Command::Thread { inquiry: inquiry.into(), change, at: 1_000_000_002 }
+fn of(inquiry: &str, change: LineageChange) -> Command {
+    Command::Lineage { inquiry: inquiry.into(), change, at: 1_000_000_002 }
 }
 
 fn topic() -> Topic {
@@ -48,11 +48,11 @@ fn opens(inquiry: &str, raised: i64) -> Command {
         since: raised,
         raised,
     };
-    of(inquiry, ThreadChange::Alarm(Transition::Open(incident)))
+    of(inquiry, LineageChange::Alarm(Transition::Open(incident)))
 }
 
 fn closes(inquiry: &str, until: i64) -> Command {
-    of(inquiry, ThreadChange::Alarm(Transition::Close(topic(), Closing { until, value: Some(5.0) })))
+    of(inquiry, LineageChange::Alarm(Transition::Close(topic(), Closing { until, value: Some(5.0) })))
 }
 
 async fn ids(conductor: &Conductor, all: bool) -> Vec<u64> {
@@ -67,7 +67,7 @@ fn chunk(readings: u64, data: ChunkData) -> Chunk {
 fn archives(batch: u64, readings: u64) -> Command {
     of(
         "q",
-        ThreadChange::Archive {
+        LineageChange::Archive {
             batch,
             archived: [(0, 7)].into(),
             chunk: Some(chunk(readings, ChunkData::Inline(vec![1]))),
@@ -92,7 +92,7 @@ fn period(from: i64, chunks_until: u64, readings: ChunkData) -> Command {
     let (readings, rest) = (chunk(3, readings), chunk(2, ChunkData::Inline(vec![2])));
     of(
         "q",
-        ThreadChange::ClosePeriod(Box::new(ClosedPeriod { period, finding, readings, chunks_until, rest })),
+        LineageChange::ClosePeriod(Box::new(ClosedPeriod { period, finding, readings, chunks_until, rest })),
     )
 }
 
@@ -133,7 +133,7 @@ async fn an_open_alarm_outlives_the_inquiry_that_opened_it() {
     done(&conductor, closes("next", 20)).await;
     assert_eq!(ids(&conductor, false).await, [1]);
     let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "door".into(), at: 3 };
-    done(&conductor, of("next", ThreadChange::Acknowledge { alarm: 1, signature })).await;
+    done(&conductor, of("next", LineageChange::Acknowledge { alarm: 1, signature })).await;
     assert_eq!((ids(&conductor, false).await, ids(&conductor, true).await), (vec![], vec![1]));
 
     done(&conductor, abort("next", Abort::Cancelled)).await;
@@ -166,7 +166,7 @@ async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_i
     already(&conductor, period(100, 2, ChunkData::Inline(Vec::new()))).await;
     let open = conductor.open_readings("q").await.unwrap();
     assert_eq!(
-        (Vec::from_iter(open.chunks.iter().map(|chunk| chunk.readings)), open.thread.open_readings),
+        (Vec::from_iter(open.chunks.iter().map(|chunk| chunk.readings)), open.lineage.open_readings),
         (vec![2, 4], 6)
     );
 
@@ -183,13 +183,13 @@ async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_i
         }
         conductor.sweep_blobs(MIN_SWEEP_AGE).await.unwrap().deleted
     };
-    let expire = || of("q", ThreadChange::Expire { before: 1000, only_readings: true, rule: "test".into() });
+    let expire = || of("q", LineageChange::Expire { before: 1000, only_readings: true, rule: "test".into() });
     already(&conductor, expire()).await;
     assert_eq!(sweep().await, 0, "the newest period keeps its readings");
     done(&conductor, period(200, 2, ChunkData::Inline(Vec::new()))).await;
-    assert_eq!(conductor.expiring_threads("default", 1000, true).await.unwrap(), ["q"]);
+    assert_eq!(conductor.expiring_lineages("default", 1000, true).await.unwrap(), ["q"]);
     done(&conductor, expire()).await;
-    assert!(conductor.expiring_threads("default", 1000, true).await.unwrap().is_empty());
+    assert!(conductor.expiring_lineages("default", 1000, true).await.unwrap().is_empty());
     assert_eq!((sweep().await, conductor.periods("q", 0..1000, 10).await.unwrap().len()), (1, 2));
 }
 

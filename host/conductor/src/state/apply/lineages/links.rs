@@ -1,20 +1,20 @@
-//! Adds inquiries to a thread, and removes what a thread no longer keeps.
+//! Adds inquiries to a lineage, and removes what a lineage no longer keeps.
 
-use inquisitor_journal::thread::{Link, Takeover};
+use inquisitor_journal::lineage::{Link, Takeover};
 
 use super::{alarms, periods};
 use crate::error::Result;
 use crate::state::apply::inquiries::inquiry_row;
 use crate::state::apply::outcome::{Outcome, already_done, done};
 use crate::state::keys::{text_key, timed_key};
+use crate::state::lineages;
 use crate::state::record::InquiryStage;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
-use crate::state::threads;
 
-/// The link of an inquiry. From now on it has a row, so that its removal finds the thread.
+/// The link of an inquiry. From now on it has a row, so that its removal finds the lineage.
 pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &str) -> Result<Link> {
-    let link = threads::link(rows, inquiry)?;
+    let link = lineages::link(rows, inquiry)?;
     if !rows.has(Table::Links, inquiry.as_bytes())? {
         rows.put_row(Table::Links, inquiry.as_bytes(), &link)?;
     }
@@ -40,48 +40,48 @@ pub(in crate::state::apply) fn take_over(
     inquiry: &str,
     takeover: &Takeover,
 ) -> Result<()> {
-    let (mut before, mut thread) = threads::link_and_thread(rows, &takeover.predecessor)?;
+    let (mut before, mut lineage) = lineages::link_and_lineage(rows, &takeover.predecessor)?;
     before.successor = Some(inquiry.to_owned());
-    (thread.newest, thread.inquiries) = (inquiry.to_owned(), thread.inquiries + 1);
+    (lineage.newest, lineage.inquiries) = (inquiry.to_owned(), lineage.inquiries + 1);
     let link = Link {
-        thread: before.thread.clone(),
+        lineage: before.lineage.clone(),
         takeover: Some(takeover.clone()),
-        ..threads::link(rows, inquiry)?
+        ..lineages::link(rows, inquiry)?
     };
     rows.put_row(Table::Links, takeover.predecessor.as_bytes(), &before)?;
     rows.put_row(Table::Links, inquiry.as_bytes(), &link)?;
-    rows.put_row(Table::Threads, link.thread.as_bytes(), &thread)
+    rows.put_row(Table::Lineages, link.lineage.as_bytes(), &lineage)
 }
 
-/// Removes the periods and closed alarms of an inquiry. The rest of a thread goes with its last inquiry.
+/// Removes the periods and closed alarms of an inquiry. The rest of a lineage goes with its last inquiry.
 pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
-    let Some(Link { thread: id, .. }) = rows.row(Table::Links, inquiry.as_bytes())? else { return Ok(()) };
-    let mut thread = threads::thread(rows, &id)?;
-    thread.inquiries = thread.inquiries.saturating_sub(1);
-    let is_last = thread.inquiries == 0;
+    let Some(Link { lineage: id, .. }) = rows.row(Table::Links, inquiry.as_bytes())? else { return Ok(()) };
+    let mut lineage = lineages::lineage(rows, &id)?;
+    lineage.inquiries = lineage.inquiries.saturating_sub(1);
+    let is_last = lineage.inquiries == 0;
     rows.delete(Table::Links, inquiry.as_bytes())?;
     periods::remove(rows, &id, false, |period| is_last || period.inquiry == inquiry)?;
     alarms::remove(rows, &id, |alarm| is_last || (alarm.inquiry == inquiry && !alarm.needs_attention()))?;
     if !is_last {
-        return rows.put_row(Table::Threads, id.as_bytes(), &thread);
+        return rows.put_row(Table::Lineages, id.as_bytes(), &lineage);
     }
     for table in [Table::Topics, Table::Pauses, Table::Chunks] {
         rows.delete_starting_with(table, &text_key(&[&id]))?;
     }
-    rows.delete(Table::Threads, id.as_bytes())
+    rows.delete(Table::Lineages, id.as_bytes())
 }
 
 /// Removes the readings of an inquiry's periods.
 pub(in crate::state::apply) fn remove_readings(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
     let Some(link) = rows.row::<Link>(Table::Links, inquiry.as_bytes())? else { return Ok(()) };
-    periods::remove(rows, &link.thread, true, |period| period.inquiry == inquiry).map(drop)
+    periods::remove(rows, &link.lineage, true, |period| period.inquiry == inquiry).map(drop)
 }
 
 pub(super) fn expire(rows: &mut RowWriter, id: &str, before: i64, only_readings: bool) -> Result<Outcome> {
-    let before = threads::expiry(&threads::thread(rows, id)?, before);
+    let before = lineages::expiry(&lineages::lineage(rows, id)?, before);
     let mut removed = periods::remove(rows, id, only_readings, |period| period.until < before)?;
     if !only_readings {
-        removed += alarms::remove(rows, id, |alarm| threads::has_expired(alarm, before))?;
+        removed += alarms::remove(rows, id, |alarm| lineages::has_expired(alarm, before))?;
         for (key, _) in
             rows.range(Table::Pauses, &text_key(&[id]), &timed_key(id, before), usize::MAX, false)?
         {
