@@ -44,7 +44,9 @@ impl Recorded {
             let why = "That the reports show the finding rightly. They are the ones that the ledger names, and were not made again.";
             audit.found.not_proved.push(why.to_owned());
         }
-        Ok(Self { json: parse(FINDING, &bytes)?, head: parse(FINDING, &bytes)?, basis })
+        let json: Value = parse(FINDING, &bytes)?;
+        let head = Head::deserialize(&json).map_err(|error| unreadable(FINDING, error))?;
+        Ok(Self { json, head, basis })
     }
 
     pub(super) fn has_same_rules(&self) -> bool {
@@ -175,7 +177,7 @@ fn compare(audit: &mut Audit, recorded: &Recorded, drawn: Finding) {
         (Some(difference), true) => audit.differs(FINDING, difference),
         (Some(difference), false) => {
             let said = |verdict: Verdict, reasons: &[String]| {
-                format!("{} ({})", word(verdict), reasons.first().map_or("", String::as_str))
+                format!("{verdict} ({})", reasons.first().map_or("", String::as_str))
             };
             audit.found.gaps.push(format!(
                 "{} The host found {}. This program finds {}. The first difference: {difference}.",
@@ -185,8 +187,4 @@ fn compare(audit: &mut Audit, recorded: &Recorded, drawn: Finding) {
             ));
         }
     }
-}
-
-fn word(verdict: Verdict) -> String {
-    format!("{verdict:?}").to_uppercase()
 }
