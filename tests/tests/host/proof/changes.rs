@@ -9,10 +9,15 @@ use serde_json::Value;
 use super::members::Members;
 use super::support::{Draws, assert_agrees, count, text, verify};
 
-/// The bundle that an earlier release wrote. `tests/fixtures/bundles/README.md` describes it.
+/// The bundle that these tests change.
 fn released() -> Members {
+    kept("bundle-1")
+}
+
+/// A bundle that an earlier release wrote. `tests/fixtures/bundles/README.md` describes them.
+fn kept(name: &str) -> Members {
     let (folder, compressed) =
-        (tempfile::tempdir().unwrap(), std::fs::read(fixture("bundles/bundle-1.tar.zst")).unwrap());
+        (tempfile::tempdir().unwrap(), std::fs::read(fixture(&format!("bundles/{name}.tar.zst"))).unwrap());
     let file = folder.path().join("bundle.tar");
     std::fs::write(&file, zstd::decode_all(compressed.as_slice()).unwrap()).unwrap();
     Members::read(&file)
@@ -52,6 +57,14 @@ fn the_bundle_of_an_earlier_release_still_agrees() {
     let ended = with_file(&members, |file| run(["verify", text(file), "--signer", &signer]));
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
     insta::assert_snapshot!(ended.stdout);
+}
+
+#[test]
+fn released_bundles_of_a_check_a_consensus_and_a_period_still_agree() {
+    for (name, verdict) in [("loggers", "FALSIFIED"), ("cold-chain", "VERIFIED"), ("period", "FALSIFIED")] {
+        let verification = with_file(&kept(name), assert_agrees);
+        assert_eq!(verification["subject"]["verdict"], verdict, "{name}");
+    }
 }
 
 #[test]
