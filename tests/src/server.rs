@@ -8,8 +8,14 @@ use std::time::{Duration, Instant};
 use crate::http::{Request, ask};
 use crate::{Ended, binary, inquisitor, plugin, released, settle};
 
-/// How long an expected event may take on a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+/// How long an expected event may take on a busy machine, which may also have to compile the plugins first.
+pub const PATIENCE: Duration = Duration::from_secs(180);
+
+/// Seconds for a plugin's `timeout` that a test does not expect to pass. The host allows no more for an HTTP request.
+pub const LONG_TIMEOUT: u64 = 60;
+
+/// A `limits.wall` that a test does not expect a call to reach. It is the longest that the host allows.
+pub const LONG_WALL: &str = "600s";
 
 /// The administrator's first key on test hosts.
 pub const API_KEY: &str = "inq_key-of-the-tests-0123456789abcdef";

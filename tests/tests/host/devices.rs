@@ -8,12 +8,12 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use inquisitor_tests::peers::{Peer, free_port, installed, start, wait_for};
-use inquisitor_tests::server::Server;
+use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL, Server};
 use inquisitor_tests::{Ended, inquisitor, repository, target};
 use serde_json::{Value, json};
 
@@ -82,14 +82,14 @@ fn floods(answer: &'static [u8], flood: &'static [u8]) -> String {
     })
 }
 
-fn scpi(address: &str) -> Value {
+pub(crate) fn scpi(address: &str) -> Value {
     let query = json!({ "ask": "MEAS:VOLT:DC?", "quantity": "voltage", "unit": "V" });
-    json!({ "type": "scpi", "parameters": { "address": address, "timeout": 1, "queries": [query] } })
+    json!({ "type": "scpi", "parameters": { "address": address, "timeout": LONG_TIMEOUT, "queries": [query] } })
 }
 
 fn modbus(address: &str) -> Value {
     let register = json!({ "at": 0, "type": "float32", "quantity": "temperature", "unit": "Cel" });
-    json!({ "type": "modbus", "parameters": { "address": address, "timeout": 1, "registers": [register] } })
+    json!({ "type": "modbus", "parameters": { "address": address, "timeout": LONG_TIMEOUT, "registers": [register] } })
 }
 
 /// The instrument with more parameters.
@@ -101,7 +101,7 @@ fn with(mut instrument: Value, parameters: &Value) -> Value {
 fn json_of(address: &str) -> Value {
     let value = json!({ "value": "/level", "quantity": "level", "unit": "m" });
     let url = format!("http://{address}/tank.json");
-    json!({ "type": "json", "parameters": { "url": url, "timeout": 3, "values": [value] } })
+    json!({ "type": "json", "parameters": { "url": url, "timeout": LONG_TIMEOUT, "values": [value] } })
 }
 
 fn mqtt(address: &str) -> Value {
@@ -109,7 +109,7 @@ fn mqtt(address: &str) -> Value {
         json!({ "topic": "tank/level", "quantity": "level", "unit": "m", "retained_is_current": true });
     json!({
         "type": "mqtt",
-        "parameters": { "address": address, "timeout": 1, "window": 2, "stop_after": 1, "topics": [topic] },
+        "parameters": { "address": address, "timeout": LONG_TIMEOUT, "window": LONG_TIMEOUT, "stop_after": 1, "topics": [topic] },
     })
 }
 
@@ -140,7 +140,8 @@ fn ask_as(folder: &Path, instruments: Vec<(&str, Value)>, identity: &str) -> imp
         "version": "1.0", "id": "devices", "name": "Devices", "metadata": { "author": "Tests" },
         "protocol": { "type": "parallel", "phases": ["execution"] },
         "instruments": instruments,
-        "limits": { "memory": "32MiB", "wall": "20s" },
+        "limits": { "memory": "32MiB", "wall": LONG_WALL },
+        "execution": { "concurrency": { "max_workers": 32 }, "retry_policy": { "max_attempts": 1 } },
     });
     let file = folder.join("inquiry.yaml");
     std::fs::write(&file, manifest.to_string()).unwrap();
@@ -204,6 +205,36 @@ fn talks_in_lines(answer: String) -> String {
     })
 }
 
+/// A controller that takes one register at a time, and hangs up if it is asked soon after the client has connected.
+fn controller() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    // The client connects after this time, so a delay of the device never makes a request seem early.
+    let mut unconnected = Instant::now();
+    thread::spawn(move || -> Result<()> {
+        let mut stream = loop {
+            let looked = Instant::now();
+            match listener.accept() {
+                Ok((stream, _)) => break stream,
+                Err(_) => unconnected = looked,
+            }
+            thread::sleep(Duration::from_millis(10));
+        };
+        stream.set_nonblocking(false)?;
+        let mut request = [0; 12];
+        loop {
+            stream.read_exact(&mut request)?;
+            if unconnected.elapsed() < Duration::from_millis(200) {
+                return Ok(());
+            }
+            let answer: &[u8] = if request[11] == 1 { &[0, 5, 1, 3, 2, 0, 7] } else { &[0, 3, 1, 0x83, 3] };
+            stream.write_all(&[&request[..4], answer].concat())?;
+        }
+    });
+    address
+}
+
 #[test]
 fn devices_with_habits_of_their_own_are_read() {
     let meter = |answer: String, field: &str, value: Value| {
@@ -211,27 +242,17 @@ fn devices_with_habits_of_their_own_are_read() {
         meter["parameters"]["queries"][0][field] = value;
         meter
     };
-    // This controller ignores early requests, and takes one register at a time.
-    let controller = device(|stream| {
-        let (connected, mut request) = (Instant::now(), [0; 12]);
-        loop {
-            stream.read_exact(&mut request)?;
-            let answer: &[u8] = if request[11] == 1 { &[0, 5, 1, 3, 2, 0, 7] } else { &[0, 3, 1, 0x83, 3] };
-            if connected.elapsed() > Duration::from_millis(50) {
-                stream.write_all(&[&request[..4], answer].concat())?;
-            }
-        }
-    });
     let registers = [0, 1].map(|at| json!({ "at": at, "quantity": "level", "unit": "m" }));
     let patient = json!({ "registers": registers, "max_registers": 1, "pause_after_connect": 0.5 });
     let pattern = r"^S S +(?<value>\S+) +(?<unit>\S+)";
     let weight = json!({ "ask": "S", "pattern": pattern, "quantity": "mass", "unit": "g", "accuracy": 0.02 });
-    let balance = json!({ "address": talks_in_lines("S S     100.00 g".to_owned()), "queries": [weight] });
+    let balance = talks_in_lines("S S     100.00 g".to_owned());
+    let balance = json!({ "address": balance, "timeout": LONG_TIMEOUT, "queries": [weight] });
     let cases = [
         ("suffix", meter("+1.5E+00VDC,+6283.313SECS,+60584RDNG#".to_owned(), "field", json!(1)), 1.5),
         ("compound", meter("+5.0E+00;+2.5E-01".to_owned(), "field", json!(2)), 0.25),
         ("samples", meter(vec!["+1.00000000E+00"; 10_000].join(","), "all", json!(true)), 1.0),
-        ("controller", with(modbus(&controller), &patient), 7.0),
+        ("controller", with(modbus(&controller()), &patient), 7.0),
         ("balance", json!({ "type": "line", "parameters": balance }), 100.0),
     ];
     let folder = tempfile::tempdir().unwrap();
@@ -307,8 +328,17 @@ pub(crate) fn publish(address: &str, retained: bool, topic: &str, payload: &str)
 #[test]
 fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
     let silent = || device(|stream| stream.read_to_end(&mut Vec::new()).map(|_| ()));
+    let was_asked = Arc::new(AtomicBool::new(false));
+    let asked = Arc::clone(&was_asked);
+    let silent_meter = device(move |stream| {
+        asked.store(hear(stream)? > 0, Ordering::Relaxed);
+        stream.read_to_end(&mut Vec::new()).map(drop)
+    });
+    // Only the devices that never answer get a short timeout.
+    let hasty = |instrument| with(instrument, &json!({ "timeout": 1 }));
+    let mqtt = |address: &str| with(mqtt(address), &json!({ "window": 1 }));
     let cases = [
-        ("scpi-stalls", scpi(&silent()), "`*IDN?`: ADDRESS did not answer within 1 s"),
+        ("scpi-stalls", hasty(scpi(&silent_meter)), "ADDRESS did not answer within 1 s"),
         (
             "scpi-lies",
             scpi(&answers(&[b"ACME\n", b"ACME\n", b"0,none\n", b"0,none\n", b"NAN\n", b"0,none\n"])),
@@ -324,7 +354,7 @@ fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
             scpi(&floods(b"", b"9")),
             "ADDRESS sent more than 65536 bytes without an end of line",
         ),
-        ("modbus-stalls", modbus(&silent()), "ADDRESS did not answer within 1 s"),
+        ("modbus-stalls", hasty(modbus(&silent())), "ADDRESS did not answer within 1 s"),
         (
             "modbus-lies",
             modbus(&answers(&[b"\0\x09\0\0\0\x07\x01\x03\x04\0\0\0\0"])),
@@ -346,7 +376,7 @@ fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
             "ADDRESS closed the connection in the middle of an answer",
         ),
         ("modbus-floods", modbus(&floods(b"", b"\xff")), "ADDRESS does not speak Modbus TCP"),
-        ("json-stalls", json_of(&silent()), "http://ADDRESS/tank.json did not answer within 3 s"),
+        ("json-stalls", hasty(json_of(&silent())), "http://ADDRESS/tank.json did not answer within 1 s"),
         (
             "json-lies",
             json_of(&hangs_up(b"HTTP/1.1 200 OK\r\n\r\n{\"level\": 1,5}")),
@@ -363,11 +393,11 @@ fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
             json_of(&floods(b"HTTP/1.1 200 OK\r\n\r\n", b" ")),
             "http://ADDRESS/tank.json sent more than 4194304 bytes",
         ),
-        ("mqtt-stalls", mqtt(&silent()), "ADDRESS did not answer within 1 s"),
+        ("mqtt-stalls", hasty(mqtt(&silent())), "ADDRESS did not answer within 1 s"),
         (
             "mqtt-lies",
             mqtt(&answers(&[b"\x20\x02\0\0", b"\x90\x03\0\x01\0\x30\x04\0\x01x1", b"\xd0\0"])),
-            "nothing came on `tank/level` within 2 s",
+            "nothing came on `tank/level` within 1 s",
         ),
         ("mqtt-hangs-up", mqtt(&hangs_up(b"\x20\x02\0\0\x90")), "ADDRESS closed the connection"),
         ("mqtt-floods", mqtt(&floods(b"\x20\x02\0\0", b"\x30\x04\0\x01x1")), "ADDRESS sent 50000 messages"),
@@ -385,20 +415,27 @@ fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
         let message = step["message"].as_str().unwrap_or_default();
         assert!(message.contains(&expected.replace("ADDRESS", address.unwrap())), "{id}: {step:#}");
     }
+    // On a busy machine, the timeout may pass before the plugin has connected and asked.
+    let stalled = step("scpi-stalls")["message"].to_string();
+    assert!(stalled.contains("`*IDN?`: ") || !was_asked.load(Ordering::Relaxed), "{stalled}");
 }
 
 #[test]
 fn a_device_that_is_observed_again_and_again_is_connected_to_once() {
     let connections = Arc::new(AtomicUsize::new(0));
-    let counted = Arc::clone(&connections);
+    let (rounds, hangs_up) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
+    let (counted, measured, should_hang_up) =
+        (Arc::clone(&connections), Arc::clone(&rounds), Arc::clone(&hangs_up));
     let address = device(move |stream| {
-        // Four answers after connecting, two for each of 30 observations; then the first connection is closed.
-        let answers = if counted.fetch_add(1, Ordering::Relaxed) == 0 { 64 } else { usize::MAX };
-        for _ in 0..answers {
-            if hear(stream)? == 0 {
+        counted.fetch_add(1, Ordering::Relaxed);
+        // The first round takes several intervals, as it does on a busy host.
+        thread::sleep(Duration::from_millis(300));
+        for line in BufReader::new(stream.try_clone()?).lines() {
+            measured.fetch_add(usize::from(line?.starts_with("MEAS")), Ordering::Relaxed);
+            stream.write_all(b"0\n")?;
+            if should_hang_up.swap(false, Ordering::Relaxed) {
                 break;
             }
-            stream.write_all(b"0\n")?;
         }
         Ok(())
     });
@@ -408,25 +445,21 @@ fn a_device_that_is_observed_again_and_again_is_connected_to_once() {
     let mut meter = scpi(&address);
     meter["id"] = json!("meter");
     meter["probeInterval"] = json!("100ms");
-    // On a busy machine an answer may be late, and then the plugin would connect again.
-    meter["parameters"]["timeout"] = json!(10);
     let manifest = json!({
         "version": "1.0", "id": "meter", "name": "Meter", "metadata": { "author": "Tests" },
         "protocol": { "type": "sequential", "phases": ["execution"] },
-        "instruments": [meter], "capabilities": { "tcp": [address] },
+        "instruments": [meter], "capabilities": { "tcp": [address] }, "limits": { "wall": LONG_WALL },
     });
-    let read = |body: Vec<u8>| serde_json::from_slice::<Value>(&body).unwrap();
-    let submitted = host.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes()).map(read);
-    let id = submitted.unwrap_or_else(|| panic!("{}", host.log()))["id"].as_str().unwrap().to_owned();
-    let round = || {
-        let inquiry = host.ask("GET", &format!("/v1/inquiries/{id}"), b"").map(read)?;
-        let steps = inquiry["step_details"].as_array()?.clone();
-        steps.iter().find(|step| step["instrument"] == "meter")?["round"].as_u64()
+    let submitted = host.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes());
+    assert!(submitted.is_some(), "{}", host.log());
+    let pass_five_rounds = || {
+        let before = rounds.load(Ordering::Relaxed);
+        host.until("five rounds", || (rounds.load(Ordering::Relaxed) >= before + 5).then_some(()));
     };
-    let rounds = host.until("the fifth round", || round().filter(|round| *round >= 5));
-    assert_eq!(connections.load(Ordering::Relaxed), 1, "in {rounds} rounds");
-    host.until("another connection", || (connections.load(Ordering::Relaxed) == 2).then_some(()));
-    let rounds = round().unwrap();
-    host.until("more rounds", || round().filter(|round| *round > rounds + 3));
+    pass_five_rounds();
+    assert_eq!(connections.load(Ordering::Relaxed), 1);
+    hangs_up.store(true, Ordering::Relaxed);
+    host.until("another connection", || (connections.load(Ordering::Relaxed) > 1).then_some(()));
+    pass_five_rounds();
     assert_eq!(connections.load(Ordering::Relaxed), 2, "the device hung up once");
 }

@@ -2,7 +2,7 @@
 //! once, and not every second.
 //!
 //! An idle session holds memory, connections and an instance of the sandbox, but no slot for a call. Keeping it only saves time. If there
-//! is no room, or the next round is late or runs elsewhere, the session is closed and the instrument is opened again.
+//! is no room, or the next round is very late or runs elsewhere, the session is closed and the instrument is opened again.
 //! It is also closed when another step needs a device that takes only one client.
 
 use std::collections::HashMap;

@@ -28,6 +28,10 @@ use crate::secrets::redact_report;
 /// at a time; one that is observed seldom should be free for others meanwhile.
 pub const LONGEST_IDLE: u64 = 60_000_000_000;
 
+/// A round may be this late, or one interval if that is longer, and still find its session open. Closing sooner would make a busy
+/// host connect again in every round. Waiting longer would keep a device from the host that the step has moved to.
+const MAX_LATENESS: Duration = Duration::from_secs(10);
+
 /// The time that a device gets to notice that its last client has gone. Until then it may refuse the next one.
 const HANDOVER: Duration = Duration::from_millis(20);
 
@@ -152,9 +156,11 @@ impl Sandbox {
         let timeout = attempt_timeout(attempt.inquiry, &limits);
         let request = SessionRequest { tape: new_tape(&limits), limits, ..prepared.request.clone() };
         let (plugin, parameters) = (plugin.clone(), prepared.step_parameters.clone());
-        let next_round = next_round_begun(attempt);
-        let open = self.idle.take(&owner(attempt));
-        let session = match (&open, parameters.as_ref().and(next_round)) {
+        let rounds = kept_rounds(attempt);
+        // If another host has made an attempt since, the session lacks the state that this attempt left.
+        let open =
+            self.idle.take(&owner(attempt)).filter(|open| open.attempt().saturating_add(1) == attempt.number);
+        let session = match (&open, parameters.as_ref().and(rounds)) {
             (_, None) => SessionUse::Once,
             (None, Some(_)) => SessionUse::Opens,
             (Some(open), Some(_)) => SessionUse::Continues(open.attempt()),
@@ -164,7 +170,7 @@ impl Sandbox {
             port.discard_input();
         }
         let call = async move {
-            match (&parameters, next_round) {
+            match (&parameters, rounds) {
                 (Some(parameters), Some(_)) => plugin.run_again(open, request, parameters).await,
                 (Some(parameters), None) => (plugin.run(request, parameters).await, None),
                 (None, _) => (plugin.self_test(request).await, None),
@@ -176,8 +182,8 @@ impl Sandbox {
             Ok(Err(error)) => (Report::failed(Failure::Host { message: error.to_string() }), None),
             Err(_) => (Report::failed(timed_out(timeout)), None),
         };
-        if let (Some(open), Some(until)) = (open, next_round) {
-            self.keep_open(attempt, open, &report.usage, until);
+        if let (Some(open), Some(rounds)) = (open, rounds) {
+            self.keep_open(attempt, open, &report.usage, rounds);
         }
         redact_report(&mut report, &prepared.redactor);
         if let (Some(url), Some(state)) = (&prepared.secret_url, &mut report.state) {
@@ -187,14 +193,13 @@ impl Sandbox {
     }
 
     /// Keep a session for the next round, if there is room for it.
-    fn keep_open(&self, attempt: &Attempt<'_>, mut open: Session, used: &Usage, until: i64) {
+    fn keep_open(&self, attempt: &Attempt<'_>, mut open: Session, used: &Usage, rounds: Rounds) {
         let tenant = attempt.inquiry.bounds.tenant.as_str();
         let memory = usize::try_from(used.peak_memory >> 10).unwrap_or(usize::MAX).saturating_add(idle::HELD);
         let memory = self.retained_memory.take(Some(tenant), memory, "KiB");
         let files = self.runtime.files().take(Some(tenant), open.connections(), "connections");
         if let (Ok(memory), Ok(files)) = (memory, files) {
-            let wait = u64::try_from(until.saturating_sub(now())).unwrap_or(0);
-            let until = tokio::time::Instant::now() + Duration::from_nanos(wait);
+            let until = tokio::time::Instant::now() + idle_time(rounds, attempt.round, now());
             self.idle.keep(owner(attempt), open, devices(attempt), [memory, files], until);
         }
     }
@@ -215,14 +220,36 @@ fn reserved_mib(limits: &Limits) -> usize {
     usize::try_from(bytes >> 20).unwrap_or(usize::MAX)
 }
 
-/// When the next round of the step has either begun or is missed, in nanoseconds since the Unix epoch. `None` if there is no
-/// next round, or the interval is longer than [`LONGEST_IDLE`]. A step that must not be repeated keeps no session either, because
-/// a call is made again if its kept connection has broken.
-fn next_round_begun(attempt: &Attempt<'_>) -> Option<i64> {
+/// The rounds between which the step keeps its session. `None` if the step runs once, or its interval is longer than
+/// [`LONGEST_IDLE`]. A step that must not be repeated keeps no session either, because a call is made again if its kept
+/// connection has broken.
+fn kept_rounds(attempt: &Attempt<'_>) -> Option<Rounds> {
     let interval = attempt.inquiry.plan.probe_interval(attempt.step)?;
     if interval > LONGEST_IDLE || attempt.step.at_most_once {
         return None;
     }
-    let rounds = Rounds { anchor: attempt.inquiry.submitted, interval };
-    Some(rounds.start(attempt.round.saturating_add(2)))
+    Some(Rounds { anchor: attempt.inquiry.submitted, interval })
+}
+
+/// How long a session waits for the next round, if `round` ends at the time `now`.
+fn idle_time(rounds: Rounds, round: u32, now: i64) -> Duration {
+    let until_due = u64::try_from(rounds.start(round.saturating_add(1)).saturating_sub(now)).unwrap_or(0);
+    Duration::from_nanos(until_due) + Duration::from_nanos(rounds.interval).max(MAX_LATENESS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_session_waits_for_a_late_round_however_long_its_own_round_took() {
+        let idle = |interval_ms: u64, ended_ms: i64| {
+            idle_time(Rounds { anchor: 0, interval: interval_ms * 1_000_000 }, 0, ended_ms * 1_000_000)
+                .as_millis()
+        };
+        assert_eq!(idle(100, 30), 10_070);
+        assert_eq!(idle(100, 25_000), 10_000);
+        assert_eq!(idle(60_000, 1_000), 119_000);
+        assert_eq!(idle(60_000, 200_000), 60_000);
+    }
 }
