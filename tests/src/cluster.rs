@@ -84,7 +84,10 @@ impl Cluster {
     /// If the machine has no free ports.
     pub fn prepare(size: usize) -> Self {
         let folder = tempfile::tempdir().unwrap_or_else(|error| panic!("no temporary folder: {error}"));
-        Self::on_loopback(Folder::Temporary(folder), size)
+        let mut cluster = Self::on_loopback(Folder::Temporary(folder), size);
+        // A follower must store entries within a fifth of this time. The default is too short on a busy machine.
+        cluster.add_option("--raft-election-timeout=1s");
+        cluster
     }
 
     /// Like [`Cluster::prepare`], in this folder, which is kept after the test.

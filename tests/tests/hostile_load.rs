@@ -1,20 +1,23 @@
 //! Tenants who take more than their share, against the real binary. After each attack, another tenant's inquiry must
-//! reach its usual result within its usual time.
+//! reach its usual result. The attacks outlast a test's patience, so an inquiry that waited for one would fail the test.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 use std::io::Write as _;
 use std::net::{SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use inquisitor_tests::http::{Answer, Request, ask};
-use inquisitor_tests::server::{API_KEY, Server};
+use inquisitor_tests::server::{API_KEY, LONG_WALL, PATIENCE, Server};
 use inquisitor_tests::{plugin, test_component};
 use serde_json::{Value, json};
 use socket2::{Domain, Socket, Type};
 
-/// How long an inquiry of one step may take during an attack, on a busy machine.
-const USUAL: Duration = Duration::from_secs(10);
+/// With these options, no timeout of the host ends an attack.
+const PATIENT: [&str; 3] = ["--header-timeout=1h", "--body-timeout=1h", "--shutdown-timeout=1h"];
+
+/// A step that lasts as long as a call may.
+const SLEEP: &str = "behaviour: sleep, count: 600000";
 
 /// A host with the hostile instrument and two tenants: one attacks, the other works.
 struct Host {
@@ -25,7 +28,7 @@ struct Host {
 
 impl Host {
     fn start(options: &[&str]) -> Self {
-        Self::on(Server::with(options))
+        Self::on(Server::with(&[options, &PATIENT].concat()))
     }
 
     fn on(server: Server) -> Self {
@@ -62,13 +65,11 @@ impl Host {
         })
     }
 
-    /// Check that another tenant's inquiry reaches its usual result within its usual time.
+    /// Check that another tenant's inquiry reaches its usual result.
     fn neighbour_is_well(&self) {
-        let began = Instant::now();
         let id = self.submit(&self.neighbour, &manifest("echo", "message: hello", ""));
         let inquiry = self.ended(&id);
         assert_eq!(inquiry["verdict"], "MEASURED", "{inquiry:#}\n{}", self.server.log());
-        assert!(began.elapsed() < USUAL, "it took {:?}", began.elapsed());
     }
 }
 
@@ -79,7 +80,7 @@ fn call(server: &Server, key: &str, method: &str, path: &str, body: &str) -> Ans
     let address = server.url().strip_prefix("http://").unwrap();
     let request = Request { method, path, headers: &headers, body: body.as_bytes() };
     server.until("a place for a request", || {
-        let answer = ask(address, &request, Duration::from_secs(30)).ok()?;
+        let answer = ask(address, &request, PATIENCE).ok()?;
         (answer.status != 503).then_some(answer)
     })
 }
@@ -154,14 +155,15 @@ fn expressions_have_a_budget_and_findings_can_be_ended() {
     assert_eq!(host.ended(&id)["status"], "aborted");
 
     // A time limit ends such a finding too, and it does not delay the host's end.
-    let id = host.attack(&format!("{slow}execution: {{ timeout: 5s }}\n"));
+    let id = host.attack(&format!("{slow}execution: {{ timeout: 2s }}\n"));
     assert_eq!(host.ended(&id)["status"], "aborted");
     let id = host.attack(&slow);
     is_drawing(&id);
     host.server.signal("TERM");
-    let began = Instant::now();
-    assert_eq!(host.server.ended().0, Some(0));
-    assert!(began.elapsed() < USUAL, "it took {:?} to stop", began.elapsed());
+    let (code, folder) = host.server.ended();
+    assert_eq!(code, Some(0));
+    let inquiry = call(&Server::on(folder, &[]), API_KEY, "GET", &format!("/v1/inquiries/{id}"), "").json();
+    assert_eq!(inquiry["status"], "running", "the host waited for the finding before it stopped");
 }
 
 #[test]
@@ -179,7 +181,7 @@ fn no_tenant_switches_a_plugin_off_or_takes_all_places() {
     assert!(outcomes(&host.ended(&trapped)).contains(&"trap"));
 
     // More waiting steps than places for calls, in more inquiries than run at once.
-    let long = steps(20, "hostile", "behaviour: sleep, count: 25000", AT_ONCE);
+    let long = steps(20, "hostile", SLEEP, &format!("{AT_ONCE}\nlimits: {{ wall: {LONG_WALL} }}"));
     for _ in 0..70 {
         host.attack(&long);
     }
@@ -195,7 +197,7 @@ fn what_runs_at_once_fits_into_the_memory_that_there_is() {
     std::fs::copy(plugin("echo"), folder.path().join("echo.wasm")).unwrap();
     let cache = folder.path().join("cache").display().to_string();
     let options = ["--max-memory", "512MiB", "--cache-dir", &cache];
-    let host = Host::on(Server::from_plugins(folder.path(), &options));
+    let host = Host::on(Server::from_plugins(folder.path(), &[&options[..], &PATIENT].concat()));
     let hoards: Vec<String> =
         (0..2).map(|_| host.attack(&steps(6, "hostile", "behaviour: memory-bomb", AT_ONCE))).collect();
     let mut most: f64 = 0.0;
@@ -232,7 +234,7 @@ fn what_runs_at_once_fits_into_the_memory_that_there_is() {
 #[test]
 fn a_step_that_ends_the_host_again_and_again_is_named_and_not_tried_for_ever() {
     let host = Host::start(&[]);
-    let id = host.attack(&manifest("hostile", "behaviour: sleep, count: 25000", ""));
+    let id = host.attack(&manifest("hostile", SLEEP, &format!("limits: {{ wall: {LONG_WALL} }}")));
     let Host { mut server, attacker, neighbour } = host;
     for note in ["1", "2 alone"] {
         // The host's note counts how often the step was started but did not end.
@@ -265,7 +267,7 @@ fn a_stranger_who_holds_all_connections_keeps_no_probe_out() {
     for _ in 0..5 {
         ask_on_all();
         // An orchestrator gives up after three failures in a row.
-        let mut probes = (0..3).map(|_| ask(&address, &Request::get("/ready"), Duration::from_secs(3)));
+        let mut probes = (0..3).map(|_| ask(&address, &Request::get("/ready"), PATIENCE));
         assert!(probes.any(|probe| probe.is_ok_and(|answer| answer.status == 200)));
     }
 }

@@ -172,8 +172,8 @@ fn a_notice_survives_a_receiver_that_is_down_and_the_crash_of_the_leader() {
     let mut cluster = Cluster::prepare(3);
     cluster.add_option("--allow-network=127.0.0.1");
     let mut cluster = cluster.started();
-    let (old, other) = (cluster.leader(), (cluster.leader() + 1) % 3);
-    succeeded(cluster.run(old, ["tenant", "set", "default", "--allow-http", &hook.address]));
+    let other = (cluster.leader() + 1) % 3;
+    succeeded(cluster.run(other, ["tenant", "set", "default", "--allow-http", &hook.address]));
     let (manifest, rows) = (cluster.folder().join("fridge.yaml"), cluster.folder().join("rows.jsonl"));
     std::fs::write(
         &manifest,
@@ -181,21 +181,23 @@ fn a_notice_survives_a_receiver_that_is_down_and_the_crash_of_the_leader() {
     )
     .unwrap();
     let id = succeeded(cluster.run(other, ["submit", manifest.to_str().unwrap()])).stdout.trim().to_owned();
-    let push = |cluster: &Cluster, value: f64| {
+    let push = |cluster: &Cluster, member: usize, value: f64| {
         std::fs::write(&rows, json!({ "temperature": value }).to_string()).unwrap();
-        succeeded(cluster.run(other, ["inquiry", "push", &id, rows.to_str().unwrap()]));
+        succeeded(cluster.run(member, ["inquiry", "push", &id, rows.to_str().unwrap()]));
     };
-    push(&cluster, -2.0);
-    let is_failing = || {
-        get(cluster.address(old), "/metrics")
-            .filter(|text| text.contains("inquisitor_alarm_receivers_failing 1"))
-    };
-    cluster.until("a failed notice", is_failing);
+    push(&cluster, other, -2.0);
+    let old = cluster.until("a failed notice", || {
+        let leader = cluster.leader();
+        get(cluster.address(leader), "/metrics")?
+            .contains("inquisitor_alarm_receivers_failing 1")
+            .then_some(leader)
+    });
+    let other = (old + 1) % 3;
 
     cluster.kill(old);
     hook.accepts.store(true, Ordering::SeqCst);
     cluster.until("the opening", || hook.of_type("alarm.opened").pop());
-    push(&cluster, 5.0);
+    push(&cluster, other, 5.0);
     cluster.until("the closing", || hook.of_type("alarm.closed").pop());
     assert_eq!(
         cluster.run(other, ["alarm", "list", "--all", "-o", "json"]).json().as_array().unwrap().len(),

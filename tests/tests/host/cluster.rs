@@ -2,7 +2,6 @@
 //! acknowledged is lost.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{Request, ask};
@@ -10,6 +9,8 @@ use inquisitor_tests::server::{API_KEY, PATIENCE};
 use inquisitor_tests::worker::metric;
 use inquisitor_tests::{fixture, plugin};
 use serde_json::Value;
+
+use crate::held::HeldMeter;
 
 /// An inquiry of one step, with its own id.
 pub(crate) fn manifest(id: &str, plugin: &str) -> String {
@@ -146,7 +147,7 @@ fn a_rolling_restart_loses_nothing() {
     let mut ids = Vec::new();
     for member in 0..3 {
         // As before a stop: hand over the leadership.
-        let handed = cluster.run(member, ["raft", "transfer-leader", "--wait", "20s"]);
+        let handed = cluster.run(member, ["raft", "transfer-leader", "--wait", "60s"]);
         assert_eq!(handed.code, 0, "{}", handed.stderr);
         cluster.stop(member);
         ids.push(submit(&cluster, (member + 1) % 3, &format!("rolling-{member}"), "echo"));
@@ -208,31 +209,36 @@ fn a_plugin_that_everybody_has_runs_whoever_took_the_inquiry() {
     cluster.until_concluded(2, &ids);
 }
 
-/// An inquiry with this many steps, of which four run at once. Each takes `delay_ms`.
-pub(crate) fn slow_manifest(id: &str, steps: usize, delay_ms: u64) -> String {
-    let mut text = format!(
-        "version: '1.0'\nid: {id}\nname: A long question\nmetadata: {{author: tests}}\nexecution: {{concurrency: {{max_workers: 4}}}}\ninstruments: [{{type: echo, id: one, parameters: {{response_delay_ms: {delay_ms}}}}}]\nprotocol:\n  type: parallel\n  phases:\n    - name: execution\n      steps:\n"
-    );
-    for step in 0..steps {
-        writeln!(text, "        - {{name: s{step}, type: measurement, instrument: one, parameters: {{message: m{step}}}}}")
-            .unwrap();
-    }
-    text
+/// Three members with twelve slots each.
+fn members_with_slots() -> Cluster {
+    let mut cluster = Cluster::prepare(3);
+    cluster.add_option("--max-steps=12");
+    cluster.started()
 }
 
-/// Submit inquiries of slow steps through all members in turn.
-fn submit_slow(cluster: &Cluster, members: &[usize], name: &str, inquiries: usize) -> Vec<String> {
-    (0..inquiries)
+/// Hold the meter, and submit three inquiries for it through these members in turn. Returns when each follower runs some steps.
+fn submit_held(cluster: &Cluster, meter: &HeldMeter, members: &[usize], name: &str) -> Vec<String> {
+    meter.hold();
+    cluster.until("a leader that knows the slots of all members", || {
+        (metric(cluster.address(cluster.leader()), "inquisitor_step_slots ")? >= 36.0).then_some(())
+    });
+    let ids = (0..3)
         .map(|number| {
             let id = format!("{name}-{number}");
             let file = cluster.folder().join(format!("{id}.yaml"));
-            std::fs::write(&file, slow_manifest(&id, STEPS, 800)).unwrap();
+            std::fs::write(&file, meter.manifest(&id, STEPS).to_string()).unwrap();
             let member = members[number % members.len()];
             let submitted = cluster.run(member, ["submit", file.to_str().unwrap(), "-o", "json"]);
             assert_eq!(submitted.code, 0, "{}\n{}", submitted.stderr, cluster.log(member));
             submitted.json()["id"].as_str().unwrap().to_owned()
         })
-        .collect()
+        .collect();
+    cluster.until("steps that run on both followers", || {
+        let runs_steps =
+            |member: &usize| metric(cluster.address(*member), "inquisitor_leased_steps_running ") > Some(0.0);
+        ((0..3).filter(runs_steps).count() >= 2).then_some(())
+    });
+    ids
 }
 
 const STEPS: usize = 12;
@@ -255,21 +261,12 @@ pub(crate) fn leases(cluster: &Cluster, member: usize, ids: &[String]) -> (BTree
     (executors, recorded)
 }
 
-/// Wait until this member runs steps that were leased to it.
-fn until_it_runs_steps(cluster: &Cluster, member: usize) {
-    cluster.until("steps that run on a follower", || {
-        let metrics = inquisitor_tests::server::get(cluster.address(member), "/metrics")?;
-        let running =
-            metrics.lines().find_map(|line| line.strip_prefix("inquisitor_leased_steps_running "))?;
-        (running != "0").then_some(())
-    });
-}
-
 #[test]
 fn steps_run_on_every_member_and_go_on_elsewhere_when_one_is_lost() {
-    let mut cluster = Cluster::start(3);
-    let all = [0, 1, 2];
-    let ids = submit_slow(&cluster, &all, "spread", 3);
+    let mut cluster = members_with_slots();
+    let (all, meter) = ([0, 1, 2], HeldMeter::of(&cluster));
+    let ids = submit_held(&cluster, &meter, &all, "spread");
+    meter.release();
     cluster.until_concluded(1, &ids);
     let (executors, recorded) = leases(&cluster, 0, &ids);
     assert_eq!(executors.keys().collect::<Vec<_>>(), ["host-0", "host-1", "host-2"], "{executors:?}");
@@ -279,9 +276,9 @@ fn steps_run_on_every_member_and_go_on_elsewhere_when_one_is_lost() {
     // A follower is killed while it runs steps.
     let leader = cluster.leader();
     let follower = (leader + 1) % 3;
-    let ids = submit_slow(&cluster, &[leader], "follower-lost", 3);
-    until_it_runs_steps(&cluster, follower);
+    let ids = submit_held(&cluster, &meter, &[leader], "follower-lost");
     cluster.kill(follower);
+    meter.release();
     cluster.until_concluded(leader, &ids);
     assert_eq!(leases(&cluster, leader, &ids).1, 3 * STEPS);
     let others: Vec<usize> = all.into_iter().filter(|member| *member != follower).collect();
@@ -292,9 +289,9 @@ fn steps_run_on_every_member_and_go_on_elsewhere_when_one_is_lost() {
     // The leader is killed while the others run its steps.
     let leader = cluster.leader();
     let follower = (leader + 1) % 3;
-    let ids = submit_slow(&cluster, &[leader], "leader-lost", 3);
-    until_it_runs_steps(&cluster, follower);
+    let ids = submit_held(&cluster, &meter, &[leader], "leader-lost");
     cluster.kill(leader);
+    meter.release();
     cluster.until_concluded(follower, &ids);
     assert_eq!(leases(&cluster, follower, &ids).1, 3 * STEPS);
     cluster.start_member(leader);
@@ -304,12 +301,13 @@ fn steps_run_on_every_member_and_go_on_elsewhere_when_one_is_lost() {
 
 #[test]
 fn a_member_that_stops_finishes_its_steps_and_one_that_is_silent_loses_them() {
-    let mut cluster = Cluster::start(3);
+    let mut cluster = members_with_slots();
+    let meter = HeldMeter::of(&cluster);
     let leader = cluster.leader();
     let (stops, silent) = ((leader + 1) % 3, (leader + 2) % 3);
-    let ids = submit_slow(&cluster, &[leader], "stops", 3);
-    until_it_runs_steps(&cluster, stops);
-    cluster.stop(stops);
+    let ids = submit_held(&cluster, &meter, &[leader], "stops");
+    let address = cluster.address(stops).to_owned();
+    meter.release_during(&address, || cluster.stop(stops));
     cluster.until_concluded(leader, &ids);
     assert_eq!(leases(&cluster, leader, &ids).1, 3 * STEPS);
     assert!(!cluster.log(stops).contains("are handed back"), "{}", cluster.log(stops));
@@ -318,9 +316,9 @@ fn a_member_that_stops_finishes_its_steps_and_one_that_is_silent_loses_them() {
 
     let leader = cluster.leader();
     let silent = if silent == leader { stops } else { silent };
-    let ids = submit_slow(&cluster, &[leader], "silent", 3);
-    until_it_runs_steps(&cluster, silent);
+    let ids = submit_held(&cluster, &meter, &[leader], "silent");
     cluster.signal(silent, "STOP");
+    meter.release();
     cluster.until_concluded(leader, &ids);
     let (executors, recorded) = leases(&cluster, leader, &ids);
     assert_eq!(recorded, 3 * STEPS);

@@ -1,7 +1,7 @@
 //! The example `cold-room`, declared in a host's manifest folder. It observes again and again, and ends when it is
 //! cancelled. It starts again as long as its file exists, and ends for good when the file is removed.
 
-use inquisitor_tests::server::Server;
+use inquisitor_tests::server::{LONG_WALL, Server};
 use inquisitor_tests::{repository, test_component};
 use serde_json::{Value, json};
 
@@ -93,11 +93,12 @@ fn an_instrument_that_does_not_answer_keeps_no_other_from_its_rounds() {
             { "type": "echo", "id": "good", "probeInterval": "200ms" },
             { "type": "hostile", "id": "silent", "probeInterval": "200ms", "parameters": {} },
         ],
+        "limits": { "wall": LONG_WALL },
     });
     let step = |instrument: &str, parameters: Value| json!({ "name": instrument, "type": "measurement", "instrument": instrument, "parameters": parameters });
     let steps = [
         step("good", json!({ "message": "x" })),
-        step("silent", json!({ "behaviour": "sleep", "count": 25_000 })),
+        step("silent", json!({ "behaviour": "sleep", "count": 600_000 })),
     ];
     manifest["protocol"]["phases"] = json!([{ "name": "execution", "steps": steps }]);
     let answer = server.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes()).unwrap();
@@ -118,7 +119,7 @@ fn a_self_test_that_does_not_end_keeps_no_other_instrument_from_its_rounds() {
     let server = Server::start();
     assert_eq!(server.run(["tenant", "set", "default", "--allow-tcp", &address]).code, 0);
     let queries = json!([{ "ask": "READ?", "quantity": "voltage", "unit": "V" }]);
-    let meter = json!({ "address": address, "timeout": 25, "queries": queries });
+    let meter = json!({ "address": address, "timeout": 600, "queries": queries });
     let manifest = json!({
         "version": "1.0", "id": "pair", "name": "A pair", "metadata": { "author": "Tests" },
         "protocol": { "type": "parallel", "phases": ["initialization", "execution"] },
@@ -126,7 +127,7 @@ fn a_self_test_that_does_not_end_keeps_no_other_instrument_from_its_rounds() {
             { "type": "scpi", "id": "silent", "probeInterval": "200ms", "parameters": meter },
             { "type": "thermal-probe", "id": "good", "probeInterval": "200ms" },
         ],
-        "capabilities": { "tcp": [address] },
+        "capabilities": { "tcp": [address] }, "limits": { "wall": LONG_WALL },
     });
     let answer = server.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes()).unwrap();
     let id = serde_json::from_slice::<Value>(&answer).unwrap()["id"].as_str().unwrap().to_owned();

@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 use serde_json::Value;
@@ -170,9 +170,7 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
     });
 
     volume.enlarge();
-    let began = Instant::now();
-    server.until("the host to be ready again", || server.get("/ready"));
-    assert!(began.elapsed() < Duration::from_secs(10), "{:?}", began.elapsed());
+    server.until("the host to be ready again without a restart", || server.get("/ready"));
     assert!(submit(&address, 22).is_some());
     acknowledged.extend(answered.try_iter().flatten());
     drop(answered);

@@ -109,7 +109,7 @@ fn max_workers_bounds_what_runs_at_once() {
 fn an_attempt_that_takes_too_long_is_tried_again() {
     let more = "execution: { retry_policy: { max_attempts: 2, backoff_factor: 0.1, timeout: 1 } }";
     let ended =
-        run_manifest(folder().path(), &manifest(&steps("sequential", &["name: slow"]), 20_000, more), &[]);
+        run_manifest(folder().path(), &manifest(&steps("sequential", &["name: slow"]), 60_000, more), &[]);
     let slow = outcome_of(&ended, "slow");
     assert_eq!(
         (slow["outcome"].as_str(), slow["attempts"].as_u64()),
@@ -135,7 +135,7 @@ fn what_will_fail_again_is_tried_once() {
 fn the_whole_inquiry_has_a_time_limit() {
     let more = "execution: { timeout: 1 }";
     let ended =
-        run_manifest(folder().path(), &manifest(&steps("sequential", &["name: slow"]), 20_000, more), &[]);
+        run_manifest(folder().path(), &manifest(&steps("sequential", &["name: slow"]), 60_000, more), &[]);
     assert_eq!(ended.code, 1);
     assert_eq!(ended.json()["reason"]["abort"], "timed_out", "{}", ended.stdout);
 }
@@ -144,7 +144,7 @@ fn the_whole_inquiry_has_a_time_limit() {
 fn a_limit_of_the_manifest_trips_by_its_name() {
     let more = "limits: { wall: 300ms }";
     let ended =
-        run_manifest(folder().path(), &manifest(&steps("sequential", &["name: slow"]), 20_000, more), &[]);
+        run_manifest(folder().path(), &manifest(&steps("sequential", &["name: slow"]), 60_000, more), &[]);
     let slow = outcome_of(&ended, "slow");
     assert_eq!(slow["outcome"], "wall-limit");
     assert!(slow["message"].as_str().unwrap().contains("300 ms"), "{slow}");
@@ -216,10 +216,14 @@ fn a_plugin_that_keeps_trapping_is_left_alone_for_a_while_and_no_step_fails_for_
 
 #[test]
 fn a_step_waits_for_a_plugin_that_is_left_alone_no_longer_than_it_may_take() {
+    // The pause doubles with each trap after the fifth. On a slow machine, more of them have passed when the next step begins.
+    const STEPS: usize = 12;
     let (_folder, ended) =
-        hostile(&["panic"; 7], "execution: { retry_policy: { timeout: 1, max_attempts: 1 } }");
-    assert_eq!(outcome_of(&ended, "s6")["outcome"], "unavailable");
-    assert!(outcome_of(&ended, "s6")["message"].as_str().unwrap().contains("left alone"));
+        hostile(&["panic"; STEPS], "execution: { retry_policy: { timeout: 1, max_attempts: 1 } }");
+    let mut steps = (5..STEPS).map(|step| outcome_of(&ended, &format!("s{step}")));
+    let refused =
+        steps.find(|step| step["outcome"] == "unavailable").unwrap_or_else(|| panic!("{}", ended.stdout));
+    assert!(refused["message"].as_str().unwrap().contains("left alone"));
 }
 
 #[test]

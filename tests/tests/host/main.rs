@@ -17,6 +17,7 @@ mod examples;
 mod exports;
 mod formats;
 mod fridge;
+mod held;
 mod installed;
 mod large;
 mod manual;

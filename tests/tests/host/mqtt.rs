@@ -8,19 +8,21 @@ use std::time::Duration;
 
 use inquisitor_tests::peers::{free_port, installed, start, wait_for};
 use inquisitor_tests::run_manifest;
+use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL};
 use serde_json::{Value, json};
 
 use crate::devices::publish;
 
-fn manifest(address: &str, topic: &str, window: f64) -> Value {
+fn manifest(address: &str, topic: &str) -> Value {
     let topic = json!({ "topic": topic, "quantity": "level", "unit": "m", "accuracy": 0.02, "retained_is_current": true });
     json!({
         "version": "1.0", "id": "tank", "name": "Tank", "metadata": { "author": "Tests" },
         "protocol": { "type": "parallel", "phases": ["execution"] },
         "instruments": [{
             "id": "gauge", "type": "mqtt", "capabilities": { "tcp": [address] },
-            "parameters": { "address": address, "window": window, "timeout": 20, "topics": [topic] },
+            "parameters": { "address": address, "window": LONG_TIMEOUT, "stop_after": 10, "timeout": LONG_TIMEOUT, "topics": [topic] },
         }],
+        "limits": { "wall": LONG_WALL },
         "requirements": [{ "id": "low", "quantity": "level", "unit": "m", "max": 5, "max_gap": "1h" }],
     })
 }
@@ -44,11 +46,11 @@ fn two_runs_of_a_manifest_share_a_broker_that_limits_the_keep_alive() {
     wait_for(port);
     let address = format!("127.0.0.1:{port}");
     // The broker deals the messages out to both runs. Nine filters need two SUBSCRIBE packets.
-    let mut manifest = manifest(&address, "$share/tests/tank/level", 1.5);
+    let mut manifest = manifest(&address, "$share/tests/tank/level");
     let topics = manifest["instruments"][0]["parameters"]["topics"].as_array_mut().unwrap();
     topics.splice(
         0..0,
-        (0..8).map(|number| json!({ "topic": format!("idle/{number}"), "quantity": "idle", "unit": "1" })),
+        (0..8).map(|number| json!({ "topic": format!("other/{number}"), "quantity": "other", "unit": "1" })),
     );
 
     let has_ended = AtomicBool::new(false);
@@ -59,6 +61,7 @@ fn two_runs_of_a_manifest_share_a_broker_that_limits_the_keep_alive() {
                     break;
                 }
                 publish(&address, false, "tank/level", level);
+                (0..8).for_each(|number| publish(&address, false, &format!("other/{number}"), level));
                 thread::sleep(Duration::from_millis(50));
             }
         });

@@ -19,17 +19,28 @@ pub(crate) fn periods(server: &Server, id: &str, count: usize) -> Vec<Value> {
     })
 }
 
+/// A host whose inquiry has read 4.5 °C shortly before midnight, the inquiry's id, and that midnight.
+fn shortly_before_midnight(reports: &str) -> (Server, String, Timestamp) {
+    // The time zone decides when midnight is. A machine that is too slow for a near midnight gets a later one.
+    for seconds in [4, 20, 100] {
+        let server = Server::with(&["--artifact-dir", reports]);
+        let midnight = Timestamp::from_second(Timestamp::now().as_second() + seconds).unwrap();
+        let behind = midnight.as_second() % 86_400;
+        let zone = format!("-{:02}:{:02}:{:02}", behind / 3600, behind / 60 % 60, behind % 60);
+        let more = "execution: { history: 16 }\nreporting: { destinations: [{ type: file, path: out }] }";
+        let id = submit(&server, &format!("{FRIDGE}period: day\ntime_zone: '{zone}'\n{more}"), &[]);
+        read(&server, &id, 4.5);
+        if Timestamp::now() + SignedDuration::from_secs(1) < midnight {
+            return (server, id, midnight);
+        }
+    }
+    panic!("no reading came before midnight");
+}
+
 #[test]
 fn a_day_ends_at_midnight_with_all_its_readings_and_a_dated_report() {
     let reports = tempfile::tempdir().unwrap();
-    let server = Server::with(&["--artifact-dir", reports.path().to_str().unwrap()]);
-    // A zone in which midnight is a few seconds away.
-    let midnight = Timestamp::from_second(Timestamp::now().as_second() + 10).unwrap();
-    let behind = midnight.as_second() % 86_400;
-    let zone = format!("-{:02}:{:02}:{:02}", behind / 3600, behind / 60 % 60, behind % 60);
-    let more = "execution: { history: 16 }\nreporting: { destinations: [{ type: file, path: out }] }";
-    let id = submit(&server, &format!("{FRIDGE}period: day\ntime_zone: '{zone}'\n{more}"), &[]);
-    read(&server, &id, 4.5);
+    let (server, id, midnight) = shortly_before_midnight(reports.path().to_str().unwrap());
     // The logger uploads long after the eight rounds for which every period waits.
     let upload = midnight + SignedDuration::from_secs(3);
     server.until("the time of the upload", || (Timestamp::now() > upload).then_some(()));

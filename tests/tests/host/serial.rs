@@ -11,7 +11,7 @@ use std::thread;
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::run_manifest;
-use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
+use inquisitor_tests::server::{API_KEY, LONG_TIMEOUT, LONG_WALL, PATIENCE, Server};
 use rustix::fs::{Mode, OFlags};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use serde_json::{Value, json};
@@ -82,7 +82,12 @@ fn instrument(kind: &str, id: &str, port: &str, parameters: &Value) -> Value {
 
 fn scpi(id: &str, address: &str, query: &str) -> Value {
     let queries = json!([{ "ask": query, "quantity": "voltage", "unit": "V" }]);
-    instrument("scpi", id, address, &json!({ "address": address, "timeout": 20, "queries": queries }))
+    instrument(
+        "scpi",
+        id,
+        address,
+        &json!({ "address": address, "timeout": LONG_TIMEOUT, "queries": queries }),
+    )
 }
 
 fn meter(port: &str) -> Value {
@@ -93,7 +98,8 @@ fn manifest(id: &str, instruments: &[Value]) -> Value {
     json!({
         "version": "1.0", "id": id, "name": "Devices", "metadata": { "author": "Tests" },
         "protocol": { "type": "parallel", "phases": ["execution"] },
-        "instruments": instruments,
+        "instruments": instruments, "limits": { "wall": LONG_WALL },
+        "execution": { "retry_policy": { "backoff_factor": 0.1 } },
     })
 }
 
@@ -118,12 +124,16 @@ fn shipped_instruments_read_devices_on_cables() {
             "modbus",
             quantity,
             "bus",
-            &json!({ "address": "bus", "device": device, "registers": registers }),
+            &json!({ "address": "bus", "device": device, "timeout": LONG_TIMEOUT, "registers": registers }),
         )
     };
     let weigh = json!({ "ask": "S", "pattern": r"^S S +(?<value>\S+) +(?<unit>\S+)", "quantity": "mass", "unit": "g" });
-    let mut weighing =
-        instrument("line", "balance", "balance", &json!({ "address": "balance", "queries": [weigh] }));
+    let mut weighing = instrument(
+        "line",
+        "balance",
+        "balance",
+        &json!({ "address": "balance", "timeout": LONG_TIMEOUT, "queries": [weigh] }),
+    );
     weighing["capabilities"]["serial"] =
         json!([{ "name": "balance", "device": balance.path, "baud": 2400, "format": "7E1" }]);
     let instruments = [meter("meter"), meter("unplugged"), on_bus("inlet", 1), on_bus("outlet", 2), weighing];
@@ -156,14 +166,14 @@ from pymodbus import FramerType
 from pymodbus.client import ModbusTcpClient
 
 def observe(step):
-    with socket.create_connection(("meter", 1), timeout=20) as plain:
+    with socket.create_connection(("meter", 1), timeout=60) as plain:
         assert plain.getpeername()[1] == 1 and plain.getsockname()
         plain.sendall(b"S\r\n")
         yield "mass", float(plain.makefile().readline().split()[2]), "g"
         plain.shutdown(socket.SHUT_RDWR)
-    meter = pyvisa.ResourceManager("@py").open_resource("TCPIP::meter::1::SOCKET", read_termination="\n")
+    meter = pyvisa.ResourceManager("@py").open_resource("TCPIP::meter::1::SOCKET", read_termination="\n", timeout=60_000)
     yield "voltage", float(meter.query("MEAS:VOLT:DC?")), "V"
-    with ModbusTcpClient("bus", framer=FramerType.RTU) as bus:
+    with ModbusTcpClient("bus", framer=FramerType.RTU, timeout=60) as bus:
         yield "raw", bus.read_holding_registers(0, count=1, device_id=3).registers[0]
 "#;
     let mut python = instrument("python", "script", "meter", &json!({ "script": script }));
@@ -242,7 +252,7 @@ fn a_step_runs_on_the_member_that_has_its_port() {
     cluster.start_member(2);
     (0..3).for_each(|member| cluster.until_ready(member));
     if cluster.leader() == 2 {
-        let handed = cluster.run(2, ["raft", "transfer-leader", "--wait", "20s"]);
+        let handed = cluster.run(2, ["raft", "transfer-leader", "--wait", "60s"]);
         assert_eq!(handed.code, 0, "{handed:?}");
     }
     let granted = cluster.run(0, ["tenant", "set", "default", "--allow-serial", "meter,twice"]);
@@ -250,7 +260,9 @@ fn a_step_runs_on_the_member_that_has_its_port() {
 
     let step = |port: &str| {
         let mut manifest = manifest(port, &[meter(port)]);
-        manifest["execution"] = json!({ "retry_policy": { "max_attempts": 5 } });
+        // The leader may not have heard of the port yet. The ambiguous name is asked for again below.
+        let attempts = if port == "meter" { 8 } else { 1 };
+        manifest["execution"] = json!({ "retry_policy": { "max_attempts": attempts } });
         if port == "meter" {
             manifest["validation"] = json!({ "preflight_checks": ["instrument_availability"] });
         }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::sync::mpsc;
-use std::time::Duration;
 
+use inquisitor_tests::server::PATIENCE;
 use inquisitor_tests::{fixture, inquisitor};
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use opentelemetry_proto::tonic::trace::v1::Span;
@@ -56,8 +56,7 @@ fn a_run_is_one_tree_of_spans() {
         .output()
         .unwrap();
     assert!(ran.status.code().is_some_and(|code| code != 1 && code != 2), "{ran:?}");
-    let request =
-        received.recv_timeout(Duration::from_secs(30)).expect("the spans are sent before the command ends");
+    let request = received.recv_timeout(PATIENCE).expect("the spans are sent before the command ends");
     let spans: Vec<&Span> = request
         .resource_spans
         .iter()

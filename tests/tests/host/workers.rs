@@ -10,7 +10,8 @@ use inquisitor_tests::worker::{WORKER_SECRET, Worker, metric};
 use inquisitor_tests::{run, test_component};
 use serde_json::Value;
 
-use crate::cluster::{agree, leases, manifest, slow_manifest};
+use crate::cluster::{agree, leases, manifest};
+use crate::held::HeldMeter;
 
 const CALLS: &str = "inquisitor_instrument_executions_total";
 
@@ -107,17 +108,28 @@ fn workers_and_the_leader_leave_and_every_step_is_recorded_once() {
     let mut cluster = members(3);
     let [first, second, last] =
         ["first", "second", "last"].map(|name| Worker::start(&cluster, name, &["--max-steps=4"]));
-    let ids: Vec<String> = (0..3)
-        .map(|number| submit(&cluster, &last, &slow_manifest(&format!("s{number}"), 12, 500)))
-        .collect();
-    until_it_runs_steps(&cluster, &first);
-    first.stop();
+    let meter = HeldMeter::of(&cluster);
+    let submit_three = |name: &str| {
+        [0, 1, 2]
+            .map(|number| submit(&cluster, &last, &meter.manifest(&format!("{name}{number}"), 6).to_string()))
+    };
+    let early = submit_three("early");
+    for worker in [&first, &second, &last] {
+        until_it_runs_steps(&cluster, worker);
+    }
+    let address = first.address().to_owned();
+    meter.release_during(&address, || first.stop());
+    cluster.until_concluded(0, &early);
+
+    meter.hold();
+    let ids = [early, submit_three("late")].concat();
     until_it_runs_steps(&cluster, &second);
     drop(second);
     // In Kubernetes, a container that has crashed comes back under its name.
     let _second = Worker::start(&cluster, "second", &[]);
     let leader = cluster.leader();
-    cluster.stop(leader);
+    let address = cluster.address(leader).to_owned();
+    meter.release_during(&address, || cluster.stop(leader));
     let after = submit(&cluster, &last, &manifest("after", "echo"));
     let others: Vec<usize> = (0..3).filter(|member| *member != leader).collect();
     cluster.until_concluded(others[0], &[ids.as_slice(), &[after]].concat());
@@ -160,12 +172,15 @@ fn continuous_instruments_spread_over_workers_and_move_when_one_leaves() {
 fn a_step_that_is_handed_back_runs_elsewhere_unless_it_must_not_be_repeated() {
     let cluster = members(1);
     let leaving = Worker::start(&cluster, "leaving", &["--shutdown-timeout=1s"]);
-    let slow = slow_manifest("dose", 2, 3000).replace("name: s0,", "name: s0, repeatable: false,");
-    let id = submit(&cluster, &leaving, &slow);
+    let meter = HeldMeter::of(&cluster);
+    let mut dose = meter.manifest("dose", 2);
+    dose["protocol"]["phases"][0]["steps"][0]["repeatable"] = false.into();
+    let id = submit(&cluster, &leaving, &dose.to_string());
     cluster.until("both steps", || {
         (metric(leaving.address(), "inquisitor_instrument_calls_in_flight ")? >= 2.0).then_some(())
     });
     leaving.stop();
+    meter.release();
     let _next = Worker::start(&cluster, "next", &[]);
     cluster.until_concluded(0, std::slice::from_ref(&id));
     let steps = shown(&cluster, &id)["step_details"].clone();
@@ -208,6 +223,7 @@ fn without_a_worker_a_continuous_inquiry_is_no_longer_verified_and_says_why() {
     cluster.until("readings", || Some(finding()).filter(|one| one.is_object() && !is_silent(one)));
     worker.stop();
     assert_eq!(cluster.until("the silence", || Some(finding()).filter(is_silent))["verdict"], "INCONCLUSIVE");
-    let message = &shown(&cluster, &id)["message"];
-    assert!(message.to_string().contains("no host takes steps"), "{message}");
+    cluster.until("the reason", || {
+        shown(&cluster, &id)["message"].to_string().contains("no host takes steps").then_some(())
+    });
 }

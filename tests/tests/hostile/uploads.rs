@@ -1,6 +1,6 @@
 //! Components that are made to harm whoever reads, compiles, describes or trusts them.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use inquisitor_tests::{plugin, test_component};
 use serde_json::json;
@@ -54,9 +54,10 @@ pub(crate) const ATTACKS: &[Attack] = &[
     }),
     (Author, "a component is nothing but padding", |host| {
         let padding = section(0, &[text("x"), vec![0; 60 << 20]].concat());
-        let began = Instant::now();
+        let before = host.processor_time();
         refused(host, &component(&[padding]));
-        assert!(began.elapsed() < Duration::from_secs(20), "{:?}", began.elapsed());
+        let used = host.processor_time() - before;
+        assert!(used < Duration::from_secs(20), "{used:?} of CPU time");
     }),
     (Author, "uploads that are compiled for ever hold back the neighbour", compiled_for_ever),
     (Author, "a component never says who it is", |host| {

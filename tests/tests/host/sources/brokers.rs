@@ -137,7 +137,7 @@ fn a_continuous_inquiry_hears_every_message_or_confirms_nothing() {
         let mut manifest = manifest(
             &json!({ "type": "stream", "url": format!("mqtt://{address}"), "parameters": parameters }),
         );
-        manifest["instruments"][0]["probeInterval"] = json!("300ms");
+        manifest["instruments"][0]["probeInterval"] = json!("100ms");
         manifest["instruments"][0]["parameters"] = json!({ "value": "value", "quantity": "level", "unit": "m", "time": "received", "accuracy": 0.01 });
         manifest["requirements"] =
             json!([{ "id": "low", "quantity": "level", "unit": "m", "max": 50, "max_gap": "1h" }]);

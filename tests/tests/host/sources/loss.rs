@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::peers::postgres;
-use inquisitor_tests::server::Server;
+use inquisitor_tests::server::{LONG_TIMEOUT, Server};
 use serde_json::{Value, json};
 
 use super::api::api;
@@ -73,7 +73,7 @@ impl Feed {
         let address = &feed.relay.address;
         feed.instrument = json!({
             "id": "gauge", "type": "mqtt", "probeInterval": "500ms", "capabilities": { "tcp": [address] },
-            "parameters": { "address": address, "window": 0.1, "timeout": 20, "topics": [topic] },
+            "parameters": { "address": address, "window": 0.1, "timeout": LONG_TIMEOUT, "topics": [topic] },
         });
         feed
     }
