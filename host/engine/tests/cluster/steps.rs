@@ -72,7 +72,7 @@ impl Worker for Double {
 
 /// A cluster whose members all take steps; the workers by name.
 async fn working() -> (Cluster, Vec<(String, Arc<Double>)>) {
-    let cluster = Cluster::three().await;
+    let cluster = Cluster::steady(&THREE).await;
     let workers = THREE.map(|name| {
         let member = &cluster.members[name];
         let double = Arc::new(Double {

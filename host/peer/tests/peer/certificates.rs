@@ -53,7 +53,7 @@ impl Files {
 }
 
 async fn ask(from: &Endpoint, to: &Endpoint) -> Result<(), PeerError> {
-    let server = Server::start(to, ServerOptions::default()).await;
+    let server = Server::start(to, serving()).await;
     let result = echo(&channel(from, "b", server.address), Class::Request).await;
     if result.is_err() {
         assert_eq!(server.subject.peers.lock().unwrap().len(), 0, "nothing was asked");
@@ -76,7 +76,7 @@ async fn members_with_certificates_for_their_names_know_each_other() {
 async fn a_certificate_for_a_host_does_not_prove_a_name_that_nobody_expects_there() {
     let ca = authority();
     let (a, host) = (Files::new(&ca, &ca, "a"), Files::new(&ca, &ca, "127.0.0.1"));
-    let server = Server::start(&host.endpoint("b").await, ServerOptions::default()).await;
+    let server = Server::start(&host.endpoint("b").await, serving()).await;
     let channel = Peers::new(&a.endpoint("a").await, client()).channel(&server.address.into(), None);
     let error = echo(&channel, Class::Request).await.unwrap_err();
     assert_eq!(error.kind(), &ErrorKind::CertificateName { name: name("b") });
@@ -161,7 +161,7 @@ async fn changed_files_are_noticed_without_being_told() {
     let ca = authority();
     let (files_a, files_b) = (Files::new(&ca, &ca, "a"), Files::new(&ca, &ca, "b"));
     let (a, b) = (files_a.endpoint("a").await, files_b.endpoint("b").await);
-    let server = Server::start(&b, ServerOptions::default()).await;
+    let server = Server::start(&b, serving()).await;
     echo(&channel(&a, "b", server.address), Class::Request).await.unwrap();
     files_b.write(&ca, &ca, "c", 2090);
     soon(async {

@@ -17,10 +17,12 @@ use uuid::Uuid;
 
 pub(crate) const SECRET: &[u8] = b"a secret of the tests, drawn by nobody";
 pub(crate) const PIECE: usize = 64 * 1024;
+/// A time limit that outlasts [`soon`].
+pub(crate) const LONG: Duration = Duration::from_secs(120);
 
 /// Waits for what must happen soon, even on a busy machine.
 pub(crate) async fn soon<T>(future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(Duration::from_secs(30), future).await.expect("it happens soon")
+    tokio::time::timeout(Duration::from_secs(60), future).await.expect("it happens soon")
 }
 
 pub(crate) fn member(name: &str) -> LocalMember {
@@ -36,13 +38,27 @@ pub(crate) fn name(name: &str) -> MemberName {
     name.parse().unwrap()
 }
 
-/// Impatient, so that tests of failures are short.
+/// Options under which no time limit of a client ends a test. A test shortens the limit that it waits for.
 pub(crate) fn client() -> ClientOptions {
-    ClientOptions {
-        ping_interval: Duration::from_millis(200),
-        ping_timeout: Duration::from_millis(800),
-        ..ClientOptions::default()
+    ClientOptions { connect_timeout: LONG, ping_timeout: LONG, ..ClientOptions::default() }
+}
+
+/// The same for a server.
+pub(crate) fn serving() -> ServerOptions {
+    ServerOptions {
+        handshake_timeout: LONG,
+        body_timeout: LONG,
+        ping_timeout: LONG,
+        drain_timeout: LONG,
+        ..ServerOptions::default()
     }
+}
+
+/// Moves the clock of a runtime with one thread forward.
+pub(crate) async fn skip(time: Duration) {
+    tokio::time::pause();
+    tokio::time::advance(time).await;
+    tokio::time::resume();
 }
 
 pub(crate) fn channel(endpoint: &Endpoint, to: &str, address: SocketAddr) -> Channel {
@@ -50,7 +66,7 @@ pub(crate) fn channel(endpoint: &Endpoint, to: &str, address: SocketAddr) -> Cha
 }
 
 pub(crate) fn call(path: &str) -> Call {
-    Call::new(path).deadline(Duration::from_secs(20))
+    Call::new(path).deadline(2 * LONG)
 }
 
 pub(crate) async fn echo(channel: &Channel, class: Class) -> Result<Bytes, PeerError> {

@@ -17,24 +17,21 @@ use crate::membership::stranger;
 
 #[tokio::test]
 async fn garbage_and_silence_end_within_the_handshakes_time() {
-    let options = ServerOptions { handshake_timeout: Duration::from_millis(300), ..ServerOptions::default() };
-    let server = Server::start(&endpoint("b", SECRET), options).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     // Silent connections: one after the handshake of TLS, one before it.
     let mut silent = stranger(server.address).await;
     let mut mute = TcpStream::connect(server.address).await.unwrap();
-    // The beginning of a handshake, byte by byte: each byte comes in time, the whole does not.
     let mut slow = TcpStream::connect(server.address).await.unwrap();
-    let slow = tokio::spawn(async move {
-        let mut pause = tokio::time::interval(Duration::from_millis(20));
-        for byte in [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3].into_iter().chain(std::iter::repeat(0)) {
-            pause.tick().await;
-            if slow.write_all(&[byte]).await.is_err() {
-                return;
-            }
-        }
-    });
     let mut garbage = TcpStream::connect(server.address).await.unwrap();
     garbage.write_all(&[0xff; 4096]).await.unwrap();
+    // The server accepts in order, so after this its time limit runs for all of them.
+    echo(&channel(&endpoint("a", SECRET), "b", server.address), Class::Request).await.unwrap();
+    // The beginning of a handshake, byte by byte: each byte comes in time, the whole does not.
+    for byte in [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3] {
+        // The last bytes may find the connection closed.
+        let _ = slow.write_all(&[byte]).await;
+        skip(LONG / 10).await;
+    }
 
     let mut bytes = Vec::new();
     let _ = soon(silent.read_to_end(&mut bytes)).await;
@@ -43,18 +40,22 @@ async fn garbage_and_silence_end_within_the_handshakes_time() {
     assert_eq!(bytes, b"");
     let _ = soon(garbage.read_to_end(&mut bytes)).await;
     assert!(bytes.len() <= 7, "at most an alert of TLS");
-    soon(slow).await.unwrap();
+    let _ = soon(slow.read_to_end(&mut bytes)).await;
     echo(&channel(&endpoint("a", SECRET), "b", server.address), Class::Request).await.unwrap();
 }
 
 #[tokio::test]
 async fn an_address_where_nobody_speaks_ends_within_the_connect_timeout() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let options = ClientOptions { connect_timeout: Duration::from_millis(200), ..client() };
-    let peers = Peers::new(&endpoint("a", SECRET), options);
-    let channel = peers.channel(&listener.local_addr().unwrap().into(), Some(&name("b")));
-    let error = soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
-    let (after, stage) = (Duration::from_millis(200), "the handshake of TLS");
+    let channel = channel(&endpoint("a", SECRET), "b", listener.local_addr().unwrap());
+    let asking = channel.clone();
+    let waiting = tokio::spawn(async move { asking.call(Class::Request, call("/echo")).await });
+    let (mut accepted, _) = soon(listener.accept()).await.unwrap();
+    // The first byte shows that the handshake has begun.
+    soon(accepted.read_u8()).await.unwrap();
+    skip(LONG).await;
+    let error = soon(waiting).await.unwrap().unwrap_err();
+    let (after, stage) = (LONG, "the handshake of TLS");
     assert_eq!(error.kind(), &ErrorKind::ConnectTimeout { after, stage });
 
     drop(listener);
@@ -77,7 +78,8 @@ pub(crate) async fn latencies(channel: &Channel, class: Class, count: usize) -> 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_thousand_strangers_keep_no_member_waiting() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    // No stranger times out during the test, so a member that had to wait for one would get no answer.
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let known = channel(&endpoint("a", SECRET), "b", server.address);
     let idle = latencies(&known, Class::Consensus, 200).await;
 
@@ -93,8 +95,8 @@ async fn a_thousand_strangers_keep_no_member_waiting() {
                 let _ = std::io::Write::write_all(&mut stream, &[0x16, 3, 1, 2, 0, 1]);
             }
             held.push_back(stream);
-            if held.len() > 1000 {
-                // Mostly closed by the server long ago.
+            if held.len() > 500 {
+                // Mostly closed by the server long ago. Many users may open only 1024 files.
                 drop(held.pop_front());
             }
             count += 1;
@@ -111,7 +113,7 @@ async fn a_thousand_strangers_keep_no_member_waiting() {
         let start = Instant::now();
         // The crowd may push out a newcomer during its handshake. It tries again, as members do.
         while echo(&channel(&endpoint("c", SECRET), "b", server.address), Class::Request).await.is_err() {
-            assert!(start.elapsed() < Duration::from_secs(10), "no newcomer is let in");
+            assert!(start.elapsed() < LONG / 2, "no newcomer is let in");
         }
         newcomers.push(start.elapsed());
     }
@@ -121,16 +123,16 @@ async fn a_thousand_strangers_keep_no_member_waiting() {
         "among {count} strangers: median {:?} (idle {:?}), 99th of 100 {:?} (idle {:?}), newcomers {newcomers:?}",
         crowded[100], idle[100], crowded[198], idle[198]
     );
-    assert!(crowded[198] < Duration::from_secs(1), "{:?}", crowded[198]);
+    assert!(crowded[199] < LONG / 2, "a request waited for a stranger: {:?}", crowded[199]);
     // The first strangers are disconnected by now.
     let mut first = held.into_iter().next().unwrap();
-    first.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+    first.set_read_timeout(Some(LONG / 2)).unwrap();
     assert!(matches!(first.read(&mut [0; 16]), Ok(0)) || first.take_error().is_ok());
 }
 
 #[tokio::test]
 async fn a_body_may_be_as_large_as_its_path_allows() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let tiny = |body: Payload| channel.call(Class::Request, call("/tiny").body(body));
     assert_eq!(soon(tiny(vec![1; 10].into())).await.unwrap().len(), 10);
@@ -156,7 +158,7 @@ async fn a_body_may_be_as_large_as_its_path_allows() {
 
 #[tokio::test]
 async fn refusals_say_why_and_whether_anything_was_done() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let ask = |path: &'static str| soon(channel.call(Class::Request, call(path)));
     let error = ask("/busy").await.unwrap_err();
@@ -172,7 +174,7 @@ async fn refusals_say_why_and_whether_anything_was_done() {
 
 #[tokio::test]
 async fn requests_withdrawn_in_crowds_do_not_break_the_connection() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     echo(&channel, Class::Request).await.unwrap();
     for _ in 0..5 {

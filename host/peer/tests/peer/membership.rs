@@ -86,7 +86,7 @@ async fn members_that_know_the_secret_know_each_other() {
     let (a, b) = (endpoint("a", SECRET), endpoint("b", SECRET));
     let cluster = Uuid::from_u128(7);
     b.member.join(cluster).unwrap();
-    let server = Server::start(&b, ServerOptions::default()).await;
+    let server = Server::start(&b, serving()).await;
     let channel = channel(&a, "b", server.address);
     assert!(channel.peer().is_none(), "it connects when it is needed");
     assert_eq!(echo(&channel, Class::Consensus).await.unwrap(), "hello");
@@ -101,7 +101,7 @@ async fn members_that_know_the_secret_know_each_other() {
 
 #[tokio::test]
 async fn a_wrong_secret_is_refused_without_a_word() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let other = endpoint("a", b"another secret that nobody else knows");
     let error = echo(&channel(&other, "b", server.address), Class::Request).await.unwrap_err();
     assert_eq!(error.kind(), &ErrorKind::Refused);
@@ -116,7 +116,7 @@ async fn a_wrong_secret_is_refused_without_a_word() {
 
 #[tokio::test]
 async fn a_stranger_gets_no_byte() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let http2 = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".repeat(20);
     for bytes in [vec![0; 142], vec![1; 4096], http2, b"GET / HTTP/1.1\r\n\r\n".repeat(20)] {
         let mut stream = stranger(server.address).await;
@@ -136,7 +136,7 @@ async fn a_stranger_gets_no_byte() {
 #[tokio::test]
 async fn who_sits_between_cannot_relay_the_proof() {
     let (a, b) = (endpoint("a", SECRET), endpoint("b", SECRET));
-    let server = Server::start(&b, ServerOptions::default()).await;
+    let server = Server::start(&b, serving()).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let between = listener.local_addr().unwrap();
     let target = server.address;
@@ -191,7 +191,7 @@ async fn an_impostor_without_the_secret_is_found_out() {
 async fn members_of_another_version_cluster_or_name_are_told_so() {
     let (a, b) = (endpoint("a", SECRET), endpoint("b", SECRET));
     b.member.join(Uuid::from_u128(1)).unwrap();
-    let server = Server::start(&b, ServerOptions::default()).await;
+    let server = Server::start(&b, serving()).await;
 
     let newer = LocalMember::new(name("a"), 1, Uuid::nil(), Protocol::new(3, 4));
     let newer = Endpoint { member: Arc::new(newer), credentials: a.credentials.clone() };
@@ -218,11 +218,11 @@ async fn a_member_that_no_longer_dials_an_old_version_still_answers_it() {
     member.dial_from_version(3);
     let new = Endpoint { member: Arc::new(member), ..new };
 
-    let server = Server::start(&old, ServerOptions::default()).await;
+    let server = Server::start(&old, serving()).await;
     let error = echo(&channel(&new, "b", server.address), Class::Request).await.unwrap_err();
     assert_eq!(error.kind(), &ErrorKind::Version { ours: Protocol::new(3, 3), theirs: Protocol::new(1, 2) });
 
-    let server = Server::start(&new, ServerOptions::default()).await;
+    let server = Server::start(&new, serving()).await;
     let channel = channel(&old, "a", server.address);
     echo(&channel, Class::Request).await.unwrap();
     let peer = channel.peer().unwrap();
@@ -231,7 +231,7 @@ async fn a_member_that_no_longer_dials_an_old_version_still_answers_it() {
 
 #[tokio::test]
 async fn connections_of_members_are_counted() {
-    let options = ServerOptions { max_connections: 2, ..ServerOptions::default() };
+    let options = ServerOptions { max_connections: 2, ..serving() };
     let server = Server::start(&endpoint("b", SECRET), options).await;
     let peers = Peers::new(&endpoint("a", SECRET), client());
     let channel = peers.channel(&server.address.into(), None);
@@ -247,10 +247,10 @@ async fn during_a_rotation_a_member_talks_to_those_with_either_secret() {
     const NEW: &[u8] = b"the secret that replaces the old one";
     let both =
         Endpoint { credentials: Credentials::from_secrets(NEW, Some(SECRET)).unwrap(), ..endpoint("a", NEW) };
-    let at_both = Server::start(&both, ServerOptions::default()).await;
+    let at_both = Server::start(&both, serving()).await;
     for (secret, is_known) in [(SECRET, true), (NEW, true), (b"a secret that nobody else has", false)] {
         let other = endpoint("b", secret);
-        let at_other = Server::start(&other, ServerOptions::default()).await;
+        let at_other = Server::start(&other, serving()).await;
         assert_eq!(echo(&channel(&both, "b", at_other.address), Class::Request).await.is_ok(), is_known);
         assert_eq!(echo(&channel(&other, "a", at_both.address), Class::Request).await.is_ok(), is_known);
     }
@@ -258,7 +258,7 @@ async fn during_a_rotation_a_member_talks_to_those_with_either_secret() {
 
 #[tokio::test]
 async fn a_worker_is_told_if_a_member_accepts_none() {
-    let member = Server::start(&endpoint("a", SECRET), ServerOptions::default()).await;
+    let member = Server::start(&endpoint("a", SECRET), serving()).await;
     let worker =
         Endpoint { credentials: Credentials::of_workers(SECRET, None).unwrap(), ..endpoint("w", SECRET) };
     let error = echo(&channel(&worker, "a", member.address), Class::Request).await.unwrap_err();

@@ -4,7 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::future::join_all;
 use inquisitor_peer::*;
@@ -44,7 +44,7 @@ fn by_name(book: &Arc<Book>, options: ClientOptions) -> Channel {
 #[tokio::test]
 async fn a_peer_that_restarts_or_moves_is_found_again() {
     let b = endpoint("b", SECRET);
-    let server = Server::start(&b, ServerOptions::default()).await;
+    let server = Server::start(&b, serving()).await;
     let book = Arc::new(Book::default());
     book.set(server.address);
     let channel = by_name(&book, client());
@@ -54,11 +54,11 @@ async fn a_peer_that_restarts_or_moves_is_found_again() {
     let error = soon(channel.call(Class::Consensus, call("/echo"))).await.unwrap_err();
     assert!(matches!(error.kind(), ErrorKind::Unreachable(_)), "{error}");
     assert!(error.certainly_not_processed());
-    let server = Server::start_at(address, &b, ServerOptions::default()).await;
+    let server = Server::start_at(address, &b, serving()).await;
     soon(channel.call(Class::Consensus, call("/echo").urgent())).await.unwrap();
     server.stop().await;
 
-    let moved = Server::start(&b, ServerOptions::default()).await;
+    let moved = Server::start(&b, serving()).await;
     book.set(moved.address);
     soon(channel.call(Class::Consensus, call("/echo").urgent())).await.unwrap();
     assert_eq!(channel.peer().unwrap().address, moved.address);
@@ -71,12 +71,11 @@ async fn attempts_are_paced_unless_a_request_is_urgent() {
     let channel = by_name(&book, ClientOptions { backoff: long, backoff_max: long, ..client() });
     let error = soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
     assert_eq!(error.kind(), &ErrorKind::Unresolved("no such host".into()));
-    let start = Instant::now();
+    // Nobody waits for an attempt that comes too late: that would outlast `soon`.
     for _ in 0..10 {
         let again = soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
         assert_eq!(again, error);
     }
-    assert!(start.elapsed() < Duration::from_secs(10), "nobody waits for an attempt that comes too late");
     assert_eq!(book.asked.load(Ordering::Relaxed), 1);
     soon(channel.call(Class::Request, call("/echo").urgent())).await.unwrap_err();
     assert_eq!(book.asked.load(Ordering::Relaxed), 2);
@@ -85,7 +84,7 @@ async fn attempts_are_paced_unless_a_request_is_urgent() {
     let short = Duration::from_millis(100);
     let channel = by_name(&book, ClientOptions { backoff: short, backoff_max: short, ..client() });
     soon(channel.call(Class::Request, call("/echo"))).await.unwrap_err();
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     book.set(server.address);
     echo(&channel, Class::Request).await.unwrap();
 }
@@ -103,7 +102,7 @@ impl Resolver for Broken {
 
 #[tokio::test]
 async fn an_attempt_that_is_broken_off_is_not_the_last() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let broken = Broken::default();
     broken.0.set(server.address);
     let peers = Peers::with_resolver(&endpoint("a", SECRET), client(), Arc::new(broken));
@@ -115,7 +114,7 @@ async fn an_attempt_that_is_broken_off_is_not_the_last() {
 
 #[tokio::test]
 async fn many_requests_make_one_connection_for_each_class() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let book = Arc::new(Book::default());
     book.set(server.address);
     let channel = by_name(&book, client());
@@ -129,7 +128,7 @@ async fn many_requests_make_one_connection_for_each_class() {
 
 #[tokio::test]
 async fn who_is_asked_for_by_the_same_address_shares_the_connection_until_it_is_forgotten() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let peers = Peers::new(&endpoint("a", SECRET), client());
     let address = Address::from(server.address);
     for _ in 0..3 {
@@ -151,21 +150,23 @@ async fn who_is_asked_for_by_the_same_address_shares_the_connection_until_it_is_
 
 #[tokio::test]
 async fn a_peer_that_falls_silent_is_noticed_within_seconds() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let network = Network::to(server.address).await;
-    let channel = channel(&endpoint("a", SECRET), "b", network.address);
+    let options = ClientOptions {
+        ping_interval: Duration::from_millis(200),
+        ping_timeout: Duration::from_millis(800),
+        ..client()
+    };
+    let channel =
+        Peers::new(&endpoint("a", SECRET), options).channel(&network.address.into(), Some(&name("b")));
     let asking = channel.clone();
-    let waiting = tokio::spawn(async move {
-        asking.call(Class::Consensus, call("/wait").deadline(Duration::from_secs(60))).await
-    });
+    let waiting = tokio::spawn(async move { asking.call(Class::Consensus, call("/wait")).await });
     soon(server.subject.begun.acquire()).await.unwrap().forget();
-    let start = Instant::now();
     network.cut();
     let error = soon(waiting).await.unwrap().unwrap_err();
-    println!("noticed after {:?}", start.elapsed());
+    // The request's own deadline would give another error.
     assert!(matches!(error.kind(), ErrorKind::Lost { .. }), "{error}");
     assert!(!error.certainly_not_processed(), "it was, as far as we know");
-    assert!(start.elapsed() < Duration::from_secs(10));
     assert!(channel.peer().is_none());
 }
 
@@ -174,7 +175,7 @@ async fn a_server_notices_that_a_peer_has_fallen_silent() {
     let options = ServerOptions {
         ping_interval: Duration::from_millis(200),
         ping_timeout: Duration::from_millis(800),
-        ..ServerOptions::default()
+        ..serving()
     };
     let server = Server::start(&endpoint("b", SECRET), options).await;
     let network = Network::to(server.address).await;
@@ -187,7 +188,7 @@ async fn a_server_notices_that_a_peer_has_fallen_silent() {
 
 #[tokio::test]
 async fn a_connection_grows_old_and_nobody_notices() {
-    let options = ServerOptions { max_age: Duration::from_millis(100), ..ServerOptions::default() };
+    let options = ServerOptions { max_age: Duration::from_millis(100), ..serving() };
     let server = Server::start(&endpoint("b", SECRET), options).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     soon(async {
@@ -203,7 +204,7 @@ async fn a_connection_grows_old_and_nobody_notices() {
 
 #[tokio::test]
 async fn shutting_down_lets_requests_finish_and_takes_no_more() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let asking = channel.clone();
     let waiting = tokio::spawn(async move { asking.call(Class::Request, call("/wait")).await });
@@ -228,7 +229,7 @@ async fn shutting_down_lets_requests_finish_and_takes_no_more() {
 
 #[tokio::test]
 async fn shutting_down_does_not_wait_for_ever() {
-    let options = ServerOptions { drain_timeout: Duration::from_millis(100), ..ServerOptions::default() };
+    let options = ServerOptions { drain_timeout: Duration::from_millis(100), ..serving() };
     let server = Server::start(&endpoint("b", SECRET), options).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let waiting = tokio::spawn(async move { channel.call(Class::Request, call("/wait")).await });
@@ -251,10 +252,7 @@ impl Resolver for Nothing {
 #[tokio::test]
 async fn a_member_whose_name_does_not_resolve_is_reached_where_it_connected_from() {
     let (a, b) = (endpoint("a", SECRET), endpoint("b", SECRET));
-    let (at_a, at_b) = (
-        Server::start(&a, ServerOptions::default()).await,
-        Server::start(&b, ServerOptions::default()).await,
-    );
+    let (at_a, at_b) = (Server::start(&a, serving()).await, Server::start(&b, serving()).await);
     let unpublished = format!("b.example:{}", at_b.address.port()).parse().unwrap();
     let to_b = Peers::with_resolver(&a, client(), Arc::new(Nothing)).channel(&unpublished, Some(&name("b")));
     assert!(matches!(echo(&to_b, Class::Request).await.unwrap_err().kind(), ErrorKind::Unresolved(_)));

@@ -18,7 +18,7 @@ fn pieces(count: usize) -> Payload {
 
 #[tokio::test]
 async fn bodies_are_streamed_both_ways() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let counted = soon(channel.call(Class::Bulk, call("/count").body(pieces(100)))).await.unwrap();
     assert_eq!(counted, (100 * PIECE as u64).to_be_bytes().as_slice());
@@ -36,7 +36,7 @@ async fn bodies_are_streamed_both_ways() {
 
 #[tokio::test]
 async fn who_does_not_read_stops_who_writes() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let sent = Arc::new(AtomicUsize::new(0));
     let counter = Arc::clone(&sent);
@@ -60,7 +60,7 @@ async fn who_does_not_read_stops_who_writes() {
 
 #[tokio::test]
 async fn dropping_a_request_stops_the_peer() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let bodies: [fn() -> Payload; 2] = [Payload::default, || Payload::stream(stream::pending().boxed())];
     for (path, body) in [("/wait", bodies[0]), ("/hold", bodies[1])] {
@@ -75,7 +75,7 @@ async fn dropping_a_request_stops_the_peer() {
 
 #[tokio::test]
 async fn dropping_a_reply_stops_the_writer() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     for _ in 0..20 {
         let call = call("/produce").body(vec![0; 1000]).max_reply_bytes(u64::MAX);
@@ -89,7 +89,7 @@ async fn dropping_a_reply_stops_the_writer() {
 
 #[tokio::test]
 async fn a_request_ends_by_its_deadline_and_says_whether_it_was_sent() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     echo(&channel, Class::Request).await.unwrap();
     let after = Duration::from_millis(50);
@@ -106,7 +106,7 @@ async fn a_request_ends_by_its_deadline_and_says_whether_it_was_sent() {
 
 #[tokio::test]
 async fn a_handler_that_panics_fails_its_own_request_only() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let asking = channel.clone();
     let waiting = tokio::spawn(async move { asking.call(Class::Request, call("/wait")).await });
@@ -120,14 +120,14 @@ async fn a_handler_that_panics_fails_its_own_request_only() {
 
 #[tokio::test]
 async fn a_deadline_may_be_for_ever() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     soon(channel.call(Class::Request, Call::new("/echo").deadline(Duration::MAX))).await.unwrap();
 }
 
 #[tokio::test]
 async fn a_body_that_stops_coming_ends_the_wait_for_it() {
-    let options = ServerOptions { body_timeout: Duration::from_millis(50), ..ServerOptions::default() };
+    let options = ServerOptions { body_timeout: Duration::from_millis(50), ..serving() };
     let server = Server::start(&endpoint("b", SECRET), options).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let stuck = Payload::stream(stream::iter([Ok(Bytes::from_static(b"then"))]).chain(stream::pending()));
@@ -140,7 +140,7 @@ async fn a_body_that_stops_coming_ends_the_wait_for_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn small_requests_do_not_wait_for_large_bodies() {
-    let server = Server::start(&endpoint("b", SECRET), ServerOptions::default()).await;
+    let server = Server::start(&endpoint("b", SECRET), serving()).await;
     let channel = channel(&endpoint("a", SECRET), "b", server.address);
     let idle = latencies(&channel, Class::Consensus, 200).await;
     let asking = channel.clone();

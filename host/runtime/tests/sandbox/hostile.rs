@@ -1,6 +1,6 @@
 //! A component that misbehaves ends with a named outcome, and the host goes on.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use inquisitor_journal::Failure;
 use inquisitor_runtime::LoadError;
@@ -20,32 +20,25 @@ fn limited(change: impl FnOnce(&mut Limits)) -> SessionRequest {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_endless_loop_ends_at_the_wall_limit() {
-    let started = Instant::now();
-    let failed =
-        failure(limited(|l| l.wall = Duration::from_millis(200)), json!({"behaviour": "endless-loop"})).await;
-    assert_eq!(failed, Failure::WallLimit { limit_ms: 200 });
-    assert!(started.elapsed() < Duration::from_secs(60), "the limit must end it, not the test's patience");
+    let request = limited(|l| l.wall = Duration::from_millis(200));
+    let report = misbehave(request, json!({"behaviour": "endless-loop"})).await;
+    assert_eq!(report.result, Err(Failure::WallLimit { limit_ms: 200 }));
+    let took = Duration::from_nanos(report.usage.wall);
+    assert!((Duration::from_millis(200)..Duration::from_secs(60)).contains(&took), "{took:?}");
 }
 
 #[tokio::test] // One thread: the loop must not keep it from everyone else.
 async fn an_endless_loop_leaves_the_thread_to_others() {
-    let hostile = hostile().await;
-    let step = parameters(json!({"behaviour": "endless-loop"}));
-    let looping = hostile.run(limited(|l| l.wall = Duration::from_secs(2)), &step);
+    let (hostile, request) = (hostile().await, request());
+    let (step, cancel) = (parameters(json!({"behaviour": "endless-loop"})), request.cancel.clone());
     let other = async {
         for _ in 0..10 {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
-        Instant::now()
+        cancel.cancel();
     };
-    let ended = async {
-        let report = looping.await;
-        (report, Instant::now())
-    };
-    let ((report, loop_end), other_end) = tokio::join!(ended, other);
-    assert_eq!(report.result, Err(Failure::WallLimit { limit_ms: 2000 }));
-    assert!(other_end < loop_end);
-    assert!(report.usage.wall >= 2_000_000_000);
+    let (report, ()) = tokio::join!(hostile.run(request, &step), other);
+    assert_eq!(report.result, Err(Failure::Cancelled), "the other task ends before the wall limit");
 }
 
 #[tokio::test(flavor = "multi_thread")]

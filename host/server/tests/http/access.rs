@@ -288,7 +288,8 @@ async fn a_tenants_rate_bounds_it_and_nobody_else() {
     host.tenant("slow", json!({"rates": {"requests_per_second": 2}})).await;
     let key = host.key("submitter", Some("slow")).await;
     let mut statuses = Vec::new();
-    for _ in 0..10 {
+    // The slower the requests, the more of them it takes to use up the allowance.
+    while statuses.len() < 300 && !statuses.contains(&429) {
         let answer = Answer::of(host.with_key(&key, Method::GET, "/v1/me")).await;
         if answer.status == 429 {
             assert!(answer.header("retry-after").parse::<u64>().is_ok_and(|seconds| seconds >= 1));

@@ -238,13 +238,19 @@ async fn a_stream_ends_with_the_key_that_opened_it() {
 async fn a_stream_ends_when_its_key_expires() {
     let host = Setup::new().start().await;
     let id = submit(&host, &echoing("expiring", 1, 50_000)).await;
-    let expires = (jiff::Timestamp::now() + Duration::from_secs(2)).to_string();
-    let key = json!({"name": "k", "role": "submitter", "tenant": "default", "expires": expires});
-    let key = host.post("/v1/keys", &key).await.body;
-    let request =
-        host.with_key(key["secret"].as_str().unwrap(), Method::GET, &format!("/v1/inquiries/{id}/events"));
-    let mut events = Events { response: request.send().await.unwrap(), text: String::new() };
-    assert!(events.next().await.is_some());
+    // A machine that is too slow to open the stream in time gets a key that lasts longer.
+    let mut lifetimes = [1, 8, 64].into_iter().map(Duration::from_secs);
+    let mut events = loop {
+        let expires = (jiff::Timestamp::now() + lifetimes.next().expect("a stream opens")).to_string();
+        let key = json!({"name": "k", "role": "submitter", "tenant": "default", "expires": expires});
+        let key = host.post("/v1/keys", &key).await.body;
+        let Some(secret) = key["secret"].as_str() else { continue };
+        let request = host.with_key(secret, Method::GET, &format!("/v1/inquiries/{id}/events"));
+        let mut events = Events { response: request.send().await.unwrap(), text: String::new() };
+        if events.response.status() == 200 && events.next().await.is_some() {
+            break events;
+        }
+    };
     let rest = events.all().await;
     assert!(rest.iter().all(|event| event.kind != "end"), "{rest:?}");
 }
@@ -290,7 +296,9 @@ async fn one_tenant_leaves_streams_to_the_others() {
 #[tokio::test]
 async fn a_stopping_host_ends_its_streams() {
     let mut host = Setup::new().start().await;
-    let id = submit(&host, &echoing("stopped", 1, 50_000)).await;
+    // The inquiry runs on between its rounds, so the host has no long step to wait for.
+    let id =
+        submit(&host, &echoing("stopped", 1, 0).replace("id: probe,", "id: probe, probeInterval: 1h,")).await;
     let mut events = Events::open(&host, &id, None).await;
     assert_eq!(events.next().await.unwrap().kind, "access-decided");
     host.begin_to_stop();

@@ -106,7 +106,9 @@ async fn what_was_there_is_there_after_a_restart() {
 
 #[tokio::test]
 async fn a_stopping_host_finishes_what_is_under_way_and_takes_nothing_new() {
-    let mut host = Setup::new().start().await;
+    let setup = Setup::new()
+        .configure(|config| (config.shutdown_timeout, config.body_timeout) = (PATIENCE, PATIENCE));
+    let mut host = setup.start().await;
     // A body that is half sent is a request under way.
     let (half, rest) = (r#"{"name":"#, r#""late"}"#);
     let mut stream = super::sockets::connect(&host).await;

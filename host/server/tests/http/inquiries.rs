@@ -47,7 +47,7 @@ async fn one_that_waits_is_queued_and_says_behind_how_many() {
     let host = Setup::new().configure(|config| config.max_running = 1).start().await;
     let mut ids = Vec::new();
     for name in ["first", "second", "third"] {
-        ids.push(submit(&host, &echoing(name, 1, 20_000)).await);
+        ids.push(submit(&host, &echoing(name, 1, 50_000)).await);
     }
     let running =
         async { while host.get(&format!("/v1/inquiries/{}", ids[0])).await.body["queued"] == true {} };

@@ -161,7 +161,11 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
         near(of("inquisitor_instrument_agrees", &format!("{labels}{unit}")), agrees, 0.0);
         near(of("inquisitor_instrument_probe_interval_seconds", &labels), 0.2, 0.0);
         let now = jiff::Timestamp::now().as_second() as f64;
-        near(of("inquisitor_instrument_last_reading_timestamp_seconds", &labels), now, 30.0);
+        near(
+            of("inquisitor_instrument_last_reading_timestamp_seconds", &labels),
+            now,
+            crate::support::PATIENCE.as_secs_f64(),
+        );
     }
     near(of("inquisitor_inquiry_running", ""), 1.0, 0.0);
     near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 1.0, 0.0);

@@ -5,13 +5,24 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::support::{API_KEY, Host, PATIENCE, Setup};
+use super::support::{API_KEY, Host, Setup};
+
+/// How long a test waits for the host. A connection that merely rests would be closed later, after 75 seconds.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A connection on which a test can send any bytes.
 pub(crate) struct Raw(TcpStream);
 
 pub(crate) async fn connect(host: &Host) -> Raw {
     Raw(TcpStream::connect(host.address).await.unwrap())
+}
+
+/// Connects and sends without yielding. The host shares the test's thread, so its header timeout starts only after that.
+fn connect_and_send(host: &Host, bytes: &[u8]) -> Raw {
+    let mut stream = std::net::TcpStream::connect(host.address).unwrap();
+    std::io::Write::write_all(&mut stream, bytes).unwrap();
+    stream.set_nonblocking(true).unwrap();
+    Raw(TcpStream::from_std(stream).unwrap())
 }
 
 impl Raw {
@@ -55,11 +66,12 @@ fn is_whole(got: &[u8]) -> bool {
     length.is_some_and(|length| length.parse::<usize>().is_ok_and(|length| body.len() >= length))
 }
 
-fn impatient() -> Setup {
-    Setup::new().configure(|config| {
-        config.header_timeout = Duration::from_millis(300);
-        config.body_timeout = Duration::from_millis(900);
-    })
+fn impatient_for_headers() -> Setup {
+    Setup::new().configure(|config| config.header_timeout = Duration::from_millis(300))
+}
+
+fn impatient_for_bodies() -> Setup {
+    Setup::new().configure(|config| config.body_timeout = Duration::from_millis(900))
 }
 
 fn post(length: usize) -> String {
@@ -71,19 +83,17 @@ fn post(length: usize) -> String {
 
 #[tokio::test]
 async fn a_client_that_says_nothing_or_half_a_thing_is_left() {
-    let host = impatient().start().await;
+    let host = impatient_for_headers().start().await;
     for start in ["", "P", "PRI * HTTP/2.0\r\n", "GET /health HTTP/1.1\r\nhost: x\r\nslow: "] {
-        let mut raw = connect(&host).await;
-        raw.send(start.as_bytes()).await;
+        let mut raw = connect_and_send(&host, start.as_bytes());
         raw.closed().await;
     }
 }
 
 #[tokio::test]
 async fn a_connection_may_rest_between_two_requests_but_not_within_one() {
-    let host = impatient().start().await;
-    let mut raw = connect(&host).await;
-    raw.send(b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n").await;
+    let host = impatient_for_headers().start().await;
+    let mut raw = connect_and_send(&host, b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
     assert!(raw.answer().await.starts_with("HTTP/1.1 200"));
     // Three times as long as the headers of a request may take.
     let rest = tokio::time::timeout(Duration::from_millis(900), raw.0.read_u8());
@@ -96,7 +106,7 @@ async fn a_connection_may_rest_between_two_requests_but_not_within_one() {
 
 #[tokio::test]
 async fn a_body_that_does_not_come_is_a_timeout() {
-    let host = impatient().start().await;
+    let host = impatient_for_bodies().start().await;
     let mut raw = connect(&host).await;
     raw.send(format!("{}{{\"name\"", post(100)).as_bytes()).await;
     let answer = raw.answer().await;
@@ -106,7 +116,7 @@ async fn a_body_that_does_not_come_is_a_timeout() {
 
 #[tokio::test]
 async fn a_body_that_drips_is_a_timeout_too() {
-    let host = impatient().start().await;
+    let host = impatient_for_bodies().start().await;
     let mut raw = connect(&host).await;
     raw.send(post(100).as_bytes()).await;
     let began = Instant::now();
@@ -181,14 +191,12 @@ async fn where_others_wait_a_resting_connection_makes_room() {
         .await;
     let mut resting = Vec::new();
     for _ in 0..4 {
-        let mut raw = connect(&host).await;
-        raw.send(b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n").await;
+        let mut raw = connect_and_send(&host, b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
         assert!(raw.answer().await.starts_with("HTTP/1.1 200"));
         resting.push(raw);
     }
     // They might rest for 75 seconds, which is longer than this waits.
-    let mut raw = connect(&host).await;
-    raw.send(b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n").await;
+    let mut raw = connect_and_send(&host, b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
     let answer = raw.answer().await;
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
 }
@@ -207,8 +215,7 @@ async fn connections_beyond_the_bound_wait_their_turn() {
     for _ in 0..12 {
         silent.push(connect(&host).await);
     }
-    let mut raw = connect(&host).await;
-    raw.send(b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n").await;
+    let mut raw = connect_and_send(&host, b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
     let answer = raw.answer().await;
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
 }

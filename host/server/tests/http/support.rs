@@ -18,8 +18,8 @@ use tokio::task::JoinHandle;
 
 /// The host's `API_KEY`.
 pub(crate) const API_KEY: &str = "the-key-of-the-environment";
-/// How long a test waits for what must come.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+/// How long a test waits for what must come, on a busy machine that may also have to compile the plugins.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(180);
 
 /// The compiling child, when the test program is started as one.
 #[test]

@@ -2,8 +2,6 @@
 //! others.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use inquisitor_conductor::ConductorError;
@@ -61,26 +59,19 @@ async fn a_decision_is_recorded_once_however_often_connections_break() {
     let cluster = Cluster::three().await;
     let follower = cluster.follower().await;
     let leader = cluster.leader().await;
-    let stop = Arc::new(AtomicBool::new(false));
-    let breaker = {
-        let (net, stop, follower, leader) =
-            (cluster.net.clone(), stop.clone(), follower.clone(), leader.clone());
-        tokio::spawn(async move {
-            let mut pause = tokio::time::interval(Duration::from_millis(50));
-            while !stop.load(Ordering::Relaxed) {
-                pause.tick().await;
-                net.break_connections(&follower, &leader);
-            }
-        })
-    };
     let member = cluster.member(&follower);
-    let decide = |number: usize| Command::Decide {
+    let decide = |number: u64| Command::Decide {
         access: Box::new(access("inquiry.read", &format!("r{number}"), false)),
     };
     let mut acknowledged = BTreeSet::new();
     for number in 0..60 {
+        // The connections break once for each decision, at varying moments, so that even a slow machine makes progress.
+        let breaking = async {
+            tokio::time::sleep(Duration::from_millis(number % 20)).await;
+            cluster.net.break_connections(&follower, &leader);
+        };
         // A decision without an answer may be recorded or not, but not twice.
-        match member.propose(decide(number)).await {
+        match tokio::join!(member.propose(decide(number)), breaking).0 {
             Ok(applied) => {
                 assert_eq!(applied, Applied::Done);
                 acknowledged.insert(format!("r{number}"));
@@ -89,8 +80,6 @@ async fn a_decision_is_recorded_once_however_often_connections_break() {
             Err(error) => panic!("{error}"),
         }
     }
-    stop.store(true, Ordering::Relaxed);
-    breaker.await.unwrap();
     assert!(acknowledged.len() >= 30, "{} of 60 were acknowledged", acknowledged.len());
     cluster.agree().await;
     let mut recorded: Vec<String> = entries(member, 0)
@@ -116,7 +105,7 @@ async fn a_leader_that_is_cut_off_acknowledges_nothing_and_follows_when_it_is_ba
     cluster.net.isolate(&old, &THREE, true);
     let lost = cluster.member(&old).propose(submit("lost", &manifest, plan("n", 1)));
     let others = cluster.others(&old);
-    let (lost, ()) = tokio::join!(lost, async {
+    let (lost, read) = tokio::join!(lost, async {
         let other = others[0].as_str();
         until("the others have a new leader", async || {
             let status = cluster.status(other).await;
@@ -124,9 +113,9 @@ async fn a_leader_that_is_cut_off_acknowledges_nothing_and_follows_when_it_is_ba
         })
         .await;
         cluster.submit(other, "meanwhile").await;
+        cluster.member(&old).linearize().await
     });
     assert!(matches!(lost, Err(JournalError::Unavailable(_))), "{lost:?}");
-    let read = cluster.member(&old).linearize().await;
     assert!(matches!(read, Err(ConductorError::Consensus(_))), "{read:?}");
     let obstacles = cluster.member(&old).obstacles();
     assert!(obstacles.iter().any(|obstacle| obstacle.contains("there is no leader")), "{obstacles:?}");
@@ -140,7 +129,7 @@ async fn a_leader_that_is_cut_off_acknowledges_nothing_and_follows_when_it_is_ba
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_without_a_majority_stops_all_the_same() {
-    let mut cluster = Cluster::three().await;
+    let mut cluster = Cluster::steady(&THREE).await;
     let old = cluster.leader().await;
     let manifest = cluster.member(&old).put_blob(b"manifest".to_vec()).await.unwrap();
     cluster.net.isolate(&old, &THREE, true);
@@ -160,7 +149,7 @@ async fn a_leader_without_a_majority_stops_all_the_same() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_that_comes_back_does_not_disturb_the_leader() {
-    let cluster = Cluster::three().await;
+    let cluster = Cluster::steady(&THREE).await;
     let (leader, away) = (cluster.leader().await, cluster.follower().await);
     let term = cluster.status(&leader).await.term;
     cluster.net.isolate(&away, &THREE, true);

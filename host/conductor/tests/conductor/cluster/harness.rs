@@ -18,9 +18,12 @@ use crate::support::*;
 const SECRET: &[u8] = b"a secret of the tests, drawn by nobody";
 pub(crate) const THREE: [&str; 3] = ["a", "b", "c"];
 
+/// Twice the default. A follower must store entries within one heartbeat, which takes longer on a busy machine.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Waits for something that must happen, for as long as it may take on a busy machine.
 pub(crate) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
-    let bound = Duration::from_secs(60);
+    let bound = Duration::from_secs(180);
     tokio::time::timeout(bound, future).await.unwrap_or_else(|_| panic!("not within {bound:?}: {what}"))
 }
 
@@ -43,6 +46,7 @@ pub(crate) struct Cluster {
     /// Names of the list that members are started with.
     pub(crate) list: Vec<String>,
     pub(crate) grace: Duration,
+    election_timeout: Duration,
     pub(crate) snapshot_every: u64,
     pub(crate) rejoins: bool,
     /// The newest formats of members that stand in for an older release.
@@ -58,6 +62,7 @@ impl Cluster {
             members: BTreeMap::new(),
             list: list.iter().map(|name| (*name).to_owned()).collect(),
             grace: Duration::from_secs(3600),
+            election_timeout: ELECTION_TIMEOUT,
             snapshot_every: 10_000,
             rejoins: false,
             newest_formats: BTreeMap::new(),
@@ -76,12 +81,21 @@ impl Cluster {
 
     /// Like [`Self::three`], with a snapshot after this many log entries.
     pub(crate) async fn three_with_snapshots(every: u64) -> Self {
-        let mut cluster = Self::new(&THREE).with_snapshots(every);
-        for name in THREE {
-            cluster.start(name).await;
+        Self::new(&THREE).with_snapshots(every).started().await
+    }
+
+    /// A cluster that has formed, for a test that fails if the leader changes by itself. With a still longer election timeout,
+    /// a handover or an election would not fit into the five seconds that members wait for it.
+    pub(crate) async fn steady(list: &[&str]) -> Self {
+        Self { election_timeout: 2 * ELECTION_TIMEOUT, ..Self::new(list) }.started().await
+    }
+
+    async fn started(mut self) -> Self {
+        for name in self.list.clone() {
+            self.start(&name).await;
         }
-        cluster.formed().await;
-        cluster
+        self.formed().await;
+        self
     }
 
     pub(crate) fn config(&mut self, name: &str) -> ConductorConfig {
@@ -90,6 +104,8 @@ impl Cluster {
         let credentials = Credentials::from_secret(SECRET).unwrap();
         let cluster = ClusterConfig {
             forming_grace: self.grace,
+            election_timeout: self.election_timeout,
+            heartbeat: self.election_timeout / 4,
             rejoins: self.rejoins,
             resolver: self.net.resolver(name),
             newest_format: self.newest_formats.get(name).copied().unwrap_or(DataFormat::NEWEST),

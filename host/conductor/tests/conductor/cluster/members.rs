@@ -9,7 +9,7 @@ use crate::support::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_goes_where_it_is_sent_and_a_leader_that_stops_hands_it_over() {
-    let mut cluster = Cluster::three().await;
+    let mut cluster = Cluster::steady(&THREE).await;
     let (old, new) = (cluster.leader().await, cluster.follower().await);
     let asked = cluster.others(&old).into_iter().find(|name| *name != new).unwrap();
     let leads = cluster.member(&new).leads();
@@ -35,12 +35,7 @@ async fn leadership_goes_where_it_is_sent_and_a_leader_that_stops_hands_it_over(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn among_five_leadership_is_handed_over_as_well_even_while_clients_read() {
-    let names = ["a", "b", "c", "d", "e"];
-    let mut cluster = Cluster::new(&names);
-    for name in names {
-        cluster.start(name).await;
-    }
-    cluster.formed().await;
+    let mut cluster = Cluster::steady(&["a", "b", "c", "d", "e"]).await;
     let new = cluster.follower().await;
     let leader = cluster.leader().await;
     let reads = until("reads that go on for ever", async || {
@@ -80,7 +75,7 @@ async fn a_leader_stops_while_new_disks_wait_for_a_majority_that_is_gone() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_added_by_starting_it_and_removed_by_name() {
-    let mut cluster = Cluster::three().await;
+    let mut cluster = Cluster::steady(&THREE).await;
     cluster.submit("a", "q").await;
     cluster.list.push("d".into());
     cluster.start("d").await;
@@ -118,7 +113,7 @@ async fn a_member_is_added_by_starting_it_and_removed_by_name() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_shrinks_to_one_with_all_its_blobs_and_grows_again_on_the_old_disks() {
-    let mut cluster = Cluster::three().await;
+    let mut cluster = Cluster::steady(&THREE).await;
     cluster.rejoins = true;
     cluster.shutdown("a").await;
     let blob = cluster.member("b").put_blob(b"only b and c have this".to_vec()).await.unwrap();

@@ -35,13 +35,13 @@ pub(crate) fn config(folder: &std::path::Path) -> RuntimeConfig {
     config
 }
 
-/// One runtime for all tests of a program: what it says of one guest must not depend on another.
+/// One runtime for all tests of a program: what it says of one guest must not depend on another. Its compiled code outlasts the
+/// process, so tests that each have a process of their own compile a guest only once.
 pub(crate) fn runtime() -> Runtime {
-    static SHARED: LazyLock<(Runtime, tempfile::TempDir)> = LazyLock::new(|| {
-        let folder = tempfile::tempdir().unwrap();
-        (Runtime::new(config(folder.path())).unwrap(), folder)
+    static SHARED: LazyLock<Runtime> = LazyLock::new(|| {
+        Runtime::new(config(&PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("sandbox-cache"))).unwrap()
     });
-    SHARED.0.clone()
+    SHARED.clone()
 }
 
 /// A component that `cargo xtask plugins` built.
@@ -104,7 +104,7 @@ pub(crate) fn parameters(value: serde_json::Value) -> Parameters {
     }
 }
 
-/// Nothing granted, the default limits, ten seconds.
+/// Nothing granted, the default limits, and more time than a busy machine needs.
 pub(crate) fn request() -> SessionRequest {
     SessionRequest {
         parameters: Parameters::new(),
@@ -115,7 +115,7 @@ pub(crate) fn request() -> SessionRequest {
             attempt: 1,
             started: 0,
         },
-        limits: Limits { wall: Duration::from_secs(10), ..Limits::default() },
+        limits: Limits { wall: Duration::from_secs(120), ..Limits::default() },
         grants: Grants::default(),
         substrate: None,
         state: None,
