@@ -2,7 +2,6 @@
 
 use schemars::generate::SchemaSettings;
 
-use crate::instrument::Instrument;
 use crate::reading::{ANY_QUANTITY, MAX_NAME, Quantity, is_quantity_name};
 
 /// Access that an instrument would like to have. The manifest must ask for it, and the tenant's policy must allow it.
@@ -101,14 +100,14 @@ impl About {
         self
     }
 
-    /// Declare that [`Instrument::calibrate`] is implemented. The host then calls it before the first observation.
+    /// Declare that [`crate::Instrument::calibrate`] is implemented. The host then calls it before the first observation.
     #[must_use]
     pub fn calibrates(mut self) -> Self {
         self.calibrates = true;
         self
     }
 
-    /// Declare that checkpoints work: [`Instrument::checkpoint`] and [`Instrument::restore`].
+    /// Declare that checkpoints work: [`crate::Instrument::checkpoint`] and [`crate::Instrument::restore`].
     #[must_use]
     pub fn checkpoints(mut self) -> Self {
         self.checkpoints = true;
@@ -155,11 +154,6 @@ impl About {
 pub(crate) fn schema_of<T: schemars::JsonSchema>() -> serde_json::Value {
     let generator = SchemaSettings::draft2020_12().for_deserialize().into_generator();
     generator.into_root_schema_for::<T>().into()
-}
-
-/// The JSON Schemas of the instrument's parameters and of a step's parameters.
-pub(crate) fn schemas<I: Instrument>() -> (serde_json::Value, serde_json::Value) {
-    (schema_of::<I::Parameters>(), schema_of::<I::Step>())
 }
 
 #[cfg(test)]

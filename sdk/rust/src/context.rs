@@ -1,32 +1,13 @@
 //! Everything that an instrument can learn and do while it works.
 
-use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
 use crate::error::Error;
-use crate::host::{Host, Stream};
-use crate::http::{Request, Response};
+use crate::host::{Facts, Host};
 use crate::random::Random;
 use crate::reading::{Observation, Quantity};
-use crate::substrate::Substrate;
-
-/// Facts about the running step.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Facts {
-    /// Identifier of the inquiry.
-    pub inquiry: String,
-    /// Name of the step; empty outside of `observe`.
-    pub step: String,
-    /// Identifier that the manifest gives this instrument.
-    pub instrument: String,
-    /// Number of this attempt, from 1.
-    pub attempt: u32,
-    /// When the step was started, nanoseconds since the Unix epoch.
-    pub started: i64,
-    /// When the host will end the call, nanoseconds since the Unix epoch; `None` without a time limit.
-    pub deadline: Option<i64>,
-}
+use crate::rows::Substrate;
 
 /// An instrument's access to everything outside of it. In a component this is the host; on a test bench it is a fake.
 /// The instrument cannot tell the difference.
@@ -50,23 +31,6 @@ impl Context {
 
     pub(crate) fn host(&self) -> Rc<dyn Host> {
         Rc::clone(&self.host)
-    }
-
-    /// Connect by TCP. In a component this is not part of the `Host` trait, so that instruments that never connect do
-    /// not contain the code for it.
-    pub(crate) fn connect(&self, address: &str, wait: Duration) -> io::Result<Box<dyn Stream>> {
-        #[cfg(target_arch = "wasm32")]
-        return crate::guest::tcp::connect(address, wait);
-        #[cfg(not(target_arch = "wasm32"))]
-        return self.host.connect(address, wait);
-    }
-
-    /// Send an HTTP request. Outside of `Host`, like [`Context::connect`].
-    pub(crate) fn request(&self, request: &Request) -> Result<Response, Error> {
-        #[cfg(target_arch = "wasm32")]
-        return crate::guest::http::request(request);
-        #[cfg(not(target_arch = "wasm32"))]
-        return self.host.request(request);
     }
 
     /// An empty observation, to push readings into. It knows the quantities that `about()` declares.

@@ -5,7 +5,6 @@ use std::io;
 use std::time::Duration;
 
 use crate::reading::InvalidReading;
-use crate::substrate::SubstrateError;
 
 /// Why an instrument has no result. The variant decides what the host does next.
 ///
@@ -62,15 +61,6 @@ impl Error {
             *retry_after = Some(wait);
         }
         self
-    }
-}
-
-impl From<SubstrateError> for Error {
-    fn from(error: SubstrateError) -> Self {
-        match error {
-            SubstrateError::Unavailable(_) => Self::unavailable(error),
-            _ => Self::failed(error),
-        }
     }
 }
 

@@ -3,12 +3,28 @@
 use std::io;
 use std::time::Duration;
 
-use crate::context::Facts;
 #[cfg(not(target_arch = "wasm32"))]
 use crate::error::Error;
 #[cfg(not(target_arch = "wasm32"))]
-use crate::http::{Request, Response};
+use crate::http::message::{Request, Response};
 use crate::substrate::{Column, ColumnInfo, Selection, SubstrateError};
+
+/// Facts about the running step.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Facts {
+    /// Identifier of the inquiry.
+    pub inquiry: String,
+    /// Name of the step; empty outside of `observe`.
+    pub step: String,
+    /// Identifier that the manifest gives this instrument.
+    pub instrument: String,
+    /// Number of this attempt, from 1.
+    pub attempt: u32,
+    /// When the step was started, nanoseconds since the Unix epoch.
+    pub started: i64,
+    /// When the host will end the call, nanoseconds since the Unix epoch; `None` without a time limit.
+    pub deadline: Option<i64>,
+}
 
 /// What the host offers to an instrument.
 pub(crate) trait Host {

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 
-use crate::about::About;
+use crate::about::{About, schema_of};
 use crate::context::Context;
 use crate::error::Error;
 use crate::reading::{Observation, Value};
@@ -67,6 +67,11 @@ pub trait Instrument: Sized + 'static {
         let _ = (checkpoint, context);
         Err(Error::failed("this instrument has no checkpoints"))
     }
+}
+
+/// The JSON Schemas of the instrument's parameters and of a step's parameters.
+pub(crate) fn schemas<I: Instrument>() -> (serde_json::Value, serde_json::Value) {
+    (schema_of::<I::Parameters>(), schema_of::<I::Step>())
 }
 
 /// Take a checkpoint and check its size.

@@ -14,6 +14,7 @@
 mod about;
 mod accuracy;
 mod context;
+mod duration;
 mod error;
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
@@ -25,6 +26,7 @@ mod logging;
 mod parameters;
 mod random;
 mod reading;
+mod rows;
 mod series_builder;
 mod substrate;
 pub mod tcp;
@@ -33,8 +35,9 @@ pub mod testing;
 
 pub use about::{About, Capability};
 pub use accuracy::{Accuracy, Specification};
-pub use context::{Context, Facts};
+pub use context::Context;
 pub use error::Error;
+pub use host::Facts;
 pub use instrument::{Calibration, Instrument, MAX_CHECKPOINT_BYTES};
 pub use logging::LogLine;
 pub use parameters::NoParameters;
@@ -43,10 +46,9 @@ pub use reading::{
     ANY_QUANTITY, InvalidReading, Loss, MAX_ATTRIBUTE_NAME, MAX_ATTRIBUTES, Observation, Quantity, Reading,
     Series, Value, is_quantity_name,
 };
+pub use rows::{DEFAULT_BATCH_ROWS, Rows, Substrate};
 pub use series_builder::{MAX_READINGS, SeriesBuilder};
-pub use substrate::{
-    Batch, Cells, ColumnInfo, ColumnType, DEFAULT_BATCH_ROWS, Rows, Selection, Substrate, SubstrateError,
-};
+pub use substrate::{Batch, Cells, ColumnInfo, ColumnType, Selection, SubstrateError};
 
 /// The `log` crate. Its lines go to the log of the inquiry. Traces do only after the instrument calls
 /// `log::set_max_level(log::LevelFilter::Trace)`.

@@ -1,14 +1,10 @@
-//! The data under inquiry: typed batches of columns, which are read from the host one by one.
+//! The data under inquiry: columns, selections and typed batches.
 
 use std::borrow::Cow;
 use std::rc::Rc;
 
-use crate::host::{BatchSource, Host};
+use crate::error::Error;
 use crate::reading::Value;
-
-/// Default of [`Rows::batch_rows`]. Large enough to make the cost of a call negligible, small enough (128 KiB for a
-/// column of numbers) to stay in the cache.
-pub const DEFAULT_BATCH_ROWS: u32 = 16_384;
 
 /// The type of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +55,7 @@ impl ColumnInfo {
     /// # Errors
     /// Points to the parameter `time` if several columns fit, or if a column is named like a time but holds none and
     /// no other column takes its place. Without this error, rows would get the time at which they are read.
-    pub fn of_times(columns: &[Self]) -> Result<Option<&str>, crate::Error> {
+    pub fn of_times(columns: &[Self]) -> Result<Option<&str>, Error> {
         // Not `date`: a date that several rows share is a label, and so text.
         const NAMES: [&str; 4] = ["time", "timestamp", "datetime", "clock"];
         let all: Vec<&str> = columns
@@ -81,7 +77,7 @@ impl ColumnInfo {
                 && !is_replaced(column)
         };
         if let Some(wrong) = columns.iter().find(is_wrong) {
-            return Err(crate::Error::invalid("/time", wrong.no_times()));
+            return Err(Error::invalid("/time", wrong.no_times()));
         }
         let only = |fits: &dyn Fn(&str) -> bool| {
             let mut fitting = all.iter().copied().filter(|name| fits(name));
@@ -94,7 +90,7 @@ impl ColumnInfo {
             .or_else(|| only(&|name| NAMES.contains(&name.trim_matches('_'))));
         if found.is_none() && !all.is_empty() {
             let message = format!("several columns hold times, so name the one to use: {}", all.join(", "));
-            return Err(crate::Error::invalid("/time", message));
+            return Err(Error::invalid("/time", message));
         }
         Ok(found)
     }
@@ -147,6 +143,15 @@ pub enum SubstrateError {
     },
 }
 
+impl From<SubstrateError> for Error {
+    fn from(error: SubstrateError) -> Self {
+        match error {
+            SubstrateError::Unavailable(_) => Self::unavailable(error),
+            _ => Self::failed(error),
+        }
+    }
+}
+
 /// What to read.
 ///
 /// ```
@@ -188,92 +193,6 @@ impl Selection {
     }
 }
 
-/// The substrate of the inquiry. Comes from [`crate::Context::substrate`].
-pub struct Substrate<'a> {
-    host: &'a dyn Host,
-}
-
-impl<'a> Substrate<'a> {
-    pub(crate) fn new(host: &'a dyn Host) -> Self {
-        Self { host }
-    }
-
-    /// The columns in the source's order; `None` if the inquiry has no substrate. For instruments that also work without one.
-    ///
-    /// # Errors
-    /// If there is a substrate but it cannot be read.
-    pub fn columns_if_any(&self) -> Result<Option<Vec<ColumnInfo>>, SubstrateError> {
-        match self.host.columns() {
-            Ok(columns) => Ok(Some(columns)),
-            Err(SubstrateError::None) => Ok(None),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// The columns in the source's order.
-    ///
-    /// # Errors
-    /// If there is no substrate, or it cannot be read.
-    pub fn columns(&self) -> Result<Vec<ColumnInfo>, SubstrateError> {
-        self.host.columns()
-    }
-
-    /// Start reading. Each reader reads the source from its beginning.
-    ///
-    /// # Errors
-    /// If there is no substrate, it cannot be read, or it lacks a selected column.
-    pub fn rows(&self, selection: &Selection) -> Result<Rows, SubstrateError> {
-        let names: Vec<String> = if selection.columns.is_empty() {
-            self.host.columns()?.into_iter().map(|column| column.name).collect()
-        } else {
-            selection.columns.clone()
-        };
-        Ok(Rows { source: self.host.rows(selection)?, names: names.into(), batch_rows: DEFAULT_BATCH_ROWS })
-    }
-}
-
-/// A reader with its position: an iterator of batches. It ends after an error.
-pub struct Rows {
-    source: Box<dyn BatchSource>,
-    names: Rc<[String]>,
-    batch_rows: u32,
-}
-
-impl Rows {
-    /// Request this many rows at a time, at least 1. The host may return fewer.
-    #[must_use]
-    pub fn batch_rows(mut self, rows: u32) -> Self {
-        self.batch_rows = rows.max(1);
-        self
-    }
-}
-
-impl Iterator for Rows {
-    type Item = Result<Batch, SubstrateError>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        match self.source.next(self.batch_rows) {
-            Ok(batch) => {
-                let (first_row, rows, columns) = batch?;
-                Some(Ok(Batch { first_row, rows, names: Rc::clone(&self.names), columns }))
-            }
-            Err(error) => {
-                self.source = Box::new(Ended);
-                Some(Err(error))
-            }
-        }
-    }
-}
-
-/// A reader at its end.
-struct Ended;
-
-impl BatchSource for Ended {
-    fn next(&mut self, _max_rows: u32) -> Result<Option<(u64, usize, Vec<Column>)>, SubstrateError> {
-        Ok(None)
-    }
-}
-
 /// The values of one column of a batch. A missing value has an entry too, whose content means nothing.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum ColumnValues {
@@ -309,10 +228,10 @@ pub(crate) struct Column {
 /// Consecutive rows of the source, column by column.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Batch {
-    first_row: u64,
-    rows: usize,
-    names: Rc<[String]>,
-    columns: Vec<Column>,
+    pub(crate) first_row: u64,
+    pub(crate) rows: usize,
+    pub(crate) names: Rc<[String]>,
+    pub(crate) columns: Vec<Column>,
 }
 
 impl Batch {

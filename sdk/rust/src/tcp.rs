@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use crate::context::Context;
+use crate::duration::{Words, nanoseconds};
 use crate::host::{Host, Stream};
 
 /// Longest line in bytes, unless the instrument sets another limit. A device that never ends its line must not fill the memory.
@@ -46,7 +47,7 @@ pub fn connect(context: &Context, address: &str, timeout: Duration) -> io::Resul
     let is_serial = is_serial_port(address);
     // The host recognizes a serial port by its name, and ignores the number.
     let target = if is_serial { format!("{address}:1") } else { address.to_owned() };
-    let stream = context.connect(&target, timeout).map_err(|error| {
+    let stream = open_stream(context, &target, timeout).map_err(|error| {
         let message = match error.kind() {
             ErrorKind::PermissionDenied | ErrorKind::HostUnreachable if is_serial => format!(
                 "{address} was not granted; for a serial port, add `capabilities: {{ serial: [{address}] }}` to the \
@@ -270,19 +271,14 @@ impl Connection {
     }
 }
 
-pub(crate) fn nanoseconds(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
+/// In a component this is not part of the `Host` trait, so that instruments that never connect do not contain the code
+/// for it.
+#[cfg(target_arch = "wasm32")]
+fn open_stream(_: &Context, address: &str, wait: Duration) -> io::Result<Box<dyn Stream>> {
+    crate::guest::tcp::connect(address, wait)
 }
 
-/// Displays a duration for people.
-pub(crate) struct Words(pub(crate) Duration);
-
-impl std::fmt::Display for Words {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if self.0 < Duration::from_secs(1) {
-            write!(formatter, "{} ms", self.0.as_millis())
-        } else {
-            write!(formatter, "{} s", (self.0.as_secs_f64() * 10.0).round() / 10.0)
-        }
-    }
+#[cfg(not(target_arch = "wasm32"))]
+fn open_stream(context: &Context, address: &str, wait: Duration) -> io::Result<Box<dyn Stream>> {
+    context.host().connect(address, wait)
 }

@@ -9,9 +9,9 @@ use super::bindings::exports::inquisitor::instrument::metadata;
 use super::convert;
 use super::sandbox::{Sandbox, set_up};
 use crate::Error;
-use crate::about::{Capability, schemas};
+use crate::about::Capability;
 use crate::context::Context;
-use crate::instrument::{Instrument, checked_checkpoint};
+use crate::instrument::{Instrument, checked_checkpoint, schemas};
 use crate::parameters;
 use crate::reading::check_attributes;
 

@@ -8,8 +8,7 @@ use wasip2::random::random;
 
 use super::bindings::inquisitor::instrument::{context, state, substrate};
 use super::convert;
-use crate::context::Facts;
-use crate::host::{BatchSource, Host};
+use crate::host::{BatchSource, Facts, Host};
 use crate::logging::{LogLine, MAX_LEVEL};
 use crate::substrate::{Column, ColumnInfo, Selection, SubstrateError};
 

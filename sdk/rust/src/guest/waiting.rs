@@ -5,13 +5,15 @@ use std::time::Duration;
 use wasip2::clocks::monotonic_clock;
 use wasip2::io::poll::{Pollable, poll};
 
+use crate::duration::nanoseconds;
+
 /// The end of a time limit.
 #[derive(Clone, Copy)]
 pub(super) struct Until(u64);
 
 impl Until {
     pub(super) fn after(wait: Duration) -> Self {
-        Self(monotonic_clock::now().saturating_add(crate::tcp::nanoseconds(wait)))
+        Self(monotonic_clock::now().saturating_add(nanoseconds(wait)))
     }
 
     /// Wait until something is ready. Returns false if the time is over.

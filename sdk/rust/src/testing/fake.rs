@@ -8,15 +8,14 @@ use std::time::Duration;
 use rand_chacha::ChaCha12Rng;
 use rand_core::{Rng, SeedableRng};
 
+use super::clock::Clock;
 use super::columns::Columns;
 use super::logger::Lines;
 use super::network::Network;
-use crate::context::Facts;
 use crate::error::Error;
-use crate::host::{BatchSource, Host, Stream};
+use crate::host::{BatchSource, Facts, Host, Stream};
 use crate::http::{Request, Response};
 use crate::substrate::{ColumnInfo, Selection, SubstrateError};
-use crate::tcp::nanoseconds;
 
 /// 2026-01-01T00:00:00Z.
 const START: i64 = 1_767_225_600_000_000_000;
@@ -36,20 +35,6 @@ pub(super) struct Fake {
     observing: Cell<bool>,
     random: RefCell<ChaCha12Rng>,
     pub(super) network: Network,
-}
-
-/// Moves only when the instrument waits.
-pub(super) struct Clock {
-    pub(super) wall: Cell<i64>,
-    passed: Cell<u64>,
-}
-
-impl Clock {
-    pub(super) fn pass(&self, duration: Duration) {
-        let nanoseconds = nanoseconds(duration);
-        self.passed.set(self.passed.get().saturating_add(nanoseconds));
-        self.wall.set(self.wall.get().saturating_add(i64::try_from(nanoseconds).unwrap_or(i64::MAX)));
-    }
 }
 
 impl Fake {

@@ -25,6 +25,7 @@
 //! assert_eq!(observation.readings()[0].time, Some(1_000));
 //! ```
 
+mod clock;
 mod columns;
 mod fake;
 mod logger;
@@ -38,11 +39,12 @@ pub use columns::Columns;
 pub use network::Answer;
 pub use serde_json::{Value as Json, json};
 
-use crate::about::{Capability, schemas};
-use crate::context::{Context, Facts};
+use crate::about::Capability;
+use crate::context::Context;
 use crate::error::Error;
+use crate::host::Facts;
 use crate::http::{Request, Response};
-use crate::instrument::{Calibration, Instrument, checked_checkpoint};
+use crate::instrument::{Calibration, Instrument, checked_checkpoint, schemas};
 use crate::logging::LogLine;
 use crate::parameters;
 use crate::reading::{Observation, Quantity, check_attributes};

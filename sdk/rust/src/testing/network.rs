@@ -6,11 +6,11 @@ use std::io::{self, ErrorKind};
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::fake::Clock;
+use super::clock::Clock;
+use crate::duration::Words;
 use crate::error::Error;
 use crate::host::Stream;
 use crate::http::{Request, Response};
-use crate::tcp::Words;
 
 /// A device's answer to what it was sent.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -1,40 +1,13 @@
-//! HTTP requests. The host sends them: it does TLS, and adds the secrets that the manifest sets for an address.
+//! Requests and responses as data.
 
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use crate::context::Context;
 use crate::error::Error;
 
 /// Largest body of an answer in bytes. Larger data belong into the substrate, which is read in batches.
 pub const MAX_BODY: usize = 4 << 20;
-/// Default of [`Request::timeout`].
-const TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A GET request for a URL (`http://` or `https://`).
-///
-/// ```no_run
-/// # use inquisitor_sdk::{Context, Error, http};
-/// # fn level(context: &Context) -> Result<f64, Error> {
-/// let status: serde_json::Value = http::get("http://10.0.0.8/status").send(context)?.json()?;
-/// status["level"].as_f64().ok_or_else(|| Error::failed("the tank does not say its level"))
-/// # }
-/// ```
-pub fn get(url: impl Into<String>) -> Request {
-    request("GET", url)
-}
-
-/// A request with any method.
-pub fn request(method: impl Into<String>, url: impl Into<String>) -> Request {
-    Request {
-        method: method.into(),
-        url: url.into(),
-        headers: Vec::new(),
-        body: Vec::new(),
-        timeout: TIMEOUT,
-    }
-}
 
 /// A request, until [`Request::send`] sends it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -72,34 +45,12 @@ impl Request {
         self.timeout = timeout;
         self
     }
-
-    /// Send the request and wait for the whole answer. Redirects are not followed, because their target may not be granted.
-    ///
-    /// # Errors
-    /// If no answer comes in time, its body has more than [`MAX_BODY`] bytes, or its status is 400 or above. For a
-    /// status of 500 or above, and for 408, 425 and 429, the host retries after the time that the server names.
-    pub fn send(self, context: &Context) -> Result<Response, Error> {
-        let mut response = context.request(&self)?;
-        response.url.clone_from(&self.url);
-        if response.status < 400 {
-            return Ok(response);
-        }
-        let message = format!("{} answered {}", self.url, response.status);
-        if response.status < 500 && ![408, 425, 429].contains(&response.status) {
-            return Err(Error::failed(message));
-        }
-        let error = Error::unavailable(message);
-        Err(match response.header("retry-after").and_then(|wait| wait.parse().ok()) {
-            Some(seconds) => error.retry_after(Duration::from_secs(seconds)),
-            None => error,
-        })
-    }
 }
 
 /// The answer to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Response {
-    url: String,
+    pub(super) url: String,
     /// The status code.
     pub status: u16,
     /// Names, in lower case, and values.
