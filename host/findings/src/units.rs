@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_units::{Place, code_of};
 use thiserror::Error;
 
 use crate::curves::{Scale, is_curved};
@@ -74,43 +75,6 @@ pub fn validate(code: &str) -> Result<(), UnitError> {
     })
 }
 
-/// Common names of units that are no UCUM codes, in lower case, each with its code.
-const NAMES: [(&str, &str); 33] = [
-    ("celsius", "Cel"),
-    ("degc", "Cel"),
-    ("deg c", "Cel"),
-    ("°f", "[degF]"),
-    ("degf", "[degF]"),
-    ("fahrenheit", "[degF]"),
-    ("kelvin", "K"),
-    ("volt", "V"),
-    ("volts", "V"),
-    ("amp", "A"),
-    ("amps", "A"),
-    ("ampere", "A"),
-    ("watt", "W"),
-    ("watts", "W"),
-    ("ohm", "Ohm"),
-    ("ohms", "Ohm"),
-    ("hertz", "Hz"),
-    ("psi", "[psi]"),
-    ("inhg", "[in_i'Hg]"),
-    ("rpm", "1/min"),
-    ("%rh", "%"),
-    ("% rh", "%"),
-    ("percent", "%"),
-    ("ppm", "[ppm]"),
-    ("ppb", "[ppb]"),
-    ("ph", "[pH]"),
-    ("lux", "lx"),
-    ("sec", "s"),
-    ("seconds", "s"),
-    ("hour", "h"),
-    ("hours", "h"),
-    ("mph", "[mi_i]/h"),
-    ("lpm", "L/min"),
-];
-
 /// Signs that UCUM codes do not use, each with its replacement.
 const SIGNS: [(&str, &str); 10] = [
     ("°C", "Cel"),
@@ -129,7 +93,7 @@ const SIGNS: [(&str, &str); 10] = [
 /// The UCUM code for a unit that is written as people do; `None` if it is not recognised.
 fn as_ucum(written: &str) -> Option<String> {
     let lower = written.trim().to_lowercase();
-    let named = NAMES.iter().find(|(name, _)| *name == lower).map(|(_, code)| (*code).to_owned());
+    let named = code_of(&lower, Place::Advice).map(str::to_owned);
     let code = named.unwrap_or_else(|| {
         SIGNS.iter().fold(written.trim().to_owned(), |code, (sign, plain)| code.replace(sign, plain))
     });
@@ -299,7 +263,7 @@ mod tests {
                 format!("`{written}` is not a UCUM code: write `{code}`")
             );
         }
-        for (name, _) in NAMES {
+        for (name, _) in inquisitor_units::spellings(Place::Advice) {
             assert!(ucum::validate(name).is_ok() || as_ucum(name).is_some(), "{name}");
         }
     }

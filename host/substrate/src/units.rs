@@ -1,23 +1,9 @@
 //! Units as people and loggers spell them, and the conversion between two of them.
 
-pub(crate) const CELSIUS: &str = "Cel";
-pub(crate) const FAHRENHEIT: &str = "[degF]";
-const KELVIN: &str = "K";
+use inquisitor_units::{Place, code_of, is_temperature};
 
 /// The number that stands for a reading beyond a device's range (SCPI-1999, volume 1, 7.2.1.4).
 pub(crate) const OVERLOAD: f64 = 9.9e37;
-
-/// Spellings of units other than temperatures, with their UCUM codes. Case counts: `mPa` is not `MPa`.
-#[rustfmt::skip]
-const SPELLINGS: &[(&str, &str)] = &[
-    ("Pa", "Pa"), ("hPa", "hPa"), ("kPa", "kPa"), ("MPa", "MPa"), ("bar", "bar"), ("mbar", "mbar"), ("psi", "[psi]"),
-    ("mmHg", "mm[Hg]"), ("inHg", "[in_i'Hg]"), ("V", "V"), ("mV", "mV"), ("kV", "kV"), ("Volts", "V"), ("A", "A"),
-    ("mA", "mA"), ("W", "W"), ("kW", "kW"), ("Wh", "W.h"), ("kWh", "kW.h"), ("Hz", "Hz"), ("Ohm", "Ohm"), ("Ω", "Ohm"),
-    ("g", "g"), ("mg", "mg"), ("kg", "kg"), ("l", "L"), ("L", "L"), ("ml", "mL"), ("mL", "mL"), ("m", "m"), ("mm", "mm"),
-    ("cm", "cm"), ("km", "km"), ("µm", "um"), ("m/s", "m/s"), ("km/h", "km/h"), ("ppm", "[ppm]"), ("ppb", "[ppb]"),
-    ("lux", "lx"), ("Lux", "lx"), ("lx", "lx"), ("W/m²", "W/m2"), ("W/m2", "W/m2"), ("W/m^2", "W/m2"), ("mg/L", "mg/L"),
-    ("µg/m³", "ug/m3"), ("µS/cm", "uS/cm"), ("s", "s"), ("sec", "s"), ("ms", "ms"), ("min", "min"), ("h", "h"),
-];
 
 /// What stands for a degree sign: its look-alikes, and what it becomes in a wrong encoding.
 const DEGREES: &[&str] =
@@ -42,12 +28,11 @@ pub(crate) fn spelled(text: &str) -> Option<&'static str> {
     if text.len() > LONGEST {
         return None;
     }
-    let listed = || SPELLINGS.iter().find(|(spelling, _)| *spelling == text).map(|(_, code)| *code);
     let percent = || {
-        let rest = text.replacen('%', "", 1).replace([' ', '.'], "").to_lowercase();
-        (text.contains('%') && matches!(rest.as_str(), "" | "rh" | "rf" | "hr" | "rv" | "ur")).then_some("%")
+        let (before, after) = text.split_once('%')?;
+        code_of(&format!("%{before}{after}").replace([' ', '.'], "").to_lowercase(), Place::FileFolded)
     };
-    listed().or_else(|| temperature(text)).or_else(percent)
+    code_of(text, Place::File).or_else(|| temperature(text)).or_else(percent)
 }
 
 fn temperature(text: &str) -> Option<&'static str> {
@@ -55,16 +40,7 @@ fn temperature(text: &str) -> Option<&'static str> {
     let text = if matches!(text, "oC" | "oF") { &text[1..] } else { text };
     let text = text.to_lowercase().replace([' ', '_', '.'], "");
     let scale = DEGREES.iter().find_map(|degree| text.strip_prefix(degree)).unwrap_or(&text);
-    match scale.trim_end_matches('°') {
-        "c" | "℃" | "cel" | "celsius" | "celcius" | "centigrade" => Some(CELSIUS),
-        "f" | "℉" | "fahrenheit" | "farenheit" => Some(FAHRENHEIT),
-        "k" | "kelvin" => Some(KELVIN),
-        _ => None,
-    }
-}
-
-pub(crate) fn is_temperature(code: &str) -> bool {
-    matches!(code, CELSIUS | FAHRENHEIT | KELVIN)
+    code_of(scale.trim_end_matches('°'), Place::FileFolded).filter(|code| is_temperature(code))
 }
 
 /// A linear map from one unit to another.
@@ -102,6 +78,8 @@ impl Conversion {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_units::{CELSIUS, FAHRENHEIT, spellings};
+
     use super::*;
 
     #[test]
@@ -117,6 +95,11 @@ mod tests {
             ("% r.H.", Some("%")),
             ("psi", Some("[psi]")),
             ("mg/dL", Some("mg/dL")),
+            ("rF %", Some("%")),
+            ("Grad Celsius", Some("Cel")),
+            ("°%rh", None),
+            ("lbs", None),
+            ("hertz", None),
             ("warm", None),
             ("", None),
         ] {
@@ -126,7 +109,7 @@ mod tests {
 
     #[test]
     fn every_listed_code_is_ucum() {
-        for (_, code) in SPELLINGS {
+        for (_, code) in spellings(Place::File) {
             assert!(ucum::validate(code).is_ok(), "{code}");
         }
     }

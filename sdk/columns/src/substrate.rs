@@ -1,11 +1,9 @@
 //! The same rules for an instrument's substrate, with errors that point to its parameters.
 
 use inquisitor_sdk::{ColumnInfo, ColumnType, Error};
+use inquisitor_units::is_temperature;
 
 use crate::{Fit, Unit, best, fit, names_sensors};
-
-/// The scales of temperature. A value such as 5 is plausible on each, so a wrong one would go unnoticed.
-const TEMPERATURES: [&str; 3] = ["Cel", "[degF]", "K"];
 
 /// The column called `name`. Case, spaces and a unit after the name are ignored if only one column fits.
 ///
@@ -82,6 +80,7 @@ pub fn unit_or<'a>(column: &'a ColumnInfo, given: Option<&'a str>) -> Result<Opt
     }
 }
 
+/// A value such as 5 is plausible on each scale of temperature, so a wrong scale would go unnoticed.
 fn are_temperatures(one: &str, other: &str) -> bool {
-    TEMPERATURES.contains(&one) && TEMPERATURES.contains(&other)
+    is_temperature(one) && is_temperature(other)
 }

@@ -69,12 +69,8 @@ impl Place<'_> {
             reading = reading.unit(unit);
         } else if let Some(pointer) = self.unit_at {
             let unit = at(document, pointer)?.as_str().ok_or_else(|| format!("`{pointer}` is no text"))?;
-            // UCUM's codes for the two units that everybody writes with a degree sign.
-            reading = reading.unit(match unit {
-                "°C" => "Cel",
-                "°F" => "[degF]",
-                code => code,
-            });
+            reading =
+                reading.unit(inquisitor_units::code_of(unit, inquisitor_units::Place::Json).unwrap_or(unit));
         }
         if let Some(pointer) = self.time {
             reading = reading.at(time(at(document, pointer)?).ok_or_else(|| {

@@ -4,53 +4,13 @@
 
 use std::collections::BTreeMap;
 
-/// UCUM codes that take a prefix, with their other spellings. The case of those does not matter.
-const METRIC: &[(&str, &[&str])] = &[
-    ("V", &["v", "vdc", "vac", "v dc", "v ac", "vrms", "vpp", "volt", "volts"]),
-    ("A", &["a", "adc", "aac", "a dc", "a ac", "arms", "amp", "amps"]),
-    ("Ohm", &["ohm", "ohms", "ohm4w", "ohm2w", "\u{3a9}", "\u{2126}"]),
-    ("W", &["w", "watt", "watts"]),
-    ("Hz", &["hz"]),
-    ("s", &["sec", "secs"]),
-    ("g", &["gram", "grams"]),
-    ("Pa", &["pa"]),
-    ("bar", &["bar"]),
-    ("L", &["l"]),
-    ("l", &["l"]),
-    ("C", &["coul"]),
-    ("N.m", &["nm", "n-m"]),
-    ("S/cm", &[]),
-    ("F", &[]),
-    ("H", &[]),
-    ("N", &[]),
-    ("S", &[]),
-    ("T", &[]),
-    ("K", &[]),
-    ("m", &[]),
-];
+use inquisitor_units::{Place, spells};
 
-/// Spellings that take no prefix, by UCUM code. Their case does not matter.
-const PLAIN: &[(&str, &[&str])] = &[
-    ("Cel", &["c", "°c", "° c", "℃", "degc", "deg c", "cel"]),
-    ("[degF]", &["f", "°f", "° f", "℉", "degf", "deg f", "far"]),
-    ("%", &["pct", "%rh", "% rh", "rh"]),
-    ("[lb_av]", &["lb", "lbs"]),
-    ("[oz_av]", &["oz"]),
-    ("[oz_tr]", &["ozt"]),
-    ("[car_m]", &["ct"]),
-    ("[gr]", &["gn"]),
-    ("[psi]", &["psi"]),
-    ("[pH]", &["ph"]),
-    ("[ppm]", &["ppm"]),
-    ("[in_i]", &["in"]),
-    ("mm[Hg]", &["mmhg"]),
-    ("deg", &["deg", "°"]),
-    ("dB", &["db"]),
-    ("dB[mW]", &["dbm"]),
-    ("g", &["g"]),
-    ("kg", &["kg"]),
-    ("s", &["s"]),
-    ("1", &["rdng#", "pcs"]),
+/// UCUM codes that take a prefix.
+#[rustfmt::skip]
+const METRIC: &[&str] = &[
+    "V", "A", "Ohm", "W", "Hz", "s", "g", "Pa", "bar", "L", "l", "C", "N.m",
+    "S/cm", "F", "H", "N", "S", "T", "K", "m",
 ];
 
 /// Converts a number that the device wrote with the unit `written` into `unit`. `spellings` holds the manifest's UCUM
@@ -68,7 +28,7 @@ pub fn convert(
     let written = written.trim_matches(|c: char| c.is_whitespace() || c.is_control());
     let power = match spellings.get(written) {
         Some(code) if code == unit => Some(0),
-        Some(code) => METRIC.iter().find_map(|(base, _)| Some(power_in(code, base)? - power_in(unit, base)?)),
+        Some(code) => METRIC.iter().find_map(|base| Some(power_in(code, base)? - power_in(unit, base)?)),
         None if written.is_empty() => Some(0),
         None => power_between(written, unit),
     };
@@ -88,17 +48,13 @@ pub fn convert(
 
 /// The power of ten by which the unit `written` is larger than `unit`.
 fn power_between(written: &str, unit: &str) -> Option<i32> {
-    let is_among =
-        |text: &str, spellings: &[&str]| spellings.iter().any(|one| one.eq_ignore_ascii_case(text));
     let is_name = !unit.starts_with(|first: char| first.is_ascii_digit());
-    if (is_name && written == unit)
-        || PLAIN.iter().any(|(code, spellings)| *code == unit && is_among(written, spellings))
-    {
+    if (is_name && written == unit) || spells(written, unit, Place::Device) {
         return Some(0);
     }
-    METRIC.iter().find_map(|(base, spellings)| {
+    METRIC.iter().find_map(|base| {
         let wanted = power_in(unit, base)?;
-        let is_base = |text: &str| text == *base || is_among(text, spellings);
+        let is_base = |text: &str| text == *base || spells(text, base, Place::Prefixed);
         if is_base(written) {
             return Some(-wanted);
         }

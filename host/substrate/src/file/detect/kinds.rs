@@ -5,14 +5,13 @@ use crate::batch::ColumnType;
 use crate::file::dialect::Numbers;
 use crate::file::record::Delimiter;
 use crate::file::value::{Value, boolean, integer};
-use crate::units;
 
 /// The mark that most numbers have. `1,234` may also be a thousand, and counts only where that is out of the question:
 /// between semicolons, or as a temperature or a percentage.
 pub(super) fn decimal_mark(sample: &Sample, delimiter: Delimiter, units: &[Option<&str>]) -> u8 {
     let (mut points, mut commas) = (0, 0);
     for (column, unit) in units.iter().enumerate() {
-        let is_small = unit.is_some_and(|unit| units::is_temperature(unit) || unit == "%");
+        let is_small = unit.is_some_and(|unit| inquisitor_units::is_temperature(unit) || unit == "%");
         let is_clear = is_small || (delimiter == Delimiter::Byte(b';') && units.len() > 1);
         let has =
             |text: &[u8], mark| text.contains(&mark) && matches!(Value::of(text, mark), Value::Number(..));

@@ -1,7 +1,9 @@
 //! What the name of a column says: its unit, and whether it holds times or units.
 
+use inquisitor_units::{CELSIUS, FAHRENHEIT, Place, spellings};
+
 use crate::file::time::written::DateOrder;
-use crate::units::{self, CELSIUS, FAHRENHEIT};
+use crate::units;
 
 /// The words of a name in lower case. `dateTime`, `date_time` and `Date/Time` have the same two.
 pub(super) fn words(name: &str) -> Vec<String> {
@@ -126,7 +128,7 @@ pub fn unit(name: &str) -> Option<&'static str> {
         "C" | "F" | "K" | "c" | "f" | "k" => is_temperature(name),
         "A" => words(name).iter().any(|word| word == "current"),
         // A column may be called `min` or `h`.
-        text => text != name.trim() || units::is_temperature(code) || code == "%",
+        text => text != name.trim() || inquisitor_units::is_temperature(code) || code == "%",
     };
     let clear = |text| units::spelled(text).filter(|code| is_clear(text, *code));
     // A comma inside brackets may belong to the unit, as in `[umol/m2,sec]`.
@@ -140,7 +142,7 @@ pub fn unit(name: &str) -> Option<&'static str> {
             let last = last.or(name.trim().ends_with('%').then_some("%"));
             let scale = words(name).pop().filter(|_| is_temperature(name) && !name.contains('/'));
             let scale = scale.map(|word| word.trim_start_matches("temp").to_owned());
-            last.or_else(|| units::spelled(&scale?).filter(|code| units::is_temperature(code)))
+            last.or_else(|| units::spelled(&scale?).filter(|code| inquisitor_units::is_temperature(code)))
         })
 }
 
@@ -148,16 +150,14 @@ pub fn unit(name: &str) -> Option<&'static str> {
 pub(super) fn temperature_in(text: &str) -> Option<&'static str> {
     let text =
         text.replace("° ", "°").replace(['º', '˚'], "°").replace('℃', "°C").replace('℉', "°F").to_lowercase();
-    let has = |spellings: [&str; 5]| {
-        spellings.iter().flat_map(|spelling| text.match_indices(*spelling)).any(|(at, spelling)| {
+    let has = |scale: &str| {
+        let of_scale = spellings(Place::Heading).filter(|(_, code)| *code == scale);
+        of_scale.flat_map(|(spelling, _)| text.match_indices(spelling)).any(|(at, spelling)| {
             let rest = &text[at + spelling.len()..];
             !rest.starts_with(|letter: char| letter.is_alphabetic() || letter == '/')
         })
     };
-    match (
-        has(["°c", "degc", "deg c", "deg_c", "celsius"]),
-        has(["°f", "degf", "deg f", "deg_f", "fahrenheit"]),
-    ) {
+    match (has(CELSIUS), has(FAHRENHEIT)) {
         (true, false) => Some(CELSIUS),
         (false, true) => Some(FAHRENHEIT),
         _ => None,

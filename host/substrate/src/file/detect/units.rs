@@ -40,7 +40,7 @@ pub(super) fn of_preamble(preamble: &[Record]) -> Option<&'static str> {
     let lines: Vec<String> = preamble.iter().map(spaced).collect();
     let stated = |line: &String| {
         let last = line.rsplit([':', '=', ' ']).next().filter(|_| names::mentions_units(line))?;
-        units::spelled(last).filter(|unit| units::is_temperature(unit))
+        units::spelled(last).filter(|unit| inquisitor_units::is_temperature(unit))
     };
     lines.iter().find_map(stated).or_else(|| names::temperature_in(&lines.join("\n")))
 }

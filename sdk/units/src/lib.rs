@@ -1,0 +1,35 @@
+//! The table of unit spellings that the host and the plugins share: `°C`, `psi` or `Volts`, each with its UCUM code.
+//!
+//! This crate only looks up spellings. Each caller prepares its text as the [`Place`] describes, and converts values itself.
+
+mod table;
+#[cfg(test)]
+mod tests;
+
+pub use table::Place;
+
+/// The UCUM code of degrees Celsius.
+pub const CELSIUS: &str = "Cel";
+/// The UCUM code of degrees Fahrenheit.
+pub const FAHRENHEIT: &str = "[degF]";
+
+/// Whether a UCUM code is that of degrees Celsius, degrees Fahrenheit or kelvins.
+pub fn is_temperature(code: &str) -> bool {
+    matches!(code, CELSIUS | FAHRENHEIT | "K")
+}
+
+/// Each spelling that a place understands, with its UCUM code.
+pub fn spellings(place: Place) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let rows = table::SPELLINGS.iter().filter(move |(_, _, places)| places.contains(&place));
+    rows.flat_map(|(code, spellings, _)| spellings.iter().map(move |spelling| (*spelling, *code)))
+}
+
+/// The UCUM code of a spelling. The case must match.
+pub fn code_of(text: &str, place: Place) -> Option<&'static str> {
+    spellings(place).find(|(spelling, _)| *spelling == text).map(|(_, code)| code)
+}
+
+/// Whether a text is a spelling of this UCUM code. The case of ASCII letters does not matter.
+pub fn spells(text: &str, code: &str, place: Place) -> bool {
+    spellings(place).any(|(spelling, known)| known == code && spelling.eq_ignore_ascii_case(text))
+}
