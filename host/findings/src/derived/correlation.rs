@@ -12,13 +12,13 @@
 
 use std::collections::BTreeMap;
 
-use super::together::at_the_moments_of;
 use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
 use crate::finding::{Estimate, Moment, Source};
 use crate::groups::{Group, of_quantity};
 use crate::numeric::{self, Spread, Squared, count};
 use crate::table::Table;
+use crate::trace;
 use crate::units::Converter;
 
 /// Fewer pairs of readings show no correlation.
@@ -101,6 +101,21 @@ impl<'a> Measured<'a> {
             limited(greatest * scatter + by_reference + by_accuracy.max(0.0)),
         )
     }
+}
+
+/// The values of `y` nearest in time to the moments of `x`, within half of the shorter interval.
+pub(super) fn at_the_moments_of(x: &[Moment], y: &[Moment]) -> Vec<Option<f64>> {
+    let interval = |of: &[Moment]| trace::interval(of.iter().map(|moment| moment.time)).unwrap_or(0);
+    let same_moment = interval(x).min(interval(y)) / 2;
+    let mut next = 0;
+    let nearest = |moment: &Moment| {
+        let distance = |of: &Moment| of.time.abs_diff(moment.time);
+        while y.get(next + 1).is_some_and(|after| distance(after) <= distance(&y[next])) {
+            next += 1;
+        }
+        y.get(next).filter(|nearest| distance(nearest) <= same_moment).map(|nearest| nearest.value)
+    };
+    x.iter().map(nearest).collect()
 }
 
 /// The covariance of two quantities that comes from errors that both have.

@@ -6,7 +6,6 @@
 //! formula is calculated over the whole course for each error.
 
 use super::formula::Formula;
-use super::monte_carlo::Input;
 use super::together::Together;
 use crate::coverage::Uncertainty;
 use crate::numeric::{self, Squared};
@@ -118,6 +117,13 @@ fn cells(rows: &[Vec<f64>], means: &[f64], weights: &[f64], operations: usize) -
         distances: sum.into_iter().map(|sum| sum / whole).collect(),
     };
     sums.into_iter().filter(|(whole, _)| *whole > 0.0).map(cell).collect()
+}
+
+/// A quantity as it enters the formula.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Input {
+    pub(super) value: f64,
+    pub(super) uncertainty: Uncertainty,
 }
 
 /// Evaluates a formula. The errors of its quantities are the same over the whole course.

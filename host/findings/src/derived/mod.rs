@@ -18,9 +18,9 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Derived;
 
 use self::correlation::{Measured, correlations};
-use self::course::{OverTime, Results};
+use self::course::{Input, OverTime, Results};
 use self::formula::Formula;
-use self::monte_carlo::{Correlated, Input};
+use self::monte_carlo::Correlated;
 use self::together::Together;
 use crate::coverage::{Uncertainty, factor};
 use crate::estimate::Estimated;

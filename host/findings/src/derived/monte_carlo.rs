@@ -8,7 +8,7 @@
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
-use super::course::Results;
+use super::course::{Input, Results};
 use crate::coverage::{LEVEL, Uncertainty};
 use crate::finding::MonteCarlo;
 use crate::numeric::{Spread, Squared, count};
@@ -21,13 +21,6 @@ const STABLE: f64 = 0.01;
 const MOST_FREEDOM: f64 = 100.0;
 /// Blocks after which the result is taken as it is. Heavy tails never settle.
 const MAX_BLOCKS: usize = 100;
-
-/// A quantity as it enters the formula.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Input {
-    pub(super) value: f64,
-    pub(super) uncertainty: Uncertainty,
-}
 
 /// Which quantities are correlated, and how.
 pub(super) struct Correlated {

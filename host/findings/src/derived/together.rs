@@ -4,7 +4,7 @@
 //! together: if one of two temperatures is missing while both are low, their difference would seem larger than it ever
 //! was. A formula over courses is therefore calculated at common moments alone.
 
-use super::correlation::Measured;
+use super::correlation::{Measured, at_the_moments_of};
 use crate::estimate::MIN_COURSE;
 use crate::finding::Moment;
 use crate::over_time::mean_over_time;
@@ -60,21 +60,6 @@ impl Together {
         let missed = missed(&times, &courses, (first, last));
         Ok(Some(Self { times, rows, apart, whole, missed }))
     }
-}
-
-/// The values of `y` nearest in time to the moments of `x`, within half of the shorter interval.
-pub(super) fn at_the_moments_of(x: &[Moment], y: &[Moment]) -> Vec<Option<f64>> {
-    let interval = |of: &[Moment]| trace::interval(of.iter().map(|moment| moment.time)).unwrap_or(0);
-    let same_moment = interval(x).min(interval(y)) / 2;
-    let mut next = 0;
-    let nearest = |moment: &Moment| {
-        let distance = |of: &Moment| of.time.abs_diff(moment.time);
-        while y.get(next + 1).is_some_and(|after| distance(after) <= distance(&y[next])) {
-            next += 1;
-        }
-        y.get(next).filter(|nearest| distance(nearest) <= same_moment).map(|nearest| nearest.value)
-    };
-    x.iter().map(nearest).collect()
 }
 
 /// Nanoseconds of the gaps between common moments in which a quantity was read all the same. If none was, the

@@ -16,12 +16,12 @@ use wasmtime_wasi::p2::bindings::sockets::network::ErrorCode;
 use wasmtime_wasi::p2::bindings::sockets::tcp::HostTcpSocket as _;
 use wasmtime_wasi::p2::pipe::{ClosedInputStream, ClosedOutputStream};
 use wasmtime_wasi::p2::{
-    DynInputStream, DynOutputStream, InputStream, Pollable, SocketResult, StreamError, StreamResult,
-    TcpSocket,
+    DynInputStream, InputStream, Pollable, SocketResult, StreamError, StreamResult, TcpSocket,
 };
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
-use super::{serial, tls};
+use super::serial::{self, Streams};
+use super::tls;
 use crate::guest::Guest;
 
 /// Bytes that are read ahead at most.
@@ -29,9 +29,6 @@ const AHEAD: usize = 16 << 10;
 
 /// How long a server may take to agree on TLS.
 const TLS_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The streams that a guest gets for a connection.
-pub(super) type Streams = (Resource<DynInputStream>, Resource<DynOutputStream>);
 
 pub(super) async fn finish_connect(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<Streams> {
     if guest.wasi.serial_sockets.contains_key(&socket.rep()) {

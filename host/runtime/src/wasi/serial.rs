@@ -9,7 +9,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use inquisitor_net::Gate;
-use inquisitor_net::serial::{Line, Port, PortError};
+use inquisitor_net::serial::{Line, PortError};
 use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::network::{ErrorCode, IpSocketAddress, Network};
 use wasmtime_wasi::p2::bindings::sockets::tcp::{HostTcpSocket as _, ShutdownType};
@@ -19,18 +19,14 @@ use wasmtime_wasi::p2::{
 };
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
-use super::readable::Streams;
+use super::state::SerialSocket;
 use crate::guest::Guest;
 
 /// What a guest is told about its own end of the connection.
 const LOCAL: (Ipv4Addr, u16) = (Ipv4Addr::new(240, 0, 0, 0), 49152);
 
-/// A socket that the guest has connected to a serial port.
-pub(super) struct SerialSocket {
-    address: SocketAddr,
-    /// The port, until the guest has finished connecting.
-    connecting: Option<Arc<Port>>,
-}
+/// The streams that a guest gets for a connection.
+pub(super) type Streams = (Resource<DynInputStream>, Resource<DynOutputStream>);
 
 pub(super) fn start_connect(
     guest: &mut Guest,

@@ -1,19 +1,27 @@
 //! The state that WASI keeps for one session. The other files of this folder implement the interfaces on it.
 
 use std::collections::HashMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use inquisitor_folder::confine::FolderGrant;
+use inquisitor_net::serial::Port;
 use inquisitor_net::{Gate, Grants};
 use wasmtime_wasi::WasiCtx;
 use wasmtime_wasi_http::WasiHttpCtx;
 
 use super::http::HttpGate;
-use super::serial::SerialSocket;
 use super::socket_gate;
 
 /// Bytes of the headers of one request that a guest makes. They are held by the host.
 const MAX_HEADER_BYTES: usize = 16 << 10;
+
+/// A socket that the guest has connected to a serial port.
+pub(super) struct SerialSocket {
+    pub(super) address: SocketAddr,
+    /// The port, until the guest has finished connecting.
+    pub(super) connecting: Option<Arc<Port>>,
+}
 
 /// The WASI state of one session.
 pub(crate) struct Wasi {

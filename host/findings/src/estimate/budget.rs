@@ -1,0 +1,117 @@
+//! What an estimate is made of: the contribution of each instrument, and the budget of the uncertainty.
+
+use super::estimator::{Errors, Estimator};
+use crate::arbitration::{self, Combined, Input};
+use crate::coverage::Uncertainty;
+use crate::finding::{BudgetLine, Contribution, Source};
+use crate::numeric::{self, Squared};
+use crate::trace::Trace;
+
+/// Instruments whose parts a budget lists one by one.
+const MAX_BUDGET: usize = 20;
+
+impl Estimator<'_, '_> {
+    pub(super) fn contributions(
+        &self,
+        traces: &[Trace],
+        inputs: &[Input],
+        combined: &Combined,
+    ) -> Vec<Contribution> {
+        let differences = arbitration::differences(inputs, combined);
+        traces
+            .iter()
+            .zip(inputs)
+            .zip(combined.weights.iter().zip(differences))
+            .map(|((trace, input), (weight, difference))| {
+                let shared = Uncertainty::known(input.shared.map_or(0.0, |(_, shared)| shared));
+                let own = input.uncertainty.map(|own| own.and(shared));
+                let is_compared = inputs.len() > 1 && input.uncertainty.is_some();
+                let score = difference.score();
+                Contribution {
+                    instrument: self.table.instruments[trace.instrument as usize].to_owned(),
+                    value: input.value,
+                    standard_uncertainty: own.map(|own| own.standard),
+                    expanded_uncertainty: own.map(Uncertainty::expanded),
+                    states_accuracy: input.states_accuracy,
+                    weight: *weight,
+                    readings: trace.points.len(),
+                    difference: difference.value,
+                    difference_uncertainty: is_compared.then(|| difference.uncertainty.expanded()),
+                    score: is_compared.then_some(score).filter(|score| score.is_finite()),
+                    agrees: !is_compared || score <= 1.0,
+                }
+            })
+            .collect()
+    }
+
+    pub(super) fn budget(
+        &self,
+        traces: &[Trace],
+        errors: &[Errors],
+        inputs: &[Input],
+        combined: &Combined,
+        rounding: f64,
+    ) -> Vec<BudgetLine> {
+        let mut lines = Vec::new();
+        let weights = &combined.weights;
+        for (((trace, errors), input), weight) in traces.iter().zip(errors).zip(inputs).zip(weights) {
+            let id = self.table.instruments[trace.instrument as usize];
+            let stated = errors.stated.unwrap_or(0.0);
+            lines.push(BudgetLine::new(
+                format!("{id}: accuracy"),
+                Source::Other,
+                Uncertainty::known(weight * stated),
+            ));
+            if let Some(own) = input.uncertainty {
+                let scatter = (own.standard.squared() - stated.squared()).max(0.0).sqrt();
+                // Only the scatter has finite degrees of freedom: Welch and Satterthwaite's formula, solved for them.
+                let share = if own.standard > 0.0 { scatter / own.standard } else { 0.0 };
+                let degrees_of_freedom = own.degrees_of_freedom * share.squared().squared();
+                let scatter = Uncertainty { standard: weight * scatter, degrees_of_freedom };
+                lines.push(BudgetLine::new(format!("{id}: scatter"), Source::Readings, scatter));
+            }
+        }
+        if lines.len() > 2 * MAX_BUDGET {
+            let others =
+                lines.drain(2 * MAX_BUDGET..).map(|line| Uncertainty::known(line.standard_uncertainty));
+            let others = Uncertainty::combined(others);
+            lines.push(BudgetLine::new("the other instruments".to_owned(), Source::Other, others));
+        }
+        let of_instruments = lines.len();
+        for (reference, name) in (0..).zip(&self.calibrations.references) {
+            let part = inputs.iter().zip(weights).filter_map(|(input, weight)| {
+                input.shared.filter(|(of, _)| *of == reference).map(|(_, shared)| weight * shared)
+            });
+            let part = Uncertainty::known(numeric::sum(part));
+            lines.push(BudgetLine::new(format!("the reference {name}"), Source::Other, part));
+        }
+        let unexplained = |lines: &[BudgetLine]| {
+            combined.uncertainty.standard.squared()
+                - numeric::sum(lines.iter().map(|line| line.standard_uncertainty.squared()))
+        };
+        if unexplained(&lines) < -1e-9 * combined.uncertainty.standard.squared() {
+            // The scatter between few instruments gave the wider interval, so it replaced their own uncertainties.
+            lines.drain(..of_instruments);
+        }
+        let rest = unexplained(&lines).max(0.0).sqrt();
+        if rest > 1e-6 * combined.uncertainty.standard && inputs.len() > 1 {
+            let rest = Uncertainty { standard: rest, ..combined.uncertainty };
+            lines.push(BudgetLine::new("differences between instruments".to_owned(), Source::Readings, rest));
+        }
+        let rounded = with_rounding(combined.uncertainty, rounding).standard;
+        if rounded > combined.uncertainty.standard {
+            let rest = (rounded.squared() - combined.uncertainty.standard.squared()).sqrt();
+            lines.push(BudgetLine::new(
+                "step of the display".to_owned(),
+                Source::Other,
+                Uncertainty::known(rest),
+            ));
+        }
+        lines
+    }
+}
+
+/// An uncertainty that is at least that of the display. An exact value stays exact.
+pub(super) fn with_rounding(uncertainty: Uncertainty, rounding: f64) -> Uncertainty {
+    if uncertainty.standard > 0.0 { uncertainty.wider(Uncertainty::known(rounding)) } else { uncertainty }
+}

@@ -1,0 +1,76 @@
+//! What all estimates of a finding are made from, and the errors that each instrument states.
+
+use inquisitor_manifest::spec::Arbitration;
+
+use crate::arbitration::Input;
+use crate::calibration::Calibrations;
+use crate::column::Column;
+use crate::coverage::Uncertainty;
+use crate::numeric::mean_of;
+use crate::table::{Row, Table};
+use crate::trace::Trace;
+
+pub(crate) struct Estimator<'t, 'a> {
+    pub(crate) table: &'t Table<'a>,
+    pub(crate) calibrations: &'t Calibrations<'t>,
+    pub(crate) arbitration: &'t Arbitration,
+    /// Whether [`super::Estimated::course`] is needed. It takes more memory than the readings.
+    pub(crate) keeps_course: bool,
+}
+
+/// The errors of one instrument, as a mean over its readings.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Errors {
+    /// Standard uncertainty that all its readings share; `None` if no accuracy is known.
+    pub(crate) stated: Option<f64>,
+    /// The reference it shares with others, and the standard uncertainty of that.
+    pub(crate) shared: Option<(u32, f64)>,
+    pub(super) confidence: f64,
+}
+
+impl Errors {
+    pub(super) fn input(&self, value: f64, scatter: Option<Uncertainty>) -> Input {
+        let uncertainty = match (self.stated, scatter) {
+            (Some(stated), Some(scatter)) => Some(Uncertainty::known(stated).and(scatter)),
+            (Some(stated), None) => Some(Uncertainty::known(stated)),
+            (None, scatter) => scatter,
+        };
+        Input {
+            value,
+            uncertainty,
+            states_accuracy: self.stated.is_some(),
+            shared: self.shared,
+            confidence: self.confidence,
+        }
+    }
+}
+
+impl Estimator<'_, '_> {
+    pub(crate) fn errors(&self, quantity: u32, trace: &Trace) -> Errors {
+        let table = self.table;
+        let rows = || trace.points.iter().map(|point| point.row as usize);
+        let mean = |column: &Column<'_, f64>| {
+            column
+                .constant()
+                .filter(|_| !trace.points.is_empty())
+                .or_else(|| mean_of(rows().map(|row| column[row])))
+        };
+        let reference = self.calibrations.reference(trace.instrument, quantity);
+        let shared = reference
+            .filter(|_| !table.shared.is_empty())
+            .map(|reference| (reference, mean(&table.shared).unwrap_or(0.0)));
+        Errors {
+            // If one reading has no accuracy, that of the others says nothing about it, and the mean is unknown.
+            stated: mean(&table.uncertainty).filter(|stated| stated.is_finite()),
+            shared,
+            confidence: mean(&table.confidence).unwrap_or(0.0).clamp(0.0, 1.0),
+        }
+    }
+
+    /// Standard uncertainties of one reading: the instrument's own, and that of the reference it shares.
+    pub(crate) fn uncertainties(&self, row: Row, errors: &Errors) -> (f64, f64) {
+        let own = self.table.uncertainty[row as usize];
+        let own = if own.is_nan() { errors.stated.unwrap_or(0.0) } else { own };
+        (own, self.table.shared.get(row as usize).copied().unwrap_or(0.0))
+    }
+}

@@ -1,0 +1,158 @@
+//! Reduces the readings of each instrument to one input of the arbitration: a value with its uncertainty.
+
+use std::borrow::Cow;
+
+use super::estimator::Errors;
+use crate::arbitration::Input;
+use crate::coverage::Uncertainty;
+use crate::numeric::{self, Squared, count, mean};
+use crate::over_time::{mean_over_time, widening};
+use crate::series::{self, TooShort};
+use crate::trace::{Aligned, Trace};
+
+/// Most iterations of [`common_course`]. Each one removes only a part of the remaining error.
+const MAX_SWEEPS: usize = 100;
+
+/// Fewer moments are no course.
+pub const MIN_COURSE: usize = 3;
+
+/// What the mean of readings over time stands for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Meaning {
+    /// A constant quantity. The readings scatter around it.
+    Constant,
+    /// The time-weighted mean of the record itself. Only the instruments' errors make it uncertain.
+    Record,
+}
+
+/// Each instrument's input from its own readings, taken as repeated readings of the same thing.
+pub(super) fn repeated(traces: &[Trace], errors: &[Errors]) -> Vec<Input> {
+    let input = |(trace, errors): (&Trace, &Errors)| {
+        let values: Vec<f64> = trace.points.iter().map(|point| point.value).collect();
+        let is_course = trace.between_readings.is_some() && values.len() >= MIN_COURSE;
+        let scatter = series::of_mean(&values, is_course).unwrap_or_else(|TooShort| plain_scatter(&values));
+        errors.input(mean(&values).unwrap_or(f64::NAN), scatter)
+    };
+    traces.iter().zip(errors).map(input).collect()
+}
+
+/// Each instrument's input from its distance to the common course, and the uncertainty of that course's mean.
+pub(super) fn distances(
+    traces: &[Trace],
+    errors: &[Errors],
+    aligned: &Aligned,
+    meaning: Meaning,
+) -> (Vec<Input>, Result<Uncertainty, TooShort>) {
+    let common = common_course(aligned);
+    let mut seen = Cow::Borrowed(&*common);
+    if seen.iter().any(|value| value.is_nan()) {
+        seen.to_mut().retain(|value| !value.is_nan());
+    }
+    let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
+    let center = mean_over_time(&aligned.times, &common, max_gap);
+    if let (Meaning::Record, [only]) = (meaning, errors) {
+        return (vec![only.input(center, None)], Ok(Uncertainty::NONE));
+    }
+    let in_time = match series::of_mean(&seen, true) {
+        // Without a stated accuracy, only the scatter of a single instrument is known. In a short record, that may be
+        // part of a slow error.
+        _ if traces.len() == 1 && errors[0].stated.is_none() && seen.len() < series::MIN_SPECTRUM => {
+            Err(TooShort)
+        }
+        scatter => scatter.map(|scatter| scatter.unwrap_or(Uncertainty::NONE)),
+    };
+    // If few values stand for most of the time, the mean is known no better than from these few.
+    let widening = widening(&aligned.times, &common, max_gap);
+    let in_time = in_time.map(|known| Uncertainty {
+        standard: widening * known.standard,
+        degrees_of_freedom: known.degrees_of_freedom / widening.squared(),
+    });
+    if traces.len() == 1 {
+        // The scatter of a single instrument is that of the course, and must not count twice. Without a stated
+        // accuracy, it is all there is.
+        let own = in_time.ok().filter(|_| errors[0].stated.is_none());
+        let rest = if own.is_some() { Ok(Uncertainty::NONE) } else { in_time };
+        let own = own.or_else(|| errors[0].stated.is_none().then(|| plain_scatter(&seen)).flatten());
+        return (vec![errors[0].input(center, own)], rest);
+    }
+    let mut wandering = 0;
+    let inputs = aligned
+        .values
+        .iter()
+        .zip(errors)
+        .map(|(values, errors)| {
+            let apart: Vec<f64> = values
+                .iter()
+                .zip(common.iter())
+                .map(|(value, common)| value - common)
+                .filter(|distance| !distance.is_nan())
+                .collect();
+            if meaning == Meaning::Record && errors.stated.is_some() {
+                return errors.input(center + mean(&apart).unwrap_or(f64::NAN), None);
+            }
+            let scatter = match series::of_mean(&apart, true) {
+                Ok(scatter) => scatter,
+                // The distance drifts, so its mean is known no better than one reading.
+                Err(TooShort) => {
+                    wandering += 1;
+                    plain_scatter(&apart)
+                }
+            };
+            errors.input(center + mean(&apart).unwrap_or(f64::NAN), scatter)
+        })
+        .collect();
+    // If most instruments drift and none states an accuracy, their mean may drift unnoticed.
+    let is_hidden = 2 * wandering > traces.len() && errors.iter().all(|one| one.stated.is_none());
+    match meaning {
+        Meaning::Record => (inputs, Ok(Uncertainty::NONE)),
+        Meaning::Constant => (inputs, if is_hidden { Err(TooShort) } else { in_time }),
+    }
+}
+
+/// The common course: at each moment the mean of the instruments, after each is moved by its mean distance from the
+/// others. A plain mean would jump whenever an instrument pauses.
+fn common_course(aligned: &Aligned) -> Cow<'_, [f64]> {
+    let values = &aligned.values;
+    if let [only] = values.as_slice() {
+        return only.into();
+    }
+    let mean_without = |distances: &[f64]| -> Vec<f64> {
+        let at = |i: usize| {
+            let (mut sum, mut seen) = (0.0, 0_usize);
+            for (values, distance) in values.iter().zip(distances).filter(|(values, _)| !values[i].is_nan()) {
+                sum += values[i] - distance;
+                seen += 1;
+            }
+            if seen == 0 { f64::NAN } else { sum / count(seen) }
+        };
+        (0..aligned.times.len()).map(at).collect()
+    };
+    let mut distances = vec![0.0; values.len()];
+    let mut common = mean_without(&distances);
+    if !values.iter().flatten().any(|value| value.is_nan()) {
+        return common.into();
+    }
+    for _ in 0..MAX_SWEEPS {
+        let apart = |values: &Vec<f64>| {
+            let apart = values.iter().zip(&common).map(|(value, common)| value - common);
+            mean(&apart.filter(|apart| !apart.is_nan()).collect::<Vec<_>>()).unwrap_or(0.0)
+        };
+        let next: Vec<f64> = values.iter().map(apart).collect();
+        let center = mean(&next).unwrap_or(0.0);
+        let next: Vec<f64> = next.into_iter().map(|distance| distance - center).collect();
+        let widest = next.iter().fold(0.0_f64, |widest, distance| widest.max(distance.abs()));
+        let moved = next.iter().zip(&distances).fold(0.0_f64, |most, (a, b)| most.max((a - b).abs()));
+        distances = next;
+        common = mean_without(&distances);
+        if moved <= 1e-9 * widest {
+            break;
+        }
+    }
+    common.into()
+}
+
+/// The standard deviation of one value.
+fn plain_scatter(values: &[f64]) -> Option<Uncertainty> {
+    let spread = numeric::Spread::of(values)?;
+    Some(Uncertainty { standard: spread.variance()?.sqrt(), degrees_of_freedom: count(spread.n - 1) })
+}

@@ -1,0 +1,208 @@
+//! The estimate of one quantity: its mean over the record, the uncertainty, and what that is made of.
+//!
+//! An instrument's own value is the mean of its readings. The accuracy that it states, or that its certificate gives,
+//! is an error that all its readings share: more readings do not reduce it (GUM 5.2.2, note 1). Scatter does shrink
+//! with their number, as far as the readings are independent ([`crate::series`]).
+//!
+//! # Readings over time
+//! Instruments that follow the same course see its changes together. These changes are no disagreement, and do not
+//! average out between instruments. If there are at least [`MIN_COURSE`] moments, the instruments are therefore
+//! compared moment by moment:
+//! - the *course* is the arbitration of the instruments at each common moment (module `trace`);
+//! - an instrument's value is the mean of the common course plus its own mean distance from it; its scatter is that of
+//!   this distance;
+//! - the scatter of the course itself is added at the end.
+//!
+//! The estimate is the mean over the record. It has no interval if the course still drifts, or if no accuracy is stated
+//! and the readings are all the same. The latest, the least and the greatest value are always given.
+//!
+//! # The mean of a record
+//! A requirement asks what a quantity did, and not which constant it has. Its changes are then no uncertainty of its mean
+//! ([`Meaning::Record`]).
+
+mod budget;
+mod estimator;
+mod inputs;
+mod moments;
+
+use std::collections::BTreeMap;
+
+use self::budget::with_rounding;
+pub(crate) use self::estimator::{Errors, Estimator};
+pub use self::inputs::MIN_COURSE;
+pub(crate) use self::inputs::Meaning;
+use self::inputs::{distances, repeated};
+use crate::arbitration::{self, Combined, Input, Quorum, Refusal};
+use crate::course::Course;
+use crate::coverage::{self, Uncertainty};
+use crate::finding::{BudgetLine, Estimate, Moment, Source, Spot};
+use crate::over_time::mean_over_time;
+use crate::trace::{self, Aligned, Trace};
+
+/// Most moments of a course that a finding lists; a longer one is thinned to the extremes of equal stretches. A chart
+/// shows fewer points, and findings are kept for ever.
+pub const MAX_COURSE: usize = 10_000;
+
+/// An estimate with its course as it was computed, before thinning.
+#[derive(Debug)]
+pub(crate) struct Estimated {
+    pub(crate) estimate: Estimate,
+    /// `None` if no interval can be stated.
+    pub(crate) uncertainty: Option<Uncertainty>,
+    /// The uncertainty without the scatter over the record.
+    pub(crate) lasting: Uncertainty,
+    /// Reference → its part of the value's standard uncertainty, for references that instruments share.
+    pub(crate) shared: BTreeMap<u32, f64>,
+    /// Instrument → the part of the value's standard uncertainty that its stated accuracy causes.
+    pub(crate) accuracies: BTreeMap<u32, f64>,
+    /// The input behind each of the estimate's contributions, in the same order.
+    pub(crate) inputs: Vec<Input>,
+    /// Every moment that could be arbitrated, in time order. Empty without [`Estimator::keeps_course`].
+    pub(crate) course: Vec<Moment>,
+    /// Number of moments that could be arbitrated.
+    pub(crate) moments: usize,
+    /// Number of moments that could not be arbitrated.
+    pub(crate) moments_without: usize,
+}
+
+impl Estimator<'_, '_> {
+    /// The estimate of a quantity from the traces of its instruments. `listed` is how many instruments should have
+    /// measured it.
+    pub(crate) fn estimate(
+        &self,
+        quantity: u32,
+        mut traces: Vec<Trace>,
+        unit: &str,
+        listed: usize,
+        meaning: Meaning,
+    ) -> Result<Estimated, Refusal> {
+        traces.retain(|trace| !trace.points.is_empty());
+        if traces.is_empty() {
+            return Err(Refusal::Nothing);
+        }
+        let quorum = Quorum::new(listed.max(traces.len()), self.arbitration.max_faulty);
+        let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
+        // Each instrument that shows whole degrees reads 6 °C where it is 6.4 °C, so more of them know it no better.
+        let rounding =
+            if meaning == Meaning::Constant { trace::rounding_of_means(self.table, &traces) } else { 0.0 };
+        let aligned = Aligned::of(&traces);
+        let mut course = self.course(&aligned, &traces, &errors, quorum);
+        // There is no course if each instrument was read only once, or if common moments do not link the instruments.
+        let is_course = course.len() >= MIN_COURSE
+            && traces.iter().any(|trace| trace.between_readings.is_some())
+            && aligned.is_connected();
+        let (inputs, in_time) = if is_course {
+            distances(&traces, &errors, &aligned, meaning)
+        } else {
+            course = Course::default();
+            (repeated(&traces, &errors), Ok(Uncertainty::NONE))
+        };
+        let combined = match arbitration::combine(self.arbitration.method, &inputs, quorum) {
+            // The value stands, but without an interval.
+            Err(Refusal::NoUncertainty) if meaning == Meaning::Record => {
+                Ok((Combined::unsure(&inputs), Some("no accuracy is stated".to_owned())))
+            }
+            Err(Refusal::NoUncertainty) => {
+                Ok((Combined::unsure(&inputs), Some(Refusal::NoUncertainty.to_string())))
+            }
+            combined => combined.map(|combined| (combined, None)),
+        };
+        let (mut combined, no_interval) = combined?;
+        if meaning == Meaning::Record && is_course && inputs.iter().all(|input| input.states_accuracy) {
+            combined.uncertainty = arbitration::as_stated(&inputs, &combined.weights);
+        }
+        let mut budget = self.budget(&traces, &errors, &inputs, &combined, rounding);
+        combined.uncertainty = with_rounding(combined.uncertainty, rounding);
+        let no_interval = no_interval.or_else(|| in_time.err().map(|error| error.to_string()));
+        // Two instruments may agree by chance, so their one degree of freedom must keep the interval wide, however well
+        // the course is known. Welch and Satterthwaite's formula alone would let the better known part dominate.
+        let with_course = |in_time| combined.uncertainty.and(in_time).wider(combined.uncertainty);
+        let uncertainty = in_time.ok().filter(|_| no_interval.is_none()).map(with_course);
+        if uncertainty != Some(combined.uncertainty) {
+            let changes =
+                |part| BudgetLine::new("changes over the record".to_owned(), Source::Readings, part);
+            budget.extend(in_time.map(changes));
+        }
+        let seen = |of_course: bool| {
+            let points = traces.iter().filter(move |_| !of_course).flat_map(|trace| &trace.points);
+            let moments = of_course.then(|| course.points()).into_iter().flatten();
+            moments.chain(points.map(|point| (point.time, point.value)))
+        };
+        // The extremes of a record are those of its readings. The first of equal values is taken.
+        let of_course = !course.is_empty() && meaning == Meaning::Constant;
+        let least = seen(of_course).min_by(|a, b| a.1.total_cmp(&b.1).then(a.0.cmp(&b.0)));
+        let greatest = seen(of_course).max_by(|a, b| a.1.total_cmp(&b.1).then(b.0.cmp(&a.0)));
+        if no_interval.is_some()
+            && !course.is_empty()
+            && !(least.map_or(f64::NAN, |least| least.1)..=greatest.map_or(f64::NAN, |greatest| greatest.1))
+                .contains(&combined.value)
+        {
+            // An instrument that is outvoted at each moment moves the mean of all, which no interval covers here.
+            let (times, values): (Vec<i64>, Vec<f64>) = course.points().unzip();
+            let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
+            combined.value = mean_over_time(&times, &values, max_gap);
+        }
+        let spot = |point: Option<(i64, f64)>| {
+            let (time, value) = point.unwrap_or((0, combined.value));
+            Spot { time, value }
+        };
+        let estimate = Estimate {
+            quantity: self.table.quantities[quantity as usize].to_owned(),
+            unit: unit.to_owned(),
+            value: combined.value,
+            no_interval,
+            standard_uncertainty: uncertainty.map(|u| u.standard),
+            degrees_of_freedom: uncertainty.map(|u| u.degrees_of_freedom).filter(|dof| dof.is_finite()),
+            coverage_factor: uncertainty.map(|u| coverage::factor(u.degrees_of_freedom)),
+            expanded_uncertainty: uncertainty.map(Uncertainty::expanded),
+            interval: combined.interval,
+            method: arbitration::method_name(arbitration::method_for(
+                self.arbitration.method,
+                &inputs,
+                quorum,
+            ))
+            .to_owned(),
+            readings: traces.iter().map(|trace| trace.points.len()).sum(),
+            latest: spot(course.points().next_back().or_else(|| seen(false).max_by_key(|point| point.0))),
+            least: spot(least),
+            greatest: spot(greatest),
+            accuracy_is_known: errors
+                .iter()
+                .zip(&combined.weights)
+                .all(|(one, w)| *w == 0.0 || one.stated.is_some()),
+            contributions: self.contributions(&traces, &inputs, &combined),
+            heterogeneity: arbitration::agreement(
+                self.arbitration.method,
+                &inputs,
+                &combined.weights,
+                quorum,
+            ),
+            budget: BudgetLine::with_shares(budget),
+            since: None,
+            course: course.thin(MAX_COURSE),
+        };
+        let shared = arbitration::shared_by_reference(&inputs, &combined.weights);
+        let accuracies = traces
+            .iter()
+            .zip(&errors)
+            .zip(&combined.weights)
+            .map(|((trace, errors), weight)| (trace.instrument, weight * errors.stated.unwrap_or(0.0)))
+            .collect();
+        let is_scatter_alone = traces.len() == 1 && errors[0].stated.is_none();
+        let lasting = if is_scatter_alone { Uncertainty::known(rounding) } else { combined.uncertainty };
+        let (moments, moments_without) = (course.len(), course.without());
+        let course =
+            if self.keeps_course { (0..moments).map(|i| course.moment(i)).collect() } else { Vec::new() };
+        Ok(Estimated {
+            estimate,
+            uncertainty,
+            lasting,
+            shared,
+            accuracies,
+            inputs,
+            course,
+            moments,
+            moments_without,
+        })
+    }
+}
