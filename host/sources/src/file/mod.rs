@@ -6,7 +6,7 @@ use std::path::Path;
 
 use async_trait::async_trait;
 use inquisitor_journal::now;
-use inquisitor_manifest::spec::{NamedFile, Substrate};
+use inquisitor_manifest::spec::{NamedFile, Parameters, Substrate};
 use inquisitor_manifest::{ParameterProblem, secret};
 use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
@@ -53,8 +53,9 @@ impl Connector for Files {
             shares.push(descriptors.map_err(unavailable)?);
         }
         let (mut files, mut stops, mut written, mut bytes) = (Vec::new(), Vec::new(), None, 0_u64);
+        let parameters = context.parameters()?;
         for file in named {
-            let data = read_one(context, file).await?;
+            let data = read_one(context, file, parameters.clone()).await?;
             files.extend(data.files);
             stops.extend(data.stops);
             written = written.max(data.written);
@@ -74,13 +75,16 @@ impl Connector for Files {
     }
 }
 
-async fn read_one(context: &mut Context<'_>, NamedFile { path, sent }: NamedFile) -> Result<Data, ReadError> {
+async fn read_one(
+    context: &mut Context<'_>,
+    NamedFile { path, sent }: NamedFile,
+    parameters: Parameters,
+) -> Result<Data, ReadError> {
     let (host, inquiry) = (context.host, context.request.inquiry);
     let name = match sent {
         Some(_) => path.clone(),
         None => context.secrets.text(&path).map_err(|error| invalid_at("path", error))?,
     };
-    let parameters = context.parameters()?;
     let format = Table::of(&name, &parameters).map_err(table_problems)?.map(|table| table.format);
     let is_sent = sent.is_some();
     let (file, written, original, origin) = match sent {
