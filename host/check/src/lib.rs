@@ -9,14 +9,12 @@ mod manifest;
 mod options;
 mod period;
 mod question;
-mod quoting;
 mod sensors;
 
 pub use self::export::{Export, Input};
 pub use self::manifest::{Purpose, Written, write};
 pub use self::options::{Options, Unit};
 pub use self::question::{Answer, Question};
-pub use self::quoting::literal;
 pub use self::sensors::Record;
 
 /// Opens the files and finds their records.

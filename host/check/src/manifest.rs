@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::bail;
 use inquisitor_findings::{format, units};
+use inquisitor_manifest::secret;
 use inquisitor_manifest::{MAX_INSTRUMENTS, pattern, show_duration};
 use inquisitor_substrate::description::Zone;
 use jiff::fmt::temporal::DateTimeParser;
@@ -14,7 +15,6 @@ use crate::columns::{Wanted, quantity_of};
 use crate::export::Export;
 use crate::options::Options;
 use crate::period::moment;
-use crate::quoting::literal;
 use crate::sensors::Record;
 
 /// Characters of an id that is made from the names of a file, a column and a sensor.
@@ -148,17 +148,17 @@ pub fn write(args: &Options, purpose: Purpose, exports: &[Export]) -> anyhow::Re
             r#type: "table",
             source: Source {
                 r#type: "file",
-                path: literal(&export.path_in_manifest),
+                path: secret::escape(&export.path_in_manifest),
                 parameters: literals(options.clone().into()),
             },
             parameters: Table {
                 quantity,
-                value: literal(&record.column),
-                time: export.description.time_column.as_deref().map(literal),
+                value: secret::escape(&record.column),
+                time: export.description.time_column.as_deref().map(secret::escape),
                 r#where: record
                     .sensor
                     .iter()
-                    .map(|(column, label)| (column.as_str(), literal(label)))
+                    .map(|(column, label)| (column.as_str(), secret::escape(label)))
                     .collect(),
                 unit: own_unit,
                 accuracy: args.accuracy.map(|accuracy| converted(accuracy, unit, own_unit)).transpose()?,
@@ -293,7 +293,7 @@ fn as_name(text: &str) -> String {
 
 fn literals(value: Value) -> Value {
     match value {
-        Value::String(text) => literal(&text).into(),
+        Value::String(text) => secret::escape(&text).into(),
         Value::Array(items) => items.into_iter().map(literals).collect(),
         Value::Object(fields) => fields.into_iter().map(|(name, value)| (name, literals(value))).collect(),
         other => other,

@@ -2,9 +2,7 @@
 
 use std::fmt;
 
-use inquisitor_report::printable;
-
-use crate::quoting::shell_word;
+use inquisitor_report::{printable, shell_word};
 
 /// Why a file cannot be checked with these options. Its display is safe to print in a terminal.
 #[derive(Debug, Default)]

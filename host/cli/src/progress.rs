@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use inquisitor_findings::format::counted;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::{LogLevel, LogLine};
 use inquisitor_report::printable;
@@ -101,7 +102,7 @@ fn of_engine(event: Event) -> Option<Progress> {
             took_ms: Some(took_ms),
         },
         Event::Missed { step, rounds } => {
-            Progress::Note(format!("{step}: {rounds} {} missed", plural(rounds as usize, "round")))
+            Progress::Note(format!("{step}: {} missed", counted(rounds, "round")))
         }
         Event::Ended { .. } => Progress::Ended,
         Event::Called { .. } | Event::Updated { .. } | Event::StateChanged(_) => return None,
@@ -232,7 +233,7 @@ pub(crate) fn style(template: &str) -> ProgressStyle {
 /// The progress as a line; `None` if a line would say nothing new. Names and texts may come from strangers.
 fn line(progress: &Progress) -> Option<String> {
     let line = match progress {
-        Progress::Started { steps, recorded: 0 } => format!("running {steps} {}", plural(*steps, "step")),
+        Progress::Started { steps, recorded: 0 } => format!("running {}", counted(*steps, "step")),
         Progress::Started { steps, recorded } => {
             format!("going on: {recorded} of {steps} steps were recorded before")
         }
@@ -248,7 +249,7 @@ fn line(progress: &Progress) -> Option<String> {
         Progress::StepRecorded { step, failure: Some(failure), .. } => format!("{step}: {failure}"),
         Progress::StepRecorded { step, readings, took_ms, .. } => {
             let took = took_ms.map(|took| format!(" in {took} ms")).unwrap_or_default();
-            format!("{step}: {readings} {}{took}", plural(*readings, "reading"))
+            format!("{step}: {}{took}", counted(*readings, "reading"))
         }
         Progress::Note(text) => text.clone(),
     };
@@ -259,11 +260,6 @@ fn line(progress: &Progress) -> Option<String> {
 pub(crate) fn log_line(line: &LogLine) -> String {
     let attributes: String = line.attributes.iter().map(|(name, value)| format!(" {name}={value}")).collect();
     format!("{}: {}{attributes}", line.level, line.message)
-}
-
-/// The word in singular or plural, as the count needs.
-pub(crate) fn plural(count: usize, word: &str) -> String {
-    if count == 1 { word.to_owned() } else { format!("{word}s") }
 }
 
 #[cfg(test)]

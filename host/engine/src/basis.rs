@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_findings::loss::Losses;
-use inquisitor_findings::{Clock, Memory, StepFailure};
+use inquisitor_findings::{Carryover, Clock, StepFailure};
 use inquisitor_journal::BlobDigest;
 use serde::{Deserialize, Serialize};
 
@@ -50,21 +50,21 @@ pub struct EarlierPeriod {
     pub readings: BlobDigest,
 }
 
-/// A [`Memory`] with the fields that its own stored form leaves out.
+/// A [`Carryover`] with the fields that its own stored form leaves out.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Summary {
-    memory: Memory,
+    memory: Carryover,
     recoverable: Losses,
     behind: BTreeSet<String>,
 }
 
-impl From<Memory> for Summary {
-    fn from(memory: Memory) -> Self {
+impl From<Carryover> for Summary {
+    fn from(memory: Carryover) -> Self {
         Self { recoverable: memory.recoverable.clone(), behind: memory.behind.clone(), memory }
     }
 }
 
-impl From<Summary> for Memory {
+impl From<Summary> for Carryover {
     fn from(Summary { mut memory, recoverable, behind }: Summary) -> Self {
         (memory.recoverable, memory.behind) = (recoverable, behind);
         memory

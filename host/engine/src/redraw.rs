@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed};
-use inquisitor_findings::{Memory, conclude_unless};
+use inquisitor_findings::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
 use inquisitor_journal::archive::Archive;
 use inquisitor_manifest::plan::Plan;
@@ -105,10 +105,10 @@ pub fn rounds(
             return Err(RedrawError::LeftOut { step: step.name.clone(), round });
         }
     }
-    let draw = |memory: &Memory| {
+    let draw = |memory: &Carryover| {
         Some(conclude_unless(&NEVER, plan, &judged, &basis.failures, Some(basis.clock), memory)?.0)
     };
-    let memory = Memory::from(basis.summary);
+    let memory = Carryover::from(basis.summary);
     Ok(draw(&memory).map(|finding| {
         let differs = |alone: Finding| alone.verdict != finding.verdict;
         Continuous {

@@ -11,7 +11,7 @@ use crate::dissent::{self, Dissenters};
 use crate::estimate::{Estimated, Estimator};
 use crate::finding::Moment;
 use crate::format;
-use crate::requirements::{Clock, Evidence, Memory};
+use crate::requirements::{Carryover, Clock, Evidence};
 use crate::table::Table;
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP, Trace, traces};
 use crate::witnesses::listed;
@@ -20,8 +20,8 @@ use crate::witnesses::listed;
 pub(crate) fn believe(
     evidence: &Evidence<'_, '_>,
     estimated: &[Estimated],
-    memory: &Memory,
-    next: &mut Memory,
+    carryover: &Carryover,
+    next: &mut Carryover,
 ) -> (Option<Believed>, Option<String>) {
     let Evidence { plan, estimator, judged, clock, .. } = *evidence;
     let Some(belief) = &plan.belief else { return (None, None) };
@@ -44,11 +44,11 @@ pub(crate) fn believe(
         }
     }
     let mut ids = listed(plan, estimator.table, &belief.quantity);
-    ids.extend(memory.witnesses(&belief.quantity).map(|id| estimator.table.witness(&belief.quantity, id)));
+    ids.extend(carryover.witnesses(&belief.quantity).map(|id| estimator.table.witness(&belief.quantity, id)));
     let quorum = Quorum::new(ids.len().max(seen.len()), plan.arbitration.max_faulty);
     let moments = estimator.consensus(number, &seen, quorum, quorum.needed());
     let course = believed_course(one, trace::rounding_of_all(estimator.table, &seen));
-    let (unseen, unseen_end) = unassessed(estimator.table, &moments, &seen, clock, memory);
+    let (unseen, unseen_end) = unassessed(estimator.table, &moments, &seen, clock, carryover);
     let mut believed = match belief::believe(belief, unit, &course, unseen) {
         Ok(believed) => believed,
         Err(error) => return (None, Some(error)),
@@ -73,7 +73,7 @@ pub(crate) fn believe(
         };
         ids.iter().filter(|_| is_asserted).filter_map(first).nth(quorum.max_faulty as usize)
     };
-    let mut dissenters = memory.outvoted.clone();
+    let mut dissenters = carryover.outvoted.clone();
     let contradicted = || {
         let range = range?;
         dissent(plan, estimator, number, &seen, range, unit, &mut dissenters)
@@ -82,17 +82,17 @@ pub(crate) fn believe(
     believed.withheld = unknown_accuracy()
         .or_else(|| arbitration::too_few(&plan.arbitration, &belief.quantity, ids.len().max(seen.len())))
         .or_else(silent)
-        .or_else(|| ids.iter().filter(|_| is_asserted).find_map(|id| memory.unjudged(id)))
+        .or_else(|| ids.iter().filter(|_| is_asserted).find_map(|id| carryover.unjudged(id)))
         .or_else(|| {
             evidence
-                .unknown_value(memory, &belief.quantity, |id| ids.contains(id), quorum.max_faulty as usize)
+                .unknown_value(carryover, &belief.quantity, |id| ids.contains(id), quorum.max_faulty as usize)
                 .filter(|_| is_asserted)
         })
         .or_else(lost)
         .or_else(contradicted);
     let finding = &mut believed.finding;
     // The systematic error is one for the whole record, so the worst stretch decides.
-    finding.held_throughout = memory.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
+    finding.held_throughout = carryover.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
     if is_asserted && believed.withheld.is_none() {
         // Readings of the time since the last moment may still come.
         let last = moments.iter().rfind(|(_, moment)| moment.is_some()).map(|(time, _)| *time);
@@ -205,7 +205,7 @@ fn unassessed(
     moments: &[(i64, Option<Moment>)],
     seen: &[Trace],
     clock: Option<Clock>,
-    memory: &Memory,
+    carryover: &Carryover,
 ) -> (u64, u64) {
     let max_gap = seen.iter().map(|trace| trace.max_gap).min().unwrap_or(LONGEST_GAP);
     let began = clock.map(|clock| clock.since);
@@ -213,10 +213,11 @@ fn unassessed(
     let ended = clock.map(|clock| clock.now);
     let last = seen.iter().map(|trace| trace.span.1).chain(ended).max().unwrap_or(first);
     // The kept readings must reach back into the decided time. Otherwise some were forgotten while they were in doubt.
-    let held_until = memory.held.map(|(until, _)| until);
+    let held_until = carryover.held.map(|(until, _)| until);
     let overlap = moments.iter().rposition(|(time, moment)| moment.is_some() && Some(*time) <= held_until);
     let (first, moments) = overlap.map_or((first, moments), |at| (moments[at].0, &moments[at..]));
-    let (mut known, mut was_lost, mut unseen) = (first, overlap.is_none() && memory.has_forgotten(table), 0);
+    let (mut known, mut was_lost, mut unseen) =
+        (first, overlap.is_none() && carryover.has_forgotten(table), 0);
     for (time, moment) in moments {
         if moment.is_none() {
             was_lost = true;

@@ -24,7 +24,7 @@ use crate::groups::group;
 use crate::quantity_units;
 use crate::reading::{Observed, StepFailure};
 use crate::reasons::{self, ReasonInput};
-use crate::requirements::{self, Clock, Evidence, Memory};
+use crate::requirements::{self, Carryover, Clock, Evidence};
 use crate::table::{MAX_READINGS, Table};
 use crate::trace::{INTERVALS_SEEN, traces};
 use crate::witnesses::listed;
@@ -36,22 +36,22 @@ use crate::witnesses::listed;
 ///
 /// Never fails: what cannot be determined is listed as undetermined, with the reason.
 pub fn conclude(plan: &Plan, observed: &[Observed], failures: &[StepFailure]) -> Finding {
-    draw(plan, observed, failures, None, &Memory::default(), None, &NEVER).0
+    draw(plan, observed, failures, None, &Carryover::default(), None, &NEVER).0
 }
 
-/// Draw the finding of a running inquiry. `observed` holds its latest readings, `memory` a summary of the earlier ones.
-/// Pass the returned memory to the next call.
+/// Draw the finding of a running inquiry. `observed` holds its latest readings, `carryover` a summary of the earlier ones.
+/// Pass the returned carryover to the next call.
 pub fn conclude_running(
     plan: &Plan,
     observed: &[Observed],
     failures: &[StepFailure],
     clock: Clock,
-    memory: &Memory,
-) -> (Finding, Memory) {
-    draw(plan, observed, failures, Some(clock), memory, None, &NEVER)
+    carryover: &Carryover,
+) -> (Finding, Carryover) {
+    draw(plan, observed, failures, Some(clock), carryover, None, &NEVER)
 }
 
-/// Like [`conclude_running`], or like [`conclude`] without a `clock`. `memory` then has only the losses. `None` if `stop` was
+/// Like [`conclude_running`], or like [`conclude`] without a `clock`. `carryover` then has only the losses. `None` if `stop` was
 /// set before the finding was complete.
 pub fn conclude_unless(
     stop: &AtomicBool,
@@ -59,9 +59,9 @@ pub fn conclude_unless(
     observed: &[Observed],
     failures: &[StepFailure],
     clock: Option<Clock>,
-    memory: &Memory,
-) -> Option<(Finding, Memory)> {
-    let drawn = draw(plan, observed, failures, clock, memory, None, stop);
+    carryover: &Carryover,
+) -> Option<(Finding, Carryover)> {
+    let drawn = draw(plan, observed, failures, clock, carryover, None, stop);
     // After a stop, some axioms were not applied, so the finding is wrong.
     (!stop.load(Ordering::Relaxed)).then_some(drawn)
 }
@@ -69,17 +69,17 @@ pub fn conclude_unless(
 /// Draws the finding of one period. The requirements of `plan` have its start and its end, and `own` has its readings.
 ///
 /// Requirements are judged on `with_lead_in`, which also has the readings of the [`lead_in`](crate::lead_in) before the period.
-/// `memory` has only the data that were not read. The result is `None` if `stop` was set.
+/// `carryover` has only the data that were not read. The result is `None` if `stop` was set.
 pub fn conclude_period(
     stop: &AtomicBool,
     plan: &Plan,
     own: &[Observed],
     with_lead_in: &[Observed],
-    memory: &Memory,
+    carryover: &Carryover,
 ) -> Option<Finding> {
-    let (longer, _) = draw(plan, with_lead_in, &[], None, memory, None, stop);
+    let (longer, _) = draw(plan, with_lead_in, &[], None, carryover, None, stop);
     let judged = Some(longer.requirements).filter(|judged| !judged.is_empty());
-    let (finding, _) = draw(plan, own, &[], None, memory, judged, stop);
+    let (finding, _) = draw(plan, own, &[], None, carryover, judged, stop);
     (!stop.load(Ordering::Relaxed)).then_some(finding)
 }
 
@@ -92,16 +92,16 @@ fn draw(
     observed: &[Observed],
     failures: &[StepFailure],
     clock: Option<Clock>,
-    memory: &Memory,
+    carryover: &Carryover,
     answered: Option<Vec<RequirementFinding>>,
     stop: &AtomicBool,
-) -> (Finding, Memory) {
+) -> (Finding, Carryover) {
     let total: usize = observed.iter().map(|one| one.observation.len()).sum();
     if total > MAX_READINGS {
-        return (too_many(total), memory.clone());
+        return (too_many(total), carryover.clone());
     }
     let mut table = Table::new(plan, observed);
-    let units = quantity_units::choose(plan, &table, |quantity| memory.unit(quantity));
+    let units = quantity_units::choose(plan, &table, |quantity| carryover.unit(quantity));
     let calibrations = Calibrations::new(plan, &table, &units);
     let mut judged = axioms::judge(plan, &mut table, &units, &calibrations, stop);
     judged.notes.extend(calibrations.notes.iter().cloned());
@@ -120,15 +120,16 @@ fn draw(
     let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
         .then(|| estimate_all(plan, &estimator, &units, &judged, Meaning::Constant).0);
     let since =
-        memory.has_forgotten(&table).then(|| table.rows().map(|row| table.heard(row)).min()).flatten();
+        carryover.has_forgotten(&table).then(|| table.rows().map(|row| table.heard(row)).min()).flatten();
     estimated.iter_mut().for_each(|one| one.estimate.since = since);
     let whole = whole.as_deref().unwrap_or(&estimated);
     let tests = analysis::run_all(plan, &table, &units, &groups, whole);
     let derived = derived::calculate(plan, &table, &groups, whole, stop);
-    let measured = if plan.derived.is_empty() { Vec::new() } else { typical_values(&table, &units, memory) };
+    let measured =
+        if plan.derived.is_empty() { Vec::new() } else { typical_values(&table, &units, carryover) };
     let formulas = derived::required(plan, &measured);
-    let mut losses = memory.losses.clone();
-    losses.merge(&memory.recoverable);
+    let mut losses = carryover.losses.clone();
+    losses.merge(&carryover.recoverable);
     let evidence = Evidence {
         plan,
         table: &table,
@@ -141,16 +142,16 @@ fn draw(
         losses: &losses,
         stop,
     };
-    let (requirements, remarks, mut next) = requirements::judge(&evidence, memory);
-    let (mut believed, belief_note) = believe(&evidence, whole, memory, &mut next);
+    let (requirements, remarks, mut next) = requirements::judge(&evidence, carryover);
+    let (mut believed, belief_note) = believe(&evidence, whole, carryover, &mut next);
     if let Some((belief, believed)) = plan.belief.as_ref().zip(believed.as_mut()) {
         let unit = next.unit(&belief.quantity).unwrap_or("1");
         let covered = belief::Covered {
-            known_until: memory.settled(),
+            known_until: carryover.settled(),
             settled: next.settled(),
             asserted: belief::asserted_range(belief, unit),
         };
-        next.departures = memory.departures.recall(believed, covered);
+        next.departures = carryover.departures.recall(believed, covered);
     }
 
     let mut finding = Finding {
@@ -170,7 +171,7 @@ fn draw(
         undetermined,
         requirements: answered.unwrap_or(requirements),
         derived,
-        silent: clock.map(|clock| silent(plan, &table, clock, memory)).unwrap_or_default(),
+        silent: clock.map(|clock| silent(plan, &table, clock, carryover)).unwrap_or_default(),
         losses: losses.listed(),
         belief: believed.as_ref().map(|believed| believed.finding.clone()),
         tests,
@@ -220,7 +221,7 @@ const MAX_MOMENTS: usize = 10 * MAX_COURSE;
 fn typical_values<'a>(
     table: &Table<'a>,
     units: &[Option<&'a str>],
-    memory: &'a Memory,
+    carryover: &'a Carryover,
 ) -> Vec<(&'a str, &'a str, f64)> {
     let typical = |(number, (name, unit)): (u32, (&&'a str, &Option<&'a str>))| {
         let runs = table.runs().filter(|run| table.quantity[run.start as usize] == number);
@@ -228,7 +229,7 @@ fn typical_values<'a>(
         Some((*name, (*unit)?, values.find(|value| value.abs() < 1e30).unwrap_or(1.0)))
     };
     let measured = (0..).zip(table.quantities.iter().zip(units)).filter_map(typical);
-    measured.chain(memory.units().map(|(name, unit)| (name, unit, 1.0))).collect()
+    measured.chain(carryover.units().map(|(name, unit)| (name, unit, 1.0))).collect()
 }
 
 /// `required` is the meaning of the quantities that a requirement speaks of.
@@ -343,7 +344,7 @@ fn stands_alone(plan: &Plan, table: &Table<'_>, one: &Estimated) -> Option<Strin
 }
 
 /// Instruments that are observed at an interval, and gave no reading for more than [`INTERVALS_SEEN`] intervals.
-fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, memory: &Memory) -> Vec<Silence> {
+fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &Carryover) -> Vec<Silence> {
     let latest = table.latest();
     let mut silent = Vec::new();
     for (id, planned) in &plan.instruments {
@@ -353,7 +354,7 @@ fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, memory: &Memory) -> Vec<
         if heard.is_none() && table.duplicates.keys().any(|(_, copy)| copy == id) {
             continue;
         }
-        let heard = heard.max(memory.heard(id));
+        let heard = heard.max(carryover.heard(id));
         let since = heard.unwrap_or(clock.since);
         if since < clock.now && since.abs_diff(clock.now) > interval.saturating_mul(INTERVALS_SEEN) {
             silent.push(Silence { instrument: id.clone(), since: heard });

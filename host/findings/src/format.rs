@@ -2,6 +2,8 @@
 //!
 //! GUM 7.2.6: an uncertainty is given with at most two significant digits, and the value is rounded to agree with it.
 
+use std::fmt::Display;
+
 use crate::numeric::power_of_ten;
 
 /// Decimal places within which numbers are written out; beyond them scientific notation is used.
@@ -173,8 +175,13 @@ pub fn between(value: f64, least: f64, greatest: f64) -> String {
 }
 
 /// A count with its noun, such as `1 reading` or `2 readings`.
-pub fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+pub fn counted<N: Copy + Display + PartialEq + From<u8>>(count: N, noun: &str) -> String {
+    counted_as(count, noun, &format!("{noun}s"))
+}
+
+/// Like [`counted`], for words whose plural is not formed with an `s`: `1 entry`, `2 entries`.
+pub fn counted_as<N: Copy + Display + PartialEq + From<u8>>(count: N, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == N::from(1) { one } else { many })
 }
 
 /// A value with its unit as people write them; the unit `1` is left out.

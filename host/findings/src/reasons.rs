@@ -121,7 +121,7 @@ fn belief(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
     let quantity = &belief.quantity;
     let held = format::probability_in_words(finding.held_throughout);
     let decide_at = format::plain(belief.decide_at);
-    let moments = format::counted(finding.moments as u64, "moment");
+    let moments = format::counted(finding.moments, "moment");
     let estimate = told.estimated.iter().map(|one| &one.estimate).find(|one| one.quantity == *quantity);
     match &finding.decision {
         Some(state) if *state == finding.asserted => reasons.push(format!(
@@ -194,9 +194,9 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
     let Estimate { quantity, unit, value, .. } = &one.estimate;
     let instruments = one.estimate.contributions.len();
     let by = if instruments == of {
-        format::counted(instruments as u64, "instrument")
+        format::counted(instruments, "instrument")
     } else {
-        format!("{instruments} of {}", format::counted(of as u64, "instrument"))
+        format!("{instruments} of {}", format::counted(of, "instrument"))
     };
     let shown = |value: f64| format::between(value, one.estimate.least.value, one.estimate.greatest.value);
     let covered = match one.estimate.since {
@@ -274,7 +274,7 @@ fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mu
     if one.moments_without > 0 {
         reasons.push(format!(
             "{} of {quantity} had too few instruments or no uncertainty, and have no place in its course",
-            format::counted(one.moments_without as u64, "moment")
+            format::counted(one.moments_without, "moment")
         ));
     }
 }
@@ -298,7 +298,7 @@ fn exclusions(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
         let error = error.map_or(String::new(), |why| format!("; it could not be evaluated: {why}"));
         reasons.push(format!(
             "{} of {total} excluded by: {}{axiom}{error}",
-            format::counted(*readings as u64, "reading"),
+            format::counted(*readings, "reading"),
             rule.words
         ));
     }

@@ -1,6 +1,6 @@
 //! The record of one attempt at a step.
 
-use inquisitor_findings::Memory;
+use inquisitor_findings::Carryover;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::Observation;
@@ -33,7 +33,7 @@ pub struct StepRecord {
     /// A summary of the rounds that a continuous inquiry will forget. The driver puts it into some records, so that those
     /// that are kept always include the latest summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub memory: Option<Box<Memory>>,
+    pub memory: Option<Box<Carryover>>,
     /// When the file was written that the readings are from, in nanoseconds since the Unix epoch. Nothing in it was observed
     /// later. `None` if they are from elsewhere.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -35,11 +35,7 @@ pub(crate) fn matching(pattern: &str, names: &[String]) -> Vec<String> {
     let mut names: Vec<&String> = names.iter().filter(fits).collect();
     names.sort_unstable();
     // A name must not become a secret reference.
-    names
-        .into_iter()
-        .take(MAX_FILES + 1)
-        .map(|name| format!("{folder}{}", name.replace("${", "$${")))
-        .collect()
+    names.into_iter().take(MAX_FILES + 1).map(|name| format!("{folder}{}", secret::escape(name))).collect()
 }
 
 /// The id of an instrument that reads this file: its name without extension. `None` if that cannot be an id.

@@ -35,6 +35,11 @@ pub(crate) enum Piece<'a> {
 /// Characters of a secret's name.
 const MAX_NAME: usize = 128;
 
+/// Write a text so that a manifest takes it as it is, and never as a reference to a secret.
+pub fn escape(text: &str) -> String {
+    text.replace("${", "$${")
+}
+
 /// Split a text into pieces. `$${` stands for a literal `${`; any other `$` is a literal `$`.
 pub(crate) fn parse(text: &str) -> Result<Vec<Piece<'_>>, SecretError> {
     let mut pieces = Vec::new();
@@ -225,6 +230,9 @@ mod tests {
         assert_eq!(text("$${USER}").unwrap(), "${USER}");
         assert_eq!(text("$$${USER}").unwrap(), "$${USER}");
         assert_eq!(text("$${${USER}").unwrap(), "${ada");
+        for plain in ["${USER}", "$${USER}", "a${${", "$"] {
+            assert_eq!(text(&escape(plain)).unwrap(), plain);
+        }
         assert_eq!(text("${TRICK}").unwrap(), "${USER}");
     }
 

@@ -53,7 +53,7 @@ impl Attachments {
             Some(since) => format!(" Readings before {} are no longer kept.", times.at(since)),
             None => String::new(),
         };
-        let counted = format::counted(count as u64, "reading");
+        let counted = format::counted(count, "reading");
         let of_readings = match &readings {
             Some(_) => format!(
                 "{counted}, corrected by their calibration, each with its standard uncertainty and whether it was excluded. The \

@@ -6,7 +6,6 @@ use inquisitor_findings::files::{ColumnRead, FileRead, Label, Zone};
 use inquisitor_findings::format;
 
 use crate::StepOutcome;
-use crate::text;
 use crate::times::Times;
 
 /// Columns, labels or line numbers that a sentence lists. The others are counted.
@@ -49,7 +48,7 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
     if !selected.is_empty() {
         parts.push(format!("for {}", listed(selected.iter().map(|(_, label)| quoted(label)))));
     }
-    parts.push(count(first.rows, "row", "rows"));
+    parts.push(format::counted(first.rows, "row"));
     let periods = reads.iter().filter_map(|read| read.period);
     let period = periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
     parts.extend(period.map(|(from, until)| times.span(from, until)));
@@ -61,7 +60,7 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
         Zone::Stated(zone) => format!("zone {zone} from the file"),
         Zone::Given(zone) => format!("zone {zone}"),
     });
-    parts.push(format!("{} skipped", count(first.skipped_lines, "line", "lines")));
+    parts.push(format!("{} skipped", format::counted(first.skipped_lines, "line")));
 
     let mut notes = first.assumptions.clone();
     notes.extend(columns.iter().flat_map(cells_without_value));
@@ -72,7 +71,7 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
         let rows = |one: &&Label| {
             format!(
                 "{} with {} in {}",
-                count(one.rows, "row", "rows"),
+                format::counted(one.rows, "row"),
                 quoted(&one.label),
                 quoted(&one.column)
             )
@@ -123,14 +122,14 @@ fn cells_without_value(column: &ColumnRead) -> Vec<String> {
         let shown: Vec<String> = column.missing_lines.iter().take(MAX_LISTED).map(u64::to_string).collect();
         let lines = if column.missing == 1 { "line" } else { "lines" };
         let more = if column.missing > shown.len() as u64 { ", …" } else { "" };
-        let missing = count(column.missing, "missing reading", "missing readings");
+        let missing = format::counted(column.missing, "missing reading");
         notes.push(format!("{name} has {missing} ({lines} {}{more})", shown.join(", ")));
     }
     if column.empty > 0 {
-        notes.push(format!("{name} is empty in {}", count(column.empty, "row", "rows")));
+        notes.push(format!("{name} is empty in {}", format::counted(column.empty, "row")));
     }
     if column.overloads > 0 {
-        let readings = count(column.overloads, "reading", "readings");
+        let readings = format::counted(column.overloads, "reading");
         notes.push(format!("{name} has {readings} beyond the instrument's range"));
     }
     notes
@@ -138,10 +137,6 @@ fn cells_without_value(column: &ColumnRead) -> Vec<String> {
 
 fn quoted(text: &str) -> String {
     format!("\"{text}\"")
-}
-
-fn count(number: u64, one: &str, many: &str) -> String {
-    text::count(usize::try_from(number).unwrap_or(usize::MAX), one, many)
 }
 
 fn listed(items: impl ExactSizeIterator<Item = String>) -> String {

@@ -45,7 +45,7 @@ pub use crate::console::{Audience, console_summary};
 use crate::document::Properties;
 pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview, reading_in_words};
 use crate::reports::Report;
-pub use crate::text::printable;
+pub use crate::text::{printable, shell_word};
 pub use crate::times::Times;
 
 /// The software and its version, as reports name it.

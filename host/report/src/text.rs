@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use inquisitor_findings::finding::{Estimate, Finding, Verdict};
+use inquisitor_findings::finding::{Estimate, Finding};
 use inquisitor_findings::format;
 
 /// Replaces characters that a terminal or a reader could take for something else than text: control characters,
@@ -41,15 +41,6 @@ pub(crate) fn escape_html(text: &str) -> String {
         }
     }
     escaped
-}
-
-pub(crate) fn verdict(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Verified => "VERIFIED",
-        Verdict::Measured => "MEASURED",
-        Verdict::Inconclusive => "INCONCLUSIVE",
-        Verdict::Falsified => "FALSIFIED",
-    }
 }
 
 /// A text with a capital letter. A name that is no plain word, such as `pH`, gets none.
@@ -107,8 +98,10 @@ pub(crate) fn percent(share: f64) -> String {
     }
 }
 
-pub(crate) fn count(number: usize, one: &str, many: &str) -> String {
-    format!("{number} {}", if number == 1 { one } else { many })
+/// The text as one word of a shell command. It is quoted only if a shell could take it for something else.
+pub fn shell_word(text: &str) -> String {
+    let is_plain = !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "_./:@%+=,-".contains(c));
+    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 #[cfg(test)]
@@ -119,6 +112,15 @@ mod tests {
     fn nothing_is_left_that_a_terminal_obeys() {
         assert_eq!(printable("plain ± text"), "plain ± text");
         assert_eq!(printable("a\u{1b}[31mb\nc\u{202e}d\u{9b}e"), "a\u{fffd}[31mb c\u{fffd}d\u{fffd}e");
+    }
+
+    #[test]
+    fn a_name_stays_one_word_in_a_suggested_command() {
+        assert_eq!(shell_word("Temp_1"), "Temp_1");
+        assert_eq!(shell_word("a/cold-chain"), "a/cold-chain");
+        assert_eq!(shell_word(""), "''");
+        assert_eq!(shell_word("Bo's files"), r"'Bo'\''s files'");
+        assert_eq!(shell_word("it's $(x)"), r"'it'\''s $(x)'");
     }
 
     #[test]

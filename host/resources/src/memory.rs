@@ -12,12 +12,12 @@ const MOST_KEPT: usize = 1024;
 
 /// Clones share the same memory.
 #[derive(Clone)]
-pub struct Memory {
+pub struct MemoryPool {
     usual: Shares,
     little: Shares,
 }
 
-impl Memory {
+impl MemoryPool {
     /// `whole` is in MiB.
     pub fn new(whole: usize) -> Self {
         let little = (whole / 4).min(MOST_KEPT);
@@ -47,7 +47,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_takes_little_waits_for_nothing_large() {
-        let memory = Memory::new(320);
+        let memory = MemoryPool::new(320);
         assert_eq!(memory.whole(), 240);
         let _all = memory.wait(Some("a"), 1000).await;
         let waits = memory.wait(Some("a"), 100);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use inquisitor_journal::Failure;
 use inquisitor_net::Grants;
-use inquisitor_resources::memory::Memory;
+use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::Shares;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
@@ -55,7 +55,7 @@ struct Shared {
     compilations: Semaphore,
     slots: Arc<Semaphore>,
     /// In MiB.
-    memory: Memory,
+    memory: MemoryPool,
     files: Shares,
     loaded: Mutex<LoadedPlugins>,
 }
@@ -118,7 +118,7 @@ impl Runtime {
         Ok(Self(Arc::new(Shared {
             compilations: Semaphore::new(config.concurrent_compilations.max(1)),
             slots: Arc::new(Semaphore::new(size.sessions as usize)),
-            memory: Memory::new(mebibytes(memory)),
+            memory: MemoryPool::new(mebibytes(memory)),
             files: Shares::new(budget::open_files() / 2),
             loaded: Mutex::default(),
             config,
@@ -201,7 +201,7 @@ impl Runtime {
 
     /// The memory in MiB that sessions, compilations and other large tasks share, without what the host keeps for
     /// itself. A [`Plugin`] does not take its share: the caller that runs its sessions does.
-    pub fn memory(&self) -> &Memory {
+    pub fn memory(&self) -> &MemoryPool {
         &self.0.memory
     }
 

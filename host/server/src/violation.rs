@@ -5,6 +5,7 @@ use std::fmt;
 
 use inquisitor_engine::FileProblem;
 use inquisitor_folder::confine::AllowedBy;
+use inquisitor_report::shell_word;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -188,21 +189,13 @@ fn command(
     if options.is_empty() {
         return None;
     }
-    let words = options.iter().map(|(option, values)| format!("{option} {}", quoted(&values.join(","))));
+    let words = options.iter().map(|(option, values)| format!("{option} {}", shell_word(&values.join(","))));
     let words = std::iter::once(program.to_owned()).chain(name.map(str::to_owned)).chain(words);
     Some(words.collect::<Vec<_>>().join(" "))
 }
 
 fn is_visible(character: char) -> bool {
     character == ' ' || character.is_ascii_graphic() || character.is_alphanumeric()
-}
-
-/// Quote a value as one word of a shell.
-fn quoted(value: &str) -> String {
-    if value.chars().all(|c| c.is_ascii_alphanumeric() || "_./:@%+=,-".contains(c)) {
-        return value.to_owned();
-    }
-    format!("'{}'", value.replace('\'', r"'\''"))
 }
 
 /// The values of the Helm chart that stand for the operator's options.

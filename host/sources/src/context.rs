@@ -12,7 +12,7 @@ use inquisitor_journal::{AttemptStore, Failure, Inquiry};
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::secrets::Resolver;
 use inquisitor_net::{Egress, Encryption, Stream, Trust};
-use inquisitor_resources::memory::Memory;
+use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_resources::threads::Threads;
 use inquisitor_substrate::table::{Format, unfinished};
@@ -31,7 +31,7 @@ pub struct Host {
     /// The threads for parsing, and for anything that a server can keep busy.
     pub threads: Threads,
     /// The memory that sources share with instruments.
-    pub memory: Memory,
+    pub memory: MemoryPool,
     /// The open files and connections that sources share with instruments.
     pub descriptors: Shares,
     /// The folder for the files of inquiries that were submitted with a key. `None` means the folder that was recorded with the

@@ -104,7 +104,7 @@ pub(crate) fn run(global: &Global, args: &args::example::Example) -> anyhow::Res
     print::result(global.output, &document, || {
         Ok(format!(
             "wrote {path}; its README.md explains it\n\nNext:\n  cd {}\n  {}",
-            quoted(&path),
+            inquisitor_report::shell_word(&path),
             example.command
         ))
     })?;
@@ -135,15 +135,6 @@ fn write(example: &Example, folder: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A path as one word of a shell command.
-fn quoted(path: &str) -> String {
-    if path.chars().all(|one| one.is_alphanumeric() || "/._-".contains(one)) {
-        path.to_owned()
-    } else {
-        format!("'{}'", path.replace('\'', r"'\''"))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
@@ -167,11 +158,5 @@ mod tests {
             example.files.iter().map(move |(name, _)| folder.join(name))
         };
         assert_eq!(there, EXAMPLES.iter().flat_map(paths).collect());
-    }
-
-    #[test]
-    fn a_folder_with_spaces_or_quotes_is_one_word() {
-        assert_eq!(quoted("a/cold-chain"), "a/cold-chain");
-        assert_eq!(quoted("Bo's files"), r"'Bo'\''s files'");
     }
 }

@@ -106,7 +106,7 @@ fn status(inquiry: &InquirySummary) -> String {
             None => "observing".to_owned(),
         },
         (InquiryStatus::Running, ..) => "running".to_owned(),
-        (InquiryStatus::Concluded, Some(verdict), _) => print::word(verdict),
+        (InquiryStatus::Concluded, Some(verdict), _) => verdict.to_string(),
         (InquiryStatus::Aborted, _, Some(reason)) => format!("aborted: {reason}"),
         (InquiryStatus::Concluded, ..) => "concluded".to_owned(),
         (InquiryStatus::Aborted, ..) => "aborted".to_owned(),

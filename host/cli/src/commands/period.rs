@@ -51,7 +51,7 @@ fn table(periods: &[Period]) -> Table {
         let [readings, alarms] = [period.readings, period.alarms].map(|count| count.to_string());
         table.row([
             &period.name,
-            &print::word(&period.verdict),
+            &period.verdict.to_string(),
             &readings,
             &alarms,
             &time(&period.from),

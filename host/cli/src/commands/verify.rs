@@ -57,7 +57,7 @@ fn text(verification: &Verification, given: Option<&VerifierKey>) -> String {
         let claimed = if *outcome == Outcome::Differs { "claims " } else { "" };
         lines.push(format!("  inquiry  {name} ({inquiry})"));
         lines.extend(period.iter().map(|period| format!("  period   {period}")));
-        lines.push(format!("  finding  {claimed}{}, recorded {}", print::word(verdict), time(recorded)));
+        lines.push(format!("  finding  {claimed}{verdict}, recorded {}", time(recorded)));
         lines.extend(reason.iter().flat_map(|reason| wrapped("          ", reason, print::width())));
     }
     let whose = if given.map(ToString::to_string) == *signer {

@@ -9,7 +9,6 @@ use inquisitor_manifest::plan::Plan;
 use itertools::Itertools as _;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 use crate::command::parts::{Digest, RepeatedSteps, digest};
@@ -127,15 +126,6 @@ pub(crate) fn to_json<T: Serialize + DeserializeOwned>(what: &str, value: &T) ->
     // would stop a member.
     serde_json::from_slice::<T>(&bytes).map_err(cannot)?;
     Ok(bytes.into())
-}
-
-/// A unit variant's name as serde writes it.
-pub(crate) fn word<T: Serialize>(value: &T) -> Result<String> {
-    match serde_json::to_value(value) {
-        Ok(Value::String(word)) => Ok(word),
-        Ok(other) => Err(ConductorError::Command(format!("{other} is not a word"))),
-        Err(error) => Err(ConductorError::Command(error.to_string())),
-    }
 }
 
 pub(crate) fn number(what: &str, value: usize) -> Result<u32> {

@@ -16,7 +16,7 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Destination, Parameters};
 use inquisitor_net::Egress;
 use inquisitor_net::redact::Redactor;
-use inquisitor_resources::memory::Memory;
+use inquisitor_resources::memory::MemoryPool;
 use inquisitor_sources::Host;
 use inquisitor_sources::s3::{Keys, error_text, retry_after, signed_put};
 use md5::{Digest as _, Md5};
@@ -37,7 +37,7 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 pub(crate) struct Destinations {
     store: Arc<dyn AttemptStore>,
     egress: Egress,
-    memory: Memory,
+    memory: MemoryPool,
     pub(super) artifact_root: Option<PathBuf>,
 }
 

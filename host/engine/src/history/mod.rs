@@ -14,7 +14,7 @@ use inquisitor_findings::alarm::{Transition, Watch};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::{Clock, Memory, StepFailure};
+use inquisitor_findings::{Carryover, Clock, StepFailure};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::shares::Share;
@@ -99,7 +99,7 @@ pub(crate) struct History {
     /// When a continuous inquiry began; `None` if every step runs once.
     since: Option<i64>,
     /// A summary of the forgotten rounds.
-    memory: Memory,
+    memory: Carryover,
     /// Whether the journal lacks the current `memory`.
     is_news: bool,
     /// The alarms that open and close with the last finding.
@@ -133,7 +133,7 @@ impl History {
             memory_of_readings: 0,
             kept_with: 0,
             since,
-            memory: Memory::default(),
+            memory: Carryover::default(),
             is_news: false,
             transitions: Vec::new(),
             basis: None,
@@ -142,7 +142,7 @@ impl History {
     }
 
     /// Take over the summary of an earlier driver if it covers more time.
-    fn remember(&mut self, memory: &Memory) {
+    fn remember(&mut self, memory: &Carryover) {
         let lost = &self.memory.lost | &memory.lost;
         let mut losses = std::mem::take(&mut self.memory.losses);
         losses.merge(&memory.losses);
@@ -153,7 +153,7 @@ impl History {
     }
 
     /// The summary for the next record; `None` if the journal already has it.
-    pub(crate) fn news(&mut self) -> Option<Box<Memory>> {
+    pub(crate) fn news(&mut self) -> Option<Box<Carryover>> {
         std::mem::take(&mut self.is_news).then(|| Box::new(self.memory.clone()))
     }
 
@@ -332,9 +332,9 @@ impl History {
     }
 
     /// A summary that has only the data that were not read.
-    pub(crate) fn unread(mut self, plan: &Plan, behind: &[usize]) -> Memory {
+    pub(crate) fn unread(mut self, plan: &Plan, behind: &[usize]) -> Carryover {
         self.note_unjudged(plan, behind);
-        let mut unread = Memory::default();
+        let mut unread = Carryover::default();
         unread.losses = self.recoverable();
         unread.losses.merge(&self.memory.losses);
         (unread.lost, unread.behind) = (self.memory.lost, self.memory.behind);

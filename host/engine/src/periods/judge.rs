@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::{Memory, conclude_period, lead_in};
+use inquisitor_findings::{Carryover, conclude_period, lead_in};
 use inquisitor_journal::archive::Archive;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
@@ -50,7 +50,7 @@ pub(crate) fn judge(
     own: Archive,
     readings: &Archive,
     mut lead: Archive,
-    unread: &Memory,
+    unread: &Carryover,
     stop: &AtomicBool,
 ) -> Option<Judged> {
     lead.extend(lead_in_of(plan, span, span.end, readings));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_executor::LocalExecutor;
-use inquisitor_findings::Memory;
+use inquisitor_findings::Carryover;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::{Inquiry, Journal};
 use parking_lot::Mutex;
@@ -30,7 +30,7 @@ pub(crate) struct Run<'a> {
     /// Ends the calls that are under way.
     pub(crate) calls: CancellationToken,
     /// A summary of forgotten rounds, which goes into the next final record.
-    pub(crate) memory: Mutex<Option<Box<Memory>>>,
+    pub(crate) memory: Mutex<Option<Box<Carryover>>>,
     pub(crate) suspects: Suspects,
     /// The homes of continuous steps, by position.
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,
@@ -42,7 +42,7 @@ impl Run<'_> {
     }
 
     /// Put this summary into the next final record.
-    pub(crate) fn remember(&self, memory: Box<Memory>) {
+    pub(crate) fn remember(&self, memory: Box<Carryover>) {
         *self.memory.lock() = Some(memory);
     }
 

@@ -328,7 +328,8 @@ pub fn in_words(axiom: &Axiom) -> String {
     }
 }
 
-/// Exclude malformed readings, and convert the others to the quantity's unit.
+/// Exclude malformed readings, and convert the others to the quantity's unit. Runs that pass [`is_final`] are skipped, so
+/// a new check must go there too.
 fn intake<'a>(
     plan: &Plan,
     table: &mut Table<'a>,

@@ -16,7 +16,7 @@ pub(crate) struct Departures {
     more: usize,
 }
 
-/// The old memory covers the time up to `known_until`, the next one that up to `settled`. `asserted` is the range of the
+/// The old carryover covers the time up to `known_until`, the next one that up to `settled`. `asserted` is the range of the
 /// asserted state.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Covered {

@@ -87,6 +87,18 @@ pub enum Verdict {
     Falsified,
 }
 
+/// The same word as in JSON, such as `VERIFIED`. The ledger stores it, so it must not change.
+impl std::fmt::Display for Verdict {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.pad(match self {
+            Self::Verified => "VERIFIED",
+            Self::Measured => "MEASURED",
+            Self::Inconclusive => "INCONCLUSIVE",
+            Self::Falsified => "FALSIFIED",
+        })
+    }
+}
+
 /// The estimate of one quantity: its mean over the record. If a requirement speaks of the quantity, the estimate covers the
 /// requirement's period, and changes over time add nothing to its uncertainty.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -503,4 +515,16 @@ pub struct Categorical {
     pub readings: usize,
     /// The most frequent values as text with their counts, at most ten, the most frequent first.
     pub values: Vec<(String, usize)>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_verdict_is_displayed_as_it_is_serialized() {
+        for verdict in [Verdict::Verified, Verdict::Measured, Verdict::Inconclusive, Verdict::Falsified] {
+            assert_eq!(serde_json::to_value(verdict).unwrap(), verdict.to_string());
+        }
+    }
 }

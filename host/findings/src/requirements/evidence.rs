@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
 
-use super::memory::{Clock, Memory};
+use super::carryover::{Carryover, Clock};
 use crate::axioms;
 use crate::derived::formula::Formula;
 use crate::estimate::Estimator;
@@ -34,14 +34,14 @@ impl Evidence<'_, '_> {
     /// reading is no number in the quantity's unit. In a running inquiry, a failed step is a gap instead.
     pub(crate) fn unknown_value(
         &self,
-        memory: &Memory,
+        carryover: &Carryover,
         quantity: &str,
         is_witness: impl Fn(&str) -> bool,
         tolerated: usize,
     ) -> Option<String> {
         let failed =
             || self.failures.iter().filter(|one| self.clock.is_none() && is_witness(&one.instrument));
-        let remembered = memory.incomparable.get(quantity).into_iter().flatten().map(String::as_str);
+        let remembered = carryover.incomparable.get(quantity).into_iter().flatten().map(String::as_str);
         let incomparable =
             remembered.chain(self.judged.incomparable(self.table, quantity)).filter(|id| is_witness(id));
         let instruments: BTreeSet<&str> =
@@ -61,12 +61,12 @@ impl Evidence<'_, '_> {
         Some(clock.now.saturating_sub_unsigned(self.plan.settling()).max(clock.since))
     }
 
-    /// The memory with what the readings add to it, apart from the courses.
-    pub(super) fn remember(&self, memory: &Memory) -> Memory {
+    /// The carryover with what the readings add to it, apart from the courses.
+    pub(super) fn remember(&self, carryover: &Carryover) -> Carryover {
         let required = self.plan.requirements.iter().map(|asked| &asked.quantity);
         let believed = self.plan.belief.iter().map(|belief| &belief.quantity);
         let inputs = self.formulas.values().flatten().flat_map(|formula| &formula.names);
-        memory.after(
+        carryover.after(
             required.chain(believed).chain(inputs),
             self.table,
             self.judged,

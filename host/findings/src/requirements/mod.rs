@@ -12,14 +12,15 @@
 //! | `decision` | the rule |
 //! | `alarms` | which alarms open and close |
 //! | `figures`, `sentences`, `advice`, `remarks` | put the result into the finding |
-//! | `memory`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
+//! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
 //! # Running inquiries
-//! [`Memory`] holds a summary of each course up to the *settled* time. Before it, no axiom can exclude a reading any
+//! [`Carryover`] holds a summary of each course up to the *settled* time. Before it, no axiom can exclude a reading any
 //! more. Later readings are judged anew each time.
 
 mod advice;
 mod alarms;
+mod carryover;
 mod combined;
 mod decision;
 mod evidence;
@@ -27,7 +28,6 @@ mod figures;
 mod kinetic;
 mod limits;
 mod lost;
-mod memory;
 mod record;
 mod remarks;
 mod sample;
@@ -42,10 +42,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_manifest::spec::{Method, Requirement, Subject};
 
 use self::alarms::Alarms;
+pub use self::carryover::{Carryover, Clock};
 pub(crate) use self::evidence::Evidence;
 use self::limits::Limits;
 pub use self::limits::lead_in;
-pub use self::memory::{Clock, Memory};
 use self::record::{Kind, Record};
 use self::sentences::Telling;
 use self::subject::{Judge, Judged};
@@ -67,14 +67,14 @@ const STRETCHES: usize = 1000;
 /// Judges every requirement. Also returns remarks on their records, and what a running inquiry should remember.
 pub(crate) fn judge(
     evidence: &Evidence<'_, '_>,
-    memory: &Memory,
-) -> (Vec<RequirementFinding>, Vec<String>, Memory) {
-    let mut next = evidence.remember(memory);
+    carryover: &Carryover,
+) -> (Vec<RequirementFinding>, Vec<String>, Carryover) {
+    let mut next = evidence.remember(carryover);
     let (mut findings, mut remarks) = (Vec::new(), Vec::new());
     for asked in &evidence.plan.requirements {
         let courses = next.courses.entry(asked.id.clone()).or_default();
         let (mut finding, own) =
-            evidence.requirement(asked, memory, next.settled, courses, &mut next.transitions);
+            evidence.requirement(asked, carryover, next.settled, courses, &mut next.transitions);
         let is_running = evidence.clock.is_some_and(|clock| !clock.has_ended);
         let never_read = Present { state: State::NoData, since: finding.from };
         for subject in &mut finding.subjects {
@@ -84,7 +84,7 @@ pub(crate) fn judge(
         remarks.extend(new);
         findings.push(finding);
     }
-    if let Some((watch, clock)) = memory.watch.as_ref().zip(evidence.clock) {
+    if let Some((watch, clock)) = carryover.watch.as_ref().zip(evidence.clock) {
         next.transitions.extend(alarms::unwatched(evidence.plan, &findings, watch, clock.now));
     }
     (findings, remarks, next)
@@ -110,7 +110,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
     fn requirement(
         &self,
         asked: &'t Requirement,
-        memory: &'t Memory,
+        carryover: &'t Carryover,
         settled: Option<i64>,
         courses: &mut BTreeMap<String, Tally>,
         transitions: &mut Vec<Transition>,
@@ -121,19 +121,20 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             Some(formula) => formula
                 .iter()
                 .flat_map(|formula| &formula.names)
-                .map(|name| self.input(asked, memory, name))
+                .map(|name| self.input(asked, carryover, name))
                 .collect(),
-            None => vec![self.input(asked, memory, &asked.quantity)],
+            None => vec![self.input(asked, carryover, &asked.quantity)],
         };
         let (from, until) = self.period(asked, &inputs);
         inputs
             .iter_mut()
             .flat_map(|input| &mut input.records)
             .for_each(|record| record.date_untimed_rows(from));
-        let period = Period { from, until, known_until: memory.settled, settled };
+        let period = Period { from, until, known_until: carryover.settled, settled };
         let measured =
             self.table.quantity_named(&asked.quantity).and_then(|number| self.units[number as usize]);
-        let unit = derived.map(|derived| derived.unit.as_str()).or(measured).or(memory.unit(&asked.quantity));
+        let unit =
+            derived.map(|derived| derived.unit.as_str()).or(measured).or(carryover.unit(&asked.quantity));
         let unit = unit.or(asked.unit.as_deref()).unwrap_or("1");
         let mut finding = RequirementFinding {
             id: asked.id.clone(),
@@ -160,7 +161,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             Err(error) => {
                 finding.unit = finding.written_unit.take().unwrap_or(finding.unit);
                 finding.subjects.push(unanswered(CONSENSUS, error.to_string()));
-                transitions.extend(self.alarms(asked, memory, &finding, &[], None));
+                transitions.extend(self.alarms(asked, carryover, &finding, &[], None));
                 return (finding, Vec::new());
             }
         };
@@ -176,7 +177,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             Combination { is_median: !is_weighted, max_faulty: arbitration.max_faulty as usize };
         finding.combination = (asked.of == Some(Subject::Consensus)).then_some(combination);
         let mut judge =
-            Judge { evidence: self, memory, asked, limits: &limits, period, combination, courses };
+            Judge { evidence: self, carryover, asked, limits: &limits, period, combination, courses };
         let (subjects, refused) = match formula {
             None => measured_subjects(&mut judge, &inputs[0]),
             Some(Ok(formula)) => derived_subjects(&mut judge, formula, &inputs),
@@ -213,7 +214,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let records: Vec<&Record<'_, '_>> =
             subjects.iter().flat_map(|judged| judged.records.iter().copied()).collect();
         let remarks = remarks::of(asked, &finding, &records, period);
-        transitions.extend(self.alarms(asked, memory, &finding, &subjects, Some(&limits)));
+        transitions.extend(self.alarms(asked, carryover, &finding, &subjects, Some(&limits)));
         (finding, remarks)
     }
 
@@ -221,12 +222,12 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
     fn alarms(
         &self,
         asked: &Requirement,
-        memory: &Memory,
+        carryover: &Carryover,
         finding: &RequirementFinding,
         judged: &[Judged<'_, '_, '_>],
         limits: Option<&Limits>,
     ) -> Vec<Transition> {
-        let Some(watch) = &memory.watch else { return Vec::new() };
+        let Some(watch) = &carryover.watch else { return Vec::new() };
         let (alarms, silent) = (Alarms { plan: self.plan, asked, finding, watch }, Recent::default());
         let courses = judged.iter().filter_map(|one| one.recent.as_ref()).chain(std::iter::repeat(&silent));
         finding
@@ -237,11 +238,11 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             .collect()
     }
 
-    fn input(&self, asked: &'t Requirement, memory: &'t Memory, quantity: &'t str) -> Input<'t, 'a> {
+    fn input(&self, asked: &'t Requirement, carryover: &'t Carryover, quantity: &'t str) -> Input<'t, 'a> {
         let is_input = quantity != asked.quantity;
         let listed = if is_input { &[] } else { asked.instruments.as_slice() };
         let mut ids = measuring(self.plan, self.table, quantity, listed);
-        for id in memory.witnesses(quantity).filter(|_| listed.is_empty()) {
+        for id in carryover.witnesses(quantity).filter(|_| listed.is_empty()) {
             if !ids.contains(&self.table.witness(quantity, id)) {
                 ids.push(id);
             }

@@ -256,7 +256,7 @@ impl Telling<'_, '_, '_> {
                 format!("{when}, so nobody knows how large the value was"),
             );
         }
-        let readings = counted(tally.contradicting as u64, "excluded reading");
+        let readings = counted(tally.contradicting, "excluded reading");
         if self.is_derived {
             return (format!("{readings} of its inputs may be true"), self.exclusions());
         }

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Extent, Requirement};
 
+use super::carryover::Carryover;
 use super::combined::{self, Group};
 use super::decision::{self, Cause, decide};
 use super::evidence::Evidence;
 use super::limits::{Limits, lead_in};
 use super::lost::{self, Member};
-use super::memory::Memory;
 use super::record::{Excluded, Kind, Record};
 use super::sample::Sample;
 use super::tally::{Period, Recent, Tallies, Tally};
@@ -24,7 +24,7 @@ use crate::reading::is_overload;
 /// One requirement while it is judged.
 pub(super) struct Judge<'r, 't, 'a> {
     pub(super) evidence: &'r Evidence<'t, 'a>,
-    pub(super) memory: &'r Memory,
+    pub(super) carryover: &'r Carryover,
     pub(super) asked: &'r Requirement,
     pub(super) limits: &'r Limits,
     pub(super) period: Period,
@@ -65,7 +65,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let mut excluded = Vec::new();
         if let Some(record) = record {
             // A summary cannot take unseen time back, so it gets no loss that may still be recovered.
-            let for_good = lost::counting(&self.memory.losses, self.asked, id);
+            let for_good = lost::counting(&self.carryover.losses, self.asked, id);
             for value in record.values(tallies.followed()) {
                 let may_be_seen = !lost::is_between(&for_good, tallies.all.until, value.time);
                 tallies.push(value.sample(), !value.own.is_nan(), may_be_seen);
@@ -214,7 +214,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             lead_from: period.from.saturating_sub_unsigned(if has_lead_in { lead_in(plan) } else { 0 }),
             lead: None,
             is_joined: plan.calendar().is_some(),
-            recent: self.memory.watch.as_ref().map(|_| Recent::after(&earlier, max_gap)),
+            recent: self.carryover.watch.as_ref().map(|_| Recent::after(&earlier, max_gap)),
             kept: earlier.clone(),
             all: earlier,
         }
@@ -245,7 +245,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             tallies.at(time, |tally| tally.ambiguous = tally.ambiguous.or(Some(time)));
         }
         let Some(clock) = self.evidence.clock else { return };
-        let Memory { called, heard, .. } = self.memory;
+        let Carryover { called, heard, .. } = self.carryover;
         let judging = Judging { plan: self.evidence.plan, record, limits, period: self.period };
         let late = judging.late(called, heard) + judging.late_excluded(excluded, called);
         let ahead = judging.ahead(self.asked.until);
@@ -273,8 +273,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             (has_rows && self.asked.max_gap.is_some())
                 .then(|| "its rows have no times, so `max_gap` cannot be checked; leave it out".to_owned())
         };
-        let unknown = || self.evidence.unknown_value(self.memory, quantity, |other| other == id, 0);
-        self.memory.unjudged(id).or_else(unknown).or_else(lacks_times).map(Cause::Unjudged)
+        let unknown = || self.evidence.unknown_value(self.carryover, quantity, |other| other == id, 0);
+        self.carryover.unjudged(id).or_else(unknown).or_else(lacks_times).map(Cause::Unjudged)
     }
 
     fn end(

@@ -15,7 +15,7 @@ use super::sums::Sums;
 use crate::dissent::Dissenters;
 use crate::finding::{Excursion, Gap, MAX_STRETCHES, Present, State};
 
-/// The period that is judged. The old memory covers the time up to `known_until`; the next one will cover the time up
+/// The period that is judged. The old carryover covers the time up to `known_until`; the next one will cover the time up
 /// to `settled`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Period {

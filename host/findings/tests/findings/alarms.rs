@@ -3,7 +3,7 @@
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
 use inquisitor_findings::alarm::{Pause, Signature, Standing, Topic, Transition, Watch};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Clock, Memory, conclude_running};
+use inquisitor_findings::{Carryover, Clock, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement};
 
@@ -14,7 +14,7 @@ const HISTORY: usize = 20;
 /// A logger that is asked every minute, and whose old rounds are forgotten.
 struct Fridge {
     plan: Plan,
-    memory: Memory,
+    memory: Carryover,
     kept: Vec<Observed>,
     watch: Watch,
     /// Cause, the minute at which the alarm was raised, and the minute at which it closed.
@@ -29,7 +29,7 @@ impl Fridge {
         plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE.unsigned_abs()));
         Self {
             plan,
-            memory: Memory::default(),
+            memory: Carryover::default(),
             kept: Vec::new(),
             watch: Watch::default(),
             alarms: Vec::new(),

@@ -5,7 +5,7 @@ use crate::common::{
 };
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observed, Series, Value};
-use inquisitor_findings::{Clock, Memory, StepFailure, conclude, conclude_running};
+use inquisitor_findings::{Carryover, Clock, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
@@ -84,7 +84,7 @@ fn belief_needs_the_instruments_that_may_not_fail() {
 /// The findings of a running inquiry after each of these readings, of which the latest `history` are at hand.
 fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec<Finding> {
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
-    let mut memory = Memory::default();
+    let mut memory = Carryover::default();
     let mut findings = Vec::new();
     for last in 0..values.len() {
         let first = (last + 1).saturating_sub(history);
@@ -113,7 +113,7 @@ fn a_row_of_the_future_counts_for_nothing_and_hides_no_silence() {
         *series.times.last_mut().unwrap() += ahead;
         let observed = [Observed { time: called, ..of_series("a", series) }];
         let clock = Clock { since: START, now: called + HOUR / 2, has_ended: false };
-        let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Memory::default());
+        let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Carryover::default());
         assert_eq!(finding.instruments[0].excluded, excluded);
         assert_eq!(finding.silent.len(), 1, "{ahead}");
         assert!(finding.instruments[0].latest[0].usable.unwrap().time <= called);
@@ -215,7 +215,7 @@ fn a_doubtful_reading_that_comes_after_its_time_or_before_it_confirms_nothing() 
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
     let clock = Clock { since: START, now: steady(5.0).times[90], has_ended: false };
     // Most of the time was judged while nothing had come.
-    let (_, memory) = conclude_running(&plan, &[], &[], clock, &Memory::default());
+    let (_, memory) = conclude_running(&plan, &[], &[], clock, &Carryover::default());
     for (at, why) in [(10, "came after that time"), (95, "came before its time")] {
         for (value, is_doubtful) in [(5.1, false), (7.99, true), (20.0, true)] {
             let mut series = steady(5.0);

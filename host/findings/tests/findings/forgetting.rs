@@ -2,7 +2,7 @@
 
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Clock, Memory, conclude_running};
+use inquisitor_findings::{Carryover, Clock, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
@@ -35,7 +35,7 @@ fn reading(second: i64, value: f64) -> Series {
 
 /// The last finding. All is well, except in the rounds for which `of_b` has a reading.
 fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Finding {
-    let (mut memory, mut kept, mut last) = (Memory::default(), Vec::new(), None);
+    let (mut memory, mut kept, mut last) = (Carryover::default(), Vec::new(), None);
     for round in 0..=ROUNDS {
         let now = START + round * SECOND;
         for (id, series) in [("a", reading(round, 5.0)), ("b", of_b(round).unwrap_or(reading(round, 5.1)))] {

@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::loss::{Loss, Part};
-use inquisitor_findings::{Clock, Memory, conclude_running, conclude_unless};
+use inquisitor_findings::{Carryover, Clock, conclude_running, conclude_unless};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Belief, Requirement};
 
@@ -29,7 +29,7 @@ fn find(plan: &Plan, last: f64, losses: &[(&str, Loss)]) -> Finding {
         let value = |minute: i32| if minute == 9 { last } else { 5.0 } + 0.01 * f64::from((minute + own) % 4);
         logger(id, 1, &Vec::from_iter((0..10).map(value)))
     });
-    let mut memory = Memory::default();
+    let mut memory = Carryover::default();
     for (id, loss) in losses {
         memory.losses.add(id, loss.clone());
     }
@@ -101,11 +101,11 @@ fn a_running_inquiry_counts_a_loss_of_settled_time_and_forgets_one_that_was_reco
     let plan = asking(&["a"], fridge());
     let observed = [logger("a", 1, &[5.0, 5.1, 5.0, 5.2, 5.0, 5.1])];
     let clock = Clock { since: START, now: START + 5 * MINUTE, has_ended: false };
-    let mut memory = Memory::default();
+    let mut memory = Carryover::default();
     memory.recoverable.add("a", Loss { is_recoverable: true, ..after(3) });
     let (finding, next) = conclude_running(&plan, &observed, &[], clock, &memory);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    let mut stored: Memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
+    let mut stored: Carryover = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
     assert_eq!(conclude_running(&plan, &observed, &[], clock, &stored).0.verdict, Verdict::Verified);
     stored.losses.add("a", after(1));
     assert_eq!(conclude_running(&plan, &observed, &[], clock, &stored).0.verdict, Verdict::Inconclusive);

@@ -3,7 +3,7 @@
 use crate::common::{SECOND, START, of_series, plan, storage, temperatures};
 use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Clock, Memory, conclude, conclude_running};
+use inquisitor_findings::{Carryover, Clock, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 use proptest::prelude::*;
@@ -95,7 +95,7 @@ fn what_a_running_inquiry_forgets_stays_in_its_summary() {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
-    let mut memory = Memory::default();
+    let mut memory = Carryover::default();
     let mut last = None;
     for round in 0..600_i64 {
         // An hour of excursion in the second hour; each time the last 30 readings are at hand.
@@ -139,7 +139,7 @@ fn the_answer_does_not_change_while_a_round_is_under_way() {
             meter("c", rounds(2), 0.02, 5.1),
         ];
         let clock = Clock { since: START, now: START + 5 * MINUTE + 2 * SECOND, has_ended: false };
-        let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Memory::default());
+        let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Carryover::default());
         assert_eq!(finding.verdict, Verdict::Verified, "{asked}: {:?}", finding.reasons);
     }
 }
@@ -152,7 +152,7 @@ fn silence_is_news_and_leaves_a_running_requirement_undecided() {
     let observed = [of_series("supply", at(&[0.0, 0.5, 1.0], &[5.0; 3]))];
     let at_second = |now: i64| {
         let clock = Clock { since: START, now: START + now * SECOND, has_ended: false };
-        conclude_running(&plan, &observed, &[], clock, &Memory::default()).0
+        conclude_running(&plan, &observed, &[], clock, &Carryover::default()).0
     };
     assert_eq!(at_second(70).verdict, Verdict::Verified);
     let finding = at_second(100);
@@ -173,7 +173,7 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
     }
     let total = 30 * 24 * 360_i64;
     let temperature = |round: i64| if (10_000..12_000).contains(&round) { 20.0 } else { 5.0 };
-    let mut memory = Memory::default();
+    let mut memory = Carryover::default();
     let mut sizes = Vec::new();
     let mut last = None;
     // The finding is drawn each half hour, with the readings of an hour at hand.
@@ -215,7 +215,7 @@ fn what_comes_late_is_not_passed_over() {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
-    let (mut memory, mut verdict) = (Memory::default(), None);
+    let (mut memory, mut verdict) = (Carryover::default(), None);
     for round in 0..60_i64 {
         let now = START + round * MINUTE;
         let kept: Vec<f64> = (0..=round).map(|minute| minute as f64).collect();
@@ -248,7 +248,7 @@ fn a_permitted_excursion_that_is_read_again_in_each_round_stays_permitted() {
         for instrument in plan.instruments.values_mut() {
             instrument.probe_interval = Some(MINUTE.unsigned_abs());
         }
-        let mut memory = Memory::default();
+        let mut memory = Carryover::default();
         let mut kept: Vec<Observed> = Vec::new();
         for round in 2..60_i64 {
             let now = START + round * MINUTE;
@@ -422,7 +422,7 @@ fn time_that_nobody_saw_is_no_warm_time() {
 fn instruments_with_different_intervals_keep_a_complete_summary() {
     let mut plan = plan(&["quick", "slow"]);
     plan.requirements = vec![Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }];
-    let mut memory = Memory::default();
+    let mut memory = Carryover::default();
     let mut verdicts = Vec::new();
     for (id, interval) in [("quick", 10), ("slow", 30)] {
         plan.instruments.get_mut(id).unwrap().probe_interval = Some((interval * SECOND).unsigned_abs());
@@ -493,7 +493,8 @@ fn the_memory_has_every_field_that_a_member_of_data_format_3_requires() {
     let clock = Clock { since: START, now: START + 9 * MINUTE, has_ended: false };
     let observed = [of_series("a", temperatures(&[5.0; 10], 0.1))];
     let memory =
-        serde_json::to_value(conclude_running(&plan, &observed, &[], clock, &Memory::default()).1).unwrap();
+        serde_json::to_value(conclude_running(&plan, &observed, &[], clock, &Carryover::default()).1)
+            .unwrap();
     let tally = &memory["courses"]["EachInstrument"]["a"];
     let required = "until samples accuracy_is_known assessed unassessed gaps contradicting sides kinetic dissenters roughness";
     assert!(required.split(' ').all(|field| !tally[field].is_null()), "{tally}");

@@ -2,7 +2,7 @@
 
 use inquisitor_findings::finding::{Finding, State, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Clock, Memory, conclude_running};
+use inquisitor_findings::{Carryover, Clock, conclude_running};
 use inquisitor_manifest::spec::{Allowance, Requirement, WarningLimits};
 
 use crate::common::{MINUTE, START, checked, fridge, logger, of_series, plan, record, temperatures};
@@ -15,7 +15,7 @@ fn watch(asked: Requirement, values: &[f64]) -> Vec<Finding> {
     plan.requirements = vec![asked];
     plan.execution.history = HISTORY as u32;
     plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE.unsigned_abs()));
-    let (mut memory, mut kept, mut findings) = (Memory::default(), Vec::new(), Vec::new());
+    let (mut memory, mut kept, mut findings) = (Carryover::default(), Vec::new(), Vec::new());
     for (minute, value) in (0..).zip(values) {
         let now = START + minute * MINUTE;
         if !value.is_nan() {

@@ -4,6 +4,7 @@
 use inquisitor_findings::answer::difference_unit;
 use inquisitor_findings::arbitration::EQUIVALENCE;
 use inquisitor_findings::finding::Contribution;
+use inquisitor_findings::format::counted;
 
 use super::axis::{padded, range};
 use super::data::Selection;
@@ -78,7 +79,7 @@ pub(super) fn draw(title: &str, selection: &Selection<'_, '_>, wanted: Option<&[
     }
     frame.explain(Key::None, format!("bars: {EQUIVALENCE}"));
     if all.len() > shown.len() {
-        let more = text::count(all.len() - shown.len(), "more instrument", "more instruments");
+        let more = counted(all.len() - shown.len(), "more instrument");
         frame.explain(Key::None, format!("{more} not drawn"));
     }
     frame.finish()

@@ -6,7 +6,6 @@ use inquisitor_findings::format;
 use super::axis::{Axis, Tick};
 use super::data::Records;
 use crate::drawing::{Anchor, Drawing, Ink, Pen, Point, Style};
-use crate::text::count;
 
 /// Width of a chart in its own units.
 const WIDTH: f64 = 720.0;
@@ -106,17 +105,17 @@ impl Frame {
         }
         if !quiet.is_empty() {
             let conform = quiet.iter().all(|one| one.decision == Some(Decision::Conforms));
-            let others = count(quiet.len(), "other instrument", "other instruments");
+            let others = format::counted(quiet.len(), "other instrument");
             self.explain(key(Ink::Quiet), if conform { format!("{others} (conforming)") } else { others });
         }
         if records.left_out > 0 {
             self.explain(
                 Key::None,
-                format!("{} not drawn", count(records.left_out, "more instrument", "more instruments")),
+                format!("{} not drawn", format::counted(records.left_out, "more instrument")),
             );
         }
         if records.incomparable > 0 {
-            let readings = count(records.incomparable, "reading", "readings");
+            let readings = format::counted(records.incomparable, "reading");
             self.explain(
                 Key::None,
                 format!("{readings} without a value in {} not drawn", format::unit(unit)),

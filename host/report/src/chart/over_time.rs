@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use inquisitor_findings::coverage::factor;
 use inquisitor_findings::finding::{Estimate, Moment, RequirementFinding};
+use inquisitor_findings::format::counted;
 
 use super::axis::{Axis, TimeAxis, padded, range};
 use super::data::{Records, Selection, Series};
@@ -11,7 +12,6 @@ use super::frame::{Frame, Key, LABEL, nothing};
 use super::limits::{Limits, draw_levels};
 use super::reduced::{Reading, Reduced};
 use crate::drawing::{Drawing, Ink, Pen, Point};
-use crate::text::count;
 use crate::times::Times;
 
 /// Diameter of a reading that is drawn as a dot, and of an excluded one.
@@ -144,7 +144,7 @@ fn draw_excluded(frame: &mut Frame, x: &TimeAxis, records: &Records<'_>) {
     if excluded > 0 {
         let is_cut = readings().any(|one| !(frame.top..=frame.bottom).contains(&frame.y.at(one.value)));
         let edge = if is_cut { " (on the edge if beyond the scale)" } else { "" };
-        let label = count(excluded, "excluded reading", "excluded readings") + edge;
+        let label = counted(excluded, "excluded reading") + edge;
         frame.explain(Key::Dot(Ink::Quiet, EXCLUDED_DOT + 1.0), label);
     }
 }

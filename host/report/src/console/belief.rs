@@ -6,7 +6,7 @@ use inquisitor_findings::format;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, Page, name, plain};
 use crate::Summary;
-use crate::text::{count, printable};
+use crate::text::printable;
 use crate::times::Times;
 
 pub(super) fn belief(page: &mut Page, input: &Summary<'_>, times: &Times) {
@@ -29,7 +29,7 @@ pub(super) fn belief(page: &mut Page, input: &Summary<'_>, times: &Times) {
             plain(format!(
                 "  {who}held throughout with p {held}{}, at {}{unseen}",
                 decide_at.unwrap_or_default(),
-                count(belief.moments, "moment", "moments")
+                format::counted(belief.moments, "moment")
             )),
         ],
     );

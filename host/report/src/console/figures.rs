@@ -5,7 +5,7 @@ use inquisitor_findings::finding::{Categorical, Contribution, DerivedFinding, Es
 use inquisitor_findings::format;
 
 use super::page::{BOLD, DIM, DOUBTFUL, INDENT, MAX_LINES, PLAIN, Page, Piece, name, plain};
-use crate::text::{self, count, printable};
+use crate::text::{self, printable};
 use crate::times::Times;
 
 /// Values of an observation that are shown; the reports have more.
@@ -35,8 +35,8 @@ pub(super) fn estimates(page: &mut Page, finding: &Finding, times: &Times) {
 
 /// Remarks that a reader of an estimate's figures must know.
 fn remarks(estimate: &Estimate, times: &Times) -> String {
-    let instruments = count(estimate.contributions.len(), "instrument", "instruments");
-    let mut remarks = vec![format!("{instruments}, {}", count(estimate.readings, "reading", "readings"))];
+    let instruments = format::counted(estimate.contributions.len(), "instrument");
+    let mut remarks = vec![format!("{instruments}, {}", format::counted(estimate.readings, "reading"))];
     remarks.extend(
         estimate.since.map(|since| format!("only the readings that are kept, since {}", times.at(since))),
     );
@@ -125,7 +125,7 @@ pub(super) fn observations(page: &mut Page, finding: &Finding) {
         let told: usize = one.values.iter().take(MAX_VALUES).map(|(_, times)| times).sum();
         let more = match one.readings.saturating_sub(told) {
             0 => String::new(),
-            more => format!(" and {}", count(more, "other", "others")),
+            more => format!(" and {}", format::counted(more, "other")),
         };
         let values = values.collect::<Vec<_>>().join(", ") + &more;
         vec![plain(name(&one.instrument)), plain(name(&one.quantity)), plain(values)]

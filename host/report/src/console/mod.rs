@@ -13,7 +13,7 @@ use unicode_width::UnicodeWidthStr;
 pub(crate) use self::advice::settling;
 use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, PLAIN, Page, plain};
 use crate::files::{self, Account};
-use crate::text::{self, printable};
+use crate::text::printable;
 use crate::times::Times;
 use crate::{Summary, verdict};
 
@@ -91,7 +91,7 @@ fn head(page: &mut Page, input: &Summary<'_>, times: &Times) {
         Verdict::Inconclusive => (DOUBTFUL, "?"),
         Verdict::Falsified => (BAD, "✗"),
     };
-    let verdict = format!("{mark} {}", text::verdict(finding.verdict));
+    let verdict = format!("{mark} {}", finding.verdict);
     let indent = verdict.width() + 2;
     let title = printable(input.name).into_owned();
     page.line(0, indent, &[(style.bold(), verdict), (BOLD, format!("  {title}"))]);

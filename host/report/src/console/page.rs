@@ -3,9 +3,10 @@
 use std::fmt::Write as _;
 
 use anstyle::{AnsiColor, Style};
+use inquisitor_findings::format::counted_as;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
-use crate::text::{count, printable};
+use crate::text::printable;
 
 /// Columns of a name; longer ones are cut.
 const MAX_NAME: usize = 32;
@@ -137,7 +138,7 @@ impl Page {
     /// Says how many lines of a section are left out.
     pub(super) fn rest(&mut self, total: usize, one: &str, many: &str) {
         if total > MAX_LINES {
-            let more = count(total - MAX_LINES, one, many);
+            let more = counted_as(total - MAX_LINES, one, many);
             self.line(INDENT, INDENT, &[(DIM, format!("and {more} more"))]);
         }
     }

@@ -6,7 +6,7 @@ use inquisitor_findings::format;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, Page, Piece, name, plain};
 use crate::key_figures::{self, KeyFigures};
-use crate::text::{count, printable};
+use crate::text::printable;
 use crate::times::Times;
 use crate::verdict::worst_first;
 
@@ -48,7 +48,7 @@ fn one(page: &mut Page, asked: &RequirementFinding, times: &Times) {
         page.line(INDENT, 2 * INDENT, &[plain(format!("- {subject}{}", printable(&times.local(reason))))]);
     }
     if reasons.len() > MAX_REASONS {
-        let more = count(reasons.len() - MAX_REASONS, "more reason", "more reasons");
+        let more = format::counted(reasons.len() - MAX_REASONS, "more reason");
         page.line(INDENT, INDENT, &[(DIM, format!("and {more}"))]);
     }
     let method = [answer::rule_in_words(asked)].into_iter().chain(key_figures::about_means(asked, times));

@@ -1,10 +1,11 @@
 //! What is missing from the finding: excluded readings and steps that failed.
 
 use inquisitor_findings::finding::Finding;
+use inquisitor_findings::format::counted;
 
 use super::page::{BAD, DIM, INDENT, MAX_LINES, Page, name, plain};
 use crate::StepOutcome;
-use crate::text::{count, printable};
+use crate::text::printable;
 
 pub(super) fn exclusions(page: &mut Page, finding: &Finding) {
     let excluded: usize = finding.exclusion_counts.iter().map(|one| one.readings).sum();
@@ -12,7 +13,7 @@ pub(super) fn exclusions(page: &mut Page, finding: &Finding) {
         return;
     }
     let given: usize = finding.instruments.iter().map(|one| one.readings).sum();
-    page.section("Excluded", &format!("{excluded} of {}", count(given, "reading", "readings")));
+    page.section("Excluded", &format!("{excluded} of {}", counted(given, "reading")));
     let rows = finding.exclusion_counts.iter().map(|one| {
         vec![
             plain(name(&one.instrument)),
@@ -29,7 +30,7 @@ pub(super) fn missing_rounds(page: &mut Page, steps: &[StepOutcome]) {
         |step: &StepOutcome| Some(vec![plain(name(&step.step)), plain(printable(step.message.as_ref()?))]);
     let rows: Vec<_> = steps.iter().filter(|step| step.outcome == "completed").filter_map(row).collect();
     if !rows.is_empty() {
-        page.section("Missing rounds", &count(rows.len(), "step", "steps"));
+        page.section("Missing rounds", &counted(rows.len(), "step"));
         page.columns(&rows, "step", "steps");
     }
 }
@@ -39,11 +40,11 @@ pub(super) fn failures(page: &mut Page, steps: &[StepOutcome]) {
     if failed.is_empty() {
         return;
     }
-    page.section("Not completed", &format!("{} of {}", failed.len(), count(steps.len(), "step", "steps")));
+    page.section("Not completed", &format!("{} of {}", failed.len(), counted(steps.len(), "step")));
     for step in failed.iter().take(MAX_LINES) {
         let attempts = match step.attempts {
             0 => String::new(),
-            attempts => format!(" after {}", count(attempts as usize, "attempt", "attempts")),
+            attempts => format!(" after {}", counted(attempts, "attempt")),
         };
         // The line names the outcome already.
         let message = step.message.as_deref().map(|text| text.strip_prefix("failed: ").unwrap_or(text));

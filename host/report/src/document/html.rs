@@ -5,7 +5,7 @@ use std::fmt::{self, Write as _};
 use inquisitor_findings::finding::Decision;
 
 use super::{Block, Document, SIGNED, Table, tone};
-use crate::text::{self, escape_html};
+use crate::text::escape_html;
 
 /// Readable on paper, in a browser's dark mode, and on a telephone.
 const STYLE: &str = include_str!("style.css");
@@ -37,8 +37,7 @@ fn write(block: &Block, page: &mut String) -> fmt::Result {
         Block::Paragraph(paragraph) => writeln!(page, "<p>{}</p>", inline(paragraph)),
         Block::Note(note) => writeln!(page, "<p class=\"note\">{}</p>", inline(note)),
         Block::Answer { verdict, headlines, sentences } => {
-            let word = text::verdict(*verdict);
-            writeln!(page, "<div{}>\n<strong>{word}</strong>", class("answer", tone(*verdict)))?;
+            writeln!(page, "<div{}>\n<strong>{verdict}</strong>", class("answer", tone(*verdict)))?;
             for one in headlines {
                 writeln!(page, "<p><b{}>{}</b></p>", class("", one.tone), inline(&one.text))?;
             }

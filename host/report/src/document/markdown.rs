@@ -3,7 +3,7 @@
 use std::fmt::{self, Write as _};
 
 use super::{Block, Document, Table};
-use crate::text::{self, printable};
+use crate::text::printable;
 
 impl Document {
     pub(crate) fn markdown(&self) -> String {
@@ -25,7 +25,7 @@ fn write(block: &Block, text: &mut String) -> fmt::Result {
         }
         Block::Paragraph(paragraph) | Block::Note(paragraph) => writeln!(text, "{}", escape(paragraph)),
         Block::Answer { verdict, headlines, sentences } => {
-            writeln!(text, "**{}**", text::verdict(*verdict))?;
+            writeln!(text, "**{verdict}**")?;
             headlines.iter().try_for_each(|one| writeln!(text, "\n**{}**", escape(&one.text)))?;
             sentences.iter().try_for_each(|one| writeln!(text, "\n{}", escape(one)))
         }

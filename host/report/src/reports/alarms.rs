@@ -1,10 +1,11 @@
 //! The alarms with their acknowledgements, and the planned pauses.
 
 use inquisitor_findings::alarm::{Alarm, Pause, Signature};
+use inquisitor_findings::format::{counted, counted_as};
 
 use super::Report;
 use crate::document::Block;
-use crate::text::{count, sentence};
+use crate::text::sentence;
 
 /// The most alarms that are listed. The others are counted.
 const MAX_ALARMS: usize = 500;
@@ -14,7 +15,7 @@ impl Report<'_, '_> {
         let Some(log) = self.input.log else { return };
         self.heading("Alarms");
         let unanswered = log.alarms.iter().filter(|alarm| alarm.acknowledgement.is_none()).count();
-        let all = count(log.alarms.len(), "alarm", "alarms");
+        let all = counted(log.alarms.len(), "alarm");
         self.blocks.push(Block::Paragraph(match (log.alarms.len(), unanswered) {
             (0, _) => "There was no alarm.".to_owned(),
             (_, 0) => format!("{all}, none without an acknowledgement."),
@@ -26,7 +27,7 @@ impl Report<'_, '_> {
         self.table(&header, listed.iter().map(|alarm| self.alarm_row(alarm)).collect());
         let more = log.alarms.len() - listed.len();
         self.note(
-            (more > 0).then(|| format!("{} not listed", count(more, "later one is", "later ones are"))),
+            (more > 0).then(|| format!("{} not listed", counted_as(more, "later one is", "later ones are"))),
         );
         let acknowledged = |alarm: &Alarm| {
             Some(format!(

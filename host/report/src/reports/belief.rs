@@ -6,7 +6,6 @@ use inquisitor_manifest::spec::StateRange;
 use super::Report;
 use crate::ReportInput;
 use crate::document::Block;
-use crate::text::count;
 
 impl Report<'_, '_> {
     pub(super) fn belief(&mut self) {
@@ -23,7 +22,7 @@ impl Report<'_, '_> {
             belief.decision.as_deref().unwrap_or("nothing"),
             belief.asserted,
             format::probability_in_words(belief.held_throughout),
-            count(belief.moments, "moment", "moments")
+            format::counted(belief.moments, "moment")
         )));
         let rows = belief.final_probabilities.iter();
         let rows = rows.map(|(state, p)| vec![state.clone(), format::probability(*p)]).collect();

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use inquisitor_findings::format::counted_as;
 use inquisitor_manifest::spec::{NamedFile, Substrate};
 
 use super::{Report, fact};
 use crate::document::Block;
 use crate::files::{self, Account};
 use crate::times::Times;
-use crate::{SOFTWARE, StepOutcome, text};
+use crate::{SOFTWARE, StepOutcome};
 
 impl Report<'_, '_> {
     pub(super) fn steps(&mut self, title: &str, is_listed: impl Fn(&StepOutcome) -> bool) {
@@ -87,9 +88,8 @@ impl Report<'_, '_> {
         facts.push(fact("Inquiry", self.input.inquiry));
         facts.extend(plan.tenant.iter().map(|tenant| fact("Tenant", tenant)));
         facts.extend(plan.kind.iter().map(|kind| fact("Kind", kind)));
-        let ledger = |(size, root): (u64, &str)| {
-            format!("{}, root {root}", text::count(size as usize, "entry", "entries"))
-        };
+        let ledger =
+            |(size, root): (u64, &str)| format!("{}, root {root}", counted_as(size, "entry", "entries"));
         facts.extend(self.input.checkpoint.map(|checkpoint| fact("Ledger", ledger(checkpoint))));
         facts.extend(self.input.signer.map(|key| fact("Ledger key", key)));
         self.heading("Provenance");

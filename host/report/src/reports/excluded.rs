@@ -2,13 +2,13 @@
 
 use inquisitor_findings::answer::{Scale, difference_unit};
 use inquisitor_findings::finding::Exclusion;
+use inquisitor_findings::format::{counted, counted_as};
 use inquisitor_findings::{axioms, format, units};
 use inquisitor_manifest::spec::Axiom;
 
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
-use crate::text::count;
 
 /// Excluded readings beyond the limits of a requirement that a compliance report lists.
 const MAX_BEYOND: usize = 20;
@@ -23,7 +23,7 @@ impl Report<'_, '_> {
             return;
         }
         self.heading("Excluded readings");
-        let of = count(given, "reading", "readings");
+        let of = counted(given, "reading");
         let amount = match excluded {
             0 => format!("None of {of} violates a rule."),
             1 => format!("1 of {of} violates a rule, and counts as missing."),
@@ -115,7 +115,9 @@ impl Report<'_, '_> {
                 self.blocks
                     .push(Block::Heading(3, self.titled("Excluded readings beyond the limits", asked)));
                 self.table(&[("Instrument", false), ("Time", false), ("Value", true)], rows);
-                self.note((more > 0).then(|| format!("{} not listed", count(more, "more is", "more are"))));
+                self.note(
+                    (more > 0).then(|| format!("{} not listed", counted_as(more, "more is", "more are"))),
+                );
             }
         }
     }

@@ -1,6 +1,7 @@
 //! The beginning and the end of a report: the verdict, what would settle it, and the statement that people sign.
 
 use inquisitor_findings::finding::Verdict;
+use inquisitor_findings::format::counted_as;
 use inquisitor_findings::{answer, format};
 
 use super::Report;
@@ -26,7 +27,7 @@ impl Report<'_, '_> {
         if more > 0 {
             sentences.push(format!(
                 "{} below.",
-                text::count(more, "more requirement follows", "more requirements follow")
+                counted_as(more, "more requirement follows", "more requirements follow")
             ));
         }
         if finding.verdict == Verdict::Measured {

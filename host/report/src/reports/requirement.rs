@@ -45,7 +45,7 @@ impl Report<'_, '_> {
         };
         let allowances = match asked.allowances.len() {
             0 => String::new(),
-            count => format!(", with {}", format::counted(count as u64, "allowance")),
+            count => format!(", with {}", format::counted(count, "allowance")),
         };
         let required = format!("{}{formula} {}{place}{allowances}", asked.quantity, answer::limits(asked));
         let mut facts = vec![fact("Required", required)];
@@ -97,9 +97,8 @@ impl Report<'_, '_> {
                     format::elapsed(subject.out_of_range - above)
                 )
             });
-        let counted = |count: usize, noun: &str| {
-            (count > 0 && has_times(asked)).then(|| format::counted(count as u64, noun))
-        };
+        let counted =
+            |count: usize, noun: &str| (count > 0 && has_times(asked)).then(|| format::counted(count, noun));
         let out_of_range = one.out_of_range();
         let tone = out_of_range
             .as_ref()

@@ -7,7 +7,6 @@ use inquisitor_findings::format;
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
-use crate::text::count;
 use crate::verdict::worst_first;
 
 /// Excursions, gaps or reasons of a requirement that are listed. The others are counted.
@@ -50,7 +49,9 @@ impl Report<'_, '_> {
         if !reasons.is_empty() {
             self.heading(&self.titled("Findings", asked));
             self.blocks.push(Block::List(reasons));
-            self.note((more > 0).then(|| format!("{} not listed", count(more, "more is", "more are"))));
+            self.note(
+                (more > 0).then(|| format!("{} not listed", format::counted_as(more, "more is", "more are"))),
+            );
         }
     }
 

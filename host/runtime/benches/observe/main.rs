@@ -78,7 +78,7 @@ fn ratios() {
         let ratio = ours.as_secs_f64() / bare.as_secs_f64();
         println!("ratio {what}: {ours:.2?} / {bare:.2?} = {ratio:.2}");
     };
-    let source = |rows: usize| (rows > 0).then(|| Arc::new(Memory(rows)) as Arc<dyn Source>);
+    let source = |rows: usize| (rows > 0).then(|| Arc::new(InMemorySource(rows)) as Arc<dyn Source>);
     let fresh = || {
         let request = request(source(FEW));
         timed(|| tokio.block_on(plugin.run(request, &step)).result.unwrap())
@@ -145,7 +145,7 @@ fn observe(criterion: &mut Criterion) {
     group.measurement_time(Duration::from_secs(5));
     group.bench_function("runtime", |bencher| {
         bencher.iter_batched(
-            || request(Some(Arc::new(Memory(FEW)))),
+            || request(Some(Arc::new(InMemorySource(FEW)))),
             |request| black_box(tokio.block_on(plugin.run(request, &step)).result.unwrap()),
             BatchSize::SmallInput,
         );
@@ -162,7 +162,7 @@ fn observe(criterion: &mut Criterion) {
 
     let mut group = criterion.benchmark_group("warm session");
     group.measurement_time(Duration::from_secs(5));
-    let mut session = tokio.block_on(plugin.open(request(Some(Arc::new(Memory(FEW)))))).unwrap();
+    let mut session = tokio.block_on(plugin.open(request(Some(Arc::new(InMemorySource(FEW)))))).unwrap();
     group.bench_function("runtime", |bencher| {
         bencher.iter(|| black_box(tokio.block_on(session.observe("step", &step)).unwrap()));
     });
@@ -192,7 +192,8 @@ fn numbers(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("numbers from the substrate");
     group.throughput(Throughput::Bytes(8 * MANY as u64)).sample_size(20);
     for (name, blocks) in [("in memory", false), ("on a thread that may block", true)] {
-        let source: Arc<dyn Source> = if blocks { Arc::new(Blocking(MANY)) } else { Arc::new(Memory(MANY)) };
+        let source: Arc<dyn Source> =
+            if blocks { Arc::new(Blocking(MANY)) } else { Arc::new(InMemorySource(MANY)) };
         let mut session = tokio.block_on(plugin.open(request(Some(source)))).unwrap();
         group.bench_function(BenchmarkId::from_parameter(name), |bencher| {
             bencher.iter(|| black_box(tokio.block_on(session.observe("step", &step)).unwrap()));
@@ -236,7 +237,7 @@ fn load(criterion: &mut Criterion) {
 }
 
 /// A source of this many numbers, made as they are asked for.
-struct Memory(usize);
+struct InMemorySource(usize);
 /// The same, saying that it may block.
 struct Blocking(usize);
 
@@ -249,7 +250,7 @@ fn columns() -> Vec<ColumnInfo> {
     vec![ColumnInfo { name: "n".to_owned(), kind: ColumnType::Number, unit: None }]
 }
 
-impl Source for Memory {
+impl Source for InMemorySource {
     fn columns(&self) -> Result<Vec<ColumnInfo>, SourceError> {
         Ok(columns())
     }

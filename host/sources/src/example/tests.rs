@@ -4,7 +4,7 @@ use std::time::Duration;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_net::Egress;
 use inquisitor_net::secrets::{ResolveError, Secrets};
-use inquisitor_resources::memory::Memory;
+use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::Threads;
 use inquisitor_substrate::batch::{ColumnValues, Selection};
@@ -52,7 +52,7 @@ async fn a_new_source_is_validated_and_read_with_no_change_elsewhere() {
         store: journal,
         egress: egress.clone(),
         threads,
-        memory: Memory::new(64),
+        memory: MemoryPool::new(64),
         descriptors: Shares::new(8),
         substrate_root: None,
     };

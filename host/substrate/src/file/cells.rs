@@ -14,7 +14,7 @@ use crate::units::{self, Conversion};
 
 /// What one reader remembers of a column.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Memory {
+pub(super) struct ColumnState {
     history: History,
     /// The line and the moment of the last time. A row may be read twice, and must count only once in the history.
     last_time: Option<(u64, i64)>,
@@ -34,7 +34,7 @@ pub(super) fn read<'a>(
     dialect: &Dialect,
     column: usize,
     record: &'a Record,
-    memory: &mut Memory,
+    state: &mut ColumnState,
 ) -> Result<Cell<'a>, String> {
     let (text, numbers) = (record.trimmed(column), &dialect.numbers);
     if text == NESTED {
@@ -46,7 +46,7 @@ pub(super) fn read<'a>(
         ColumnType::Text | ColumnType::Bytes => return Ok(label(dialect, record.get(column))),
         _ if text.is_empty() || numbers.is_null(text) => Ok(Cell::Absent),
         ColumnType::Timestamp if !numbers.null_numbers.is_empty() && is_missing() => Ok(Cell::Absent),
-        ColumnType::Timestamp => time(dialect, column, record, memory).map(Cell::Timestamp),
+        ColumnType::Timestamp => time(dialect, column, record, state).map(Cell::Timestamp),
         ColumnType::Boolean => {
             boolean(text).map(Cell::Boolean).ok_or_else(|| "is not true or false".to_owned())
         }
@@ -54,10 +54,10 @@ pub(super) fn read<'a>(
             (Value::Empty | Value::Placeholder, _) => Ok(Cell::Absent),
             (Value::Overload(overload), ColumnType::Number) => Ok(Cell::Number(overload)),
             (Value::Number(number, unit), ColumnType::Number) => {
-                conversion(dialect, column, record, unit, memory).map(|to| Cell::Number(to.apply(number)))
+                conversion(dialect, column, record, unit, state).map(|to| Cell::Number(to.apply(number)))
             }
             (Value::Number(number, unit), _)
-                if conversion(dialect, column, record, unit, memory) == Ok(Conversion::NONE) =>
+                if conversion(dialect, column, record, unit, state) == Ok(Conversion::NONE) =>
             {
                 let exact = (number.fract() == 0.0 && number.abs() < 9e15).then_some(number as i64);
                 integer(text).or(exact).map(Cell::Integer).ok_or_else(|| NO_INTEGER.to_owned())
@@ -99,27 +99,27 @@ pub(super) fn usual_time(
     dialect: &Dialect,
     column: usize,
     record: &Record,
-    memory: &mut Memory,
+    state: &mut ColumnState,
 ) -> Option<i64> {
     let text = record.get(column);
-    if dialect.numbers.is_null(text) || memory.last_time.is_some_and(|(line, _)| line == record.line) {
+    if dialect.numbers.is_null(text) || state.last_time.is_some_and(|(line, _)| line == record.line) {
         return None;
     }
-    let moment = dialect.clock.read_usual(text, &mut memory.history)?;
-    memory.last_time = Some((record.line, moment));
+    let moment = dialect.clock.read_usual(text, &mut state.history)?;
+    state.last_time = Some((record.line, moment));
     Some(moment)
 }
 
 #[inline]
-fn time(dialect: &Dialect, column: usize, record: &Record, memory: &mut Memory) -> Result<i64, String> {
-    if let Some((line, moment)) = memory.last_time
+fn time(dialect: &Dialect, column: usize, record: &Record, state: &mut ColumnState) -> Result<i64, String> {
+    if let Some((line, moment)) = state.last_time
         && line == record.line
     {
         return Ok(moment);
     }
     let is_joined = !dialect.join.is_empty() && column + 1 == dialect.columns.len();
-    let moment = dialect.clock.read(record.trimmed(column), is_joined, &mut memory.history)?;
-    memory.last_time = Some((record.line, moment));
+    let moment = dialect.clock.read(record.trimmed(column), is_joined, &mut state.history)?;
+    state.last_time = Some((record.line, moment));
     Ok(moment)
 }
 
@@ -129,13 +129,13 @@ fn conversion(
     column: usize,
     record: &Record,
     own: Option<&str>,
-    memory: &mut Memory,
+    state: &mut ColumnState,
 ) -> Result<Conversion, String> {
     let column = &dialect.columns[column];
-    let unit_column = column.unit_column.filter(|_| !memory.ignores_unit_column);
+    let unit_column = column.unit_column.filter(|_| !state.ignores_unit_column);
     let written =
         own.map(str::as_bytes).or(unit_column.map(|units| record.trimmed(units))).unwrap_or_default();
-    match &memory.conversion {
+    match &state.conversion {
         _ if written.is_empty() => return Ok(Conversion::NONE),
         Some((known, conversion)) if known == written => return Ok(*conversion),
         _ => {}
@@ -143,7 +143,7 @@ fn conversion(
     let text = String::from_utf8_lossy(written);
     let known = own.or_else(|| units::spelled(&text));
     let from = known.unwrap_or(&text);
-    let conversion = match (&column.info.unit, &memory.first_unit) {
+    let conversion = match (&column.info.unit, &state.first_unit) {
         // The manifest's `units` say what an unknown spelling means.
         (Some(to), _) if known.is_some() => Conversion::between(from, to).ok_or(to),
         (None, None) if column.unit_column.is_none() => {
@@ -154,7 +154,7 @@ fn conversion(
     };
     let conversion =
         conversion.map_err(|to| format!("is in {}, and other rows are in {}", shown(from), shown(to)))?;
-    memory.first_unit.get_or_insert_with(|| from.to_owned());
-    memory.conversion = Some((written.to_vec(), conversion));
+    state.first_unit.get_or_insert_with(|| from.to_owned());
+    state.conversion = Some((written.to_vec(), conversion));
     Ok(conversion)
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::cells::{self, Memory};
+use super::cells::{self, ColumnState};
 use super::dialect::{Column, Dialect, RawRows};
 use super::lines::malformed;
 use super::record::Record;
@@ -42,7 +42,7 @@ pub(super) struct FileRecords {
     rows: RawRows,
     record: Record,
     dialect: Arc<Dialect>,
-    memories: RefCell<Vec<Memory>>,
+    column_states: RefCell<Vec<ColumnState>>,
     /// For each column, the last numeric cell that was gathered. It counts once its row is in a batch.
     held: Vec<Option<Held>>,
     /// The time of the current row, if it was gathered.
@@ -71,17 +71,17 @@ impl FileRecords {
             selected.iter().filter_map(|name| position_of(name, names.clone())).collect();
         let reads_labels = selected.is_empty()
             || positions.iter().any(|column| dialect.columns[*column].info.kind == ColumnType::Text);
-        let memory = |column: &Column| {
-            let mut memory = Memory::default();
-            memory.ignores_unit_column = reads_labels && column.info.unit.is_none();
-            memory
+        let state = |column: &Column| {
+            let mut state = ColumnState::default();
+            state.ignores_unit_column = reads_labels && column.info.unit.is_none();
+            state
         };
-        let memories = RefCell::new(dialect.columns.iter().map(memory).collect());
+        let column_states = RefCell::new(dialect.columns.iter().map(state).collect());
         Self {
             rows,
             record: Record::default(),
             dialect,
-            memories,
+            column_states,
             held: vec![None; columns],
             time: None,
             read: Vec::new(),
@@ -130,10 +130,11 @@ impl FileRecords {
                 (0..first.len()).map(|field| first.text(field)).filter(|text| !text.is_empty()).collect();
             description.assumptions.push(format!("{TRAILER} {}: {}.", first.line, shown(&fields.join(" "))));
         }
-        let memories = self.memories.borrow();
+        let column_states = self.column_states.borrow();
         description.columns_read.clear();
         for (column, mut read) in self.read.drain(..) {
-            let of_rows = || memories[column].first_unit.clone().filter(|unit| ucum::validate(unit).is_ok());
+            let of_rows =
+                || column_states[column].first_unit.clone().filter(|unit| ucum::validate(unit).is_ok());
             read.unit = read.unit.or_else(of_rows);
             description.columns_read.push(read);
         }
@@ -175,8 +176,8 @@ impl Records for FileRecords {
     }
 
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError> {
-        cells::read(&self.dialect, column, &self.record, &mut self.memories.borrow_mut()[column]).map_err(
-            |why| {
+        cells::read(&self.dialect, column, &self.record, &mut self.column_states.borrow_mut()[column])
+            .map_err(|why| {
                 let columns = &self.dialect.columns;
                 // Nobody can look up a line among the messages of a broker.
                 let topic = columns.iter().position(|column| column.info.name == TOPIC);
@@ -187,8 +188,7 @@ impl Records for FileRecords {
                     self.record.line,
                     format_args!("column {} {why}{topic}", shown(&columns[column].info.name)),
                 )
-            },
-        )
+            })
     }
 
     fn matches(&mut self, filter: usize, column: usize, wanted: &Wanted) -> Result<bool, SourceError> {
@@ -214,8 +214,12 @@ impl Records for FileRecords {
         // Plain times and numbers, which most fields are, go straight into their column.
         if self.dialect.time_column == Some(column)
             && kind == ColumnType::Timestamp
-            && let Some(time) =
-                cells::usual_time(&self.dialect, column, &self.record, &mut self.memories.get_mut()[column])
+            && let Some(time) = cells::usual_time(
+                &self.dialect,
+                column,
+                &self.record,
+                &mut self.column_states.get_mut()[column],
+            )
         {
             self.time = Some(time);
             return Ok(target.push_time(time));

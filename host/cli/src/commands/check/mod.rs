@@ -9,7 +9,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use inquisitor_check::{Input, Purpose, Written, literal};
+use inquisitor_check::{Input, Purpose, Written};
+use inquisitor_manifest::secret;
 use inquisitor_report::{Audience, printable};
 use itertools::Itertools as _;
 
@@ -69,7 +70,7 @@ pub(crate) async fn run(
     for input in &inputs {
         let file = std::fs::File::open(&input.file)
             .with_context(|| format!("cannot read {}", printable(&input.name)))?;
-        submit::attach(&mut files, literal(&input.path_in_manifest), file)?;
+        submit::attach(&mut files, secret::escape(&input.path_in_manifest), file)?;
     }
     let id = match submit::send(global, &client, &manifest, &files, None, &[], args.quiet).await? {
         Ok(sent) => sent.id,

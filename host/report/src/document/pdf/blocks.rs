@@ -6,7 +6,6 @@ use unicode_width::UnicodeWidthStr;
 use super::columns::{Column, WIDTH, set, words};
 use crate::document::{Block, Cell, Document, Figure, SIGNED, Table, tone};
 use crate::drawing::{Anchor, Drawing, Ink, Pen, Style};
-use crate::text;
 
 const BODY: Style = Style::new(9.0, Ink::Text);
 const CELL: Style = Style::new(8.3, Ink::Text);
@@ -47,7 +46,7 @@ pub(super) fn of(block: &Block) -> Strips {
         Block::Answer { verdict, headlines, sentences } => {
             let ink = ink(tone(*verdict), Ink::Muted);
             let mut column =
-                Column::new(15.0, WIDTH - 27.0).with(CELL.bold().with_ink(ink), text::verdict(*verdict));
+                Column::new(15.0, WIDTH - 27.0).with(CELL.bold().with_ink(ink), &verdict.to_string());
             for one in headlines {
                 column = column.with(Style::new(13.5, self::ink(one.tone, Ink::Text)).bold(), &one.text);
             }

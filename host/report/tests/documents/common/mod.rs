@@ -8,7 +8,7 @@ use inquisitor_findings::files::{FileRead, Zone};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
-use inquisitor_findings::{Clock, Memory, StepFailure, conclude, conclude_running};
+use inquisitor_findings::{Carryover, Clock, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
     Allowance, Analysis, Arbitration, Axiom, Belief, Calibration, CalibrationPoint, Capabilities, ChartKind,
@@ -433,7 +433,7 @@ pub(crate) fn silent() -> Case {
     let clock = Clock { since: START, now: START + 60 * INTERVAL, has_ended: false };
     case.observed.truncate(2);
     case.steps.truncate(2);
-    case.finding = conclude_running(&case.plan, &case.observed, &[], clock, &Memory::default()).0;
+    case.finding = conclude_running(&case.plan, &case.observed, &[], clock, &Carryover::default()).0;
     case
 }
 

@@ -25,8 +25,8 @@ pub struct Clock {
 
 /// What a running inquiry remembers of readings that it no longer keeps.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-pub struct Memory {
-    /// The summaries cover the time up to here, nanoseconds since the Unix epoch; `None` for a new memory.
+pub struct Carryover {
+    /// The summaries cover the time up to here, nanoseconds since the Unix epoch; `None` for a new inquiry.
     pub(super) settled: Option<i64>,
     /// Instrument → when its latest call began that was judged. If a later call brings a reading of settled time, that
     /// is late.
@@ -71,13 +71,13 @@ pub struct Memory {
     /// The state of the alarms, if the inquiry has alarms. Set anew for each finding.
     #[serde(skip)]
     pub watch: Option<Watch>,
-    /// In the memory that a finding returns, the alarms that open and close with that finding.
+    /// In the carryover that a finding returns, the alarms that open and close with that finding.
     #[serde(skip)]
     pub transitions: Vec<Transition>,
 }
 
-impl Memory {
-    /// The time up to which the memory covers the record, nanoseconds since the Unix epoch; `None` for a new memory.
+impl Carryover {
+    /// The time up to which the carryover covers the record, nanoseconds since the Unix epoch; `None` for a new inquiry.
     pub fn settled(&self) -> Option<i64> {
         self.settled
     }
@@ -95,7 +95,7 @@ impl Memory {
         }
     }
 
-    /// This memory with what the table adds to it, apart from the courses. `asked` are the quantities that an answer
+    /// This carryover with what the table adds to it, apart from the courses. `asked` are the quantities that an answer
     /// rests on, and `units` those of the table's quantities.
     pub(super) fn after<'q>(
         &self,
