@@ -13,6 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use inquisitor_journal::AttemptStore;
 use parking_lot::Mutex;
 
@@ -108,40 +109,42 @@ impl Conductor {
     /// # Errors
     /// If another process holds the directory, it is not ours, has a newer format, or its files cannot be used; if the list
     /// of members is wrong, or the member cannot listen on its address.
-    pub async fn open(config: ConductorConfig) -> Result<Self> {
-        let raft_config = Arc::new(config.raft(&config.node_name)?);
-        let name = config.cluster.as_ref().map(|cluster| config.member_name(cluster)).transpose()?;
-        let node_name = name.as_ref().map_or(config.node_name, ToString::to_string);
-        let (opened, signer) = blocking(move || {
-            let opened = open_disk(&config.data_dir, &node_name)?;
-            let signer = config.signer.map_or_else(|| own_signer(&config.data_dir).map(Arc::new), Ok)?;
-            Ok((opened, signer))
-        })
-        .await?;
-        let Opened { log_store, state, machine, identity, blobs, files } = opened;
-        let (log, is_new, published) = (log_store.shared(), log_store.is_new(), machine.published());
-        let parts = Parts { config: raft_config, log_store, machine, snapshots: files.snapshots.clone() };
-        match (config.cluster, name) {
-            (Some(cluster), Some(name)) => {
-                let links = cluster::links(cluster, name, &identity, &state).await?;
-                let listener = cluster::listen(links.config.listen)?;
-                let node = Arc::new(Node::new(identity, state, blobs, published, Some(links.clone())));
-                let tasks =
-                    cluster::start(node.clone(), links, listener, parts, files.clone(), is_new).await?;
-                Ok(Self { node, log, files, cluster: Some(tasks), meter: Arc::default(), signer })
-            }
-            _ => {
-                let node = Arc::new(Node::new(identity, state, blobs, published, None));
-                parts.start(&node).await?;
-                let conductor = Self { node, log, files, cluster: None, meter: Arc::default(), signer };
-                if let Err(error) = lead(&conductor.node).await {
-                    // Releases the directory before the error is returned.
-                    conductor.shutdown().await;
-                    return Err(error);
+    pub fn open(config: ConductorConfig) -> BoxFuture<'static, Result<Self>> {
+        Box::pin(async move {
+            let raft_config = Arc::new(config.raft(&config.node_name)?);
+            let name = config.cluster.as_ref().map(|cluster| config.member_name(cluster)).transpose()?;
+            let node_name = name.as_ref().map_or(config.node_name, ToString::to_string);
+            let (opened, signer) = blocking(move || {
+                let opened = open_disk(&config.data_dir, &node_name)?;
+                let signer = config.signer.map_or_else(|| own_signer(&config.data_dir).map(Arc::new), Ok)?;
+                Ok((opened, signer))
+            })
+            .await?;
+            let Opened { log_store, state, machine, identity, blobs, files } = opened;
+            let (log, is_new, published) = (log_store.shared(), log_store.is_new(), machine.published());
+            let parts = Parts { config: raft_config, log_store, machine, snapshots: files.snapshots.clone() };
+            match (config.cluster, name) {
+                (Some(cluster), Some(name)) => {
+                    let links = cluster::links(cluster, name, &identity, &state).await?;
+                    let listener = cluster::listen(links.config.listen)?;
+                    let node = Arc::new(Node::new(identity, state, blobs, published, Some(links.clone())));
+                    let tasks =
+                        cluster::start(node.clone(), links, listener, parts, files.clone(), is_new).await?;
+                    Ok(Self { node, log, files, cluster: Some(tasks), meter: Arc::default(), signer })
                 }
-                Ok(conductor)
+                _ => {
+                    let node = Arc::new(Node::new(identity, state, blobs, published, None));
+                    parts.start(&node).await?;
+                    let conductor = Self { node, log, files, cluster: None, meter: Arc::default(), signer };
+                    if let Err(error) = lead(&conductor.node).await {
+                        // Releases the directory before the error is returned.
+                        conductor.shutdown().await;
+                        return Err(error);
+                    }
+                    Ok(conductor)
+                }
             }
-        }
+        })
     }
 
     /// The identity of this member.
@@ -156,35 +159,37 @@ impl Conductor {
 
     /// Waits for the answers to proposed commands, hands leadership over if this member leads others, stops Raft, and closes
     /// the files, so that the directory can be opened again.
-    pub async fn shutdown(&self) {
-        if let Some(running) = self.node.running() {
-            // Without a majority there is no answer until Raft stops.
-            if timeout(STOP_TIMEOUT, running.proposer.stop()).await.is_err() {
-                tracing::warn!("commands that wait for a majority are broken off");
+    pub fn shutdown(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            if let Some(running) = self.node.running() {
+                // Without a majority there is no answer until Raft stops.
+                if timeout(STOP_TIMEOUT, running.proposer.stop()).await.is_err() {
+                    tracing::warn!("commands that wait for a majority are broken off");
+                }
+                if self.cluster.is_some() {
+                    cluster::take_leave(&self.node, running).await;
+                }
+                if let Err(error) = running.raft.shutdown().await {
+                    tracing::error!(%error, "consensus did not stop as it should");
+                }
             }
-            if self.cluster.is_some() {
-                cluster::take_leave(&self.node, running).await;
+            if let Some(tasks) = &self.cluster {
+                tasks.stop().await;
             }
-            if let Err(error) = running.raft.shutdown().await {
-                tracing::error!(%error, "consensus did not stop as it should");
+            let (state, log) = (self.node.state.clone(), self.log.clone());
+            let closed = blocking(move || {
+                // Closes both, even if the first fails.
+                let (state, log) = (state.close(), log.close());
+                state.and(log)
+            });
+            if let Err(error) = closed.await {
+                // Nothing acknowledged is lost: the log was durable before.
+                tracing::warn!(
+                    error = chain(&error),
+                    "the data files were not closed cleanly; they are checked at the next start"
+                );
             }
-        }
-        if let Some(tasks) = &self.cluster {
-            tasks.stop().await;
-        }
-        let (state, log) = (self.node.state.clone(), self.log.clone());
-        let closed = blocking(move || {
-            // Closes both, even if the first fails.
-            let (state, log) = (state.close(), log.close());
-            state.and(log)
-        });
-        if let Err(error) = closed.await {
-            // Nothing acknowledged is lost: the log was durable before.
-            tracing::warn!(
-                error = chain(&error),
-                "the data files were not closed cleanly; they are checked at the next start"
-            );
-        }
+        })
     }
 
     /// Deletes the blobs of this member that the state does not name and that nobody has put or named for `older_than`,
@@ -193,24 +198,27 @@ impl Conductor {
     /// # Errors
     /// If the age is too small, this member hears no leader or has not applied all of its log, a backup is being made, or
     /// something cannot be read or removed.
-    pub async fn sweep_blobs(&self, older_than: Duration) -> Result<Swept> {
-        let running = self.node.joined()?;
-        let Ok(_sweeping) = self.node.sweeping.clone().try_write_owned() else {
-            return Err(ConductorError::Sweep(
-                "a backup is being made, which needs all of them; try again later".into(),
-            ));
-        };
-        if !self.has_leader(running) {
-            return Err(ConductorError::Sweep(
-                "this member hears no leader, and may lack commands that name some; try again later".into(),
-            ));
-        }
-        let logged = running.metrics().last_log_index;
-        // A busy member always has an entry that is not applied yet. The sweep refuses if this wait was in vain.
-        let mut applied = self.node.published.applied.subscribe();
-        let _ = timeout(APPLY_TIMEOUT, applied.wait_for(|applied| *applied >= logged).map(drop)).await;
-        let blobs = self.node.blobs.clone();
-        self.read(move |store| sweep::sweep(store, &blobs, older_than, logged)).await
+    pub fn sweep_blobs(&self, older_than: Duration) -> BoxFuture<'_, Result<Swept>> {
+        Box::pin(async move {
+            let running = self.node.joined()?;
+            let Ok(_sweeping) = self.node.sweeping.clone().try_write_owned() else {
+                return Err(ConductorError::Sweep(
+                    "a backup is being made, which needs all of them; try again later".into(),
+                ));
+            };
+            if !self.has_leader(running) {
+                return Err(ConductorError::Sweep(
+                    "this member hears no leader, and may lack commands that name some; try again later"
+                        .into(),
+                ));
+            }
+            let logged = running.metrics().last_log_index;
+            // A busy member always has an entry that is not applied yet. The sweep refuses if this wait was in vain.
+            let mut applied = self.node.published.applied.subscribe();
+            let _ = timeout(APPLY_TIMEOUT, applied.wait_for(|applied| *applied >= logged).map(drop)).await;
+            let blobs = self.node.blobs.clone();
+            self.read(move |store| sweep::sweep(store, &blobs, older_than, logged)).await
+        })
     }
 
     /// What each tenant has stored; tenants without anything are left out. Sizes of ended inquiries are remembered, so only
@@ -229,9 +237,11 @@ impl Conductor {
     ///
     /// # Errors
     /// If no leader and majority answered, nothing was ever committed, or a blob cannot be fetched.
-    pub async fn backup(&self, at: i64) -> Result<Backup> {
-        self.node.linearize().await?;
-        Backup::of_member(&self.node, &self.files.snapshots, at).await
+    pub fn backup(&self, at: i64) -> BoxFuture<'_, Result<Backup>> {
+        Box::pin(async move {
+            self.node.linearize().await?;
+            Backup::of_member(&self.node, &self.files.snapshots, at).await
+        })
     }
 
     /// Sets the worker that runs the attempts which the leader leases to this member. Before that, and after the worker is
@@ -247,21 +257,25 @@ impl Conductor {
 
     /// Keeps the pool filled with the other voters that take attempts. This is for the leader: it never ends, and dropping
     /// the future removes them. It does nothing for a single member.
-    pub async fn follow_executors(&self, pool: &dyn Executors) {
-        steps::ask::follow(&self.node, pool).await;
+    pub fn follow_executors<'a>(&'a self, pool: &'a dyn Executors) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            steps::ask::follow(&self.node, pool).await;
+        })
     }
 
     /// Returns the reason once consensus has ended by itself: a file could not be written, or is damaged, or the member must
     /// join anew. The member then does nothing more. Opened again, it goes on if the disk allows it.
-    pub async fn failed(&self) -> String {
-        tokio::select! {
-            reason = async { self.node.started().await.failed().await } => reason,
-            // A backup or a sweep may meet the error long before consensus does.
-            reason = self.node.state.file().failed() => reason,
-            () = self.node.must_rejoin.wait() => {
-                "it was removed from the cluster, so it clears its log and state and joins as a new disk".to_owned()
+    pub fn failed(&self) -> BoxFuture<'_, String> {
+        Box::pin(async move {
+            tokio::select! {
+                reason = async { self.node.started().await.failed().await } => reason,
+                // A backup or a sweep may meet the error long before consensus does.
+                reason = self.node.state.file().failed() => reason,
+                () = self.node.must_rejoin.wait() => {
+                    "it was removed from the cluster, so it clears its log and state and joins as a new disk".to_owned()
+                }
             }
-        }
+        })
     }
 
     /// Makes a snapshot now. With the next command, the log is purged up to the snapshot before.

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::Observer;
 use inquisitor_journal::policy::{Bounds, Origin};
@@ -77,8 +78,8 @@ impl Engine {
     ///
     /// # Errors
     /// If the journal cannot store the inquiry, or a component is no longer installed.
-    pub async fn submit(&self, submission: Submission) -> Result<Submitted, EngineError> {
-        self.intake.submit(submission).await
+    pub fn submit(&self, submission: Submission) -> BoxFuture<'_, Result<Submitted, EngineError>> {
+        Box::pin(self.intake.submit(submission))
     }
 
     /// The slots for steps on all hosts together. Only the leader knows those of other hosts.
@@ -91,12 +92,12 @@ impl Engine {
     ///
     /// # Errors
     /// If the journal cannot be read, or the finding takes too long.
-    pub async fn running_period(
-        &self,
-        id: &str,
+    pub fn running_period<'a>(
+        &'a self,
+        id: &'a str,
         report: Option<String>,
-    ) -> Result<Option<RunningPeriod>, EngineError> {
-        running_period(&self.driver.concluder, id, report).await
+    ) -> BoxFuture<'a, Result<Option<RunningPeriod>, EngineError>> {
+        Box::pin(running_period(&self.driver.concluder, id, report))
     }
 
     /// Runs an inquiry from its current state to its end, and returns it. An inquiry that is handed back or has already ended is
@@ -105,12 +106,12 @@ impl Engine {
     /// # Errors
     /// If the journal cannot be reached or refuses a command. The inquiry can then be driven again. Only
     /// [`EngineError::Destination`] is different: the inquiry has concluded, but a destination did not get its reports.
-    pub async fn drive(
-        &self,
-        id: &str,
+    pub fn drive<'a>(
+        &'a self,
+        id: &'a str,
         observer: Arc<dyn Observer>,
         drive: Drive,
-    ) -> Result<Inquiry, EngineError> {
-        self.driver.drive(id, observer, drive).await
+    ) -> BoxFuture<'a, Result<Inquiry, EngineError>> {
+        Box::pin(self.driver.drive(id, observer, drive))
     }
 }

@@ -11,6 +11,7 @@ use inquisitor_journal::policy::{Access, Bounds, Origin};
 use inquisitor_journal::recent::RecentDigests;
 use inquisitor_journal::{Applied, Command, InquiryId, Journal, JournalError, now};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_resources::blocking::spawn_blocking;
 
 use crate::commit::commit;
 use crate::error::EngineError;
@@ -138,7 +139,7 @@ impl Intake {
             return Ok(());
         }
         let (catalogue, wanted) = (self.catalogue.clone(), digest.to_owned());
-        let read = tokio::task::spawn_blocking(move || catalogue.component(&wanted)).await;
+        let read = spawn_blocking(move || catalogue.component(&wanted)).await;
         let component = read
             .map_err(|error| EngineError::Component { message: error.to_string() })?
             .map_err(|error| EngineError::Component { message: error.to_string() })?;

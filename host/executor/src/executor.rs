@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures::future::BoxFuture;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::Loss;
 use inquisitor_findings::reading::Observation;
@@ -213,68 +214,81 @@ impl LocalExecutor {
     ///
     /// # Errors
     /// The failure that a step would have. It is [`Failure::WallLimit`] if opening takes too long.
-    pub async fn check_source(&self, inquiry: &Inquiry, source: &Substrate) -> Result<(), Failure> {
-        let timeout = self.requests.limits.of_call(inquiry, 0).wall;
-        let request = Request {
-            inquiry,
-            source,
-            step: "preflight",
-            wanted: Wanted::Access,
-            timeout,
-            convert_timeout: timeout,
-        };
-        let fetching = self.fetch(request, 0);
-        // A server has a timeout of its own. A local source may wait for room on the disk.
-        let opening = match request.is_remote() {
-            true => fetching.await,
-            false => tokio::time::timeout(timeout, fetching).await.map_err(|_| timed_out(timeout))?,
-        };
-        let opening = opening.map_err(|error| error.failure)?;
-        let mut secrets = self.host().egress.resolver(&inquiry.bounds);
-        let opened = tokio::time::timeout(timeout, opening.open(&mut secrets)).await;
-        opened.map_err(|_| timed_out(timeout))?.map(drop).map_err(|error| error.failure)
+    pub fn check_source<'a>(
+        &'a self,
+        inquiry: &'a Inquiry,
+        source: &'a Substrate,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let timeout = self.requests.limits.of_call(inquiry, 0).wall;
+            let request = Request {
+                inquiry,
+                source,
+                step: "preflight",
+                wanted: Wanted::Access,
+                timeout,
+                convert_timeout: timeout,
+            };
+            let fetching = self.fetch(request, 0);
+            // A server has a timeout of its own. A local source may wait for room on the disk.
+            let opening = match request.is_remote() {
+                true => fetching.await,
+                false => tokio::time::timeout(timeout, fetching).await.map_err(|_| timed_out(timeout))?,
+            };
+            let opening = opening.map_err(|error| error.failure)?;
+            let mut secrets = self.host().egress.resolver(&inquiry.bounds);
+            let opened = tokio::time::timeout(timeout, opening.open(&mut secrets)).await;
+            opened.map_err(|_| timed_out(timeout))?.map(drop).map_err(|error| error.failure)
+        })
     }
 
     /// Runs one attempt. All blobs that the record names are stored when this returns. Dropping the future ends the attempt.
     ///
     /// # Errors
     /// If there is no record. A failure of the instrument is part of the record.
-    pub async fn run(&self, attempt: &Attempt<'_>) -> Result<StepRecord, AttemptError> {
-        let store = self.host().store.as_ref();
-        let state = match &attempt.state {
-            None => None,
-            Some(digest) => Some(store.blob(digest).await?),
-        };
-        let started = now();
-        let (id, parameters) = match &attempt.step.action {
-            Action::SelfTest { instrument } => (instrument, None),
-            Action::Observe { instrument, parameters, .. } => (instrument, Some(parameters)),
-            // These steps only mark in the ledger that their phase was reached. The finding is drawn after the last step.
-            Action::Analyze | Action::Report | Action::Close => {
-                return Ok(StepRecord::without_call(
-                    StepResult::Inline(Observation::default()),
-                    started,
-                    now(),
-                ));
-            }
-        };
-        let mut progress = Progress::default();
-        let report = match attempt.inquiry.plan.instruments.get(id) {
-            None => Report::failed(Failure::Host { message: format!("the plan has no instrument `{id}`") }),
-            Some(instrument) => {
-                let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
-                let report = self.call(&call, state, &mut progress).await.unwrap_or_else(Report::failed);
-                attempt.observer.event(&attempt.inquiry.id, called(&call, &report, progress.running.since));
-                report
-            }
-        };
-        let data_written = progress.data_written.filter(|_| report.usage.rows > 0);
-        let record = record(store, &self.disk, attempt.inquiry, report, progress.recording, started).await?;
-        Ok(StepRecord {
-            data_written,
-            files: progress.files,
-            losses: losses::bounded(progress.losses),
-            ..record
+    pub fn run<'a>(&'a self, attempt: &'a Attempt<'a>) -> BoxFuture<'a, Result<StepRecord, AttemptError>> {
+        Box::pin(async move {
+            let store = self.host().store.as_ref();
+            let state = match &attempt.state {
+                None => None,
+                Some(digest) => Some(store.blob(digest).await?),
+            };
+            let started = now();
+            let (id, parameters) = match &attempt.step.action {
+                Action::SelfTest { instrument } => (instrument, None),
+                Action::Observe { instrument, parameters, .. } => (instrument, Some(parameters)),
+                // These steps only mark in the ledger that their phase was reached. The finding is drawn after the last step.
+                Action::Analyze | Action::Report | Action::Close => {
+                    return Ok(StepRecord::without_call(
+                        StepResult::Inline(Observation::default()),
+                        started,
+                        now(),
+                    ));
+                }
+            };
+            let mut progress = Progress::default();
+            let report = match attempt.inquiry.plan.instruments.get(id) {
+                None => {
+                    Report::failed(Failure::Host { message: format!("the plan has no instrument `{id}`") })
+                }
+                Some(instrument) => {
+                    let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
+                    let report = self.call(&call, state, &mut progress).await.unwrap_or_else(Report::failed);
+                    attempt
+                        .observer
+                        .event(&attempt.inquiry.id, called(&call, &report, progress.running.since));
+                    report
+                }
+            };
+            let data_written = progress.data_written.filter(|_| report.usage.rows > 0);
+            let record =
+                record(store, &self.disk, attempt.inquiry, report, progress.recording, started).await?;
+            Ok(StepRecord {
+                data_written,
+                files: progress.files,
+                losses: losses::bounded(progress.losses),
+                ..record
+            })
         })
     }
 

@@ -2,6 +2,7 @@
 //!
 //! This crate knows nothing about inquiries or plugins. Start with [`shares`].
 
+pub mod blocking;
 pub mod child;
 pub mod memory;
 pub mod shares;

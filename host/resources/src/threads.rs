@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::runtime::Handle;
-use tokio::task::{JoinError, JoinHandle};
+use tokio::task::JoinError;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::Instrument as _;
 
+use crate::blocking::Blocking;
 use crate::shares::Shares;
 use crate::turns::InTurns;
 
@@ -57,8 +58,8 @@ impl Threads {
     pub fn spawn_blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> JoinHandle<T> {
-        self.handle().spawn_blocking(work)
+    ) -> Blocking<T> {
+        Blocking::on(&self.handle(), work)
     }
 
     /// Wraps work so that it takes turns with other tenants each time that it yields.

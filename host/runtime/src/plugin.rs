@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::{Failure, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
@@ -45,45 +46,55 @@ impl Plugin {
     /// # Errors
     /// A report whose result is the failure, with all that the guest said until then.
     #[allow(clippy::result_large_err)] // The failure is a whole report; it is rare and moved once.
-    pub async fn open(&self, mut request: SessionRequest) -> Result<Session, Report> {
-        let parameters = std::mem::take(&mut request.parameters);
-        match self.0.open(request, &parameters).await {
-            Ok(session) => Ok(session),
-            Err((failure, end)) => Err(report(Err(failure), end)),
-        }
+    pub fn open(&self, mut request: SessionRequest) -> BoxFuture<'_, Result<Session, Report>> {
+        Box::pin(async move {
+            let parameters = std::mem::take(&mut request.parameters);
+            match self.0.open(request, &parameters).await {
+                Ok(session) => Ok(session),
+                Err((failure, end)) => Err(report(Err(failure), end)),
+            }
+        })
     }
 
     /// Open, calibrate where the lifecycle names it, observe once, close: one step of an inquiry.
-    pub async fn run(&self, request: SessionRequest, step_parameters: &Parameters) -> Report {
-        match self.observe(None, request, step_parameters, false).await {
-            Ok((result, session)) => report(result, session.finish().await),
-            Err(report) => report,
-        }
+    pub fn run<'a>(
+        &'a self,
+        request: SessionRequest,
+        step_parameters: &'a Parameters,
+    ) -> BoxFuture<'a, Report> {
+        Box::pin(async move {
+            match self.observe(None, request, step_parameters, false).await {
+                Ok((result, session)) => report(result, session.finish().await),
+                Err(report) => report,
+            }
+        })
     }
 
     /// Run one of many steps of the same instrument with the same parameters. `open` is the session that the step
     /// before left open, if any. Leaves the session open again if the observation succeeded and the instrument holds
     /// connections. If the instrument has checkpoints, one is kept with its state, and a fresh session goes on from it.
-    pub async fn run_again(
-        &self,
+    pub fn run_again<'a>(
+        &'a self,
         open: Option<Session>,
         request: SessionRequest,
-        step_parameters: &Parameters,
-    ) -> (Report, Option<Session>) {
-        let (result, mut session) = match self.observe(open, request, step_parameters, true).await {
-            Ok(observed) => observed,
-            Err(report) => return (report, None),
-        };
-        if result.is_ok() && self.0.description.lifecycle.checkpoint {
-            session.keep_checkpoint().await;
-        }
-        if result.is_ok()
-            && session.is_alive()
-            && (1..=MAX_CONNECTIONS).contains(&session.taped_connections())
-        {
-            return (report(result, session.pause()), Some(session));
-        }
-        (report(result, session.finish().await), None)
+        step_parameters: &'a Parameters,
+    ) -> BoxFuture<'a, (Report, Option<Session>)> {
+        Box::pin(async move {
+            let (result, mut session) = match self.observe(open, request, step_parameters, true).await {
+                Ok(observed) => observed,
+                Err(report) => return (report, None),
+            };
+            if result.is_ok() && self.0.description.lifecycle.checkpoint {
+                session.keep_checkpoint().await;
+            }
+            if result.is_ok()
+                && session.is_alive()
+                && (1..=MAX_CONNECTIONS).contains(&session.taped_connections())
+            {
+                return (report(result, session.pause()), Some(session));
+            }
+            (report(result, session.finish().await), None)
+        })
     }
 
     #[allow(clippy::result_large_err)] // As for `open`.
@@ -141,17 +152,19 @@ impl Plugin {
     }
 
     /// Open, calibrate where the lifecycle names it, close: can the instrument measure? The observation is empty.
-    pub async fn self_test(&self, mut request: SessionRequest) -> Report {
-        request.facts.step.clear();
-        if let Err(report) = restore_state(&mut request) {
-            return report;
-        }
-        let mut session = match self.open(request).await {
-            Ok(session) => session,
-            Err(report) => return report,
-        };
-        let result = session.calibrate().await.map(|_| Observation::default());
-        report(result, session.finish().await)
+    pub fn self_test(&self, mut request: SessionRequest) -> BoxFuture<'_, Report> {
+        Box::pin(async move {
+            request.facts.step.clear();
+            if let Err(report) = restore_state(&mut request) {
+                return report;
+            }
+            let mut session = match self.open(request).await {
+                Ok(session) => session,
+                Err(report) => return report,
+            };
+            let result = session.calibrate().await.map(|_| Observation::default());
+            report(result, session.finish().await)
+        })
     }
 }
 

@@ -4,8 +4,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use inquisitor_journal::Failure;
 use inquisitor_net::Grants;
+use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::Shares;
 use parking_lot::Mutex;
@@ -136,8 +138,8 @@ impl Runtime {
     ///
     /// # Errors
     /// Why it cannot be loaded.
-    pub async fn load(&self, component: &[u8]) -> Result<Plugin, LoadError> {
-        self.load_for(None, component).await
+    pub fn load<'a>(&'a self, component: &'a [u8]) -> BoxFuture<'a, Result<Plugin, LoadError>> {
+        Box::pin(self.load_for(None, component))
     }
 
     async fn load_for(&self, tenant: Option<&str>, component: &[u8]) -> Result<Plugin, LoadError> {
@@ -161,8 +163,8 @@ impl Runtime {
     }
 
     /// All that can be said of a component: every problem, and its description where it can be loaded.
-    pub async fn check(&self, component: &[u8]) -> CheckReport {
-        self.check_for(None, component).await
+    pub fn check<'a>(&'a self, component: &'a [u8]) -> BoxFuture<'a, CheckReport> {
+        Box::pin(self.check_for(None, component))
     }
 
     async fn check_for(&self, tenant: Option<&str>, component: &[u8]) -> CheckReport {
@@ -188,15 +190,17 @@ impl Runtime {
 
     /// Like [`Runtime::check`], but always takes as long as for an unknown component. Otherwise a quick answer would
     /// tell this tenant that somebody else has the component. The compilation's memory counts as the tenant's.
-    pub async fn check_anew(&self, tenant: &str, component: &[u8]) -> CheckReport {
-        let key = self.0.cache.key(&Sha256::digest(component).into());
-        if let Ok(Some(_)) = self.0.cached(&key).await {
-            // This component compiled before, so a failure here is the host's and not the component's.
-            if let Err(error) = self.0.compile(Some(tenant), component, &key).await {
-                tracing::warn!(%error, "a component that is known could not be compiled again");
+    pub fn check_anew<'a>(&'a self, tenant: &'a str, component: &'a [u8]) -> BoxFuture<'a, CheckReport> {
+        Box::pin(async move {
+            let key = self.0.cache.key(&Sha256::digest(component).into());
+            if let Ok(Some(_)) = self.0.cached(&key).await {
+                // This component compiled before, so a failure here is the host's and not the component's.
+                if let Err(error) = self.0.compile(Some(tenant), component, &key).await {
+                    tracing::warn!(%error, "a component that is known could not be compiled again");
+                }
             }
-        }
-        self.check_for(Some(tenant), component).await
+            self.check_for(Some(tenant), component).await
+        })
     }
 
     /// The memory in MiB that sessions, compilations and other large tasks share, without what the host keeps for
@@ -330,7 +334,7 @@ impl Shared {
         let code = compile::compile(&self.cache, component, &config.compiler, limits).await?;
         // Digests tens of megabytes, so it runs on a thread that may block.
         let (shared, key) = (Arc::clone(self), key.clone());
-        let stored = tokio::task::spawn_blocking(move || shared.cache.store(&key, code)).await;
+        let stored = spawn_blocking(move || shared.cache.store(&key, code)).await;
         let stored = stored.map_err(std::io::Error::other).flatten();
         stored.map_err(|error| LoadError::io("cannot keep the compiled code", error))
     }
@@ -338,7 +342,7 @@ impl Shared {
     /// Compiled code from the cache. Reads and digests up to tens of megabytes, so it runs on a thread that may block.
     async fn cached(self: &Arc<Self>, key: &Key) -> Result<Option<Component>, LoadError> {
         let (shared, key) = (Arc::clone(self), key.clone());
-        tokio::task::spawn_blocking(move || shared.cache.load(&shared.engine, &key))
+        spawn_blocking(move || shared.cache.load(&shared.engine, &key))
             .await
             .map_err(|error| LoadError::io("cannot read compiled code", error))
     }

@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures::future::BoxFuture;
 use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
 use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::{DispatchConfig, Dispatcher};
@@ -86,14 +87,20 @@ pub const INCOMING: &str = "incoming";
 /// # Errors
 /// If the configuration cannot be used, the address is not free, or a plugin of [`PluginFiles::files`] cannot be loaded. A
 /// host that is ready ends only by `shutdown`, or if consensus ends ([`ServerError::Stopped`]).
-pub async fn serve(config: ServerConfig, parts: Parts, shutdown: impl Future<Output = ()>) -> Result<()> {
-    let conductor = parts.conductor.clone();
-    let served = run(config, parts, shutdown).await;
-    conductor.shutdown().await;
-    served
+pub fn serve(
+    config: ServerConfig,
+    parts: Parts,
+    shutdown: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, Result<()>> {
+    Box::pin(async move {
+        let conductor = parts.conductor.clone();
+        let served = run(config, parts, shutdown).await;
+        conductor.shutdown().await;
+        served
+    })
 }
 
-async fn run(config: ServerConfig, mut parts: Parts, shutdown: impl Future<Output = ()>) -> Result<()> {
+async fn run(config: ServerConfig, mut parts: Parts, shutdown: BoxFuture<'static, ()>) -> Result<()> {
     if config.api_key.is_none() && !config.http_listen.ip().is_loopback() {
         return Err(ServerError::OpenToStrangers { address: config.http_listen });
     }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
@@ -59,7 +60,7 @@ pub async fn open_file(
         })?;
     }
     let (name, parameters) = (path.to_owned(), parameters.clone());
-    let parsed = tokio::task::spawn_blocking(move || {
+    let parsed = spawn_blocking(move || {
         inquisitor_substrate::read(
             Opened::new(file, &name, Origin::Finished),
             &parameters,

@@ -52,7 +52,8 @@ pub(super) async fn to_file(
     period: Option<&Period>,
     file: NewFile,
 ) -> anyhow::Result<()> {
-    let exported = inquisitor_proof::export(conductor, id, period, BufWriter::new(file.handle()?)).await;
+    let exported =
+        inquisitor_proof::export(conductor, id, period, Box::new(BufWriter::new(file.handle()?))).await;
     exported.context("cannot write the bundle")?;
     file.finish()?;
     conductor.signer().verifier_keys().for_each(|key| print::note(&format!("signed with {key}")));

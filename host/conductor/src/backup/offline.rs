@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use openraft::RaftLogReader as _;
 use openraft::storage::{RaftLogStorage as _, RaftStateMachine as _};
 
@@ -43,49 +44,52 @@ impl Backup {
     ///
     /// # Errors
     /// If a host runs on the directory, it is no data directory, nothing was ever committed in it, or a blob is missing.
-    pub async fn of_directory(dir: &Path, uncommitted: bool, at: i64) -> Result<(Self, u64)> {
-        let layout = Layout::existing(dir)?;
-        let opening = layout.clone();
-        let (mut log, store) = blocking(move || {
-            // The log first: while it is open, no host can start on the directory.
-            let log = RaftLog::open(&opening.log)?;
-            let store = StateStore::open(&opening.state)?;
-            // The log may have been purged up to a snapshot that the state does not have yet.
-            snapshot::resume_install(&store, &opening.snapshots, log.purged())?;
-            Ok((log, Arc::new(store)))
+    pub fn of_directory(dir: &Path, uncommitted: bool, at: i64) -> BoxFuture<'_, Result<(Self, u64)>> {
+        Box::pin(async move {
+            let layout = Layout::existing(dir)?;
+            let opening = layout.clone();
+            let (mut log, store) = blocking(move || {
+                // The log first: while it is open, no host can start on the directory.
+                let log = RaftLog::open(&opening.log)?;
+                let store = StateStore::open(&opening.state)?;
+                // The log may have been purged up to a snapshot that the state does not have yet.
+                snapshot::resume_install(&store, &opening.snapshots, log.purged())?;
+                Ok((log, Arc::new(store)))
+            })
+            .await?;
+            let shared = log.shared();
+            let begun = async {
+                let identity = Identity::read(store.file())?.ok_or_else(|| {
+                    ConductorError::NoBackup("no host ever ran on this directory".to_owned())
+                })?;
+                let mut machine = StateMachine::new(store.clone(), layout.snapshots.clone())?;
+                let left_out = catch_up(&mut log, &mut machine, identity.node_id, uncommitted)
+                    .await
+                    .map_err(|error| ConductorError::NoBackup(error.to_string()))?;
+                let blobs_dir = layout.blobs.clone();
+                let blobs = blocking(move || Blobs::open(blobs_dir)).await?;
+                Ok((identity, blobs, left_out))
+            };
+            let (identity, blobs, left_out) = match begun.await {
+                Ok(begun) => begun,
+                Err(error) => {
+                    let closed = blocking(move || store.close().and(shared.close())).await;
+                    return Err(closed.err().unwrap_or(error));
+                }
+            };
+            let backup = Self::begin(
+                Source::Directory(blobs),
+                store.clone(),
+                &identity.name,
+                &layout.snapshots,
+                at,
+                Box::new(OpenLog(shared)),
+            )
+            .await;
+            // From here on only the copy of the state and the blobs are read.
+            blocking(move || store.close()).await?;
+            Ok((backup?, left_out))
         })
-        .await?;
-        let shared = log.shared();
-        let begun = async {
-            let identity = Identity::read(store.file())?
-                .ok_or_else(|| ConductorError::NoBackup("no host ever ran on this directory".to_owned()))?;
-            let mut machine = StateMachine::new(store.clone(), layout.snapshots.clone())?;
-            let left_out = catch_up(&mut log, &mut machine, identity.node_id, uncommitted)
-                .await
-                .map_err(|error| ConductorError::NoBackup(error.to_string()))?;
-            let blobs_dir = layout.blobs.clone();
-            let blobs = blocking(move || Blobs::open(blobs_dir)).await?;
-            Ok((identity, blobs, left_out))
-        };
-        let (identity, blobs, left_out) = match begun.await {
-            Ok(begun) => begun,
-            Err(error) => {
-                let closed = blocking(move || store.close().and(shared.close())).await;
-                return Err(closed.err().unwrap_or(error));
-            }
-        };
-        let backup = Self::begin(
-            Source::Directory(blobs),
-            store.clone(),
-            &identity.name,
-            &layout.snapshots,
-            at,
-            Box::new(OpenLog(shared)),
-        )
-        .await;
-        // From here on only the copy of the state and the blobs are read.
-        blocking(move || store.close()).await?;
-        Ok((backup?, left_out))
     }
 }
 

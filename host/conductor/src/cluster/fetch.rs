@@ -14,6 +14,7 @@ use futures::{StreamExt, stream};
 use inquisitor_journal::{JournalError, MAX_BLOB_BYTES};
 use inquisitor_ledger::Hash;
 use inquisitor_peer::{Body, Call, Class, PeerIdentity, Refusal, Response};
+use inquisitor_resources::blocking::spawn_blocking;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
@@ -47,7 +48,7 @@ async fn on_disk<T: Send + 'static>(
     work: impl FnOnce(&Blobs) -> Result<T> + Send + 'static,
 ) -> Result<T> {
     let blobs = blobs.clone();
-    let done = tokio::task::spawn_blocking(move || work(&blobs)).await;
+    let done = spawn_blocking(move || work(&blobs)).await;
     done.map_err(|error| JournalError::Storage(error.to_string()))?
 }
 

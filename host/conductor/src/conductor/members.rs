@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use utoipa::ToSchema;
@@ -56,8 +57,8 @@ impl Conductor {
     ///
     /// # Errors
     /// When no leader and majority answered within five seconds.
-    pub async fn linearize(&self) -> Result<()> {
-        self.node.linearize().await
+    pub fn linearize(&self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(self.node.linearize())
     }
 
     /// How old a read of this member's own state may be.
@@ -205,8 +206,8 @@ impl Conductor {
     ///
     /// # Errors
     /// When there is no such member, it leads, or no leader and majority answered.
-    pub async fn remove_member(&self, name: &str) -> Result<()> {
-        self.node.change_members(MemberChange::Remove(name.to_owned())).await
+    pub fn remove_member<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
+        Box::pin(self.node.change_members(MemberChange::Remove(name.to_owned())))
     }
 
     /// Hands leadership over to the member of this name, or to the one with the longest log. Commands wait meanwhile, up to
@@ -214,8 +215,8 @@ impl Conductor {
     ///
     /// # Errors
     /// When there is no such voter, it did not come to lead, or there is no leader.
-    pub async fn transfer_leader(&self, to: Option<&str>) -> Result<()> {
-        self.node.change_members(MemberChange::Transfer(to.map(str::to_owned))).await
+    pub fn transfer_leader<'a>(&'a self, to: Option<&'a str>) -> BoxFuture<'a, Result<()>> {
+        Box::pin(self.node.change_members(MemberChange::Transfer(to.map(str::to_owned))))
     }
 }
 

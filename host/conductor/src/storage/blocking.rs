@@ -2,6 +2,7 @@
 
 use std::any::Any;
 
+use inquisitor_resources::blocking::spawn_blocking;
 use tokio::task::JoinError;
 
 use crate::error::{ConductorError, Result};
@@ -10,7 +11,7 @@ use crate::error::{ConductorError, Result};
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    ended(tokio::task::spawn_blocking(work).await)
+    ended(spawn_blocking(work).await)
 }
 
 /// The result of blocking work. A panic becomes an error.

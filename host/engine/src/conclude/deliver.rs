@@ -16,6 +16,7 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Destination, Parameters};
 use inquisitor_net::Egress;
 use inquisitor_net::redact::Redactor;
+use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_sources::Host;
 use inquisitor_sources::s3::{Keys, error_text, retry_after, signed_put};
@@ -198,7 +199,7 @@ impl Destinations {
     ) -> Result<(), String> {
         let base = inquiry.base_dir.as_ref().map(Path::new);
         let folder = self.folder(&path, &inquiry.bounds.tenant, base).map_err(|error| error.to_string())?;
-        tokio::task::spawn_blocking(move || {
+        spawn_blocking(move || {
             folder.replace(&name, &partial, &report).map_err(|error| format!("{name} {error}"))
         })
         .await

@@ -20,8 +20,7 @@ pub(super) struct Members {
 
 impl Members {
     /// `time` is that of the finding, in nanoseconds since the Unix epoch.
-    pub(super) fn new(output: impl Write + Send + 'static, time: i64) -> Self {
-        let output: Box<dyn Write + Send> = Box::new(output);
+    pub(super) fn new(output: Box<dyn Write + Send>, time: i64) -> Self {
         let writer = Writer::new(output, u64::try_from(time / 1_000_000_000).unwrap_or(0));
         Self { writer: Some(writer), paths: BTreeSet::new(), contents: format!("{}\n", layout::HEADER) }
     }

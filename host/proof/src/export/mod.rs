@@ -8,6 +8,7 @@ mod members;
 use std::collections::BTreeSet;
 use std::io::Write;
 
+use futures::future::BoxFuture;
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::redraw::PeriodBasis;
 use inquisitor_journal::lineage::{ChunkData, Period};
@@ -28,31 +29,33 @@ use crate::layout::{self, Attempt};
 ///
 /// # Errors
 /// If there is no such finding, the bundle would exceed its limits, or something cannot be read or written.
-pub async fn export(
-    conductor: &Conductor,
-    id: &str,
-    period: Option<&Period>,
-    output: impl Write + Send + 'static,
-) -> Result<()> {
-    let ledger = Ledger::new(conductor)?;
-    let closing = match period {
-        None => ledger.conclusion(id).await?,
-        Some(period) => ledger.closing(period).await?,
-    };
-    let closed = time(&closing.entry);
-    let id = period.map_or(id, |period| &period.inquiry);
-    let mut export = Export { conductor, id, members: Members::new(output, closed) };
+pub fn export<'a>(
+    conductor: &'a Conductor,
+    id: &'a str,
+    period: Option<&'a Period>,
+    output: Box<dyn Write + Send>,
+) -> BoxFuture<'a, Result<()>> {
+    Box::pin(async move {
+        let ledger = Ledger::new(conductor)?;
+        let closing = match period {
+            None => ledger.conclusion(id).await?,
+            Some(period) => ledger.closing(period).await?,
+        };
+        let closed = time(&closing.entry);
+        let id = period.map_or(id, |period| &period.inquiry);
+        let mut export = Export { conductor, id, members: Members::new(output, closed) };
 
-    let keys: String = conductor.signer().verifier_keys().map(|key| format!("{key}\n")).collect();
-    export.members.add(layout::README, include_str!("README.txt")).await?;
-    export.members.add(layout::SIGNERS, keys).await?;
-    export.members.add(layout::CHECKPOINT, ledger.signed.to_string()).await?;
-    export.finding(&closing, period).await?;
-    let plan = export.question().await?;
-    let attempts = export.steps(&plan, period.map(|_| closed)).await?;
-    ledger.add(&mut export.members, closing).await?;
-    ledger.add_steps(&mut export.members, id, attempts).await?;
-    export.members.finish(conductor.signer()).await
+        let keys: String = conductor.signer().verifier_keys().map(|key| format!("{key}\n")).collect();
+        export.members.add(layout::README, include_str!("README.txt")).await?;
+        export.members.add(layout::SIGNERS, keys).await?;
+        export.members.add(layout::CHECKPOINT, ledger.signed.to_string()).await?;
+        export.finding(&closing, period).await?;
+        let plan = export.question().await?;
+        let attempts = export.steps(&plan, period.map(|_| closed)).await?;
+        ledger.add(&mut export.members, closing).await?;
+        ledger.add_steps(&mut export.members, id, attempts).await?;
+        export.members.finish(conductor.signer()).await
+    })
 }
 
 /// When an entry was made, in nanoseconds since the Unix epoch.

@@ -13,6 +13,7 @@ mod signatures;
 mod steps;
 mod verification;
 
+use futures::future::BoxFuture;
 use inquisitor_findings::format::counted;
 use inquisitor_ledger::VerifierKey;
 use inquisitor_runtime::Runtime;
@@ -26,10 +27,16 @@ use crate::layout::PLAN;
 /// Checks the signatures and proofs of a bundle, replays its steps, and draws its finding again.
 ///
 /// `signer` is the key that the user trusts. Without it, the keys in the bundle are used.
-pub async fn verify(bundle: Bundle, signer: Option<&VerifierKey>, runtime: &Runtime) -> Verification {
-    let mut audit = Audit::new(bundle);
-    let checked = check(&mut audit, signer, runtime).await;
-    audit.finish(checked)
+pub fn verify<'a>(
+    bundle: Bundle,
+    signer: Option<&'a VerifierKey>,
+    runtime: &'a Runtime,
+) -> BoxFuture<'a, Verification> {
+    Box::pin(async move {
+        let mut audit = Audit::new(bundle);
+        let checked = check(&mut audit, signer, runtime).await;
+        audit.finish(checked)
+    })
 }
 
 async fn check(audit: &mut Audit, signer: Option<&VerifierKey>, runtime: &Runtime) -> Result<()> {

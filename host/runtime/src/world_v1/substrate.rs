@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_journal::Failure;
+use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_substrate::batch::{
     Batch, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source, SourceError,
 };
@@ -52,7 +53,7 @@ async fn off_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> wasmtime::Result<T> {
     if may_block {
-        let done = tokio::task::spawn_blocking(work).await;
+        let done = spawn_blocking(work).await;
         // Whatever it was, the source failed and not the guest.
         done.map_err(|error| {
             Ended(Failure::Host { message: format!("the data source failed: {error}") }).into()

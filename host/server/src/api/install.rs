@@ -14,6 +14,7 @@ use http::{HeaderMap, header};
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_journal::policy::PluginRecord;
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
+use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Share;
 use inquisitor_runtime::{CheckReport, Severity};
 use sha2::{Digest as _, Sha256};
@@ -48,7 +49,7 @@ async fn receive(incoming: &Path, limit: u64, headers: &HeaderMap, body: Body) -
     }
     let failed = |error: io::Error| Problem::internal(&error);
     let folder = incoming.to_owned();
-    let file = tokio::task::spawn_blocking(move || {
+    let file = spawn_blocking(move || {
         let file = tempfile::Builder::new().prefix("upload-").suffix(".wasm").tempfile_in(folder)?;
         let handle = file.reopen()?;
         io::Result::Ok((file, handle))
@@ -141,7 +142,7 @@ impl Installation {
         let _turn = app.plugins.uploads.compiling.wait(tenant.as_deref(), 1).await;
         let file = received.file;
         // The file is deleted as soon as it is read.
-        let bytes = tokio::task::spawn_blocking(move || std::fs::read(file.path())).await;
+        let bytes = spawn_blocking(move || std::fs::read(file.path())).await;
         let bytes =
             bytes.map_err(|error| Problem::internal(&error))?.map_err(|error| Problem::internal(&error))?;
         // How long the check takes must not tell a tenant whether others have this component. Keys above tenants see

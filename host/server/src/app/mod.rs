@@ -16,6 +16,7 @@ use inquisitor_conductor::Conductor;
 use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::Dispatcher;
 use inquisitor_executor::{LeaseWorker, LocalExecutor};
+use inquisitor_resources::blocking::spawn_blocking;
 
 use crate::config::ServerConfig;
 use crate::gate::{Gate, Principal};
@@ -85,5 +86,5 @@ impl App {
 
 /// Run blocking work on a thread of its own.
 pub(crate) async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| Problem::internal(&error))
+    spawn_blocking(work).await.map_err(|error| Problem::internal(&error))
 }

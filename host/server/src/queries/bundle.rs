@@ -28,7 +28,7 @@ pub(crate) async fn export(app: &App, principal: &Principal, id: &str, period: O
     let failed = |error| problem(ArchiveError::Io(error).into());
     let mut file = tempfile::tempfile().map_err(failed)?;
     let output = BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?));
-    inquisitor_proof::export(&app.conductor, id, period.as_ref(), output).await.map_err(problem)?;
+    inquisitor_proof::export(&app.conductor, id, period.as_ref(), Box::new(output)).await.map_err(problem)?;
     file.rewind().map_err(failed)?;
     Ok(file)
 }

@@ -12,6 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use inquisitor_executor::{ExecutorConfig, LeaseWorker, LocalExecutor};
 use inquisitor_leases::STATUS_EVERY;
 use inquisitor_leases::worker::{LeaderStore, Members, take_steps};
@@ -54,59 +55,62 @@ pub struct WorkerParts {
 ///
 /// # Errors
 /// If the configuration cannot be used, or the address is not free.
-pub async fn serve_worker(
+pub fn serve_worker(
     config: ServerConfig,
     parts: WorkerParts,
-    shutdown: impl Future<Output = ()>,
-) -> Result<(), ServerError> {
-    let WorkerParts { name, credentials, members, runtime, mut executor, on_listening } = parts;
-    let listening = listen::bind(&config).await?;
-    let yielding = Yielding::start().map_err(ServerError::Threads)?;
-    executor.low_priority = yielding.handle();
-    executor.substrate_root = config.base_dir().map(Path::to_owned);
-    let store = Arc::<LeaderStore>::default();
-    // The catalogue is empty: each plugin is fetched by its digest when a step needs it.
-    let executor = Arc::new(LocalExecutor::new(store.clone(), runtime, Arc::default(), executor));
-    let metrics = WorkerMetrics::new().map_err(ServerError::Metrics)?;
-    let worker = Arc::new(Worker {
-        proxy: proxy::Proxy::new(Members::new(name, credentials, members)),
-        leased: LeaseWorker::new(executor.clone(), metrics.common.clone()),
-        executor,
-        metrics,
-    });
-    worker.leased.open();
+    shutdown: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, Result<(), ServerError>> {
+    Box::pin(async move {
+        let WorkerParts { name, credentials, members, runtime, mut executor, on_listening } = parts;
+        let listening = listen::bind(&config).await?;
+        let yielding = Yielding::start().map_err(ServerError::Threads)?;
+        executor.low_priority = yielding.handle();
+        executor.substrate_root = config.base_dir().map(Path::to_owned);
+        let store = Arc::<LeaderStore>::default();
+        // The catalogue is empty: each plugin is fetched by its digest when a step needs it.
+        let executor = Arc::new(LocalExecutor::new(store.clone(), runtime, Arc::default(), executor));
+        let metrics = WorkerMetrics::new().map_err(ServerError::Metrics)?;
+        let worker = Arc::new(Worker {
+            proxy: proxy::Proxy::new(Members::new(name, credentials, members)),
+            leased: LeaseWorker::new(executor.clone(), metrics.common.clone()),
+            executor,
+            metrics,
+        });
+        worker.leased.open();
 
-    let (address, tls) = (listening.address, listening.tls.clone());
-    let (stop, stopping) = watch::channel(false);
-    let (_, no_tunnels) = mpsc::channel(1);
-    let server = AbortOnDropHandle::new(tokio::spawn(listen::run(
-        listening,
-        no_tunnels,
-        routes::service(worker.clone()),
-        stopping,
-    )));
-    let _duties = AbortOnDropHandle::new(tokio::spawn(duties(worker.clone(), config.own_names.clone(), tls)));
-    let mut steps =
-        AbortOnDropHandle::new(tokio::spawn(steps(worker.clone(), store, worker.proxy.stopping.clone())));
-    on_listening(address);
-    notify(&[NotifyState::Ready]);
+        let (address, tls) = (listening.address, listening.tls.clone());
+        let (stop, stopping) = watch::channel(false);
+        let (_, no_tunnels) = mpsc::channel(1);
+        let server = AbortOnDropHandle::new(tokio::spawn(listen::run(
+            listening,
+            no_tunnels,
+            routes::service(worker.clone()),
+            stopping,
+        )));
+        let _duties =
+            AbortOnDropHandle::new(tokio::spawn(duties(worker.clone(), config.own_names.clone(), tls)));
+        let mut steps =
+            AbortOnDropHandle::new(tokio::spawn(steps(worker.clone(), store, worker.proxy.stopping.clone())));
+        on_listening(address);
+        notify(&[NotifyState::Ready]);
 
-    shutdown.await;
-    let patience = config.shutdown_timeout.saturating_sub(CLOSING);
-    tracing::info!(patience_s = patience.as_secs_f64(), steps = worker.leased.running(), "stopping");
-    notify(&[NotifyState::Stopping]);
-    worker.proxy.stopping.cancel();
-    stop.send_replace(true);
-    let (served, finished) = tokio::join!(timeout(patience, server), timeout(patience, &mut steps));
-    if served.is_err() {
-        tracing::warn!("requests were under way for longer than the time to stop, and were cut off");
-    }
-    if finished.is_err() {
-        worker.leased.stop(Duration::ZERO).await;
-        // If the leader does not hear of it in time, it takes the steps for lost.
-        let _ = timeout(CLOSING, steps).await;
-    }
-    Ok(())
+        shutdown.await;
+        let patience = config.shutdown_timeout.saturating_sub(CLOSING);
+        tracing::info!(patience_s = patience.as_secs_f64(), steps = worker.leased.running(), "stopping");
+        notify(&[NotifyState::Stopping]);
+        worker.proxy.stopping.cancel();
+        stop.send_replace(true);
+        let (served, finished) = tokio::join!(timeout(patience, server), timeout(patience, &mut steps));
+        if served.is_err() {
+            tracing::warn!("requests were under way for longer than the time to stop, and were cut off");
+        }
+        if finished.is_err() {
+            worker.leased.stop(Duration::ZERO).await;
+            // If the leader does not hear of it in time, it takes the steps for lost.
+            let _ = timeout(CLOSING, steps).await;
+        }
+        Ok(())
+    })
 }
 
 async fn steps(worker: Arc<Worker>, store: Arc<LeaderStore>, stop: CancellationToken) {

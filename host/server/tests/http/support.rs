@@ -119,7 +119,7 @@ impl Setup {
     pub(crate) async fn fails_to_start(self) -> ServerError {
         let folder = tempfile::tempdir().unwrap();
         let parts = self.parts(folder.path()).await;
-        serve(self.config, parts, std::future::pending()).await.expect_err("it cannot start")
+        serve(self.config, parts, Box::pin(std::future::pending())).await.expect_err("it cannot start")
     }
 
     async fn parts(&self, folder: &Path) -> Parts {
@@ -154,12 +154,7 @@ impl Setup {
         let (listening, address) = oneshot::channel();
         let (stop, stopped) = oneshot::channel::<()>();
         parts.on_listening = Some(Box::new(move |address| listening.send(address).unwrap()));
-        let task = tokio::spawn(async move {
-            serve(self.config, parts, async {
-                let _ = stopped.await;
-            })
-            .await
-        });
+        let task = tokio::spawn(serve(self.config, parts, Box::pin(async { drop(stopped.await) })));
         let address = address.await.expect("the host listens");
         let url = format!("{scheme}://{address}");
         Host { address, url, client: client(), folder, conductor, stop: Some(stop), task: Some(task) }

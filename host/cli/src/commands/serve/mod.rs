@@ -77,10 +77,10 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
             server.http_listen = *address;
         }
         let mut shutdown = stopping.clone();
-        let shutdown = async move {
+        let shutdown = Box::pin(async move {
             // An error means that the signal task is gone.
             let _ = shutdown.wait_for(|stop| *stop).await;
-        };
+        });
         let executor = executor(args, &effective, &serial_ports);
         let on_listening = on_listening(&effective, listening.clone());
         if is_worker {
