@@ -74,12 +74,13 @@ pub fn inquisitor() -> Command {
     apart(&binary())
 }
 
-/// Like [`inquisitor`], with the release binary: for benchmarks.
+/// Like [`inquisitor`], with the release binary, or the one that `INQUISITOR_TEST_OPTIMIZED` names: for benchmarks.
 ///
 /// # Panics
 /// If it was not built.
 pub fn released() -> Command {
-    apart(&existing(target().join("release/inquisitor"), "cargo build --release -p inquisitor"))
+    let other = std::env::var_os("INQUISITOR_TEST_OPTIMIZED").map(PathBuf::from);
+    apart(&existing(other.unwrap_or_else(|| target().join("release/inquisitor")), "cargo build --release"))
 }
 
 /// Like [`inquisitor`], started by a simulator of devices, a Python script that runs its arguments.

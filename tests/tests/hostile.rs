@@ -78,7 +78,7 @@ const MEMORY_MIB: u64 = 1024;
 static ALONE: Mutex<()> = Mutex::new(());
 
 #[test]
-#[ignore = "measures response times: `cargo xtask test` runs it alone"]
+#[ignore = "slow: measures response times for 20 seconds"]
 fn all_attacks_at_once_leave_the_neighbour_its_time() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let seconds = std::env::var("HOSTILE_SECONDS").ok().and_then(|text| text.parse().ok());
@@ -86,7 +86,7 @@ fn all_attacks_at_once_leave_the_neighbour_its_time() {
 }
 
 #[test]
-#[ignore = "waits for minutes: `cargo xtask test` runs it beside the others"]
+#[ignore = "slow: waits for the limits that stop the attacks"]
 fn no_attack_reaches_another_tenant_or_the_host() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let host = Host::start(MEMORY_MIB);

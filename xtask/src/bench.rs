@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use crate::process::{cargo, run};
+use crate::profile::Profile;
 use crate::{peers, plugins};
 
 /// Run benchmarks. Each compares with a baseline in the same run; figures of different runs do not compare.
@@ -14,6 +15,9 @@ pub(crate) struct Arguments {
     /// Run each benchmark once, to see that it works.
     #[arg(long)]
     smoke: bool,
+    /// The cargo profile. The documented figures come from `release`.
+    #[arg(long, value_enum, default_value_t = Profile::Quick)]
+    profile: Profile,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -30,13 +34,13 @@ enum Part {
     Conductor,
     /// A csv file against the bare csv reader.
     Substrate,
-    /// The release binary under load over HTTP, against bare redb and bare axum; start and memory. Needs `wrk`.
+    /// The binary under load over HTTP, against bare redb and bare axum; start and memory. Needs `wrk`.
     Server,
     /// Three members and their workers: steps by the number of workers, the time that a worker adds, the cost of a reading. Needs `wrk`.
     Workers,
-    /// Rows of files, of PostgreSQL and in line protocol through the release binary into a finding, against the bare reader of each.
+    /// Rows of files, of PostgreSQL and in line protocol through the binary into a finding, against the bare reader of each.
     Sources,
-    /// Time and peak memory of the release binary for a CSV file of one million and of ten million rows, beside pandas.
+    /// Time and peak memory of the binary for a CSV file of one million and of ten million rows, beside pandas.
     Files,
     /// The weight and the time of each page, a chart of a million readings, and the cost of 200 open pages.
     Pages,
@@ -105,20 +109,12 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         peers::debian(&peers::ETCD)?;
     }
     if needs_host {
-        // Build together with a benchmark, so that dependencies are built only once, with the features that all need.
-        run(cargo(repository).args([
-            "build",
-            "--release",
-            "--workspace",
-            "--bin",
-            "inquisitor",
-            "--bench",
-            "server",
-        ]))?;
+        arguments.profile.build(repository)?;
     }
     for part in parts {
         let mut bench = cargo(repository);
-        bench.args(["bench", "--workspace", "--bench", part.target()]);
+        bench.args(["bench", "--workspace", "--bench", part.target(), "--profile", arguments.profile.name()]);
+        bench.env("INQUISITOR_TEST_OPTIMIZED", arguments.profile.binary(repository));
         if arguments.smoke {
             bench.args(["--", "--test"]);
         }

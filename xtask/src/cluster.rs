@@ -37,7 +37,7 @@ enum Output {
 }
 
 impl Arguments {
-    /// The short variant, which `cargo xtask test` runs.
+    /// The short variant, which `cargo xtask test --all` runs.
     pub(crate) fn short() -> Self {
         Self { seconds: None, short: true, fault: Vec::new(), output: Output::Text }
     }
@@ -49,7 +49,7 @@ impl Arguments {
 /// If something cannot be built, or the cluster misbehaves.
 pub(crate) fn run_cluster(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     plugins::check_and_copy(repository)?;
-    test::build(repository)?;
+    test::rust::build(repository)?;
     run_faults(repository, arguments, false)
 }
 

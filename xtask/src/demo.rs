@@ -1,45 +1,44 @@
-//! `cargo xtask demo`: build the binary, and run the examples.
+//! `cargo xtask demo`: builds the binary, checks the example's logger files, and serves the demo.
 
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-use crate::plugins;
 use crate::process::{cargo, run};
+use crate::profile::Profile;
 
-/// The examples, from the simplest on.
-const EXAMPLES: [&str; 4] = ["hello-world", "silicon-resistivity", "calibrated-balance", "cold-chain"];
+/// With `--examples`, cargo gives the dependencies the features that the tests use, so the tests reuse them. Incremental
+/// compilation and optimized findings only pay when our crates are edited and tested.
+const BUILD: &str = "build --package=inquisitor --bins --examples --config=profile.dev.incremental=false \
+                     --config=profile.dev.package.inquisitor-findings.opt-level=0";
 
-/// Leaves out what only pays when our crates are edited and tested. Dependencies are built as usual, so later builds
-/// reuse them.
-const QUICK_BUILD: [&str; 3] = [
-    "profile.dev.debug=false",
-    "profile.dev.incremental=false",
-    "profile.dev.package.inquisitor-findings.opt-level=0",
-];
+const CHECK: &str = "check logger-a.csv logger-b.csv logger-c.csv --min 2 --max 8 --unit °C --accuracy 0.5";
 
-/// Run them and print their findings.
+/// The exit code of `check` for FALSIFIED. One of the three loggers was too warm.
+const FALSIFIED: i32 = 4;
+
 #[derive(clap::Args)]
-pub(crate) struct Arguments {}
+pub(crate) struct Arguments {
+    /// Options for `inquisitor serve`, such as `--http-listen 127.0.0.1:8080`.
+    #[arg(allow_hyphen_values = true)]
+    options: Vec<String>,
+}
 
-pub(crate) fn run_demo(repository: &Path, _: &Arguments) -> anyhow::Result<()> {
-    let settings = QUICK_BUILD.iter().flat_map(|setting| ["--config", setting]);
-    run(cargo(repository).args(["build", "--package", "inquisitor"]).args(settings))?;
-    let inquisitor = plugins::target_dir(repository).join("debug").join("inquisitor");
-    for example in EXAMPLES {
-        let manifest = Path::new("examples").join(example).join("inquiry.yaml");
-        println!("\n$ inquisitor run {}", manifest.display());
-        let status = Command::new(&inquisitor)
-            .current_dir(repository)
-            .args(["run", "--quiet"])
-            .arg(&manifest)
-            .status()
-            .with_context(|| format!("cannot run {}", inquisitor.display()))?;
-        ensure!(
-            status.success(),
-            "the example {example} did not come to the finding that it should ({status})"
-        );
-    }
-    Ok(())
+pub(crate) fn run_demo(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
+    run(cargo(repository).args(BUILD.split_whitespace()))?;
+    let binary = Profile::Dev.binary(repository);
+    let cannot_run = || format!("cannot run {}", binary.display());
+
+    println!("\n$ inquisitor {CHECK}");
+    let mut check = Command::new(&binary);
+    check.current_dir(repository.join("examples/loggers")).args(CHECK.split(' '));
+    let status = check.status().with_context(cannot_run)?;
+    ensure!(status.code() == Some(FALSIFIED), "`inquisitor check` failed ({status})");
+
+    println!("\n$ inquisitor serve --demo {}", arguments.options.join(" "));
+    // The host replaces this process, so the prompt returns only when the host has stopped.
+    Err(Command::new(&binary).args(["serve", "--demo"]).args(&arguments.options).exec())
+        .with_context(cannot_run)
 }

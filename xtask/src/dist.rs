@@ -9,7 +9,8 @@ use sha2::{Digest, Sha256};
 
 use crate::files::{copy, read};
 use crate::plugins;
-use crate::process::{cargo, output, run};
+use crate::process::{output, run};
+use crate::profile::{Arguments, Profile};
 
 /// The shells, and where each looks for completions below an installation prefix.
 pub(crate) const COMPLETIONS: [(&str, &str); 3] = [
@@ -17,37 +18,6 @@ pub(crate) const COMPLETIONS: [(&str, &str); 3] = [
     ("zsh", "share/zsh/site-functions/_inquisitor"),
     ("fish", "share/fish/vendor_completions.d/inquisitor.fish"),
 ];
-
-#[derive(clap::Args)]
-pub(crate) struct Arguments {
-    /// The cargo profile of the binary.
-    #[arg(long, value_enum, default_value_t = Profile::Release)]
-    pub(crate) profile: Profile,
-}
-
-#[derive(Clone, Copy, clap::ValueEnum)]
-pub(crate) enum Profile {
-    /// Optimized, as users get it.
-    Release,
-    /// Faster to build.
-    Dev,
-}
-
-impl Profile {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Release => "release",
-            Self::Dev => "dev",
-        }
-    }
-
-    fn folder(self) -> &'static str {
-        match self {
-            Self::Release => "release",
-            Self::Dev => "debug",
-        }
-    }
-}
 
 pub(crate) fn run_dist(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     println!("{}", build(repository, arguments.profile)?.display());
@@ -59,14 +29,7 @@ pub(crate) fn run_dist(repository: &Path, arguments: &Arguments) -> anyhow::Resu
 pub(crate) fn build(repository: &Path, profile: Profile) -> anyhow::Result<PathBuf> {
     plugins::check_and_copy(repository)?;
     let python = plugins::build_python(repository)?;
-    run(cargo(repository).args([
-        "build",
-        "--locked",
-        "--package",
-        "inquisitor",
-        "--profile",
-        profile.name(),
-    ]))?;
+    let built = profile.build(repository)?;
 
     let target = plugins::target_dir(repository);
     let platform = output(Command::new("rustc").args(["--print", "host-tuple"]).current_dir(repository))?;
@@ -74,7 +37,6 @@ pub(crate) fn build(repository: &Path, profile: Profile) -> anyhow::Result<PathB
     let staging = tempfile::tempdir_in(&target).context("cannot make a temporary folder")?;
     let prefix = staging.path().join(&name);
 
-    let built = target.join(profile.folder()).join("inquisitor");
     std::fs::create_dir_all(prefix.join("bin"))?;
     std::fs::copy(&built, prefix.join("bin/inquisitor"))
         .with_context(|| format!("cannot copy {}", built.display()))?;

@@ -6,6 +6,7 @@ use std::process::Command;
 use anyhow::Context as _;
 
 use crate::process::{cargo, run};
+use crate::test::rust;
 use crate::{peers, plugins};
 
 /// Feed a target with inputs that nobody would write, until the time is over or something breaks.
@@ -99,11 +100,8 @@ fn guided(repository: &Path, name: &str, seeds: &[&str], seconds: u64) -> anyhow
 /// Runs a test that needs a host, for a given time.
 fn against_a_host(repository: &Path, test: &str, seconds: u64) -> anyhow::Result<()> {
     plugins::run(repository, &plugins::Arguments::default())?;
-    crate::test::build(repository)?;
-    let mut fuzz = crate::test::linted(repository, "test")?;
-    fuzz.args(crate::test::SELECTION).args(["--", "--nocapture", "--exact", test]);
-    fuzz.env("FUZZ_SECONDS", seconds.to_string());
-    run(&mut fuzz)
+    rust::build(repository)?;
+    run(rust::shown(repository, test)?.arg("--exact").env("FUZZ_SECONDS", seconds.to_string()))
 }
 
 /// The manifests and exports in a folder and the folders in it.

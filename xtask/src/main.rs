@@ -14,6 +14,7 @@ mod fuzz;
 mod peers;
 mod plugins;
 mod process;
+mod profile;
 mod screenshot;
 mod test;
 
@@ -31,12 +32,12 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run the examples and print their findings.
+    /// Build the binary, check three logger files, and serve the demo.
     Demo(demo::Arguments),
     /// Run every check that this machine can run, and name the others.
     Test(test::Arguments),
     /// Build the release archive.
-    Dist(dist::Arguments),
+    Dist(profile::Arguments),
     /// Run the benchmarks.
     Bench(bench::Arguments),
     /// Feed a target with inputs that nobody would write.

@@ -9,7 +9,7 @@ use crate::{peers, plugins, test};
 pub(crate) fn run_screenshot(repository: &Path) -> anyhow::Result<()> {
     peers::debian(&peers::CHROMIUM)?;
     plugins::check_and_copy(repository)?;
-    part("build and lints", || test::build(repository))?;
+    part("build and lints", || test::rust::build(repository))?;
     run(Command::new(peers::python(repository)?.join("python"))
         .args(["-B", "tests/browser/screenshot.py", "docs/images/now.png"])
         .current_dir(repository))

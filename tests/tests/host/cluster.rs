@@ -262,6 +262,7 @@ pub(crate) fn leases(cluster: &Cluster, member: usize, ids: &[String]) -> (BTree
 }
 
 #[test]
+#[ignore = "slow: waits twice for a lease to expire"]
 fn steps_run_on_every_member_and_go_on_elsewhere_when_one_is_lost() {
     let mut cluster = members_with_slots();
     let (all, meter) = ([0, 1, 2], HeldMeter::of(&cluster));

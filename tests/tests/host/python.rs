@@ -278,6 +278,7 @@ fn the_first_page_leads_from_nothing_to_a_finding() {
 }
 
 #[test]
+#[ignore = "slow: builds and compiles a Python component"]
 fn the_tutorial_leads_from_nothing_to_a_plugin() {
     if python().is_none() {
         return;

@@ -61,6 +61,7 @@ fn run_a_host() {
 
 /// All commands and the host share one cache, so the component is compiled only once.
 #[test]
+#[ignore = "slow: builds and compiles a JavaScript component"]
 fn write_a_plugin_in_javascript() {
     let Some(packages) = installed("javascript/node_modules") else { return };
     let list = std::fs::read(repository().join("tests/javascript/package.json")).unwrap();

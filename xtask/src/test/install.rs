@@ -5,13 +5,10 @@ use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-use crate::dist::{self, Profile};
-use crate::files::{entries, read};
-use crate::plugins::target_dir;
+use crate::dist;
+use crate::files::read;
 use crate::process::{cargo, output, part, run};
-
-/// Name of the repository that is installed from. Cargo names its own copies after it.
-const CLONE: &str = "inquisitor-install-test";
+use crate::profile::Profile;
 
 const READINGS: &str = "\
 time,temperature
@@ -36,21 +33,15 @@ instruments:
 "#;
 
 pub(super) fn run_install(repository: &Path, profile: Profile) -> anyhow::Result<()> {
-    part("install from a git URL", || from_git(repository, profile))?;
+    part("install from the checkout", || from_checkout(repository, profile))?;
     part("install from the archive", || from_archive(repository, profile))
 }
 
-/// Installs the last commit: changes that are not committed are not tested.
-fn from_git(repository: &Path, profile: Profile) -> anyhow::Result<()> {
+fn from_checkout(repository: &Path, profile: Profile) -> anyhow::Result<()> {
     let user = User::new()?;
-    let clone = user.path(CLONE);
-    run(Command::new("git").args(["clone", "--quiet", "--bare"]).arg(repository).arg(&clone))?;
-    let mut install = cargo(user.0.path());
-    install.args(["install", "--locked", "--git", &format!("file://{}", clone.display()), "inquisitor"]);
-    install.args(["--profile", profile.name(), "--root"]).arg(user.path("prefix"));
-    let installed = run(install.arg("--target-dir").arg(target_dir(repository)));
-    remove_cargos_copies()?;
-    installed?;
+    let mut install = cargo(repository);
+    install.args(["install", "--locked", "--path", "host/cli", "--profile", profile.name(), "--root"]);
+    run(install.arg(user.path("prefix")))?;
 
     user.runs_an_example()?;
     let command = "inquisitor plugin install python";
@@ -74,22 +65,6 @@ fn from_archive(repository: &Path, profile: Profile) -> anyhow::Result<()> {
     user.runs_an_example()?;
     user.runs_a_script()?;
     user.checks_a_file()
-}
-
-/// Cargo keeps a copy of every repository that it installs from.
-fn remove_cargos_copies() -> anyhow::Result<()> {
-    let home = std::env::var_os("CARGO_HOME").map(PathBuf::from);
-    let home =
-        home.or_else(|| Some(std::env::home_dir()?.join(".cargo"))).context("cargo has no home folder")?;
-    for folder in ["git/db", "git/checkouts"] {
-        for copy in entries(&home.join(folder))? {
-            if copy.file_name().is_some_and(|name| name.to_string_lossy().starts_with(CLONE)) {
-                std::fs::remove_dir_all(&copy)
-                    .with_context(|| format!("cannot remove {}", copy.display()))?;
-            }
-        }
-    }
-    Ok(())
 }
 
 /// A user's folder outside the checkout. The installation is in its subfolder `prefix`.

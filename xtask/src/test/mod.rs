@@ -1,31 +1,37 @@
-//! `cargo xtask test`: everything that continuous integration checks.
+//! `cargo xtask test`: everything that continuous integration checks, and with `--all` the slow tier too.
 //!
 //! It installs nothing outside the target folder. A part that needs more than Rust and Python is left out and named.
 
 mod deployment;
 mod install;
 mod left_out;
+mod licences;
+mod members;
+mod only;
 mod pages;
 mod python;
+pub(crate) mod rust;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use inquisitor_component_build::Toolchain;
 
 use self::left_out::LeftOut;
+use self::rust::{SELECTION, build, no_clippy};
 use crate::committed::{COMPILER, compiler};
-use crate::process::{cargo, output, part, run, succeeds};
-use crate::{cluster, dist, peers, plugins};
+use crate::process::{cargo, part, run, succeeds};
+use crate::profile::{self, Profile};
+use crate::{cluster, peers, plugins};
 
 /// Run every check that this machine can run, and name the others; or run one part.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct Arguments {
     #[command(subcommand)]
-    only: Option<Only>,
-    /// Also run the slow parts: the chart in Kubernetes, installation, long simulations, lints of benchmarks, documentation,
-    /// licences, the template of an instrument, reproducible components.
+    part: Option<Part>,
+    /// Also run the slow tier: long faults, attacks, all browser tests, simulations, Kubernetes, installation, and the checks
+    /// of benchmarks, documentation, licences and components.
     #[arg(long)]
     all: bool,
     /// Fail if a part cannot run on this machine.
@@ -34,11 +40,13 @@ pub(crate) struct Arguments {
 }
 
 #[derive(clap::Subcommand)]
-enum Only {
+enum Part {
+    /// The Rust tests of one crate, or those with a given name. Builds only what they need.
+    Only(only::Arguments),
     /// Check the format and the lints, and build everything that the tests need.
     Build,
-    /// Install the last commit from a git URL, and the release archive; use both outside the checkout.
-    Install(dist::Arguments),
+    /// Install from the checkout, and from the release archive; use both outside the checkout.
+    Install(profile::Arguments),
     /// The pages in Chromium: roles, live updates, forms, the chart and accessibility.
     Pages,
     /// Three hosts under load and faults: nothing acknowledged is lost, nothing is done twice.
@@ -63,45 +71,30 @@ enum Only {
     },
 }
 
-/// The licence checker. Installed into the target folder if it is not on the path.
-const CARGO_DENY: &str = "cargo-deny";
-
-/// What is built and tested. All parts use the same selection: with another one, features would differ, and cargo
-/// would rebuild most dependencies.
-pub(crate) const SELECTION: [&str; 4] = ["--workspace", "--lib", "--bins", "--tests"];
-
-/// Tests that take minutes but little CPU time, because they wait for the limits that stop attacks.
-const THOSE_THAT_WAIT: [&str; 1] = ["no_attack_reaches_another_tenant_or_the_host"];
-
-/// A test that measures response times, so nothing else may run beside it.
-const ALL_ATTACKS: &str = "all_attacks_at_once_leave_the_neighbour_its_time";
-
 pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
-    match &arguments.only {
-        Some(Only::Build) => prepare(repository, &LeftOut::new(true)),
-        Some(Only::Install(arguments)) => install::run_install(repository, arguments.profile),
-        Some(Only::Pages) => {
+    match &arguments.part {
+        Some(Part::Only(arguments)) => only::run_only(repository, arguments),
+        Some(Part::Build) => prepare(repository, &LeftOut::new(true)),
+        Some(Part::Install(arguments)) => install::run_install(repository, arguments.profile),
+        Some(Part::Pages) => {
             LeftOut::new(true).can_run("pages in a browser", pages::no_browser())?;
             plugins::check_and_copy(repository)?;
             part("build and lints", || build(repository))?;
             part("compiled plugins", || compile_ahead(repository))?;
-            part("pages in a browser", || pages::in_browser(repository))
+            part("pages in a browser", || pages::in_browser(repository, ""))
         }
-        Some(Only::Cluster(arguments)) => cluster::run_cluster(repository, arguments),
-        Some(Only::Kills { count }) => kills(repository, *count),
-        Some(Only::Kubernetes { short }) => {
+        Some(Part::Cluster(arguments)) => cluster::run_cluster(repository, arguments),
+        Some(Part::Kills { count }) => kills(repository, *count),
+        Some(Part::Kubernetes { short }) => {
             LeftOut::new(true).can_run("chart in Kubernetes", deployment::no_kubernetes(repository))?;
             plugins::check_and_copy(repository)?;
             part("build and lints", || build(repository))?;
             part("chart in Kubernetes", || deployment::in_kubernetes(repository, *short))
         }
-        Some(Only::Hostile { seconds }) => all_attacks_at_once(repository, *seconds),
+        Some(Part::Hostile { seconds }) => all_attacks_at_once(repository, *seconds),
         None => {
             let left_out = LeftOut::new(arguments.complete);
-            let mut result = usual_checks(repository, &left_out);
-            if arguments.all {
-                result = result.and_then(|()| slow_checks(repository, &left_out));
-            }
+            let result = tiers(repository, &left_out, arguments.all);
             println!("\n{}", left_out.summary());
             result
         }
@@ -126,40 +119,34 @@ fn prepare(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
     )
 }
 
-fn usual_checks(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
+fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()> {
     prepare(repository, left_out)?;
     let mut is_complete = false;
     side_by_side(
         || part("compiled plugins", || compile_ahead(repository)),
         || {
             is_complete = left_out.can_run_all_tests(repository)?;
-            part("lints of Python", || python::lints(repository))?;
-            part("SDK for Python", || python::sdk(repository))
+            Ok(())
         },
     )?;
+    let has_browser = left_out.can_run("pages in a browser", pages::no_browser())?;
     side_by_side(
         || {
-            part("tests that mostly wait", || ignored(repository, &THOSE_THAT_WAIT))?;
-            if left_out.can_run("pages in a browser", pages::no_browser())? {
-                part("pages in a browser", || pages::in_browser(repository))?;
+            part("lints of Python", || python::lints(repository))?;
+            part("SDK for Python", || python::sdk(repository))?;
+            if has_browser {
+                part("pages in a browser", || {
+                    pages::in_browser(repository, if all { "" } else { "not slow" })
+                })?;
             }
             if left_out.can_run("chart and manifests", deployment::no_helm(repository))? {
                 part("chart and manifests", || deployment::rendered(repository))?;
             }
-            part("documentation tests", || run(linted(repository, "test")?.args(["--workspace", "--doc"])))?;
-            part("cluster under faults", || {
-                cluster::run_faults(repository, &cluster::Arguments::short(), is_complete)
-            })
+            part("documentation tests", || rust::documentation_tests(repository))
         },
-        || {
-            part("tests", || {
-                // With this variable, a test fails where it would skip itself.
-                let required = is_complete.then_some(("INQUISITOR_REQUIRE_PEERS", "1"));
-                run(linted(repository, "test")?.arg("--no-fail-fast").args(SELECTION).envs(required))
-            })
-        },
+        || part("tests", || rust::tests(repository, is_complete, &[])),
     )?;
-    part("all attacks at once", || ignored(repository, &[ALL_ATTACKS]))
+    if all { slow_tier(repository, left_out, is_complete) } else { Ok(()) }
 }
 
 /// Run two jobs at the same time, both to their end.
@@ -174,73 +161,47 @@ fn side_by_side(
     })
 }
 
-/// Run tests that are marked as ignored.
-fn ignored(repository: &Path, names: &[&str]) -> anyhow::Result<()> {
-    run(linted(repository, "test")?.args(SELECTION).args(["--", "--ignored", "--exact"]).args(names))
-}
-
-/// Compile the plugins into the cache that all hosts of the tests share. The Python plugin takes more than a minute,
+/// Compile the plugins into the cache that all hosts of the tests share. The Python plugin takes about a minute,
 /// and otherwise every host that needs it would compile it too.
 fn compile_ahead(repository: &Path) -> anyhow::Result<()> {
-    let target = plugins::target_dir(repository);
-    run(Command::new(target.join("debug/inquisitor"))
+    run(Command::new(Profile::Dev.binary(repository))
         .args(["plugin", "list"])
-        .env("XDG_CACHE_HOME", target.join("test-home/cache")))
-}
-
-/// Build everything that is tested.
-///
-/// # Errors
-/// If something does not compile, or a lint fails.
-pub(crate) fn build(repository: &Path) -> anyhow::Result<()> {
-    run(linted(repository, "build")?.args(SELECTION))
+        .env("XDG_CACHE_HOME", plugins::target_dir(repository).join("test-home/cache")))
 }
 
 fn kills(repository: &Path, count: u64) -> anyhow::Result<()> {
     peers::debian(&peers::STRACE)?;
-    run(linted(repository, "test")?
-        .args(SELECTION)
-        .args(["a_member_that_is_killed_at_any_step_comes_back", "--", "--nocapture"])
+    run(rust::shown(repository, "a_member_that_is_killed_at_any_step_comes_back")?
         .env("INQUISITOR_KILLS", count.to_string()))
 }
 
 fn all_attacks_at_once(repository: &Path, seconds: u64) -> anyhow::Result<()> {
     plugins::run(repository, &plugins::Arguments::default())?;
     part("build and lints", || build(repository))?;
-    // The neighbour's response time only means something for a release build. It has the features of the benchmarks, so
-    // that both use the same one.
-    run(cargo(repository).args([
-        "build",
-        "--release",
-        "--workspace",
-        "--bin",
-        "inquisitor",
-        "--bench",
-        "server",
-    ]))?;
-    run(linted(repository, "test")?
-        .args(SELECTION)
-        .args([ALL_ATTACKS, "--", "--ignored", "--exact", "--nocapture"])
+    // The neighbour's response time only means something for an optimized build.
+    let binary = Profile::Release.build(repository)?;
+    run(rust::shown(repository, "all_attacks_at_once_leave_the_neighbour_its_time")?
         .env("HOSTILE_SECONDS", seconds.to_string())
-        .env("INQUISITOR_TEST_BINARY", plugins::target_dir(repository).join("release/inquisitor")))
+        .env("INQUISITOR_TEST_BINARY", binary))
 }
 
-fn slow_checks(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
+fn slow_tier(repository: &Path, left_out: &LeftOut, is_complete: bool) -> anyhow::Result<()> {
+    let no_target =
+        (!Toolchain::has_wasip2(repository)).then(|| "it needs `rustup target add wasm32-wasip2`".to_owned());
+    let mut slow = vec!["--ignored"];
+    if !left_out.can_run("template of an instrument", no_target.clone())? {
+        slow.extend(["--skip", "a_new_instrument_passes_its_tests_and_has_no_lints"]);
+    }
+    part("slow tests", || rust::tests(repository, is_complete, &slow))?;
+    part("cluster under faults", || {
+        cluster::run_faults(repository, &cluster::Arguments::short(), is_complete)
+    })?;
     if left_out.can_run("chart in Kubernetes", deployment::no_kubernetes(repository))? {
         part("chart in Kubernetes", || deployment::in_kubernetes(repository, false))?;
     }
-    part("long simulations", || {
-        ignored(
-            repository,
-            &[
-                "coverage::the_interval_holds_the_truth_in_long_records_too",
-                "seasons::ninety_days_have_ninety_findings_and_one_alarm_for_each_incident",
-            ],
-        )
-    })?;
     if left_out.can_run("lints of benchmarks", no_clippy(repository)?)? {
         part("lints of benchmarks", || {
-            run(cargo(repository).args(["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]))
+            run(rust::linted(repository, &["build"])?.args(SELECTION).arg("--benches"))
         })?;
     }
     part("documentation", || {
@@ -248,76 +209,10 @@ fn slow_checks(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
         doc.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "-D warnings");
         run(&mut doc)
     })?;
-    part("licences and sources", || licences(repository, left_out))?;
-    let no_target =
-        (!Toolchain::has_wasip2(repository)).then(|| "it needs `rustup target add wasm32-wasip2`".to_owned());
-    if left_out.can_run("template of an instrument", no_target.clone())? {
-        part("template of an instrument", || {
-            let template = ["test", "--package", "inquisitor-sdk", "--test", "template", "--", "--ignored"];
-            run(cargo(repository).args(template))
-        })?;
-    }
+    part("licences and sources", || licences::check(repository, left_out))?;
     let other_compiler = (compiler(repository)? != COMPILER).then(|| format!("it needs Rust {COMPILER}"));
     if left_out.can_run("reproducible components", other_compiler.or(no_target))? {
         part("reproducible components", || plugins::check_reproducible(repository))?;
     }
-    install::run_install(repository, dist::Profile::Release)
-}
-
-/// The linter as a compiler; `None` if clippy is not installed.
-fn clippy_driver(repository: &Path) -> anyhow::Result<Option<PathBuf>> {
-    let sysroot = output(Command::new("rustc").args(["--print", "sysroot"]).current_dir(repository))?;
-    Ok(Some(Path::new(sysroot.trim()).join("bin/clippy-driver")).filter(|driver| driver.is_file()))
-}
-
-fn no_clippy(repository: &Path) -> anyhow::Result<Option<String>> {
-    Ok(clippy_driver(repository)?.is_none().then(|| "clippy is missing".to_owned()))
-}
-
-/// A cargo command that also lints this repository's crates while compiling them, if clippy is installed. `cargo clippy` would
-/// check all dependencies once more, and leave nothing that can be run.
-pub(crate) fn linted(repository: &Path, command: &str) -> anyhow::Result<Command> {
-    let mut cargo = cargo(repository);
-    cargo.arg(command);
-    if let Some(driver) = clippy_driver(repository)? {
-        // Set as an option, not in the environment: a cargo that a test starts must not inherit it.
-        cargo.arg("--config").arg(format!("build.rustc-workspace-wrapper='{}'", driver.display()));
-        // `cargo clippy` passes its arguments to the driver in this form.
-        cargo.env("CLIPPY_ARGS", "-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
-    }
-    Ok(cargo)
-}
-
-fn licences(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
-    let program = deny(repository)?;
-    let deny = || {
-        let mut deny = Command::new(&program);
-        deny.current_dir(repository);
-        deny
-    };
-    run(deny().args(["check", "--hide-inclusion-graph", "bans", "licenses", "sources"]))?;
-    // The advisories are in a repository of their own, which not every machine can reach.
-    let unreachable =
-        (!succeeds(deny().args(["fetch", "db"]))).then(|| "their database cannot be fetched".to_owned());
-    if left_out.can_run("security advisories", unreachable)? {
-        run(deny().args(["check", "advisories"]))?;
-    }
-    Ok(())
-}
-
-/// The licence checker: the one on the path, else the one in the target folder, which is installed if needed.
-fn deny(repository: &Path) -> anyhow::Result<PathBuf> {
-    if succeeds(Command::new(CARGO_DENY).arg("--version")) {
-        return Ok(PathBuf::from(CARGO_DENY));
-    }
-    let tools = plugins::target_dir(repository).join("tools");
-    let program = tools.join("bin").join(CARGO_DENY);
-    if !program.is_file() {
-        let mut install = cargo(repository);
-        install.args(["install", "--locked", "--quiet", CARGO_DENY, "--root"]).arg(&tools);
-        // Without optimization: it runs for two seconds, and optimizing would take minutes.
-        install.args(["--profile", "dev"]);
-        run(&mut install)?;
-    }
-    Ok(program)
+    install::run_install(repository, Profile::Release)
 }

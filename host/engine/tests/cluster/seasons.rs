@@ -267,6 +267,7 @@ fn simulate(days: i64) -> Vec<Period> {
 }
 
 #[test]
+#[ignore = "slow: simulates five days on a cluster"]
 fn five_days_have_five_findings_and_one_alarm_for_each_incident() {
     use Verdict::{Falsified, Verified};
     let verdicts: Vec<Verdict> = simulate(5).iter().map(|period| period.verdict).collect();
@@ -274,7 +275,7 @@ fn five_days_have_five_findings_and_one_alarm_for_each_incident() {
 }
 
 #[test]
-#[ignore = "takes minutes"]
+#[ignore = "slow: simulates ninety days on a cluster"]
 fn ninety_days_have_ninety_findings_and_one_alarm_for_each_incident() {
     let periods = simulate(90);
     assert_eq!(periods[89].name, "2026-06-24");

@@ -135,7 +135,7 @@ fn an_interval_of_95_percent_holds_the_truth_that_often() {
 }
 
 #[test]
-#[ignore = "computes for minutes: `cargo xtask test --all` runs it"]
+#[ignore = "slow: computes for minutes"]
 fn the_interval_holds_the_truth_in_long_records_too() {
     let rows = table(&[1, 10, 100, 1000]);
     let head = "| scenario | instruments | 1 reading | 10 | 100 | 1,000 |\n|---|--:|--:|--:|--:|--:|\n";

@@ -54,6 +54,7 @@ async fn among_five_leadership_is_handed_over_as_well_even_while_clients_read() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: waits for the deadline of joining"]
 async fn a_leader_stops_while_new_disks_wait_for_a_majority_that_is_gone() {
     let mut cluster = Cluster::three().await;
     let leader = cluster.leader().await;
