@@ -16,6 +16,10 @@ from playwright.sync_api import expect, sync_playwright
 TENANTS = (f"lab-{number}" for number in itertools.count(1))
 
 
+def pytest_configure(config):
+    config.addinivalue_line("markers", "slow: runs only with `cargo xtask test --all` and `cargo xtask test pages`")
+
+
 @pytest.fixture(scope="session")
 def browser():
     with sync_playwright() as playwright, launch(playwright) as browser:

@@ -5,6 +5,8 @@ from browsing import LOGGERS, contents, drop, sign_in
 from hosts import TARGET
 from playwright.sync_api import expect
 
+pytestmark = pytest.mark.slow
+
 AXE = TARGET / "browser/node_modules/axe-core/axe.min.js"
 
 VIOLATIONS = """async () => {

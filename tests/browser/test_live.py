@@ -2,9 +2,12 @@
 
 import secrets
 
+import pytest
 from fridge import Fridge
 from hosts import Host
 from playwright.sync_api import expect
+
+pytestmark = pytest.mark.slow
 
 
 def test_open_pages_follow_the_readings_across_a_restart_of_the_host(visitor, tmp_path):

@@ -1,8 +1,11 @@
 """Markup in the words of users and files stays text. The fixtures also fail a test on a dialog or a CSP violation."""
 
+import pytest
 from browsing import acknowledge, check, drop
 from fridge import Fridge
 from playwright.sync_api import expect
+
+pytestmark = pytest.mark.slow
 
 
 def markup(name):

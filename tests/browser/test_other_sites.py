@@ -4,6 +4,8 @@ import pytest
 from browsing import LOGGERS
 from playwright.sync_api import expect
 
+pytestmark = pytest.mark.slow
+
 
 def submit(page, address):
     with page.expect_response(address) as sent:

@@ -3,6 +3,8 @@
 import pytest
 from playwright.sync_api import expect
 
+pytestmark = pytest.mark.slow
+
 READ = {"/", "/inquiries", "/plugins"}
 
 # The role, whether the key belongs to a tenant, its pages, and its other rights.

@@ -3,8 +3,11 @@
 import re
 import time
 
+import pytest
 from browsing import sign_in
 from playwright.sync_api import expect
+
+pytestmark = pytest.mark.slow
 
 SIGN_IN = re.compile(r"/sign-in(\?|$)")
 

@@ -4,6 +4,8 @@ import pytest
 from browsing import LOGGERS, acknowledge, check, sign_in
 from playwright.sync_api import expect
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def page(visitor, host):

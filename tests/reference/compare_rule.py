@@ -1,6 +1,6 @@
 """Compare the decisions of an inquisitor binary with those of rule.py and consensus.py on seeded records.
 
-Usage: compare_rule.py BINARY [SEED]
+Usage: compare_rule.py BINARY [SEED [RUNS]]
 """
 
 import json
@@ -223,20 +223,21 @@ def check_subject(reported: Json, name: str, expected: Result) -> Iterator[str]:
         yield f"{name} is undecided without advice"
 
 
-def make_runs(rng: Random) -> Iterator[tuple[list[Case], int]]:
-    for n in range(RUNS):
+def make_runs(rng: Random, runs: int) -> Iterator[tuple[list[Case], int]]:
+    for n in range(runs):
         yield [make_case(rng, f"each{n}_{i}", RECORDS, "each_instrument") for i in range(REQUIREMENTS)], 0
-    for n, (max_faulty, sizes) in enumerate(CONSENSUS_RUNS):
+    for n, (max_faulty, sizes) in enumerate(CONSENSUS_RUNS[:runs]):
         yield [make_case(rng, f"all{n}_{i}", rng.choice(sizes), "consensus") for i in range(REQUIREMENTS)], max_faulty
 
 
 def main() -> int:
-    if len(sys.argv) not in (2, 3):
+    if len(sys.argv) not in (2, 3, 4):
         sys.exit(__doc__)
-    binary, seed = Path(sys.argv[1]).resolve(), int(sys.argv[2]) if len(sys.argv) == 3 else 1
+    binary, seed = Path(sys.argv[1]).resolve(), int(sys.argv[2]) if len(sys.argv) > 2 else 1
+    runs = int(sys.argv[3]) if len(sys.argv) > 3 else RUNS
     counts: dict[str, Counter[str]] = {"each_instrument": Counter(), "consensus": Counter()}
     differences = []
-    for cases, max_faulty in make_runs(Random(seed)):
+    for cases, max_faulty in make_runs(Random(seed), runs):
         report = run(binary, cases, max_faulty)
         for case, reported in zip(cases, report["requirements"], strict=True):
             found = list(check_numbers(case, reported))

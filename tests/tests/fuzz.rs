@@ -117,6 +117,7 @@ fn post(server: &Server, body: &[u8]) -> u16 {
 }
 
 #[test]
+#[ignore = "slow: fuzzes a host"]
 fn upload() {
     let server = Server::start();
     let component = std::fs::read(plugin("echo")).unwrap();
@@ -310,6 +311,7 @@ fn policies() {
 
 /// Handshakes on the port for members: mutated ones, and within TLS any bytes in place of a proof.
 #[test]
+#[ignore = "slow: fuzzes a host"]
 fn peers() {
     let peers: SocketAddr = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let own = format!("only={peers}");
@@ -408,6 +410,7 @@ fn exchange(address: &str, said: &[u8]) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow: fuzzes a host"]
 fn api() {
     let program = target().join("python/tests/bin/schemathesis");
     if !program.is_file() {

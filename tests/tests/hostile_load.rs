@@ -190,6 +190,7 @@ fn no_tenant_switches_a_plugin_off_or_takes_all_places() {
 }
 
 #[test]
+#[ignore = "slow: fills the memory of a host"]
 fn what_runs_at_once_fits_into_the_memory_that_there_is() {
     const MIB: f64 = 512.0;
     // Start with an empty cache, so that a shipped plugin must also be compiled within this memory.

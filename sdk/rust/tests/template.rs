@@ -1,7 +1,6 @@
 //! The template gives a crate that builds, passes its tests and has no lints, in its own folder.
 //!
-//! Slow, because the crate builds into its own target folder. Run it with `cargo test -p inquisitor-sdk --test
-//! template -- --ignored`.
+//! Slow, because the crate builds into its own target folder. Run it with `cargo xtask test only rust --all`.
 
 use std::path::Path;
 use std::process::Command;
@@ -36,7 +35,7 @@ fn cargo(folder: &Path, arguments: &[&str]) {
 }
 
 #[test]
-#[ignore = "builds a crate of its own; slow"]
+#[ignore = "slow: builds a crate of its own"]
 fn a_new_instrument_passes_its_tests_and_has_no_lints() {
     let folder = tempfile::tempdir().unwrap();
     let crate_dir = folder.path().join("ph-meter");

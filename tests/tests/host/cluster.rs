@@ -301,6 +301,7 @@ fn steps_run_on_every_member_and_go_on_elsewhere_when_one_is_lost() {
 }
 
 #[test]
+#[ignore = "slow: waits for a lease to expire"]
 fn a_member_that_stops_finishes_its_steps_and_one_that_is_silent_loses_them() {
     let mut cluster = members_with_slots();
     let meter = HeldMeter::of(&cluster);

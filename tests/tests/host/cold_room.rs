@@ -54,6 +54,7 @@ fn a_declared_cold_room_is_observed_until_its_file_is_gone() {
 }
 
 #[test]
+#[ignore = "slow: runs the example in real time"]
 fn a_warm_room_opens_an_alarm_whose_acknowledgement_is_in_the_report_of_the_day() {
     let declared = tempfile::tempdir().unwrap();
     let example = std::fs::read_to_string(repository().join("examples/cold-room/inquiry.yaml")).unwrap();

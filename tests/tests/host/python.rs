@@ -296,6 +296,7 @@ fn the_tutorial_leads_from_nothing_to_a_plugin() {
 }
 
 #[test]
+#[ignore = "slow: runs the TypeScript compiler"]
 fn types_that_a_generator_made_fit_what_the_host_answers() {
     let Some(packages) = installed("typescript/node_modules") else { return };
     let server = Server::start();

@@ -46,13 +46,19 @@ impl LeftOut {
     }
 
     /// Note the Rust tests that will skip themselves. Returns whether all of them can run.
-    pub(crate) fn can_run_all_tests(&self, repository: &Path) -> anyhow::Result<bool> {
+    pub(crate) fn can_run_all_tests(&self) -> anyhow::Result<bool> {
         let mut all = true;
         for (part, program) in NEED_A_PROGRAM {
             all &= self.can_run(part, program.obstacle())?;
         }
         all &= self.can_run("cut networks, in tests and among the cluster's faults", no_namespaces())?;
         all &= self.can_run("full and resized volumes", no_root())?;
+        Ok(all)
+    }
+
+    /// Install the packages for the Rust tests of the slow tier. Returns whether all of these tests can run.
+    pub(crate) fn can_run_slow_tests(&self, repository: &Path) -> anyhow::Result<bool> {
+        let mut all = true;
         for (part, packages, obstacle) in [
             ("the generated TypeScript client", "typescript", peers::NPM.obstacle()),
             ("the JavaScript tutorial", "javascript", peers::NPM.obstacle().or_else(old_node)),

@@ -121,14 +121,7 @@ fn prepare(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
 
 fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()> {
     prepare(repository, left_out)?;
-    let mut is_complete = false;
-    side_by_side(
-        || part("compiled plugins", || compile_ahead(repository)),
-        || {
-            is_complete = left_out.can_run_all_tests(repository)?;
-            Ok(())
-        },
-    )?;
+    let is_complete = left_out.can_run_all_tests()?;
     let has_browser = left_out.can_run("pages in a browser", pages::no_browser())?;
     side_by_side(
         || {
@@ -144,7 +137,10 @@ fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()>
             }
             part("documentation tests", || rust::documentation_tests(repository))
         },
-        || part("tests", || rust::tests(repository, is_complete, &[])),
+        || {
+            part("compiled plugins", || compile_ahead(repository))?;
+            part("tests", || rust::tests(repository, is_complete, &[]))
+        },
     )?;
     if all { slow_tier(repository, left_out, is_complete) } else { Ok(()) }
 }
@@ -188,6 +184,7 @@ fn all_attacks_at_once(repository: &Path, seconds: u64) -> anyhow::Result<()> {
 fn slow_tier(repository: &Path, left_out: &LeftOut, is_complete: bool) -> anyhow::Result<()> {
     let no_target =
         (!Toolchain::has_wasip2(repository)).then(|| "it needs `rustup target add wasm32-wasip2`".to_owned());
+    let is_complete = left_out.can_run_slow_tests(repository)? && is_complete;
     let mut slow = vec!["--ignored"];
     if !left_out.can_run("template of an instrument", no_target.clone())? {
         slow.extend(["--skip", "a_new_instrument_passes_its_tests_and_has_no_lints"]);

@@ -26,6 +26,7 @@ pub(crate) fn large(round: u32) -> StepRecord {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: writes a long log"]
 async fn what_is_purged_and_pruned_makes_no_file_grow_for_ever() {
     let dir = tempfile::tempdir().unwrap();
     let config = ConductorConfig::new(dir.path().join("data"), "a");

@@ -130,6 +130,7 @@ fn table(lengths: &[usize]) -> String {
 }
 
 #[test]
+#[ignore = "slow: simulates thousands of records"]
 fn an_interval_of_95_percent_holds_the_truth_that_often() {
     table(&[1, 10, 100]);
 }

@@ -94,6 +94,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::with_cases(200) })]
 
     #[test]
+    #[ignore = "slow: draws hundreds of findings"]
     fn a_budget_combines_to_its_uncertainty(
         instruments in prop::collection::vec((4.5..5.5_f64, prop_oneof![4 => 0.01..0.5_f64, 1 => Just(f64::NAN)]), 1..25),
         readings in prop_oneof![Just(1), Just(4), Just(60)],

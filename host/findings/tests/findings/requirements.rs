@@ -162,6 +162,7 @@ fn silence_is_news_and_leaves_a_running_requirement_undecided() {
 
 /// Thirty days at a reading each ten seconds from four loggers.
 #[test]
+#[ignore = "slow: simulates thirty days"]
 fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
     const INTERVAL: i64 = 10 * SECOND;
     const KEPT: i64 = 360;

@@ -1,7 +1,7 @@
 //! What the sandbox costs: one observation through this crate, compared with the same component called by bare wasmtime
 //! with the same settings in the same run; rows of the substrate; compiling, compared with loading compiled code.
 //!
-//! `cargo bench -p inquisitor-runtime` needs the test guests (`cargo xtask plugins`). The two sides do the same work in the
+//! `cargo xtask bench runtime` provides the test guests that it needs. The two sides do the same work in the
 //! guest: parse two JSON documents, pull one batch of eight rows, give one reading. Bare wasmtime has no limits, no meter, no
 //! record, no log and no checks. Compare the rows of one run, never with those of another.
 //!

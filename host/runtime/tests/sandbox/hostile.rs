@@ -144,6 +144,7 @@ async fn the_stack_ends_with_its_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: computes until a fixed limit of ten seconds"]
 async fn a_component_that_never_says_who_it_is_is_refused() {
     let endless = with_core_module(&guest("plain"), "(module (func $f (loop (br 0))) (start $f))");
     let error = runtime().load(&endless).await.unwrap_err();

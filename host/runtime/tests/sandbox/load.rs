@@ -132,6 +132,7 @@ fn limited(folder: &std::path::Path, change: impl FnOnce(&mut inquisitor_runtime
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: computes until the compiler's limits"]
 async fn a_bomb_for_the_compiler_ends_at_its_limits() {
     let folder = tempfile::tempdir().unwrap();
     let bytes = bomb(4, 60_000);

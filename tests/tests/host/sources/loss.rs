@@ -247,6 +247,7 @@ fn findings_after(fault: Fault, feeds: &[Feed]) -> Vec<(&'static str, Value)> {
 }
 
 #[test]
+#[ignore = "slow: injects faults into every kind of source"]
 fn an_excursion_during_a_fault_is_seen_or_reported_as_a_loss() {
     let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let Some(((_mosquitto, mqtt), (_nats, nats))) = mosquitto().zip(nats(&["--auth", TOKEN])) else { return };

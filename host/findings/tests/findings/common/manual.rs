@@ -33,7 +33,7 @@ pub(crate) fn assert_table(page: &str, name: &str, table: &str) {
     let Table { text, range, .. } = find(page, name);
     assert!(
         &text[range] == table,
-        "the table `{name}` of docs/design/{page} is out of date; regenerate it with `UPDATE_DOCS=1 cargo test -p \
-         inquisitor-findings`"
+        "the table `{name}` of docs/design/{page} is out of date; regenerate it with `UPDATE_DOCS=1 cargo xtask \
+         test only findings --all`"
     );
 }
