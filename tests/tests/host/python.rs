@@ -203,6 +203,16 @@ fn text(arguments: &[&str], manifest: &Path) -> Ended {
 
 #[test]
 fn a_mistake_in_a_script_is_underlined_in_the_manifest() {
+    assert_mistakes_are_underlined(true);
+}
+
+#[test]
+#[ignore = "slow: needs an idle machine"]
+fn on_an_idle_machine_the_check_of_a_script_ends_in_time() {
+    assert_mistakes_are_underlined(false);
+}
+
+fn assert_mistakes_are_underlined(may_be_busy: bool) {
     plugin("python");
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("inquiry.yaml");
@@ -214,7 +224,7 @@ fn a_mistake_in_a_script_is_underlined_in_the_manifest() {
         let ended = text(&[command], &file);
         let shown = ended.stdout + &ended.stderr;
         // The check has one second. On a busy machine it may run out of time, and must then say so.
-        if shown.contains("the script was not checked") {
+        if may_be_busy && shown.contains("the script was not checked") {
             assert!(shown.contains("longer than a second") || shown.contains("wall"), "{shown}");
             continue;
         }

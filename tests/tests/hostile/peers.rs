@@ -76,7 +76,7 @@ pub(crate) const ATTACKS: &[Attack] = &[
         let mut stream = greeted(host.peers, &TLS13, None).unwrap();
         let began = Instant::now();
         while stream.write_all(&[1]).and_then(|()| stream.flush()).is_ok() {
-            assert!(began.elapsed() < PATIENCE, "it may go on for ever");
+            assert!(began.elapsed() < Duration::from_secs(15), "it may go on for ever");
             std::thread::sleep(Duration::from_millis(50));
         }
     }),

@@ -34,7 +34,7 @@ const DEADLINE: Duration = Duration::from_secs(600);
 const PAUSES_MATTER: i64 = 31 * 86_400_000_000_000;
 
 /// The result of an update.
-pub(crate) struct Drawn {
+pub(crate) struct UpdateOutcome {
     /// The history, if it is in memory.
     pub(crate) history: Option<Box<History>>,
     /// `None` if the finding was given up.
@@ -215,7 +215,7 @@ impl Concluder {
         plan: Arc<Plan>,
         history: Option<Box<History>>,
         stop: CancellationToken,
-    ) -> Result<Result<Drawn, Stop>, EngineError> {
+    ) -> Result<Result<UpdateOutcome, Stop>, EngineError> {
         let tenant = &inquiry.bounds.tenant;
         // Before the wait: a step may catch up meanwhile, and this history would lack that round.
         let behind = behind(self.journal.as_ref(), self.executor.sources(), inquiry, false).await?;
@@ -233,7 +233,7 @@ impl Concluder {
         };
         let (stored, held) = tokio::select! {
             ready = waits => ready?,
-            () = stop.cancelled() => return Ok(Ok(Drawn { history, updated: None })),
+            () = stop.cancelled() => return Ok(Ok(UpdateOutcome { history, updated: None })),
         };
         let held = match held {
             Ok(held) => held,
@@ -259,7 +259,9 @@ impl Concluder {
             (history, finding)
         };
         let (mut history, finding) = self.draw(draw, stop.cancelled()).await?;
-        let Some(finding) = finding else { return Ok(Ok(Drawn { history: Some(history), updated: None })) };
+        let Some(finding) = finding else {
+            return Ok(Ok(UpdateOutcome { history: Some(history), updated: None }));
+        };
         // Before the summary can be stored: the next driver replays only the readings after it.
         for transition in std::mem::take(&mut history.transitions) {
             let (inquiry, change) = (inquiry.id.clone(), LineageChange::Alarm(transition));
@@ -276,7 +278,7 @@ impl Concluder {
             }
             accepted => accepted?,
         };
-        Ok(Ok(Drawn { history: Some(history), updated: Some(Updated { verdict, at, states }) }))
+        Ok(Ok(UpdateOutcome { history: Some(history), updated: Some(Updated { verdict, at, states }) }))
     }
 
     /// Runs blocking work. Its flag tells it to give up: at `stop`, after [`DEADLINE`], or when this future is dropped.

@@ -6,6 +6,6 @@ mod notify;
 mod outcomes;
 pub(crate) mod reports;
 
-pub(crate) use self::concluder::{Concluder, Drawn, Updated, readings_memory};
+pub(crate) use self::concluder::{Concluder, UpdateOutcome, Updated, readings_memory};
 pub(crate) use self::notify::{NOTICE_TIMEOUT, News, Notices, Notifier};
 pub use self::outcomes::outcomes;

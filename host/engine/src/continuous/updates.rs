@@ -10,7 +10,7 @@ use inquisitor_journal::events::Event;
 use inquisitor_manifest::plan::Plan;
 use tokio_util::sync::CancellationToken;
 
-use crate::conclude::{Concluder, Drawn, News, Notices, Updated};
+use crate::conclude::{Concluder, News, Notices, UpdateOutcome, Updated};
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::history::load::keep_history;
@@ -27,7 +27,8 @@ const UPDATE_SHARE: u32 = 20;
 /// After this many probe intervals without a recorded round, the finding is drawn anyway, so that it shows the silence.
 const QUIET_INTERVALS: u64 = 4;
 
-type Drawing<'a> = Pin<Box<dyn Future<Output = Result<Result<Drawn, Stop>, EngineError>> + Send + 'a>>;
+type Drawing<'a> =
+    Pin<Box<dyn Future<Output = Result<Result<UpdateOutcome, Stop>, EngineError>> + Send + 'a>>;
 
 /// When the finding is drawn again.
 pub(super) struct Updates<'a> {
@@ -119,7 +120,7 @@ impl<'a> Updates<'a> {
         let drawn = drawing.await;
         self.drawing = None;
         self.next = self.begun + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(UPDATE_SHARE));
-        let Drawn { history, updated } = match drawn? {
+        let UpdateOutcome { history, updated } = match drawn? {
             Ok(drawn) => drawn,
             Err(stop) => return Ok(Some(stop)),
         };

@@ -7,6 +7,7 @@ use inquisitor_journal::lineage::{Chunk, ChunkData};
 use inquisitor_journal::text::bounded;
 use inquisitor_journal::{AttemptStore, Inquiry, Journal};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_resources::blocking::spawn_blocking;
 
 use crate::error::EngineError;
 use crate::history::counts;
@@ -107,7 +108,7 @@ pub async fn read_chunk(store: &dyn AttemptStore, chunk: Chunk) -> Result<Archiv
         ChunkData::Inline(bytes) => bytes,
         ChunkData::Blob(digest) => store.blob(&digest).await?,
     };
-    tokio::task::spawn_blocking(move || Archive::decode(&bytes)).await.map_err(problem)?.map_err(problem)
+    spawn_blocking(move || Archive::decode(&bytes)).await.map_err(problem)?.map_err(problem)
 }
 
 pub(super) fn problem(error: impl std::fmt::Display) -> EngineError {

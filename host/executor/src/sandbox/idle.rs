@@ -45,7 +45,7 @@ impl IdleSessions {
         self.sessions().remove(owner).map(|kept| kept.session)
     }
 
-    /// Keep a session, and the shares that it occupies, until the next round must have begun. Closes it if there is no room.
+    /// Keep a session, and the shares that it occupies, until the next round is very late. Closes it if there is no room.
     pub(super) fn keep(
         self: &Arc<Self>,
         owner: Owner,
@@ -65,6 +65,14 @@ impl IdleSessions {
         let kept = Kept { session, devices, _shares: shares, _closes: AbortOnDropHandle::new(closes) };
         if sessions.len() < self.most {
             sessions.insert(owner, kept);
+        }
+    }
+
+    /// Closes a session unless it served the attempt just before this one. It would lack the state that another attempt left.
+    pub(super) fn close_if_stale(&self, owner: &Owner, attempt: u32) {
+        let mut sessions = self.sessions();
+        if sessions.get(owner).is_some_and(|kept| kept.session.attempt().saturating_add(1) != attempt) {
+            sessions.remove(owner);
         }
     }
 

@@ -80,7 +80,8 @@ impl Sandbox {
         attempt: &Attempt<'_>,
         patience: Duration,
     ) -> Result<Option<Turn>, Failure> {
-        let devices = devices(attempt);
+        let (owner, devices) = (owner(attempt), devices(attempt));
+        self.idle.close_if_stale(&owner, attempt.number);
         if devices.is_empty() {
             return Ok(None);
         }
@@ -90,7 +91,6 @@ impl Sandbox {
             turn = self.turns.wait(&devices, &inquiry.bounds.tenant, &inquiry.id, patience) => turn?,
             () = attempt.cancel.cancelled() => return Err(Failure::Cancelled),
         };
-        let owner = owner(attempt);
         let has_closed = self.idle.make_way(&owner, &devices);
         if has_closed || (devices.has_exclusive_address() && !self.idle.has(&owner)) {
             tokio::time::sleep(HANDOVER).await;
@@ -157,9 +157,7 @@ impl Sandbox {
         let request = SessionRequest { tape: new_tape(&limits), limits, ..prepared.request.clone() };
         let (plugin, parameters) = (plugin.clone(), prepared.step_parameters.clone());
         let rounds = kept_rounds(attempt);
-        // If another host has made an attempt since, the session lacks the state that this attempt left.
-        let open =
-            self.idle.take(&owner(attempt)).filter(|open| open.attempt().saturating_add(1) == attempt.number);
+        let open = self.idle.take(&owner(attempt));
         let session = match (&open, parameters.as_ref().and(rounds)) {
             (_, None) => SessionUse::Once,
             (None, Some(_)) => SessionUse::Opens,

@@ -286,7 +286,7 @@ fn calculate_one(
             notes,
         }
     } else {
-        let drawn = Drawn::of(&monte_carlo, value)?;
+        let drawn = MonteCarloFigures::of(&monte_carlo, value)?;
         if drawn.is_median {
             notes.push(format!(
                 "a few extreme values would decide the mean of {quantity}, so it is the median"
@@ -311,14 +311,14 @@ fn calculate_one(
 }
 
 /// The result of Monte Carlo in figures.
-struct Drawn {
+struct MonteCarloFigures {
     value: f64,
     standard: f64,
     expanded: f64,
     is_median: bool,
 }
 
-impl Drawn {
+impl MonteCarloFigures {
     /// `center` is the result for the estimates themselves.
     ///
     /// # Errors

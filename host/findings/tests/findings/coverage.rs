@@ -130,6 +130,11 @@ fn table(lengths: &[usize]) -> String {
 }
 
 #[test]
+fn an_interval_of_95_percent_holds_the_truth_that_often_for_ten_readings() {
+    table(&[10]);
+}
+
+#[test]
 #[ignore = "slow: simulates thousands of records"]
 fn an_interval_of_95_percent_holds_the_truth_that_often() {
     table(&[1, 10, 100]);

@@ -5,6 +5,7 @@ use std::io::Write;
 
 use bytes::Bytes;
 use inquisitor_ledger::{Hash, Signer};
+use inquisitor_resources::blocking::spawn_blocking;
 
 use super::error::{ExportError, Result};
 use crate::archive::Writer;
@@ -39,7 +40,7 @@ impl Members {
         let write = move || {
             writer.add(&path, &bytes).map(|()| (writer, format!("{}  {path}\n", Hash::digest(&bytes))))
         };
-        let (writer, line) = tokio::task::spawn_blocking(write).await??;
+        let (writer, line) = spawn_blocking(write).await??;
         self.writer = Some(writer);
         self.contents.push_str(&line);
         Ok(())
@@ -48,7 +49,7 @@ impl Members {
     pub(super) async fn finish(mut self, signer: &Signer) -> Result<()> {
         self.add(layout::CONTENTS, signer.sign(&self.contents)).await?;
         let writer = self.take_writer()?;
-        Ok(tokio::task::spawn_blocking(move || writer.finish()).await??)
+        Ok(spawn_blocking(move || writer.finish()).await??)
     }
 
     fn take_writer(&mut self) -> Result<Writer<Box<dyn Write + Send>>> {

@@ -16,6 +16,7 @@ use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording, decompress};
 use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, LineageStore as _, StepRecord};
 use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_sources::without_tenant;
 
 pub use self::error::ExportError;
@@ -160,8 +161,7 @@ impl Export<'_> {
             let path = layout::input(&file.sha256, &file.path);
             if !self.members.has(&path) {
                 let compressed = without_tenant(self.conductor.blob(&file.blob).await?);
-                let content =
-                    tokio::task::spawn_blocking(move || decompress(&compressed, MAX_KEPT_FILE_BYTES));
+                let content = spawn_blocking(move || decompress(&compressed, MAX_KEPT_FILE_BYTES));
                 self.members.add(path, content.await??).await?;
             }
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use inquisitor_ledger::Hash;
+use inquisitor_resources::blocking::spawn_blocking;
 use serde::de::DeserializeOwned;
 
 use super::verification::{Difference, Outcome, Verification};
@@ -108,5 +109,5 @@ pub(super) async fn compute<T: Send + 'static>(
     path: &str,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| unreadable(path, error))
+    spawn_blocking(work).await.map_err(|error| unreadable(path, error))
 }

@@ -8,6 +8,7 @@ mod requirements;
 mod troubles;
 
 use inquisitor_findings::finding::Verdict;
+use inquisitor_findings::format::counted_as;
 use unicode_width::UnicodeWidthStr;
 
 pub(crate) use self::advice::settling;
@@ -114,7 +115,7 @@ fn foot(page: &mut Page, input: &Summary<'_>) {
     page.text.push('\n');
     page.line(0, 9, &[(DIM, format!("Inquiry  {}", printable(input.inquiry)))]);
     if let Some((size, root)) = input.checkpoint {
-        let entries = if size == 1 { "entry" } else { "entries" };
-        page.line(0, 9, &[(DIM, format!("Ledger   {size} {entries}, root {}", printable(root)))]);
+        let entries = counted_as(size, "entry", "entries");
+        page.line(0, 9, &[(DIM, format!("Ledger   {entries}, root {}", printable(root)))]);
     }
 }

@@ -58,6 +58,7 @@ async fn follow_ledger(app: &App, next: &mut u64) {
         // The conductor reads a few entries without a blocking thread, so ask for no more than there are.
         let limit = usize::try_from(size - *next).map_or(SLICE, |new| new.min(SLICE));
         match app.conductor.ledger_entries(*next, limit).await {
+            Ok(entries) if entries.is_empty() => tokio::time::sleep(RETRY).await,
             Ok(entries) => {
                 for (index, bytes) in entries {
                     *next = index + 1;
