@@ -148,6 +148,7 @@ fn submit(inquiry: String, manifest: String) -> Command {
         tags: Vec::new(),
         instruments: BTreeMap::new(),
         steps: vec![PlannedStep {
+            at_most_once: false,
             name: "a".into(),
             phase: "execution".into(),
             action: Action::Analyze,
