@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::PATIENCE;
+use serde_json::Value;
 use socket2::{Domain, Socket, Type};
 
 use crate::Attack;
@@ -81,12 +82,13 @@ pub(crate) const ATTACKS: &[Attack] = &[
         assert!(!log.contains(forged) && !log.contains('\u{1b}'), "{log}");
     }),
     (Stranger, "guesses of keys make the ledger grow", |host| {
-        let size = || host.server.metric("inquisitor_ledger_entries");
+        // Ask the ledger itself. The metric may be from before the previous attack ended.
+        let size = || host.administer("GET", "/v1/ledger/checkpoint", &Value::Null)["size"].as_u64().unwrap();
         let before = size();
         for number in 0..1000 {
             assert_eq!(host.ask(&format!("inq_{number:040}"), "GET", "/v1/me", b"").status, 401);
         }
-        assert!(size() <= before + 2.0, "{before} entries became {}", size());
+        assert!(size() <= before + 2, "{before} entries became {}", size());
     }),
     (Stranger, "an answer tells who has what", |host| {
         // The answers must be the same for a plugin, an inquiry and a tenant that exist and for those that do not.

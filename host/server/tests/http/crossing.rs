@@ -4,7 +4,7 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::inquiries::{echoing, submission};
+use super::inquiries::{echoing, endless, submission};
 use super::plugins::component;
 use super::support::{Answer, Host, Setup};
 
@@ -28,7 +28,7 @@ impl Theirs {
         let key =
             host.post("/v1/keys", &json!({"name": MARK, "role": "admin", "tenant": "theirs"})).await.body;
         let secret = key["secret"].as_str().unwrap();
-        let manifest = echoing("watched", 1, 50_000).replace("Echo of watched", MARK);
+        let manifest = endless("watched").replace("Echo of watched", MARK);
         let submitted = submission(host.with_key(secret, Method::POST, "/v1/inquiries"), &manifest);
         let inquiry = Answer::of(submitted).await;
         assert_eq!(inquiry.status, 201, "{inquiry:?}");

@@ -6,7 +6,7 @@ use futures::StreamExt as _;
 use reqwest::{Method, Response};
 use serde_json::{Value, json};
 
-use super::inquiries::{echoing, submit};
+use super::inquiries::{echoing, endless, submit};
 use super::support::{API_KEY, Answer, Host, PATIENCE, Setup};
 
 #[derive(Debug, Clone, PartialEq)]
@@ -174,7 +174,7 @@ async fn a_stream_goes_on_where_it_was_cut_off() {
 #[tokio::test]
 async fn more_streams_than_may_be_are_told_to_come_again() {
     let host = Setup::new().configure(|config| config.max_event_streams = 2).start().await;
-    let id = submit(&host, &echoing("popular", 1, 50_000)).await;
+    let id = submit(&host, &endless("popular")).await;
     let open = [Events::open(&host, &id, None).await, Events::open(&host, &id, None).await];
     let refused = host.get(&format!("/v1/inquiries/{id}/events")).await;
     assert_eq!((refused.status, refused.header("retry-after")), (429, "5"), "{refused:?}");
@@ -224,7 +224,7 @@ async fn a_stream_ends_with_the_key_that_opened_it() {
     let host = Setup::new().start().await;
     let key =
         host.post("/v1/keys", &json!({"name": "k", "role": "submitter", "tenant": "default"})).await.body;
-    let id = submit(&host, &echoing("revoked", 1, 50_000)).await;
+    let id = submit(&host, &endless("revoked")).await;
     let request =
         host.with_key(key["secret"].as_str().unwrap(), Method::GET, &format!("/v1/inquiries/{id}/events"));
     let mut events = Events { response: request.send().await.unwrap(), text: String::new() };
@@ -237,7 +237,7 @@ async fn a_stream_ends_with_the_key_that_opened_it() {
 #[tokio::test]
 async fn a_stream_ends_when_its_key_expires() {
     let host = Setup::new().start().await;
-    let id = submit(&host, &echoing("expiring", 1, 50_000)).await;
+    let id = submit(&host, &endless("expiring")).await;
     // A machine that is too slow to open the stream in time gets a key that lasts longer.
     let mut lifetimes = [1, 8, 64].into_iter().map(Duration::from_secs);
     let mut events = loop {
@@ -268,7 +268,7 @@ async fn a_stream_from_beyond_the_ledger_still_sees_the_end() {
 #[tokio::test]
 async fn one_tenant_leaves_streams_to_the_others() {
     let host = Setup::new().configure(|config| config.max_event_streams = 4).start().await;
-    let id = submit(&host, &echoing("watched", 1, 50_000)).await;
+    let id = submit(&host, &endless("watched")).await;
     host.tenant("other", json!({})).await;
     let (greedy, other) =
         (host.key("submitter", Some("default")).await, host.key("submitter", Some("other")).await);
@@ -287,7 +287,7 @@ async fn one_tenant_leaves_streams_to_the_others() {
     let submitted = host
         .with_key(&other, Method::POST, "/v1/inquiries")
         .header("content-type", "application/yaml")
-        .body(echoing("own", 1, 50_000));
+        .body(endless("own"));
     let own = Answer::of(submitted).await.body["id"].as_str().unwrap().to_owned();
     let path = format!("/v1/inquiries/{own}/events");
     assert_eq!(host.with_key(&other, Method::GET, &path).send().await.unwrap().status(), 200);

@@ -3,7 +3,7 @@
 
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, now};
 
-use crate::inquiries::{echoing, ended, submit};
+use crate::inquiries::{echoing, ended, endless, submit};
 use crate::support::{Host, Setup};
 
 /// A host whose dispatcher has finished the search for unfinished inquiries that it makes at the start. The id is that of an
@@ -39,7 +39,7 @@ async fn an_inquiry_runs_although_its_handler_ended_with_the_commit() {
 #[tokio::test]
 async fn an_inquiry_ends_although_the_handler_of_its_cancellation_ended_with_the_commit() {
     let (host, _) = settled().await;
-    let id = submit(&host, &echoing("slow", 50, 20_000)).await;
+    let id = submit(&host, &endless("slow")).await;
     let command = Command::Cancel { inquiry: id.clone(), at: now() };
     assert_eq!(host.conductor.propose(command).await.unwrap(), Applied::Done);
     assert_eq!(ended(&host, &id).await["status"], "aborted");

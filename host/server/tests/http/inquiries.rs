@@ -21,6 +21,11 @@ pub(crate) fn echoing(id: &str, steps: usize, delay_ms: u64) -> String {
     )
 }
 
+/// A manifest whose inquiry outlasts any test. One long step would not do, because a call ends at its time limit.
+pub(crate) fn endless(id: &str) -> String {
+    echoing(id, 50, 20_000)
+}
+
 pub(crate) fn submission(request: RequestBuilder, manifest: &str) -> RequestBuilder {
     request.header("content-type", "application/yaml").body(manifest.to_owned())
 }
@@ -47,7 +52,7 @@ async fn one_that_waits_is_queued_and_says_behind_how_many() {
     let host = Setup::new().configure(|config| config.max_running = 1).start().await;
     let mut ids = Vec::new();
     for name in ["first", "second", "third"] {
-        ids.push(submit(&host, &echoing(name, 1, 50_000)).await);
+        ids.push(submit(&host, &endless(name)).await);
     }
     let running =
         async { while host.get(&format!("/v1/inquiries/{}", ids[0])).await.body["queued"] == true {} };
@@ -270,7 +275,7 @@ async fn an_idempotency_key_makes_one_inquiry() {
 #[tokio::test]
 async fn another_manifest_of_a_running_id_is_a_conflict_until_it_is_cancelled() {
     let host = Setup::new().start().await;
-    let id = submit(&host, &echoing("busy", 1, 50_000)).await;
+    let id = submit(&host, &endless("busy")).await;
     let findings = host.get(&format!("/v1/inquiries/{id}/findings")).await;
     assert_eq!(findings.status, 404);
     assert!(findings.detail().contains("no finding yet"), "{}", findings.detail());
@@ -484,7 +489,7 @@ async fn an_inquiry_that_has_ended_is_removed_and_its_proofs_verify() {
     let host = Setup::new().start().await;
     let (gone, kept) =
         (submit(&host, &echoing("gone", 1, 0)).await, submit(&host, &echoing("kept", 1, 0)).await);
-    let running = submit(&host, &echoing("slow", 1, 60_000)).await;
+    let running = submit(&host, &endless("slow")).await;
     for id in [&gone, &kept] {
         ended(&host, id).await;
     }

@@ -8,7 +8,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::inquiries::{echoing, ended, submission, submit};
+use super::inquiries::{echoing, ended, endless, submission, submit};
 use super::sockets::connect;
 use super::support::{API_KEY, Answer, Host, PATIENCE, Setup, plugin};
 
@@ -374,7 +374,7 @@ async fn a_plugin_that_is_used_stays_and_a_new_version_is_live_beside_it() {
     let old = upload(&host, component("echo")).await;
     assert_eq!(old.status, 201, "{old:?}");
     let old_digest = old.body["digest"].as_str().unwrap();
-    let running = submit(&host, &echoing("long", 1, 50_000)).await;
+    let running = submit(&host, &endless("long")).await;
 
     let used = host.delete(&format!("/v1/plugins/{old_digest}")).await;
     assert_eq!((used.status, used.kind()), (409, "conflict"), "{used:?}");

@@ -104,8 +104,8 @@ fn a_database_in_a_file_answers_a_query() {
     ] {
         let mut manifest = manifest(&source(&wrong));
         manifest["limits"] = json!({ "wall": "1s" });
-        // On a busy machine, a second of CPU time may take much longer.
-        manifest["execution"]["retry_policy"]["timeout"] = json!(60);
+        // The child has a low priority, so on a busy machine its second of CPU time may take minutes.
+        manifest["execution"]["retry_policy"]["timeout"] = json!(3600);
         let document = run_manifest(folder.path(), &manifest.to_string(), &[]).json();
         let told = document["steps"][0]["message"].as_str().unwrap_or_default();
         assert!(told.contains(why), "{wrong}: {document:#}");
