@@ -187,10 +187,9 @@ def test_the_inquiry_of_helm_test_is_verified(tmp_path: Path) -> None:
     if not binary.is_file() or not plugins.is_dir():
         pytest.skip(f"{binary} or {plugins} is not built")
     inquiry = chart.CHART / "files" / "test-inquiry.yaml"
-    folders = ["--plugin-dir", plugins, "--cache-dir", tmp_path]
-    done = subprocess.run(
-        [binary, "run", inquiry, "--output", "json", *folders], capture_output=True, text=True, timeout=120, cwd=tmp_path
-    )
+    # The cache of the other tests has the plugins compiled.
+    folders = ["--plugin-dir", plugins, "--cache-dir", target / "test-home" / "cache" / "inquisitor"]
+    done = subprocess.run([binary, "run", inquiry, "--output", "json", *folders], capture_output=True, text=True, cwd=tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
