@@ -209,7 +209,7 @@ impl Runtime {
         &self.0.memory
     }
 
-    /// Files and connections that sessions share, like [`Runtime::memory`]. See [`Grants::files_at_most`].
+    /// Files and connections that sessions share, like [`Runtime::memory`]. See [`SessionRequest::files_at_most`].
     pub fn files(&self) -> &Shares {
         &self.0.files
     }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 
 /// Where plugins and compiled code lie.
+#[allow(rustdoc::broken_intra_doc_links, reason = "the comments of the fields are help texts")]
 #[derive(Debug, Clone, Args)]
 pub(crate) struct PluginSources {
     /// A component to use beside the installed ones. Takes precedence over an installed plugin of the same name. Repeatable.

@@ -198,7 +198,7 @@ pub struct Quorum {
 
 impl Quorum {
     /// A single instrument cannot be outvoted, so its value is taken as it is. Whether that proves anything is for
-    /// [`too_few`] to say.
+    /// `too_few` to say.
     pub fn new(listed: usize, max_faulty: u32) -> Self {
         Self { listed, max_faulty: if listed > 1 { max_faulty } else { 0 } }
     }

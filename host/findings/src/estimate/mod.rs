@@ -18,7 +18,7 @@
 //!
 //! # The mean of a record
 //! A requirement asks what a quantity did, and not which constant it has. Its changes are then no uncertainty of its mean
-//! ([`Meaning::Record`]).
+//! (`Meaning::Record`).
 
 mod budget;
 mod estimator;

@@ -224,7 +224,7 @@ pub struct SubjectFinding {
     /// Excluded readings that lie beyond the limits.
     pub contradicting: usize,
     /// What the uncertainty of the instrument's readings is made of, the largest part first. Empty for the consensus:
-    /// see [`Estimate::budget`].
+    /// see the `budget` of its estimate.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub budget: Vec<BudgetLine>,
     /// The decisive fact in a few words, such as `6 h 17 min above 8 °C, peak 13.0 °C`.
