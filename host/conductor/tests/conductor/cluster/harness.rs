@@ -8,7 +8,7 @@ use std::time::Duration;
 use inquisitor_conductor::{
     ClusterConfig, Conductor, ConductorConfig, ConductorError, Credentials, RaftStatus,
 };
-use inquisitor_journal::{AttemptStore as _, DataFormat};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, DataFormat, Journal as _, JournalError};
 use inquisitor_ledger::verify_export;
 use tempfile::TempDir;
 
@@ -34,6 +34,17 @@ pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl 
         while !holds().await {
             pause.tick().await;
         }
+    })
+    .await;
+}
+
+/// Commits a command as a client of a cluster must. `Unavailable` leaves the outcome open, and any election may cause it. So the
+/// client sends the command again, and may learn that it was done the first time.
+pub(crate) async fn accepted(member: &Conductor, command: Command) {
+    until("a command is committed", async || match member.propose(command.clone()).await {
+        Ok(Applied::Done | Applied::AlreadyDone) => true,
+        Err(JournalError::Unavailable(_)) => false,
+        other => panic!("{other:?}: {command:?}"),
     })
     .await;
 }
