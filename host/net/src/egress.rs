@@ -10,7 +10,6 @@ use inquisitor_journal::policy::Bounds;
 use inquisitor_journal::{Failure, Inquiry};
 use inquisitor_resources::threads::Threads;
 
-use crate::connect::{Encryption, Stream, connect};
 use crate::gate::Gate;
 use crate::grants::Grants;
 use crate::http::{Body, Connection, HttpError, Timeouts, send};
@@ -68,20 +67,6 @@ impl Egress {
             http: vec![authority],
             ..Grants::default()
         })
-    }
-
-    /// Opens a TCP connection. If it is encrypted, the server's certificate was checked.
-    ///
-    /// # Errors
-    /// If the address is denied, or the server cannot be reached or refuses TLS.
-    pub async fn connect(
-        &self,
-        grants: Grants,
-        authority: &str,
-        encryption: Encryption,
-        timeout: Duration,
-    ) -> Result<Box<dyn Stream>, Failure> {
-        connect(grants, authority, encryption, timeout).await
     }
 
     /// Sends an HTTP request. `timeout` applies to connecting, to the first byte, and between two bytes.

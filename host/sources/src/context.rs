@@ -155,7 +155,7 @@ impl<'a> Context<'a> {
         identity: Option<&str>,
     ) -> Result<Box<dyn Stream>, Failure> {
         let grants = self.grants(certificates, identity)?;
-        self.host.egress.connect(grants, &self.authority(), encryption, CONNECT_TIMEOUT).await
+        inquisitor_net::connect(grants, &self.authority(), encryption, CONNECT_TIMEOUT).await
     }
 
     /// The grants for [`Context::connect`].

@@ -1,9 +1,6 @@
 //! Units as people and loggers spell them, and the conversion between two of them.
 
-use inquisitor_units::{Place, code_of, is_temperature};
-
-/// The number that stands for a reading beyond a device's range (SCPI-1999, volume 1, 7.2.1.4).
-pub(crate) const OVERLOAD: f64 = 9.9e37;
+use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 
 /// What stands for a degree sign: its look-alikes, and what it becomes in a wrong encoding.
 const DEGREES: &[&str] =

@@ -14,6 +14,7 @@ use inquisitor_sdk::{
     ANY_QUANTITY, About, Capability, Context, Error, Instrument, NoParameters, Observation, Reading,
     Selection, log,
 };
+use inquisitor_units::Word;
 use serde_json::Value as Json;
 
 use parameters::{Parameters, Topic};
@@ -125,7 +126,7 @@ impl Mqtt {
         }
         let mut reading = match (entry.place().read(&row.value), row.value.as_str()) {
             (Ok(reading), _) => reading,
-            (Err(_), Some(text)) if is_placeholder(text) => return Ok(None),
+            (Err(_), Some(text)) if Word::of(text) == Some(Word::Placeholder) => return Ok(None),
             (Err(_), Some(text)) => {
                 return Err(unreadable(&format!(
                     "`{text:.60}` is no number in {}; if it stands for a missing reading, list it in `null_values`",
@@ -145,13 +146,6 @@ impl Mqtt {
         reading = reading.attribute("topic", row.topic);
         Ok(Some(if row.is_retained { reading.attribute("retained", true) } else { reading }))
     }
-}
-
-/// Whether a text is one that devices and home automation systems publish in place of a number that they do not have.
-fn is_placeholder(text: &str) -> bool {
-    let text = text.trim().to_ascii_lowercase();
-    text.chars().all(|one| one == '-')
-        || ["nan", "n/a", "null", "none", "unavailable", "unknown"].contains(&text.as_str())
 }
 
 fn json(cell: Option<&String>) -> Result<Json, Error> {

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use inquisitor_sdk::{Accuracy, Reading, Value};
+pub use inquisitor_units::OVERLOAD;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822;
 use serde::{Deserialize, Serialize};
@@ -87,9 +88,6 @@ fn at<'a>(document: &'a Json, pointer: &str) -> Result<&'a Json, String> {
         None => format!("`{pointer}` is no JSON Pointer; write `/{pointer}`"),
     })
 }
-
-/// The number that tells a host of an overload (SCPI-1999, volume 1, 7.2.1.4).
-pub const OVERLOAD: f64 = 9.9e37;
 
 /// [`OVERLOAD`] with its sign, for the words that devices show then.
 pub fn overload(text: &str) -> Option<f64> {

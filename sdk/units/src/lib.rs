@@ -1,12 +1,15 @@
 //! The table of unit spellings that the host and the plugins share: `°C`, `psi` or `Volts`, each with its UCUM code.
 //!
 //! This crate only looks up spellings. Each caller prepares its text as the [`Place`] describes, and converts values itself.
+//! [`Word`] reads the texts that stand in place of a number.
 
 mod table;
 #[cfg(test)]
 mod tests;
+mod words;
 
 pub use table::Place;
+pub use words::{OVERLOAD, Word};
 
 /// The UCUM code of degrees Celsius.
 pub const CELSIUS: &str = "Cel";

@@ -47,7 +47,8 @@ pub(crate) const ATTACKS: &[Attack] = &[
         let mut manifest = of_service(host, "word");
         manifest["substrate"]["source"]["parameters"] = json!({});
         let told = host.told(&host.acme, &manifest);
-        assert!(told.contains("AAAA") && told.len() < 32 << 10, "{} bytes", told.len());
+        assert!(told.len() < 32 << 10, "{} bytes", told.len());
+        assert!(told.contains("longer than"), "{told}");
     }),
     (Submitter, "stores that never take a report hold all places for findings", |host| {
         let store = format!("http://127.0.0.1:{}/never", host.open_service.port());

@@ -2,8 +2,12 @@
 //!
 //! The columns are `entry` (the position in the instrument's `topics`), `topic`, `received`, `retained`, and `value` and `measured`.
 //! The last two hold the JSON at the entry's pointers `value` and `time`.
+//!
+//! The instrument's parameters promise JSON Pointers and values that keep their JSON type. The decoder of rows has neither: its
+//! columns have one declared type each, and it splits a list before a pointer could lead into it.
 
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_substrate::message::unpacked;
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -49,7 +53,8 @@ impl Decode for Values {
             return Ok(rows);
         };
         let too_large = || format!("it is larger than {} KiB", MAX_MESSAGE >> 10);
-        let document = document(message.payload.as_deref().ok_or_else(too_large)?)?;
+        let payload = unpacked(message.payload.as_deref().ok_or_else(too_large)?);
+        let document = document(&payload.map_err(|refused| refused.to_string())?)?;
         let received = Timestamp::from_nanosecond(received.into()).unwrap_or_default().to_string();
         for (position, entry) in &entries {
             let mut readings = 0;
@@ -153,11 +158,11 @@ mod tests {
     use super::*;
     use crate::shared::broker::Delivery;
 
-    fn decode(mut entry: Value, payload: &str, is_retained: bool) -> Result<Rows, String> {
+    fn decode(mut entry: Value, payload: impl AsRef<[u8]>, is_retained: bool) -> Result<Rows, String> {
         (entry["topic"], entry["unit"]) = (json!("tank/+"), json!("m"));
         let delivery = Delivery { is_retained, ..Delivery::default() };
         let message =
-            Message { topic: "tank/1".to_owned(), payload: Some(payload.to_owned().into()), delivery };
+            Message { topic: "tank/1".to_owned(), payload: Some(payload.as_ref().to_vec().into()), delivery };
         Values(vec![serde_json::from_value(entry).unwrap()]).decode(&message, 0)
     }
 
@@ -180,6 +185,12 @@ mod tests {
         assert!(
             decode(json!({ "value": "/v" }), r#"{"v": 50,"#, false).err().unwrap().contains("broken JSON")
         );
+    }
+
+    #[test]
+    fn a_compressed_message_is_unpacked() {
+        let packed = b"\x1f\x8b\x08\0\0\0\0\0\x02\x03\x33\xd4\x33\x05\0\xba\x9b\x5c\x87\x03\0\0\0";
+        assert!(decode(json!({}), packed, false).unwrap().lines.contains(r#""value":"1.5""#));
     }
 
     #[test]

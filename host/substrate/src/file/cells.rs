@@ -23,8 +23,22 @@ pub(super) struct ColumnState {
     pub(super) ignores_unit_column: bool,
     /// The unit of the first value, in a column that has none of its own.
     pub(super) first_unit: Option<String>,
-    /// Whether such a column has shown a second quantity. Nothing then tells which rows are the readings.
-    pub(super) has_several_quantities: bool,
+}
+
+/// Why a cell has no value.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Unreadable {
+    /// Only this cell is lost.
+    Cell(String),
+    /// The column has no unit of its own and has shown a second quantity, so nothing tells which rows are the readings.
+    Column(String),
+}
+
+impl From<Unreadable> for String {
+    fn from(unreadable: Unreadable) -> Self {
+        let (Unreadable::Cell(why) | Unreadable::Column(why)) = unreadable;
+        why
+    }
 }
 
 /// The value of a column in a row. Space around a value that is not text does not count.
@@ -36,13 +50,14 @@ pub(super) fn read<'a>(
     column: usize,
     record: &'a Record,
     state: &mut ColumnState,
-) -> Result<Cell<'a>, String> {
+) -> Result<Cell<'a>, Unreadable> {
     let name = || shown(&dialect.columns[column].info.name);
     let (text, numbers) = (record.trimmed(column), &dialect.numbers);
     if let Some(why) = record.why_unreadable(column) {
-        return Err(format!("column {} {why}", name()));
+        return Err(Unreadable::Cell(format!("column {} {why}", name())));
     }
     let is_missing = || matches!(numbers.value(text), Value::Empty | Value::Placeholder);
+    let holds = |why: String| format!("column {} holds {}, which {why}", name(), shown(&record.text(column)));
     let kind = dialect.columns[column].info.kind;
     let cell = match kind {
         ColumnType::Text | ColumnType::Bytes => return Ok(label(dialect, record.get(column))),
@@ -56,7 +71,11 @@ pub(super) fn read<'a>(
             (Value::Empty | Value::Placeholder, _) => Ok(Cell::Absent),
             (Value::Overload(overload), ColumnType::Number) => Ok(Cell::Number(overload)),
             (Value::Number(number, unit), ColumnType::Number) => {
-                conversion(dialect, column, record, unit, state).map(|to| Cell::Number(to.apply(number)))
+                match conversion(dialect, column, record, unit, state) {
+                    Ok(to) => Ok(Cell::Number(to.apply(number))),
+                    Err(Unreadable::Cell(why)) => Err(why),
+                    Err(Unreadable::Column(why)) => return Err(Unreadable::Column(holds(why))),
+                }
             }
             (Value::Number(number, unit), _)
                 if conversion(dialect, column, record, unit, state) == Ok(Conversion::NONE) =>
@@ -70,7 +89,7 @@ pub(super) fn read<'a>(
     };
     cell.or_else(|why| match is_missing() {
         true => Ok(Cell::Absent),
-        false => Err(format!("column {} holds {}, which {why}", name(), shown(&record.text(column)))),
+        false => Err(Unreadable::Cell(holds(why))),
     })
 }
 
@@ -132,7 +151,7 @@ fn conversion(
     record: &Record,
     own: Option<&str>,
     state: &mut ColumnState,
-) -> Result<Conversion, String> {
+) -> Result<Conversion, Unreadable> {
     let column = &dialect.columns[column];
     let unit_column = column.unit_column.filter(|_| !state.ignores_unit_column);
     let written =
@@ -145,20 +164,22 @@ fn conversion(
     let text = String::from_utf8_lossy(written);
     let known = own.or_else(|| units::spelled(&text));
     let from = known.unwrap_or(&text);
+    let differs = |to: &str| format!("is in {}, and other rows are in {}", shown(from), shown(to));
     let conversion = match (&column.info.unit, &state.first_unit) {
         // The manifest's `units` say what an unknown spelling means.
-        (Some(to), _) if known.is_some() => Conversion::between(from, to).ok_or(to),
+        (Some(to), _) if known.is_some() => {
+            Conversion::between(from, to).ok_or_else(|| Unreadable::Cell(differs(to)))?
+        }
         (None, None) if column.unit_column.is_none() => {
-            return Err("has a unit, unlike the first rows; give the column's unit in `units`".to_owned());
+            let why = "has a unit, unlike the first rows; give the column's unit in `units`";
+            return Err(Unreadable::Cell(why.to_owned()));
         }
-        (unit, Some(first)) if first != from => {
-            state.has_several_quantities |= unit.is_none();
-            Err(first)
+        (Some(_), Some(first)) if first != from => return Err(Unreadable::Cell(differs(first))),
+        (None, Some(first)) if first != from => {
+            return Err(Unreadable::Column(differs(first) + "; select one quantity's rows with `where`"));
         }
-        _ => Ok(Conversion::NONE),
+        _ => Conversion::NONE,
     };
-    let conversion =
-        conversion.map_err(|to| format!("is in {}, and other rows are in {}", shown(from), shown(to)))?;
     state.first_unit.get_or_insert_with(|| from.to_owned());
     state.conversion = Some((written.to_vec(), conversion));
     Ok(conversion)

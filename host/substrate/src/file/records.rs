@@ -4,9 +4,10 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use inquisitor_units::OVERLOAD;
 use parking_lot::Mutex;
 
-use super::cells::{self, ColumnState};
+use super::cells::{self, ColumnState, Unreadable};
 use super::dialect::{Column, Dialect, RawRows};
 use super::lines::malformed;
 use super::record::Record;
@@ -17,7 +18,6 @@ use crate::description::{ColumnRead, Description, Label, MAX_LABELS, MAX_PLACEHO
 use crate::lost::{MAX_MARKERS, Marker, Timeline};
 use crate::parameters::{position_of, shown};
 use crate::reader::Records;
-use crate::units::OVERLOAD;
 
 /// Bytes of a label that is counted. Longer texts are remarks.
 const MAX_LABEL_BYTES: usize = 256;
@@ -152,7 +152,7 @@ impl FileRecords {
         }
     }
 
-    fn read(&self, column: usize) -> Result<Cell<'_>, String> {
+    fn read(&self, column: usize) -> Result<Cell<'_>, Unreadable> {
         cells::read(&self.dialect, column, &self.record, &mut self.column_states.borrow_mut()[column])
     }
 
@@ -174,7 +174,7 @@ impl FileRecords {
         }
         match self.read(column) {
             Ok(cell) => Ok(wanted.equals(&cell)),
-            Err(why) if of.is_declared || self.record.why_unreadable(column).is_some() => Err(why),
+            Err(why) if of.is_declared || self.record.why_unreadable(column).is_some() => Err(why.into()),
             Err(_) => Ok(false),
         }
     }
@@ -240,7 +240,7 @@ impl Records for FileRecords {
     }
 
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError> {
-        self.read(column).map_err(|why| malformed(self.record.line, why))
+        self.read(column).map_err(|why| malformed(self.record.line, String::from(why)))
     }
 
     /// A row that may meet the condition counts as meeting it, so that its loss is not overlooked.
@@ -285,7 +285,7 @@ impl Records for FileRecords {
                 match cells::read(&self.dialect, clock, &self.record, state) {
                     Ok(Cell::Timestamp(time)) => return Some(time),
                     Ok(_) => {}
-                    Err(why) => self.void = Some(why),
+                    Err(why) => self.void = Some(why.into()),
                 }
                 None
             })
@@ -338,7 +338,11 @@ impl Records for FileRecords {
                 return Ok(bytes);
             }
         }
-        let (cell, why) = self.read(column).map_or_else(|why| (Cell::Absent, Some(why)), |cell| (cell, None));
+        let (cell, why) = match self.read(column) {
+            Ok(cell) => (cell, None),
+            Err(Unreadable::Cell(why)) => (Cell::Absent, Some(why)),
+            Err(Unreadable::Column(why)) => return Err(malformed(self.record.line, why)),
+        };
         let held = match cell {
             Cell::Number(number) if number.abs() == OVERLOAD => Held::Overload,
             Cell::Absent if self.record.trimmed(column).is_empty() => Held::Empty,
@@ -346,13 +350,6 @@ impl Records for FileRecords {
             _ => Held::Value,
         };
         let bytes = target.push(cell);
-        if let Some(why) = why.as_ref().filter(|_| self.column_states.borrow()[column].has_several_quantities)
-        {
-            return Err(malformed(
-                self.record.line,
-                format!("{why}; select one quantity's rows with `where`"),
-            ));
-        }
         if is_numeric {
             self.hold(column, held);
         }

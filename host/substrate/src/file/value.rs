@@ -1,6 +1,8 @@
 //! The text of one field as a value: a number with or without a unit, a placeholder or an overload.
 
-use crate::units::{self, OVERLOAD};
+use inquisitor_units::{OVERLOAD, Word};
+
+use crate::units;
 
 /// What a field of a numeric column can hold.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -14,32 +16,6 @@ pub(super) enum Value {
     Number(f64, Option<&'static str>),
     Other,
 }
-
-/// Texts for a missing reading, in lower case and without spaces. Any run of dashes, stars or question marks is one too.
-#[rustfmt::skip]
-const PLACEHOLDERS: &[&str] = &[
-    "nan", "-nan", "+nan", "na", "n/a", "n.a.", "#n/a", "#nv", "<na>", "nat", "null", "(null)", "none", "nil", "undefined",
-    "unavailable", "unknown", "missing", "nodata", "novalue", "nc", "\\n",
-];
-#[rustfmt::skip]
-const TOO_HIGH: &[&str] = &[
-    "hi", "high", "ol", "+ol", "o.l", "o.l.", "over", "ovr", "overload", "overrange", "overflow", "outofrange", "inf", "+inf",
-    "infinity", "+infinity", "∞", "+∞", "+++", "++++", "+++++", "hhh", "hhhh", "hh.h",
-];
-const TOO_LOW: &[&str] = &[
-    "lo",
-    "low",
-    "-ol",
-    "under",
-    "underrange",
-    "underflow",
-    "-inf",
-    "-infinity",
-    "-∞",
-    "lll",
-    "llll",
-    "ll.l",
-];
 
 impl Value {
     /// Reads a field without surrounding space. `mark` is the decimal mark.
@@ -69,16 +45,12 @@ impl Value {
                 .and_then(|rest| measured(rest.trim_start_matches(['=', ' ']), mark))
                 .is_some()
         };
-        let word = text.to_lowercase().replace([' ', '_'], "");
-        if TOO_HIGH.contains(&word.as_str()) || bound(['>', '≥']) {
-            Self::Overload(OVERLOAD)
-        } else if TOO_LOW.contains(&word.as_str()) || bound(['<', '≤']) {
-            Self::Overload(-OVERLOAD)
-        } else if PLACEHOLDERS.contains(&word.as_str()) || word.chars().all(|letter| "-*?.,".contains(letter))
-        {
-            Self::Placeholder
-        } else {
-            Self::Other
+        match Word::of(text) {
+            Some(Word::Overload(overload)) => Self::Overload(overload),
+            Some(Word::Placeholder) => Self::Placeholder,
+            None if bound(['>', '≥']) => Self::Overload(OVERLOAD),
+            None if bound(['<', '≤']) => Self::Overload(-OVERLOAD),
+            None => Self::Other,
         }
     }
 }

@@ -284,7 +284,10 @@ pub fn is_packed(body: &[u8]) -> bool {
 }
 
 /// The body without its compression. A file that was compressed may be compressed once more for its transfer.
-fn unpacked(body: &[u8]) -> Result<Cow<'_, [u8]>, Refused> {
+///
+/// # Errors
+/// If the body is too large or cannot be unpacked.
+pub fn unpacked(body: &[u8]) -> Result<Cow<'_, [u8]>, Refused> {
     let mut body = Cow::Borrowed(body);
     for _ in 0..2 {
         if is_packed(&body) {
