@@ -69,7 +69,7 @@ def lab(browser, host):
         page.goto("/check")
         drop(page, contents(*LOGGERS))
         check(page)
-        expect(page.locator("#answer")).to_contain_text("FALSIFIED", ignore_case=True)
+        expect(page.locator("#answer")).to_contain_text("Out of limits")
         lab.shipment = page.url.removeprefix(host.url)
     return lab
 

@@ -15,7 +15,7 @@ def test_dropped_logger_files_lead_to_a_verdict_and_a_report(page):
     expect(files).to_contain_text(["°C", "°F", "°C"])
 
     check(page)
-    expect(page.locator("#answer")).to_contain_text("FALSIFIED", ignore_case=True)
+    expect(page.locator("#answer")).to_contain_text("Out of limits")
     expect(page.locator(".headline").first).to_contain_text("logger-b")
     with page.expect_download() as download:
         page.get_by_role("link", name="PDF").click()
@@ -30,7 +30,7 @@ def test_a_question_about_a_file_is_answered_by_a_button(page):
     expect(page.locator("#result .file")).to_contain_text("2 Mar 2026")
 
     check(page)
-    expect(page.locator("#answer")).to_contain_text("VERIFIED", ignore_case=True)
+    expect(page.locator("#answer")).to_contain_text("Within limits")
 
 
 def test_a_check_without_limits_says_so_and_keeps_its_files(page):
@@ -40,7 +40,7 @@ def test_a_check_without_limits_says_so_and_keeps_its_files(page):
     expect(page.locator("#result .notice")).to_contain_text("limit")
 
     check(page)
-    expect(page.locator("#answer")).to_contain_text("VERIFIED", ignore_case=True)
+    expect(page.locator("#answer")).to_contain_text("Within limits")
 
 
 def test_a_dropped_component_is_installed(visitor, host, tenant):

@@ -31,7 +31,7 @@ def test_the_running_period_has_its_own_finding_chart_and_report(page, fridge):
     page.goto(fridge.path)
     page.locator("#periods").get_by_role("link", name="running period").click()
     expect(page).to_have_url(f"{fridge.path}?period=current")
-    expect(page.locator("#answer")).to_contain_text("FALSIFIED", ignore_case=True)
+    expect(page.locator("#answer")).to_contain_text("Out of limits")
     expect(page.locator("#chart")).to_have_attribute("data-drawn", "2")
     with page.expect_download() as download:
         page.get_by_role("link", name="PDF").click()

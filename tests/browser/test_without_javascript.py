@@ -36,4 +36,4 @@ def test_a_reader_checks_files(page, tenant):
 
     page.locator("[type=file]").set_input_files(LOGGERS)
     check(page)
-    expect(page.locator("#answer")).to_contain_text("FALSIFIED", ignore_case=True)
+    expect(page.locator("#answer")).to_contain_text("Out of limits")

@@ -1,147 +1,266 @@
-//! Chooses the columns of an export that hold the readings.
+//! Chooses the columns of an export that hold the readings, by their roles. It asks about a column that could change the verdict.
 
 use std::collections::BTreeSet;
 
-use inquisitor_columns::{Fit, Unit, best, fit, named, names_sensors};
+use inquisitor_columns::{Fit, Unit, best, fit, is_counter, named, names_sensors};
 use inquisitor_findings::{format, units};
-use inquisitor_substrate::batch::{ColumnInfo, ColumnType};
+use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
+use inquisitor_substrate::description::Description;
 use inquisitor_substrate::file::unit_in_name;
-use wildmatch::WildMatch;
+use inquisitor_substrate::roles::{Role, is_statistic};
 
-use crate::options::Options;
+use crate::asked::{Asked, HUMIDITY};
+use crate::options::selects;
 use crate::question::{Answer, Question};
+use crate::survey::Survey;
 
-/// Quantities that a unit reveals, each with one of its units.
-const QUANTITIES: [(&str, &str); 4] =
-    [("temperature", "K"), ("pressure", "Pa"), ("mass", "g"), ("voltage", "V")];
+/// An unknown column is another quantity if all its values are further from the limits than this, and than the limits are from zero.
+const FAR: f64 = 100.0;
 
-/// What the limits are about.
-pub(crate) struct Wanted<'a> {
-    /// UCUM code of the limits, if the user gave one.
-    unit: Option<&'a str>,
-    pub(crate) quantity: Option<&'static str>,
+/// The columns of one export, without those that the user ignores.
+pub(crate) struct Columns<'e> {
+    all: &'e [ColumnInfo],
+    used: Vec<&'e ColumnInfo>,
+    description: &'e Description,
+    source: &'e dyn Source,
 }
 
-impl<'a> Wanted<'a> {
-    pub(crate) fn of(args: &'a Options) -> Self {
-        let quantity = args
-            .unit
-            .as_ref()
-            .and_then(|unit| if unit.is_humidity { Some("humidity") } else { quantity_of(&unit.code) });
-        Self { unit: args.unit.as_ref().map(|unit| unit.code.as_str()), quantity }
-    }
-
-    /// How a unit that a file states compares with the wanted one.
-    pub(crate) fn compare(&self, stated: Option<&str>) -> Unit {
-        match (stated, self.unit) {
-            (None, _) => Unit::Unknown,
-            (Some(stated), Some(wanted)) if !units::is_comparable(stated, wanted) => Unit::Differs,
-            (Some(_), _) => Unit::Fits,
+impl<'e> Columns<'e> {
+    pub(crate) fn new(
+        all: &'e [ColumnInfo],
+        ignored: &[String],
+        description: &'e Description,
+        source: &'e dyn Source,
+    ) -> Self {
+        let ignored: Vec<&ColumnInfo> = ignored.iter().flat_map(|name| called(all, name)).collect();
+        Self {
+            all,
+            used: all.iter().filter(|column| !ignored.contains(column)).collect(),
+            description,
+            source,
         }
     }
 
-    pub(crate) fn in_words(&self) -> String {
-        let unit = self.unit.map(|unit| format!(" in {}", format::unit(unit)));
-        format!("{}{}", self.quantity.unwrap_or("readings"), unit.unwrap_or_default())
+    fn role(&self, column: &ColumnInfo) -> &Role {
+        let role = self.description.roles.iter().find(|(name, _)| *name == column.name);
+        role.map_or(&Role::Unknown, |(_, role)| role)
     }
-}
 
-/// The quantity that a unit measures, if it has a usual name.
-pub(crate) fn quantity_of(unit: &str) -> Option<&'static str> {
-    QUANTITIES.into_iter().find(|(_, known)| units::is_comparable(unit, known)).map(|(quantity, _)| quantity)
-}
+    /// The minima, maxima and means of a column's sensor.
+    pub(crate) fn extremes(&self, main: &ColumnInfo) -> Vec<&'e ColumnInfo> {
+        let is_its =
+            |column: &&ColumnInfo| matches!(self.role(column), Role::Extreme(of) if *of == main.name);
+        self.used.iter().copied().filter(is_its).collect()
+    }
 
-pub(crate) struct Choice<'c> {
-    pub(crate) chosen: Vec<&'c ColumnInfo>,
-    /// Columns that might hold such readings too, but say so less clearly.
-    pub(crate) passed_over: Vec<&'c str>,
-}
+    /// The columns that an option names.
+    fn named_by(&self, asked: &Asked<'_>) -> Vec<&'e ColumnInfo> {
+        let named: Vec<&ColumnInfo> =
+            asked.columns.1.iter().flat_map(|name| called(self.all, name)).collect();
+        self.used.iter().copied().filter(|column| named.contains(column)).collect()
+    }
 
-/// The columns that `asked` names in this file. If it names none, the one column that fits best.
-pub(crate) fn choose<'c>(
-    columns: &'c [ColumnInfo],
-    asked: &[String],
-    wanted: &Wanted<'_>,
-) -> Result<Choice<'c>, Question> {
-    let is_asked = |column: &&ColumnInfo| asked.iter().any(|name| called(columns, name).contains(column));
-    let chosen: Vec<&ColumnInfo> = columns.iter().filter(is_asked).collect();
-    let numeric: Vec<&ColumnInfo> = columns.iter().filter(|column| has_readings(column)).collect();
-    for column in &chosen {
-        let unit = column.unit.as_deref();
-        let text = if !is_numeric(column) {
-            format!(
-                "most cells of the column \"{}\" are not numbers; --null-value names a text that stands for a missing reading",
-                column.name
-            )
-        } else if wanted.compare(unit) == Unit::Differs {
-            let unit = format::unit(unit.unwrap_or_default());
-            format!(
-                "the column \"{}\" is in {unit}, and the limits are for {}",
-                column.name,
-                wanted.in_words()
-            )
-        } else {
-            continue;
+    /// A column without a telling name has the quantity of its extremes.
+    fn fit(&self, column: &ColumnInfo, asked: &Asked<'_>) -> Fit {
+        let own = |column: &ColumnInfo| fit(&column.name, asked.compare(unit_of(column)), asked.quantity);
+        match own(column) {
+            Fit::Possible => self.extremes(column).into_iter().map(own).max().unwrap_or(Fit::Possible),
+            fit => fit,
+        }
+    }
+
+    fn survey(&self, columns: &[&ColumnInfo]) -> Result<Vec<Survey>, Question> {
+        let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
+        Survey::of(self.source, &names).map_err(|error| Question::new(error.to_string()))
+    }
+
+    /// Asks about a column that may hold the times of a file that seems to have none.
+    pub(crate) fn check_times(&self, asked: &Asked<'_>) -> Result<(), Question> {
+        if self.description.time_column.is_some() {
+            return Ok(());
+        }
+        let question = |column: &ColumnInfo, text: &str| {
+            let answers = ["time-column", "ignore-column"].map(|option| Answer::new(option, [&column.name]));
+            Err(Question {
+                answers: answers.into(),
+                ..Question::new(format!("the column \"{}\" {text}", column.name))
+            })
         };
-        return Err(Question::new(text));
-    }
-    if !chosen.is_empty() {
-        return Ok(Choice { chosen, passed_over: Vec::new() });
-    }
-    let fit_of = |column: &&ColumnInfo| fit(&column.name, wanted.compare(unit_of(column)), wanted.quantity);
-    let fits: Vec<Fit> = numeric.iter().map(fit_of).collect();
-    let answer = |columns: &[&ColumnInfo]| Answer {
-        option: "column".to_owned(),
-        values: columns.iter().map(|column| column.name.clone()).collect(),
-    };
-    let option = |column: &&ColumnInfo| answer(&[column]);
-    // A second probe often has neither a unit nor the quantity in its name. Without `--unit`, the limits may be for any quantity.
-    let is_probe = |at: &usize| {
-        fits[*at] == Fit::Possible
-            && numeric[*at].kind == ColumnType::Number
-            && (wanted.unit.is_none() || names_sensors(&numeric[*at].name))
-    };
-    let best = best(&fits);
-    let best = (0..fits.len()).filter(|at| best.contains(at) || is_probe(at));
-    let best: Vec<&ColumnInfo> = best.map(|at| numeric[at]).collect();
-    match best.as_slice() {
-        [only] if !is_numeric(only) => choose(columns, std::slice::from_ref(&only.name), wanted),
-        [only] => {
-            let others =
-                numeric.iter().zip(&fits).filter(|(column, fit)| **fit != Fit::No && *column != only);
-            Ok(Choice { passed_over: others.map(|(column, _)| column.name.as_str()).collect(), chosen: best })
-        }
-        [] if numeric.is_empty() => Err(Question::new("no column holds numbers".to_owned())),
-        [] => {
-            let possible = numeric.iter().filter(|column| wanted.compare(unit_of(column)) != Unit::Differs);
-            let text = format!("no column says that it holds {}", wanted.in_words());
-            Err(Question { answers: possible.map(option).collect(), ..Question::new(text) })
-        }
-        several => {
-            let mut answers: Vec<Answer> = several.iter().map(option).collect();
-            let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
-            if fits.contains(&Fit::Stated) && units.len() < 2 {
-                answers.push(answer(several));
-            }
-            let text = format!(
-                "{} columns may hold {}. Which of them should be checked?",
-                several.len(),
-                wanted.in_words()
+        // A climate is watched over time. The dates of weighings, on the other hand, usually name batches.
+        let is_watched = matches!(asked.quantity, Some("temperature" | HUMIDITY));
+        if let Some(dates) = self.used.iter().find(|column| is_watched && *self.role(column) == Role::Time) {
+            return question(
+                dates,
+                "has the same date in several rows. Is this one record over time, in which gaps count?",
             );
-            Err(Question { answers, ..Question::new(text) })
         }
+        let named = self.named_by(asked);
+        let numeric = || self.used.iter().copied().filter(|column| is_numeric(column));
+        let may_be_clock = |column: &&ColumnInfo| {
+            let is_duration = column.unit.as_deref().is_some_and(|unit| units::is_comparable(unit, "s"));
+            (is_duration || matches!(self.role(column), Role::Unknown | Role::Other))
+                && !(named.contains(column) || is_counter(&column.name) || numeric().count() == 1)
+        };
+        let others: Vec<&ColumnInfo> = numeric().filter(may_be_clock).collect();
+        match others.iter().zip(self.survey(&others)?).find(|(_, survey)| survey.is_clock_with_gap()) {
+            Some((column, _)) => {
+                question(column, "rises like a time, and has a gap. Does it hold the times of the rows?")
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// The columns that an option names in this file. If it names none, the one column that fits best. Empty if none fits.
+    pub(crate) fn choose(&self, asked: &Asked<'_>) -> Result<Vec<&'e ColumnInfo>, Question> {
+        let named = self.named_by(asked);
+        if !named.is_empty() {
+            let is_extreme =
+                |column: &ColumnInfo| named.iter().any(|main| self.extremes(main).contains(&column));
+            return checked(named.iter().copied().filter(|column| !is_extreme(column)).collect(), asked);
+        }
+        let has_main =
+            |column: &ColumnInfo| self.used.iter().any(|main| self.extremes(main).contains(&column));
+        let is_candidate = |column: &&ColumnInfo| {
+            has_readings(column) && !has_main(column) && self.fit(column, asked) != Fit::No
+        };
+        let mut candidates: Vec<&ColumnInfo> = self.used.iter().copied().filter(is_candidate).collect();
+        // Without a unit, the limits may be for any quantity.
+        let is_likely = |column: &&ColumnInfo| match self.role(column) {
+            _ if self.fit(column, asked) == Fit::Stated => true,
+            Role::Other => asked.quantity.is_none(),
+            role => !matches!(role, Role::Label | Role::Time),
+        };
+        if candidates.iter().any(is_likely) {
+            candidates.retain(is_likely);
+        }
+        let fits: Vec<Fit> = candidates.iter().map(|column| self.fit(column, asked)).collect();
+        let best = best(&fits);
+        if asked.is_beside && !fits.contains(&Fit::Stated) {
+            return Ok(Vec::new());
+        }
+        // A second probe often has neither a unit nor the quantity in its name.
+        let is_probe = |column: &ColumnInfo| {
+            column.kind == ColumnType::Number
+                && !asked.is_beside
+                && (asked.quantity.or(asked.unit).is_none() || names_sensors(&column.name))
+        };
+        let (mut chosen, mut unknown) = (Vec::new(), Vec::new());
+        for (at, column) in candidates.into_iter().enumerate() {
+            (if best.contains(&at) || is_probe(column) { &mut chosen } else { &mut unknown }).push(column);
+        }
+        let doubtful = match chosen.first().filter(|_| !asked.is_beside) {
+            Some(first) => self.beyond_limits(&unknown, asked, first.unit.as_deref())?,
+            None => Vec::new(),
+        };
+        match (chosen.as_slice(), doubtful.as_slice()) {
+            ([] | [_], []) => checked(chosen, asked),
+            ([only], _) => {
+                let names = || doubtful.iter().map(|column| &column.name);
+                let listed = Vec::from_iter(names().map(|name| format!("\"{name}\""))).join(", ");
+                let text = format!(
+                    "nothing says what the values in {listed} are, and some are outside the limits. Are they readings, like those in \"{}\"?",
+                    only.name
+                );
+                let answers = vec![
+                    Answer::new(asked.columns.0, [&only.name].into_iter().chain(names())),
+                    Answer::new("ignore-column", names()),
+                ];
+                Err(Question { answers, ..Question::new(text) })
+            }
+            _ => Err(which(&[chosen, doubtful].concat(), asked, fits.contains(&Fit::Stated))),
+        }
+    }
+
+    /// The columns that would not conform if they were readings in `unit`. Flags and codes are no readings.
+    fn beyond_limits(
+        &self,
+        columns: &[&'e ColumnInfo],
+        asked: &Asked<'_>,
+        unit: Option<&str>,
+    ) -> Result<Vec<&'e ColumnInfo>, Question> {
+        let converted = |limit: f64| {
+            asked.unit.zip(unit).and_then(|(from, to)| units::convert(limit, from, to).ok()).unwrap_or(limit)
+        };
+        let (min, max) = (asked.min.map(converted), asked.max.or(asked.max_mkt).map(converted));
+        let is_beyond = |column: &ColumnInfo, survey: &Survey| {
+            let Some((least, greatest)) =
+                survey.range.filter(|_| survey.is_measured || is_statistic(&column.name))
+            else {
+                return false;
+            };
+            let is_near = |limit: f64| (least - limit).max(limit - greatest) <= FAR.max(limit.abs());
+            min.is_some_and(|min| least < min && is_near(min))
+                || max.is_some_and(|max| greatest > max && is_near(max))
+        };
+        let mut doubtful = Vec::new();
+        for column in columns {
+            let sensor = [vec![*column], self.extremes(column)].concat();
+            let surveys = self.survey(&sensor)?;
+            doubtful.extend(
+                sensor.iter().zip(&surveys).any(|(one, survey)| is_beyond(one, survey)).then_some(*column),
+            );
+        }
+        Ok(doubtful)
+    }
+
+    /// The question for a file in which no column fits.
+    pub(crate) fn none_fits(&self, asked: &Asked<'_>) -> Question {
+        let numeric: Vec<&ColumnInfo> =
+            self.used.iter().copied().filter(|column| has_readings(column)).collect();
+        if numeric.is_empty() {
+            return Question::new("no column holds numbers".to_owned());
+        }
+        let possible = numeric.iter().filter(|column| asked.compare(unit_of(column)) != Unit::Differs);
+        let answers = possible.map(|column| Answer::new(asked.columns.0, [&column.name])).collect();
+        Question { answers, ..Question::new(format!("no column says that it holds {}", asked.in_words())) }
+    }
+
+    /// Whether all values of a column lie between 0 and 1.
+    pub(crate) fn has_only_fractions(&self, column: &ColumnInfo) -> bool {
+        let range = self.survey(&[column]).ok().and_then(|surveys| surveys.first()?.range);
+        range.is_some_and(|(least, greatest)| least >= 0.0 && greatest <= 1.0)
     }
 }
 
-/// The columns that a `--column` option means: by name, or else by number, or else as a pattern.
+/// Refuses a column that cannot be judged by these limits.
+fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c ColumnInfo>, Question> {
+    for ColumnInfo { name, unit, .. } in chosen.iter().copied().filter(|column| is_numeric(column)) {
+        if let Some(unit) = unit.as_deref().filter(|unit| asked.compare(Some(unit)) == Unit::Differs) {
+            let (unit, wanted) = (format::unit(unit), asked.in_words());
+            return Err(Question::new(format!(
+                "the column \"{name}\" is in {unit}, and the limits are for {wanted}"
+            )));
+        }
+    }
+    match chosen.iter().find(|column| !is_numeric(column)) {
+        Some(ColumnInfo { name, .. }) => Err(Question::new(format!(
+            "most cells of the column \"{name}\" are not numbers; --null-value names a text that stands for a missing reading"
+        ))),
+        None => Ok(chosen),
+    }
+}
+
+fn which(several: &[&ColumnInfo], asked: &Asked<'_>, is_any_stated: bool) -> Question {
+    let answer =
+        |columns: &[&ColumnInfo]| Answer::new(asked.columns.0, columns.iter().map(|column| &column.name));
+    let mut answers: Vec<Answer> = several.chunks(1).map(answer).collect();
+    let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
+    if (is_any_stated || asked.quantity.is_some()) && units.len() < 2 {
+        answers.push(answer(several));
+    }
+    let text =
+        format!("{} columns may hold {}. Which of them should be checked?", several.len(), asked.in_words());
+    Question { answers, ..Question::new(text) }
+}
+
+/// The columns that an option means: by name, or else by number, or else as a pattern.
 pub(crate) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c ColumnInfo> {
     let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
     let numbered = || wanted.parse::<usize>().ok()?.checked_sub(1);
     if let Some(column) = named(&names, wanted).or_else(numbered).and_then(|at| columns.get(at)) {
         return vec![column];
     }
-    let pattern = WildMatch::new_case_insensitive(wanted);
-    columns.iter().filter(|column| has_readings(column) && pattern.matches(&column.name)).collect()
+    columns.iter().filter(|column| has_readings(column) && selects(wanted, &[&column.name])).collect()
 }
 
 /// A column of text has readings too if its name has a unit: its probe may have failed.

@@ -1,129 +1,234 @@
-//! One export: how it is read, and the records in it that become instruments.
+//! One export, and the records in it that become instruments.
 
 use std::collections::BTreeSet;
-use std::fs::File;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
+use inquisitor_columns::Unit;
+use inquisitor_findings::{format, units};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_report::printable;
-use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, MAX_BATCH_ROWS, Selection, Source};
-use inquisitor_substrate::description::{Description, Zone};
-use inquisitor_substrate::table::Table;
+use inquisitor_substrate::description::Description;
 use serde_json::Value;
 
-use crate::columns::{self, Wanted};
-use crate::options::Options;
+use crate::asked::{Asked, HUMIDITY};
+use crate::columns::Columns;
+use crate::files::Input;
+use crate::options::{Each, Options};
 use crate::question::{Answer, Question};
-use crate::sensors::{self, Record};
-
-/// The processor time that reading a workbook may take.
-const WORKBOOK_TIME: Duration = Duration::from_secs(120);
-
-/// A file that is to be checked.
-#[derive(Debug, Clone)]
-pub struct Input {
-    /// Where its content is.
-    pub file: PathBuf,
-    /// The name by which the user knows it.
-    pub name: String,
-    /// The path by which the manifest names it.
-    pub path_in_manifest: String,
-}
+use crate::reader::{self, Opened};
+use crate::sensors::{self, Sensor};
 
 /// An open export.
 pub struct Export {
-    pub(crate) path_in_manifest: String,
+    /// Its file.
+    pub input: Input,
     /// Its name for messages.
     pub shown: String,
     /// The reader's parameters that come from options of the command.
     pub(crate) given: Parameters,
     pub(crate) description: Description,
     pub(crate) columns: Vec<ColumnInfo>,
-    /// Its records, each of which becomes an instrument.
+    /// Its records.
     pub records: Vec<Record>,
     /// What the user should know about the choices that were made.
     pub notes: Vec<String>,
+    is_workbook: bool,
     source: Arc<dyn Source>,
 }
 
+/// The readings of one sensor in one file.
+pub struct Record {
+    /// The name of the column.
+    pub column: String,
+    /// The columns with the minima, maxima and means of the same sensor.
+    pub extremes: Vec<String>,
+    /// UCUM code, if the file or an option states one.
+    pub unit: Option<String>,
+    /// The labels that select the sensor's rows. Empty if the file has only one sensor.
+    pub sensor: Sensor,
+    /// The position of its quantity among those that are asked about.
+    pub(crate) asked: usize,
+    /// Those of its columns whose unit does not come from the file.
+    pub(crate) unstated: Vec<String>,
+    /// Whether `--file-unit` gave the unit.
+    pub(crate) has_given_unit: bool,
+}
+
 impl Export {
-    /// Open a file and find its records. `is_saved` says that the manifest will state every detected option.
+    /// Opens a file. `is_saved` says that the manifest will state every detected option.
     ///
     /// # Errors
     /// Why the file cannot be read, or the question that it leaves open.
-    pub(crate) async fn open(file: &Input, args: &Options, is_saved: bool) -> Result<Self, Question> {
-        let shown = printable(&file.name).into_owned();
-        let mut notes = Vec::new();
-        let mut parameters = Parameters::new();
-        let sheet = args.sheet.as_deref().filter(|_| is_workbook(file));
-        for (name, value) in [("date_order", args.date_order.as_deref()), ("sheet", sheet)] {
-            parameters.extend(value.map(|value| (name.to_owned(), value.into())));
+    pub(crate) async fn open(input: &Input, options: &Options, is_saved: bool) -> Result<Self, Question> {
+        let shown = printable(&input.name).into_owned();
+        let Opened { source, given, is_workbook, note } =
+            reader::open(input, options).await.map_err(|error| reader::refusal(&shown, error))?;
+        let columns = source.columns().map_err(|error| Question::new(format!("{shown}: {error}")))?;
+        let (description, mut notes) = (source.description().unwrap_or_default(), Vec::from_iter(note));
+        if is_saved {
+            // The saved manifest states what was assumed here, so its run has nothing to assume.
+            notes.extend(description.assumptions.iter().cloned());
         }
-        if !args.null_value.is_empty() {
-            parameters.insert("null_values".to_owned(), args.null_value.clone().into());
-        }
-        let mut source = open(file, &parameters).await;
-        if let Some(zone) = &args.time_zone {
-            let stated = source.as_ref().ok().and_then(|source| Some(source.description()?.zone));
-            if let Some(Zone::Named { name, .. }) = &stated {
-                notes
-                    .push(format!("the file states the zone {name}, and --time-zone {zone} is used instead"));
-            }
-            if !matches!(stated, Some(Zone::InEachTime | Zone::NoTimes)) {
-                parameters.insert("time_zone".to_owned(), zone.as_str().into());
-                source = open(file, &parameters).await;
-            }
-        }
-        let source = source.map_err(|error| refusal(&shown, error))?;
-        let unreadable = |error: &dyn std::fmt::Display| Question::new(format!("{shown}: {error}"));
-        let mut export = Self {
-            path_in_manifest: file.path_in_manifest.clone(),
-            source: source.clone(),
-            given: parameters,
-            description: source.description().unwrap_or_default(),
-            columns: source.columns().map_err(|error| unreadable(&error))?,
-            shown: shown.clone(),
+        Ok(Self {
+            input: input.clone(),
+            shown,
+            given,
+            description,
+            columns,
             records: Vec::new(),
             notes,
-        };
-        if is_saved {
-            export.description.parameters.extend(
-                export.given.get("null_values").map(|given| ("null_values".to_owned(), given.clone())),
-            );
-            // The saved manifest states what was assumed here, so its run has nothing to assume.
-            export.notes.extend(export.description.assumptions.iter().cloned());
-        }
-        let wanted = Wanted::of(args);
-        let choice = columns::choose(&export.columns, &args.column, &wanted)
-            .map_err(|question| export.question(question))?;
-        if !choice.passed_over.is_empty() {
-            let names: Vec<String> = choice.passed_over.iter().map(|name| format!("\"{name}\"")).collect();
-            export.notes.push(format!("{} not read; --column chooses columns", names.join(", ")));
-        }
-        for column in choice.chosen {
-            if column.kind == ColumnType::Integer {
-                // `table` would take whole numbers for counts, and not for a record over time.
-                for options in [&mut export.given, &mut export.description.parameters] {
-                    options.entry("types".to_owned()).or_insert(Value::Null)[&column.name] = "number".into();
-                }
-            }
-            let time = export.description.time_column.as_deref();
-            let found = sensors::records(source.as_ref(), &export.columns, column, time, &wanted);
-            export.records.extend(found.map_err(|error| unreadable(&error))?);
-        }
-        if export.records.is_empty() {
-            return Err(
-                export.question(Question::new(format!("no sensor in it measures {}", wanted.in_words())))
-            );
-        }
-        Ok(export)
+            is_workbook,
+            source,
+        })
     }
 
-    pub(crate) fn has_column(&self, wanted: &str) -> bool {
-        !columns::called(&self.columns, wanted).is_empty()
+    /// Finds the records of each quantity. The file needs only one of them. `is_alone` says that there is no other export.
+    pub(crate) fn find_records(
+        &mut self,
+        all: &[Asked<'_>],
+        options: &Options,
+        is_alone: bool,
+    ) -> Result<(), Question> {
+        let columns =
+            Columns::new(&self.columns, &options.ignore_column, &self.description, self.source.as_ref());
+        let (mut records, mut notes) = (Vec::<Record>::new(), Vec::new());
+        columns.check_times(&all[0]).map_err(|question| self.question(question))?;
+        for (position, asked) in all.iter().enumerate() {
+            let mut chosen = columns.choose(asked).map_err(|question| self.question(question))?;
+            let is_named = !chosen.is_empty();
+            if !is_named {
+                // In long form, one column has the values of all quantities.
+                let is_long = |column: &&ColumnInfo| {
+                    records.iter().any(|one| one.column == column.name && !one.sensor.is_empty())
+                };
+                chosen = self.columns.iter().filter(is_long).collect();
+            }
+            for column in chosen {
+                let time = self.description.time_column.as_deref();
+                let found = sensors::of(self.source.as_ref(), &self.columns, column, time, asked, is_named);
+                for (sensor, unit) in
+                    found.map_err(|error| Question::new(format!("{}: {error}", self.shown)))?
+                {
+                    let extremes = columns.extremes(column);
+                    let unstated =
+                        [column].into_iter().chain(extremes.iter().copied()).filter(|one| one.unit.is_none());
+                    let is_stated_in_rows = unit.is_some() && column.unit.is_none();
+                    let mut record = Record {
+                        column: column.name.clone(),
+                        unstated: unstated
+                            .filter(|_| !is_stated_in_rows)
+                            .map(|one| one.name.clone())
+                            .collect(),
+                        unit: unit.or_else(|| extremes.iter().find_map(|one| one.unit.clone())),
+                        extremes: extremes.iter().map(|one| one.name.clone()).collect(),
+                        sensor,
+                        asked: position,
+                        has_given_unit: false,
+                    };
+                    notes.extend(self.give_unit(&mut record, asked, options, is_alone));
+                    let may_be_share =
+                        || asked.quantity == Some(HUMIDITY) && (self.is_workbook || record.unit.is_none());
+                    self.check_unit(
+                        &record,
+                        asked,
+                        is_alone,
+                        may_be_share() && columns.has_only_fractions(column),
+                    )?;
+                    records.push(record);
+                }
+            }
+        }
+        if records.is_empty() {
+            return Err(self.none_fits(&all[0], options));
+        }
+        // `table` would take whole numbers for counts, and not for a record over time.
+        let names = || records.iter().flat_map(|record| record.extremes.iter().chain([&record.column]));
+        for column in self
+            .columns
+            .iter()
+            .filter(|column| column.kind == ColumnType::Integer && names().any(|name| *name == column.name))
+        {
+            for parameters in [&mut self.given, &mut self.description.parameters] {
+                parameters.entry("types".to_owned()).or_insert(Value::Null)[&column.name] = "number".into();
+            }
+        }
+        notes.dedup();
+        self.notes.extend(notes);
+        self.records = records;
+        Ok(())
+    }
+
+    /// The question for a quantity of which no file has a record.
+    pub(crate) fn none_fits(&self, asked: &Asked<'_>, options: &Options) -> Question {
+        self.question(
+            Columns::new(&self.columns, &options.ignore_column, &self.description, self.source.as_ref())
+                .none_fits(asked),
+        )
+    }
+
+    /// Applies `--file-unit`. Returns a note if that overrules the file.
+    fn give_unit(
+        &self,
+        record: &mut Record,
+        asked: &Asked<'_>,
+        options: &Options,
+        is_alone: bool,
+    ) -> Option<String> {
+        let fits = |given: &&Each<crate::Unit>| asked.compare(Some(&given.value.code)) != Unit::Differs;
+        let fitting: Vec<_> = options.file_unit.iter().filter(fits).cloned().collect();
+        let given = Each::find(&fitting, &self.input.names())
+            .filter(|given| record.unit.is_none() || given.name.is_some() || is_alone)?;
+        let (code, stated) = (&given.value.code, record.unit.replace(given.value.code.clone()));
+        record.has_given_unit = true;
+        record.unstated = record.extremes.iter().chain([&record.column]).cloned().collect();
+        let stated = stated.filter(|stated| stated != code)?;
+        Some(format!("the file states the unit {}, and --file-unit is used instead", format::unit(&stated)))
+    }
+
+    /// Asks for the unit if the header has one that is not understood, or if the values may be shares of 1.
+    fn check_unit(
+        &self,
+        record: &Record,
+        asked: &Asked<'_>,
+        is_alone: bool,
+        may_be_share: bool,
+    ) -> Result<(), Question> {
+        let strange = self
+            .description
+            .strange_units
+            .iter()
+            .find(|(column, _)| *column == record.column && record.unit.is_none());
+        let own = asked.unit.map(format::unit);
+        let (text, choices): (String, Vec<&str>) = match strange {
+            _ if record.has_given_unit => return Ok(()),
+            _ if may_be_share => {
+                let text = "has only values between 0 and 1. Does 0.71 mean 71 % (the unit 1), or 0.71 %?";
+                (text.to_owned(), vec!["1", "%"])
+            }
+            // Limits without a unit are in that of the file, whatever it is.
+            Some((_, unit)) if let Some(code) = asked.unit => {
+                let choices = if units::is_comparable(code, "K") {
+                    vec!["°C", "°F", "K"]
+                } else {
+                    Vec::from_iter(own.as_deref())
+                };
+                (
+                    format!(
+                        "has the unit \"{unit}\", which is not understood. In which unit are its values?"
+                    ),
+                    choices,
+                )
+            }
+            _ => return Ok(()),
+        };
+        let file = if is_alone { String::new() } else { format!("{}=", self.input.name) };
+        let answers =
+            choices.iter().map(|unit| Answer::new("file-unit", [&format!("{file}{unit}")])).collect();
+        Err(self.question(Question {
+            answers,
+            ..Question::new(format!("the column \"{}\" {text}", record.column))
+        }))
     }
 
     /// The question with the name and the first lines of this file.
@@ -137,54 +242,14 @@ impl Export {
     /// # Errors
     /// If a row cannot be read.
     pub fn read_through(&self) -> Result<Description, Question> {
-        let chosen: BTreeSet<&String> = self.records.iter().map(|record| &record.column).collect();
-        let columns = self.description.time_column.iter().chain(chosen).cloned().collect();
+        let of_records =
+            self.records.iter().flat_map(|one| one.sensor.keys().chain(&one.extremes).chain([&one.column]));
+        let columns =
+            self.description.time_column.iter().chain(of_records.collect::<BTreeSet<_>>()).cloned().collect();
         let unreadable = |error| Question::new(format!("{}: {error}", self.shown));
         let mut rows =
             self.source.open(&Selection { columns, ..Selection::default() }).map_err(unreadable)?;
         while rows.next(MAX_BATCH_ROWS).map_err(unreadable)?.is_some() {}
         Ok(self.source.description().unwrap_or_default())
-    }
-}
-
-fn content(input: &Input) -> Result<File, OpenError> {
-    Ok(inquisitor_substrate::find(&input.file.to_string_lossy(), Some(Path::new("")))?.0)
-}
-
-fn is_workbook(input: &Input) -> bool {
-    content(input)
-        .is_ok_and(|file| matches!(Table::of_content(&input.name, &Parameters::new(), &file), Ok(Some(_))))
-}
-
-async fn open(input: &Input, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {
-    inquisitor_sources::open_file(content(input)?, &input.name, parameters, WORKBOOK_TIME).await
-}
-
-/// The reader's refusal, with options of the check in place of the manifest's parameters.
-fn refusal(shown: &str, error: OpenError) -> Question {
-    let option = |parameter: &str| {
-        ["date_order", "sheet", "time_zone"].contains(&parameter).then(|| parameter.replace('_', "-"))
-    };
-    let about_file = |message: &str| Question::new(format!("{shown}: {message}"));
-    match error {
-        OpenError::Ambiguous { parameter, choices, message, first_lines, .. } => {
-            let answer = |choice: String| Some(Answer { option: option(parameter)?, values: vec![choice] });
-            Question {
-                first_lines,
-                answers: choices.into_iter().filter_map(answer).collect(),
-                ..about_file(&message)
-            }
-        }
-        OpenError::Parameters(problems) => {
-            let lines = problems.iter().map(|problem| {
-                match option(problem.pointer.trim_start_matches("/parameters/")) {
-                    Some(option) => format!("--{option}: {}", problem.message),
-                    None => problem.message.clone(),
-                }
-            });
-            about_file(&lines.collect::<Vec<_>>().join("; "))
-        }
-        OpenError::Malformed { message, .. } => about_file(&message),
-        other => Question::new(other.to_string()),
     }
 }

@@ -1,47 +1,139 @@
 //! From logger exports and limits to a manifest. `inquisitor check` and the host's page "Check files" both use this crate.
 //!
-//! [`open`] opens each file (`export`), and chooses its columns (`columns`) and sensors (`sensors`). [`write()`] then writes the
-//! manifest. Everything after that is the code that runs any other manifest.
+//! [`open`] sorts out the `files`, opens each `export` with the `reader`, chooses its `columns` and `sensors` for each quantity that is
+//! `asked` about, and finds out which files are of the same `loggers`. [`write()`] then writes the manifest. Everything after that is
+//! the code that runs any other manifest.
 
+mod asked;
 mod columns;
 mod export;
+mod files;
+mod instruments;
+mod loggers;
 mod manifest;
+mod named;
 mod options;
 mod period;
 mod question;
+mod reader;
 mod sensors;
+mod survey;
 
-pub use self::export::{Export, Input};
+use inquisitor_report::printable;
+
+use self::asked::Asked;
+pub use self::export::{Export, Record};
+pub use self::files::{Input, is_report};
 pub use self::manifest::{Purpose, Written, write};
-pub use self::options::{Options, Unit};
+pub use self::named::NamedLimits;
+use self::options::selects;
+pub use self::options::{Each, Loggers, Options, Unit};
 pub use self::question::{Answer, Question};
-pub use self::sensors::Record;
+
+/// The files of a check.
+pub struct Files {
+    /// Those that are read.
+    pub exports: Vec<Export>,
+    /// The others, each with the reason.
+    pub not_read: Vec<String>,
+}
 
 /// Opens the files and finds their records.
 ///
 /// # Errors
 /// Every question about a file, so that the user can answer all of them at once.
-pub async fn open(
-    inputs: &[Input],
-    options: &Options,
-    purpose: Purpose,
-) -> Result<Vec<Export>, Vec<Question>> {
-    let (mut exports, mut questions) = (Vec::new(), Vec::new());
+pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Result<Files, Vec<Question>> {
+    let mistake = |text: String| vec![Question::new(text)];
+    let asked = Asked::all(options).map_err(|error| mistake(error.to_string()))?;
+    if let Some(unused) =
+        options.skip.iter().find(|name| !inputs.iter().any(|input| selects(name, &input.names())))
+    {
+        return Err(mistake(format!("--skip {unused} matches no file")));
+    }
+    let (mut exports, mut not_read, mut questions) = (Vec::new(), Vec::new(), Vec::new());
+    let or_skip = |mut question: Question, input: &Input| {
+        question.answers.extend(
+            (inputs.len() > 1 && question.answers.is_empty()).then(|| Answer::new("skip", [&input.name])),
+        );
+        question
+    };
     for input in inputs {
-        match Export::open(input, options, purpose.is_saved).await {
-            Ok(export) => exports.push(export),
-            Err(question) => questions.push(question),
+        match input.why_left_out(inputs, options) {
+            Some(why) => not_read.push(format!("{} ({why})", printable(&input.name))),
+            None => match Export::open(input, options, purpose.is_saved).await {
+                Ok(export) => exports.push(export),
+                Err(question) => questions.push(or_skip(question, input)),
+            },
         }
+    }
+    if questions.is_empty() {
+        check_names(&exports, options).map_err(|question| vec![question])?;
+    }
+    let is_alone = exports.len() + questions.len() == 1;
+    for export in &mut exports {
+        let question = export.find_records(&asked, options, is_alone).err();
+        questions.extend(question.map(|question| or_skip(question, &export.input)));
     }
     if !questions.is_empty() {
         return Err(questions);
     }
-    let unused = options.column.iter().find(|wanted| !exports.iter().any(|export| export.has_column(wanted)));
-    if let Some((unused, first)) = unused.zip(exports.first()) {
-        return Err(vec![first.question(Question::new(format!("there is no column \"{unused}\"")))]);
+    let Some(first) = exports.first() else {
+        return Err(mistake("none of the files is an export".to_owned()));
+    };
+    let records = || exports.iter().flat_map(|export| &export.records);
+    for (position, one) in asked.iter().enumerate() {
+        if records().all(|record| record.asked != position) {
+            return Err(vec![first.none_fits(one, options)]);
+        }
+        let lacking =
+            exports.iter().filter(|export| export.records.iter().all(|record| record.asked != position));
+        not_read.extend(lacking.map(|export| {
+            format!("{} of {} (it has none)", one.quantity.unwrap_or("readings"), export.shown)
+        }));
+    }
+    if !options.file_unit.is_empty() && !records().any(|record| record.has_given_unit) {
+        let why = "each file states its unit, or the unit is of another quantity; write NAME=UNIT to overrule one file";
+        return Err(mistake(format!("--file-unit changes nothing: {why}")));
+    }
+    loggers::check(&exports, &asked, options).map_err(|question| vec![question])?;
+    Ok(Files { exports, not_read })
+}
+
+/// Refuses an option that names something that no file has.
+fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
+    let Some(first) = exports.first() else { return Ok(()) };
+    let columns = [
+        ("column", options.column.as_slice()),
+        ("humidity-column", &options.humidity_column),
+        ("ignore-column", &options.ignore_column),
+        ("time-column", options.time_column.as_slice()),
+    ];
+    for (option, name) in
+        columns.into_iter().flat_map(|(option, names)| names.iter().map(move |name| (option, name)))
+    {
+        if exports.iter().all(|export| columns::called(&export.columns, name).is_empty()) {
+            return Err(first.question(Question::new(format!(
+                "--{option} matched nothing: there is no column \"{name}\""
+            ))));
+        }
+    }
+    if let Some(name) = options
+        .time_column
+        .as_ref()
+        .filter(|_| exports.iter().all(|export| !export.given.contains_key("types")))
+    {
+        return Err(first.question(Question::new(format!(
+            "--time-column takes the whole name of a column, and not \"{name}\""
+        ))));
+    }
+    let mut files = options.file_unit.iter().filter_map(|given| given.name.as_ref());
+    if let Some(unused) =
+        files.find(|name| !exports.iter().any(|export| selects(name, &export.input.names())))
+    {
+        return Err(Question::new(format!("--file-unit matched nothing: there is no file {unused}")));
     }
     if options.sheet.is_some() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
-        return Err(vec![Question::new("--sheet is for workbooks, and none of the files is one".to_owned())]);
+        return Err(Question::new("--sheet is for workbooks, and none of the files is one".to_owned()));
     }
-    Ok(exports)
+    Ok(())
 }

@@ -24,6 +24,12 @@ pub struct Answer {
     pub values: Vec<String>,
 }
 
+impl Answer {
+    pub(crate) fn new<'v>(option: &str, values: impl IntoIterator<Item = &'v String>) -> Self {
+        Self { option: option.to_owned(), values: values.into_iter().cloned().collect() }
+    }
+}
+
 impl Question {
     pub(crate) fn new(text: String) -> Self {
         Self { text, ..Self::default() }

@@ -2,36 +2,29 @@
 //!
 //! A column of labels names sensors if every reading has a label, and if either
 //! - its name says so (`sensor`, `device`, `channel`), and the records of its labels overlap in time; or
-//! - several rows have the same time, and its labels tell them apart.
+//! - several rows have the same time, and its labels tell them apart; or
+//! - its labels name different quantities.
 //!
 //! A column whose label changes along one record, such as a status or a shipment's location, does neither.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use inquisitor_columns::{Fit, fit, names_sensors};
+use inquisitor_columns::{Fit, Unit, fit, names_sensors, quantity_in};
 use inquisitor_manifest::MAX_INSTRUMENTS;
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source,
     SourceError,
 };
+use inquisitor_substrate::roles::Role;
+use inquisitor_substrate::ucum_of;
 
-use crate::columns::Wanted;
+use crate::asked::{Asked, quantity_of};
 
 /// Rows at the start of a file in which repeated times are looked for.
 const SAMPLE_ROWS: usize = 8192;
 
 /// The label of a sensor in each column that names sensors.
 pub(crate) type Sensor = BTreeMap<String, String>;
-
-/// The readings of one sensor in one column.
-pub struct Record {
-    /// The name of the column.
-    pub column: String,
-    /// UCUM code, if the file states one.
-    pub unit: Option<String>,
-    /// The labels that select the sensor's rows. Empty if the file has only one sensor.
-    pub sensor: Sensor,
-}
 
 /// The first and the last time of the rows with each combination of labels.
 type Spans = BTreeMap<Vec<String>, (i64, i64)>;
@@ -42,29 +35,32 @@ struct Row {
     labels: Vec<String>,
 }
 
-/// The records in one column of readings. Sensors that measure another quantity are left out.
-pub(crate) fn records(
+/// The sensors in one column of readings, each with its unit. Those that measure another quantity are left out. If `is_chosen` is
+/// false, the column was chosen for another quantity, so a sensor must say that it measures this one.
+pub(crate) fn of(
     source: &dyn Source,
     columns: &[ColumnInfo],
     value: &ColumnInfo,
     time: Option<&str>,
-    wanted: &Wanted<'_>,
-) -> Result<Vec<Record>, SourceError> {
+    asked: &Asked<'_>,
+    is_chosen: bool,
+) -> Result<Vec<(Sensor, Option<String>)>, SourceError> {
     let sensors = time.map(|time| Table { source, time, value: &value.name }.sensors(columns)).transpose()?;
-    let mut records = Vec::new();
+    let mut found = Vec::new();
     for sensor in sensors.unwrap_or_else(|| vec![Sensor::new()]) {
         let unit = match &value.unit {
             None if !sensor.is_empty() => unit_of(source, &value.name, &sensor)?,
             unit => unit.clone(),
         };
-        let stated = wanted.compare(unit.as_deref());
         // A label such as `Probe No. 2` or `Alarm cabinet` is still a sensor, so only the quantity that it mentions counts.
-        let mentioned = sensor.values().find_map(|label| inquisitor_columns::quantity_in(label));
-        if fit(mentioned.unwrap_or_default(), stated, wanted.quantity) != Fit::No {
-            records.push(Record { column: value.name.clone(), unit, sensor });
-        }
+        let mentioned = sensor.values().find_map(|label| quantity_in(label));
+        let fit = fit(mentioned.unwrap_or_default(), asked.compare(unit.as_deref()), asked.quantity);
+        found.extend((fit > if is_chosen { Fit::No } else { Fit::Possible }).then_some((sensor, unit, fit)));
     }
-    Ok(records)
+    // If the rows of this quantity state their unit, rows without one are counts and the like.
+    let has_units = found.iter().any(|(_, unit, _)| asked.compare(unit.as_deref()) == Unit::Fits);
+    found.retain(|(_, _, fit)| !has_units || *fit == Fit::Stated);
+    Ok(found.into_iter().map(|(sensor, unit, _)| (sensor, unit)).collect())
 }
 
 /// The unit of one sensor's rows, where a column of units has different kinds of them.
@@ -175,7 +171,8 @@ impl Table<'_> {
             let repeats = 2 * count(&|row| (0, Some(&row.labels[*at]))) <= sample.len();
             let separates =
                 times < sample.len() && count(&|row| (row.time, Some(&row.labels[*at]))) == sample.len();
-            sample.iter().all(|row| !row.labels[*at].is_empty()) && repeats && (is_named || separates)
+            let labels: BTreeSet<&str> = sample.iter().map(|row| row.labels[*at].as_str()).collect();
+            !labels.contains("") && repeats && (is_named || separates || name_quantities(&labels))
         };
         let mut found: Vec<&str> = (0..names.len()).filter(is_label).map(|at| names[at]).collect();
         found.sort_by_key(|name| !names_sensors(name));
@@ -202,6 +199,21 @@ impl Table<'_> {
     }
 }
 
+/// Whether some labels name different quantities, in words or by their units.
+fn name_quantities(labels: &BTreeSet<&str>) -> bool {
+    let quantity = |label: &&str| {
+        let of_unit = || {
+            ucum_of(label)
+                .filter(|_| !label.chars().all(|letter| letter.is_ascii_alphanumeric()))
+                .map(|unit| quantity_of(&unit).unwrap_or("other"))
+        };
+        quantity_in(label)
+            .or_else(of_unit)
+            .or((Role::of_numbers(label, false) == Role::Other).then_some("other"))
+    };
+    labels.iter().filter_map(quantity).collect::<BTreeSet<_>>().len() > 1
+}
+
 fn distinct_labels(spans: &Spans, column: usize) -> usize {
     spans.keys().map(|labels| &labels[column]).collect::<BTreeSet<_>>().len()
 }
@@ -210,7 +222,7 @@ fn conditions<'a>(labels: impl Iterator<Item = (&'a str, &'a String)>) -> Vec<(S
     labels.map(|(column, label)| (column.to_owned(), Scalar::Text(label.clone()))).collect()
 }
 
-fn is_present(column: &Column, row: usize) -> bool {
+pub(crate) fn is_present(column: &Column, row: usize) -> bool {
     column.present.as_ref().is_none_or(|bits| bits[row / 8] >> (row % 8) & 1 == 1)
 }
 

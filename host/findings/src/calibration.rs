@@ -178,9 +178,10 @@ impl<'p> Prepared<'p> {
     fn correct(&self, value: f64, stated: f64, time: i64) -> Corrected {
         let shown = self.there.value(value);
         let (correction, of_correction) = self.at(shown);
-        let corrected = shown + correction;
+        let corrected = shown + correction + self.calibration.offset.unwrap_or(0.0);
         let in_unit = |u: f64| self.back.uncertainty(corrected, u);
-        let value = if self.calibration.points.is_empty() { value } else { self.back.value(corrected) };
+        let is_as_shown = self.calibration.points.is_empty() && self.calibration.offset.is_none();
+        let value = if is_as_shown { value } else { self.back.value(corrected) };
         let drift = in_unit(self.drift(time));
         let certified = if self.calibration.points.is_empty() { f64::NAN } else { in_unit(of_correction) };
         // If the certificate has no points, the stated accuracy is taken as the error of the shared reference.

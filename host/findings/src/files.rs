@@ -28,6 +28,82 @@ pub struct FileRead {
     /// The labels in the columns by which the instrument selected its rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<Label>,
+    /// The role of each column of the file for this step, in the file's order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<ColumnRole>,
+    /// What the file says about its logger.
+    #[serde(default, skip_serializing_if = "Logger::is_unknown")]
+    pub logger: Logger,
+}
+
+/// What a file says about the logger that wrote it. Each text is as the file has it.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Logger {
+    /// Its model.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub model: Option<String>,
+    /// Its serial number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub serial: Option<String>,
+    /// The date of its calibration.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calibrated: Option<String>,
+    /// The date on which its next calibration is due.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub due: Option<String>,
+}
+
+impl Logger {
+    fn is_unknown(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// A column with its role.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ColumnRole {
+    /// The column's name.
+    pub name: String,
+    /// Its role.
+    pub role: Role,
+}
+
+/// What a column was taken for. If two steps differ, the earlier role says more.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    /// The time of each row, or a part of it.
+    Time,
+    /// Values that the instrument read.
+    Reading,
+    /// The minimum, maximum or mean of each interval, which the instrument read too.
+    Extreme,
+    /// Values of the same quantity that the instrument did not read.
+    NotChosen,
+    /// Texts, flags and row numbers.
+    Label,
+    /// A limit or a set point.
+    Limit,
+    /// Values of another quantity.
+    OtherQuantity,
+    /// Numbers of which nothing tells what they are.
+    Unknown,
+}
+
+impl Role {
+    /// In words.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Time => "time",
+            Self::Reading => "reading",
+            Self::Extreme => "extreme",
+            Self::NotChosen => "reading that was not chosen",
+            Self::Label => "label",
+            Self::Limit => "limit",
+            Self::OtherQuantity => "other quantity",
+            Self::Unknown => "unknown",
+        }
+    }
 }
 
 /// One numeric column, counted over the selected rows.
@@ -40,6 +116,9 @@ pub struct ColumnRead {
     /// The unit that the instrument gave its readings, if that is another one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_as: Option<String>,
+    /// Whether only the manifest states `unit`, and the file does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unit_given: bool,
     /// Cells with a value.
     pub values: u64,
     /// Empty cells, such as those of event rows.

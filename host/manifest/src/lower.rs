@@ -269,6 +269,7 @@ fn calibration(at: At<'_>) -> Calibration {
         date: instant(at, "date"),
         due: instant(at, "due"),
         points,
+        offset: number(at, "offset"),
         drift_per_year: at.get("drift").and_then(At::text).and_then(units::per_year),
         resolution: number(at, "resolution"),
         shared: text(at, "shared"),
@@ -345,6 +346,7 @@ fn requirement(at: At<'_>, taken: &mut BTreeSet<String>) -> Option<Requirement> 
         unit: text(at, "unit"),
         min: number(at, "min"),
         max: number(at, "max"),
+        max_mkt: number(at, "max_mkt"),
         warning: at.get("warning").map(|at| WarningLimits { min: number(at, "min"), max: number(at, "max") }),
         alarm: at.get("alarm").map(|at| AlarmRule {
             delay: at.get("delay").and_then(read_duration),

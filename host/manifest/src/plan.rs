@@ -163,7 +163,12 @@ impl Plan {
     /// Whether a member that reads only data format 8 would refuse or misread the plan.
     pub fn needs_format_9(&self) -> bool {
         let is_new = |name: &String| !matches!(name.as_str(), "types" | "units");
+        let mut calibrations = self.instruments.values().flat_map(|instrument| &instrument.calibrations);
+        let mut of_reports = self.reporting.artifacts.iter().flat_map(|artifact| artifact.parameters.keys());
         self.pushed_source().is_some_and(|source| source.parameters().keys().any(is_new))
+            || self.requirements.iter().any(|asked| asked.max_mkt.is_some())
+            || calibrations.any(|one| one.offset.is_some())
+            || of_reports.any(|name| !matches!(name.as_str(), "title" | "time_zone"))
             || self.sources().any(Substrate::is_of_instrument)
     }
 

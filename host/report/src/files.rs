@@ -1,8 +1,8 @@
 //! What was read from each file, in sentences. Several instruments may read one file; their accounts are merged.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_findings::files::{ColumnRead, FileRead, Label, Zone};
+use inquisitor_findings::files::{ColumnRead, FileRead, Label, Logger, Role, Zone};
 use inquisitor_findings::format;
 
 use crate::StepOutcome;
@@ -18,6 +18,8 @@ pub(crate) struct Account<'a> {
     pub(crate) digests: Vec<&'a str>,
     /// Columns, units, rows, period, zone and skipped lines.
     pub(crate) summary: String,
+    /// See [`about_file`].
+    pub(crate) facts: Vec<(&'static str, String)>,
     /// What needs attention: assumptions, missing readings, and rows that no instrument selected.
     pub(crate) notes: Vec<String>,
 }
@@ -79,7 +81,38 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
         notes.push(format!("no instrument selected {}", listed(others.iter().map(rows))));
     }
     let digests: BTreeSet<&str> = reads.iter().filter_map(|read| read.sha256.as_deref()).collect();
-    Account { path: &first.path, digests: digests.into_iter().collect(), summary: parts.join(", "), notes }
+    Account {
+        path: &first.path,
+        digests: digests.into_iter().collect(),
+        summary: parts.join(", "),
+        facts: about_file(reads),
+        notes,
+    }
+}
+
+/// What a file says about its logger, and the roles of its columns. Each text has a name. `reads` are those of all its instruments.
+pub fn about_file(reads: &[&FileRead]) -> Vec<(&'static str, String)> {
+    let Some(first) = reads.first() else { return Vec::new() };
+    let facts = [("Logger", logger(&first.logger)), ("Columns", roles(reads))];
+    facts.into_iter().filter_map(|(name, text)| Some((name, text?))).collect()
+}
+
+fn logger(Logger { model, serial, calibrated, due }: &Logger) -> Option<String> {
+    let facts =
+        [("", model), ("serial number ", serial), ("calibrated ", calibrated), ("calibration due ", due)];
+    let known = facts.into_iter().filter_map(|(name, text)| Some(format!("{name}{}", text.as_ref()?)));
+    known.reduce(|a, b| format!("{a}, {b}"))
+}
+
+/// Every column with its role, as `time "Time"; extreme "Min", "Max"`.
+fn roles(reads: &[&FileRead]) -> Option<String> {
+    let mut by_role: BTreeMap<Role, Vec<String>> = BTreeMap::new();
+    for (position, column) in reads[0].roles.iter().enumerate() {
+        let role = reads.iter().filter_map(|read| Some(read.roles.get(position)?.role)).min();
+        by_role.entry(role.unwrap_or(column.role)).or_default().push(quoted(&column.name));
+    }
+    let each = by_role.into_iter().map(|(role, names)| format!("{} {}", role.name(), names.join(", ")));
+    each.reduce(|a, b| format!("{a}; {b}"))
 }
 
 fn key(label: &Label) -> (&str, &str) {
@@ -108,6 +141,7 @@ fn merged_columns(reads: &[&FileRead]) -> Vec<ColumnRead> {
 fn column_in_words(column: &ColumnRead) -> String {
     let name = quoted(&column.name);
     match (column.unit.as_deref().map(format::unit), column.taken_as.as_deref().map(format::unit)) {
+        (Some(unit), None) if column.is_unit_given => format!("{name} (no unit stated, taken as {unit})"),
         (Some(unit), None) => format!("{name} in {unit}"),
         (Some(unit), Some(taken)) => format!("{name} (stated in {unit}, taken as {taken})"),
         (None, Some(taken)) => format!("{name} (no unit stated, taken as {taken})"),

@@ -1,7 +1,7 @@
 //! Findings for people: reports in Markdown, HTML, PDF and JSON, charts in SVG, and the summary that a terminal shows.
 //!
-//! Everything here is a pure function of its arguments: the same finding gives the same bytes, with no clock, no installed
-//! fonts and no files. This crate decides nothing, and a report holds only what is in the finding and its readings. The engine
+//! Everything here is a pure function of its arguments: the same finding gives the same bytes, with no clock and no files. The one
+//! exception is a name with a character that the built-in font lacks, for which an installed font is read. This crate decides nothing, and a report holds only what is in the finding and its readings. The engine
 //! keeps what [`render`] and [`chart()`] return.
 //!
 //! Names, messages and values come from manifests and plugins that nobody trusts. Text reaches a reader only through the
@@ -12,10 +12,12 @@
 //! |---|---|
 //! | `reports`, `json`, `console`, `overview` | say what each report, the terminal and a page contain |
 //! | `verdict`, `key_figures`, `files`, `times`, `text` | the wording that all of them share |
+//! | `audience` | puts advice into the reader's terms |
 //! | `document`, `attachments` | write a report as Markdown, HTML or PDF, and the files within a PDF |
 //! | `chart`, `drawing` | draw charts; the shapes that both SVG and PDF are made from |
 
 mod attachments;
+mod audience;
 mod chart;
 mod console;
 mod document;
@@ -41,9 +43,11 @@ use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, 
 use serde::Serialize;
 
 use crate::attachments::Attachments;
+pub use crate::audience::{Audience, label_of};
 pub use crate::chart::{Chart, Line, Plot, chart, check_chart};
-pub use crate::console::{Audience, console_summary};
+pub use crate::console::console_summary;
 use crate::document::Properties;
+pub use crate::files::about_file;
 pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview, reading_in_words};
 use crate::reports::Report;
 pub use crate::text::{printable, shell_word};
@@ -177,8 +181,9 @@ pub fn render(
     let title = options.title.as_deref().unwrap_or(&input.plan.name);
     let period = input.log.and_then(|log| log.period.as_deref());
     let title = &period.map_or_else(|| title.to_owned(), |period| format!("{title}, {period}"));
-    let times = Times::of_report(input, options.time_zone);
-    let document = |attached| Report::new(input, numbers, &times, attached).write(artifact.kind, title);
+    let times = Times::of_report(input, options.time_zone.clone());
+    let document =
+        |attached| Report::new(input, numbers, &times, &options, attached).write(artifact.kind, title);
     match artifact.format {
         ArtifactFormat::Json => json::write(artifact.kind, title, input, &times),
         ArtifactFormat::Markdown => Ok(document(&[])?.markdown().into_bytes()),
@@ -189,6 +194,21 @@ pub fn render(
             document(&described)?.pdf(&Properties { author, created: input.submitted, attachments: &files })
         }
     }
+}
+
+/// The bytes at the end of a file that [`is_report`] needs.
+pub const REPORT_TAIL: usize = 1 << 20;
+
+/// Whether a file that ends with these bytes is a report of any release. Each format names the software near its end.
+pub fn is_report(tail: &[u8]) -> bool {
+    let tail = String::from_utf8_lossy(tail);
+    let signs = [
+        "/Producer (Inquisitor ",
+        "\"software\": \"Inquisitor ",
+        "Software</dt><dd>Inquisitor ",
+        "\n- Software: Inquisitor ",
+    ];
+    signs.iter().any(|sign| tail.contains(sign))
 }
 
 /// Problems with the parameters of an artifact; empty if there are none. For checks before an inquiry runs.

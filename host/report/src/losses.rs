@@ -33,39 +33,3 @@ pub(crate) fn unreadable<'a>(finding: &'a Finding, times: &Times) -> (Vec<Unread
     let number = rows.iter().fold(0_u64, |sum, row| sum.saturating_add(row.number));
     (rows, number)
 }
-
-/// A sentence for a user of `check`. Parameters of a manifest become flags. A last clause that proposes another parameter is left out.
-pub(crate) fn with_flags(sentence: &str) -> String {
-    let without_flag = ["`null_values`", "`timestamp_format`", "`types`", "`units`", "`decimal"];
-    let mut text = match sentence.rsplit_once("; ") {
-        Some((fact, advice)) if without_flag.iter().any(|name| advice.contains(name)) => {
-            format!("{fact}{}", if advice.ends_with('.') { "." } else { "" })
-        }
-        _ => sentence.to_owned(),
-    };
-    for (parameter, flag) in
-        [("`time_zone: ", "`--time-zone "), ("`date_order: ", "`--date-order "), ("`max_gap`", "--max-gap")]
-    {
-        text = text.replace(parameter, flag);
-    }
-    text
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_user_of_check_gets_no_parameter_of_a_manifest() {
-        for (sentence, expected) in [
-            (format!("The first is \"a; b\"{NULL_VALUES}."), "The first is \"a; b\"."),
-            ("it is no time; `timestamp_format` takes a pattern".to_owned(), "it is no time"),
-            (
-                "it has no offset; write `time_zone: UTC`".to_owned(),
-                "it has no offset; write `--time-zone UTC`",
-            ),
-        ] {
-            assert_eq!(with_flags(&sentence), expected);
-        }
-    }
-}

@@ -4,7 +4,7 @@ use inquisitor_findings::answer::{self, Scale};
 use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
 use inquisitor_findings::format;
 
-use crate::console::{for_audience, plain_summary, settling};
+use crate::console::plain_summary;
 use crate::key_figures::{self, KeyFigures};
 use crate::text::{capitalized, estimated, reading_of, sentence};
 use crate::times::Times;
@@ -74,7 +74,7 @@ pub struct SubjectOverview {
 pub struct FileOverview {
     /// Its path in the manifest.
     pub path: String,
-    /// Columns, units, rows, period, zone and skipped lines.
+    /// Columns, units, rows, period, zone, skipped lines, the logger and the roles of the columns.
     pub summary: String,
     /// Assumptions, and readings that are missing.
     pub notes: Vec<String>,
@@ -86,7 +86,7 @@ impl Overview {
         let finding = input.finding;
         let local = |text: &String| sentence(&times.local(text));
         let mut headlines: Vec<String> =
-            verdict::headlines(finding).iter().map(|(_, text)| times.local(text)).collect();
+            verdict::headlines(finding).iter().map(|(_, text)| audience.words(&times.local(text))).collect();
         let mut remarks: Vec<String> = verdict::other_answers(finding).into_iter().map(local).collect();
         if headlines.is_empty() {
             headlines = if remarks.is_empty() { measured(finding) } else { std::mem::take(&mut remarks) };
@@ -94,23 +94,23 @@ impl Overview {
         if headlines.is_empty() {
             headlines.extend(finding.reasons.first().map(local));
         }
-        remarks.extend(finding.remarks.iter().map(|remark| local(&for_audience(remark, audience))));
+        remarks.extend(finding.remarks.iter().map(|remark| local(&audience.words(remark))));
         let requirements = verdict::worst_first(finding);
         let advice = requirements
             .iter()
-            .flat_map(|asked| asked.advice.iter().map(|one| settling(asked, one, audience, times)));
-        let file = |files::Account { path, summary, notes, .. }| FileOverview {
+            .flat_map(|asked| asked.advice.iter().map(|one| audience.settling(finding, asked, one, times)));
+        let file = |files::Account { path, summary, facts, notes, .. }| FileOverview {
             path: path.to_owned(),
-            summary,
-            notes: notes.iter().map(|note| for_audience(note, audience)).collect(),
+            summary: facts.into_iter().fold(summary, |all, (name, text)| format!("{all}. {name}: {text}")),
+            notes: notes.iter().map(|note| audience.words(note)).collect(),
         };
         Self {
             headlines,
             remarks,
             advice: advice.collect(),
-            requirements: requirements.iter().map(|asked| requirement(asked, times)).collect(),
+            requirements: requirements.iter().map(|asked| requirement(asked, audience, times)).collect(),
             files: files::accounts(input.steps, times).into_iter().map(file).collect(),
-            text: plain_summary(input, TEXT_WIDTH, times),
+            text: plain_summary(input, audience, TEXT_WIDTH, times),
         }
     }
 }
@@ -131,7 +131,7 @@ fn measured(finding: &Finding) -> Vec<String> {
     derived.chain(estimates).map(|(quantity, value)| format!("{}: {value}", capitalized(quantity))).collect()
 }
 
-fn requirement(asked: &RequirementFinding, times: &Times) -> RequirementOverview {
+fn requirement(asked: &RequirementFinding, audience: Audience, times: &Times) -> RequirementOverview {
     let scale = Scale::of(asked);
     let with_unit = |number: String| format::with_unit(&number, scale.unit());
     let subject = |figures: KeyFigures<'_>| SubjectOverview {
@@ -142,7 +142,7 @@ fn requirement(asked: &RequirementFinding, times: &Times) -> RequirementOverview
         kinetic_temperature: figures.kinetic_temperature().map(with_unit),
         out_of_range: figures.out_of_range(),
         unseen: figures.unseen(),
-        reasons: figures.subject.reasons.iter().map(|reason| times.local(reason)).collect(),
+        reasons: figures.subject.reasons.iter().map(|reason| audience.words(&times.local(reason))).collect(),
     };
     let id = if asked.id == asked.quantity { String::new() } else { format!(" ({})", asked.id) };
     let method = key_figures::period(asked, times).into_iter().chain([answer::rule_in_words(asked)]);

@@ -5,21 +5,51 @@ use inquisitor_manifest::spec::Parameters;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
+use crate::Audience;
+
 #[derive(Debug, Default)]
 pub(crate) struct ArtifactOptions {
     /// Title in place of the manifest's name.
     pub(crate) title: Option<String>,
     /// Zone of the times, in place of that of the input files.
     pub(crate) time_zone: Option<TimeZone>,
+    /// The terms of its advice.
+    pub(crate) audience: Audience,
+    /// What was checked: names with their texts.
+    pub(crate) facts: Vec<(&'static str, String)>,
 }
 
+/// The parameters that the first page prints, each with its name there.
+const FACTS: [(&str, &str); 6] = [
+    ("shipment", "Shipment"),
+    ("room", "Room"),
+    ("product", "Product"),
+    ("note", "Note"),
+    ("limits", "Source of the limits"),
+    ("not_read", "Not read"),
+];
+
 pub(crate) fn artifact(parameters: &Parameters) -> Result<ArtifactOptions, Vec<ParameterProblem>> {
-    let mut reader = Reader::new(parameters, &["title", "time_zone"]);
+    let mut reader = Reader::new(
+        parameters,
+        &[&["title", "time_zone", "advice"][..], &FACTS.map(|(name, _)| name)].concat(),
+    );
+    let audience = match reader.text("advice").as_deref() {
+        None | Some("manifest") => Audience::Manifest,
+        Some("options") => Audience::Flags,
+        Some("form") => Audience::Form,
+        Some(_) => {
+            reader.problem("advice", "must be manifest, options or form");
+            Audience::Manifest
+        }
+    };
+    let facts = FACTS.iter().filter_map(|(parameter, name)| Some((*name, reader.text(parameter)?))).collect();
     let time_zone = reader.text("time_zone").map(|name| inquisitor_manifest::spec::time_zone_named(&name));
     if matches!(time_zone, Some(None)) {
         reader.problem("time_zone", "must be a zone such as Europe/Berlin, or an offset such as +02:00");
     }
-    let options = ArtifactOptions { title: reader.text("title"), time_zone: time_zone.flatten() };
+    let options =
+        ArtifactOptions { title: reader.text("title"), time_zone: time_zone.flatten(), audience, facts };
     reader.finish(options)
 }
 

@@ -73,7 +73,10 @@
     isCheck ? check("check") : upload();
   };
   // These fields change how the files are read.
-  const reading = ["file", "unit", "time-zone", "date-order", "sheet", "column", "null-value"];
+  const reading = [
+    "file", "unit", "limits", "loggers", "time-zone", "date-order", "time-column", "time-format", "column", "ignore-column",
+    "humidity-column", "file-unit", "null-value", "sheet", "skip", "read",
+  ];
   form.onchange = ({ target }) => isCheck && reading.includes(target.name) && check("read");
 
   // A button that answers a question about a file fills its field.

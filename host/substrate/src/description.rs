@@ -3,6 +3,8 @@
 use inquisitor_manifest::spec::Parameters;
 use serde::Serialize;
 
+use crate::roles::Role;
+
 /// A snapshot of what is known about a source. The counts are zero until a reader has reached the end.
 #[derive(Debug, Clone, PartialEq, Default, Serialize)]
 pub struct Description {
@@ -12,6 +14,14 @@ pub struct Description {
     pub zone: Zone,
     /// The column with the time of each row.
     pub time_column: Option<String>,
+    /// The name and the role of each column.
+    pub roles: Vec<(String, Role)>,
+    /// The columns for which the header has something like a unit that is not understood, each with that text.
+    pub strange_units: Vec<(String, String)>,
+    /// The columns whose unit only the parameter `units` states.
+    pub given_units: Vec<String>,
+    /// What the file says about its logger.
+    pub logger: Logger,
     /// Short sentences about what the file did not settle.
     pub assumptions: Vec<String>,
     /// The header and the first rows as the file has them, without control characters. Long lines are cut.
@@ -27,6 +37,19 @@ pub struct Description {
     /// The values in each column that a reader filtered on. At most [`MAX_LABELS`] of a column are listed, beside those
     /// that were selected.
     pub labels: Vec<Label>,
+}
+
+/// What a file says about the logger that wrote it. Each text is as the file has it.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
+pub struct Logger {
+    /// Its model.
+    pub model: Option<String>,
+    /// Its serial number.
+    pub serial: Option<String>,
+    /// The date of its calibration.
+    pub calibrated: Option<String>,
+    /// The date on which its next calibration is due.
+    pub due: Option<String>,
 }
 
 /// Labels of one column that a description lists.

@@ -16,6 +16,7 @@ pub mod file;
 pub mod lost;
 pub mod parameters;
 pub mod reader;
+pub mod roles;
 pub mod table;
 mod units;
 

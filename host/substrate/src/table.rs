@@ -1,5 +1,5 @@
-//! Tables that are not text: workbooks, Parquet files and SQLite databases. Before they can be read here, the crate
-//! `inquisitor-sources` writes their rows as text: a sheet as CSV below a [`SheetChoice`], the others as JSON lines.
+//! Tables that are not text: workbooks, attachments of PDF files, Parquet files and SQLite databases. Before they can be read here, the crate
+//! `inquisitor-sources` writes their rows as text: a sheet or an attachment below a [`SheetChoice`], the others as JSON lines.
 //! `docs/reference/files.md` has the parameters.
 
 use std::fs::File;
@@ -25,13 +25,15 @@ const MAX_VALUES: usize = 100;
 pub enum Format {
     /// Apache Parquet.
     Parquet,
+    /// A file that is attached to a PDF.
+    Pdf,
     /// A SQLite database.
     Sqlite,
     /// A workbook of a spreadsheet: xlsx, xlsb, xls or ods.
     Workbook,
 }
 
-/// The first line of the text that a workbook becomes, as JSON.
+/// The first line of the text that a workbook or a PDF becomes, as JSON.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SheetChoice {
     /// The sheets that fit equally well. If there is only one, its rows follow, one on each line.
@@ -86,6 +88,7 @@ impl Table {
         let mut magic = [0; 4];
         let format = match (file.read_exact_at(&mut magic, 0).map(|()| &magic), format(path, parameters)) {
             (Ok(b"PK\x03\x04" | b"\xd0\xcf\x11\xe0"), _) => Some(Format::Workbook),
+            (Ok(b"%PDF"), _) => Some(Format::Pdf),
             (_, format) => format.filter(|format| *format != Format::Workbook),
         };
         format.map(|format| Self::new(format, path, parameters)).transpose()
@@ -95,7 +98,7 @@ impl Table {
         let own = only(parameters, &["query", "values", "sheet"]);
         let known: &[&str] = match format {
             Format::Sqlite => &["query", "values"],
-            Format::Workbook => &["sheet"],
+            Format::Workbook | Format::Pdf => &["sheet"],
             Format::Parquet => &[],
         };
         let mut reader = Reader::new(&own, "/parameters", known);
@@ -125,7 +128,8 @@ pub(crate) fn read(
     parameters: &Parameters,
 ) -> Result<Arc<dyn Source>, OpenError> {
     let (mut own, mut assumption) = (only(parameters, &["format", "query", "values"]), None);
-    if format == Format::Workbook {
+    if matches!(format, Format::Workbook | Format::Pdf) {
+        let what = if format == Format::Pdf { "attachment" } else { "sheet" };
         let path = opened.path.to_owned();
         let Some((SheetChoice { chosen, left_out }, start)) = SheetChoice::read(&opened.file) else {
             return Err(OpenError::Unavailable {
@@ -135,7 +139,7 @@ pub(crate) fn read(
         };
         let list = |sheets: &[String]| sheets.iter().map(|sheet| shown(sheet)).collect::<Vec<_>>().join(", ");
         let [sheet] = chosen.as_slice() else {
-            let message = format!("several sheets hold readings: {}; name one with `sheet`", list(&chosen));
+            let message = format!("several {what}s hold readings: {}; name one with `sheet`", list(&chosen));
             return Err(OpenError::Ambiguous {
                 path,
                 parameter: "sheet",
@@ -145,9 +149,9 @@ pub(crate) fn read(
             });
         };
         assumption = (!left_out.is_empty())
-            .then(|| format!("The sheet {} is read, and not {}.", shown(sheet), list(&left_out)));
+            .then(|| format!("The {what} {} is read, and not {}.", shown(sheet), list(&left_out)));
         own.insert("sheet".to_owned(), sheet.as_str().into());
-        opened.start = start;
+        (opened.start, opened.is_sheet) = (start, format == Format::Workbook);
     }
     file::read(opened, &format.of_rows(parameters), |description| {
         description.parameters.retain(|name, _| name != "format" && name != "delimiter");
@@ -203,14 +207,14 @@ fn format(path: &str, parameters: &Parameters) -> Option<Format> {
 impl Format {
     /// The parameters for reading the text that such a table becomes.
     pub(crate) fn of_rows(self, parameters: &Parameters) -> Parameters {
-        if self != Self::Workbook {
-            return of_rows(parameters);
-        }
+        let fixed: &[(&str, &str)] = match self {
+            Self::Parquet | Self::Sqlite => return of_rows(parameters),
+            Self::Workbook => &[("format", "csv"), ("delimiter", "comma")],
+            Self::Pdf => &[],
+        };
         let mut parameters = parameters.clone();
         parameters.remove("sheet");
-        parameters.extend(
-            [("format", "csv"), ("delimiter", "comma")].map(|(name, value)| (name.to_owned(), value.into())),
-        );
+        parameters.extend(fixed.iter().map(|(name, value)| ((*name).to_owned(), (*value).into())));
         parameters
     }
 }

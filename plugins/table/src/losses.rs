@@ -77,6 +77,26 @@ impl Losses {
     }
 }
 
+/// Reports the time from each row without a value to the next reading. No value holds during that time.
+pub(crate) fn note_outages(
+    quantity: &str,
+    mut outages: Vec<i64>,
+    readings: impl Iterator<Item = i64>,
+    observation: &mut Observation,
+) -> Result<(), Error> {
+    outages.sort_unstable();
+    let Some(&last) = outages.last() else { return Ok(()) };
+    let mut readings: Vec<i64> = readings.collect();
+    readings.sort_unstable();
+    let next = |time: i64| readings.get(readings.partition_point(|reading| *reading < time)).copied();
+    outages.dedup_by_key(|time| next(*time));
+    for (number, from) in outages.iter().enumerate().take(MAX_LOSSES) {
+        let until = next(if number + 1 == MAX_LOSSES { last } else { *from }).unwrap_or(last);
+        observation.note_loss(quantity, *from, until, "the sensor was unavailable")?;
+    }
+    Ok(())
+}
+
 fn widen(span: &mut Option<(i64, i64)>, time: i64) {
     let (from, until) = span.unwrap_or((time, time));
     *span = Some((from.min(time), until.max(time)));

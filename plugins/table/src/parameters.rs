@@ -85,6 +85,17 @@ impl Wanted {
 pub(crate) struct Parameters {
     /// The column that holds the values, or a list of columns.
     pub(crate) value: Names,
+    /// Further columns of the same sensor, such as the minimum and the maximum of each interval. Only beside one column of
+    /// numbers in `value`.
+    #[serde(default)]
+    pub(crate) extremes: Vec<String>,
+    /// Whether rows with the same time are all of this sensor, however much they differ.
+    #[serde(default)]
+    pub(crate) repeats: bool,
+    /// Whether the sensor writes a row only when its value changes. Each value then holds until the next row, and a row
+    /// without a value begins a loss.
+    #[serde(default)]
+    pub(crate) on_change: bool,
     /// Name of the quantity that the values are of; by default the column's name, or the last part of a dotted path. Only
     /// where there is one column.
     pub(crate) quantity: Option<String>,
@@ -140,6 +151,10 @@ impl Parameters {
         let names = self.value.with_pointers("/value");
         if names.is_empty() || names.len() > MAX_COLUMNS {
             return Err(Error::invalid("/value", format!("must name 1 to {MAX_COLUMNS} columns")));
+        }
+        if !self.extremes.is_empty() && (names.len() > 1 || self.extremes.len() >= MAX_COLUMNS) {
+            let message = format!("takes fewer than {MAX_COLUMNS} columns, beside one column in `value`");
+            return Err(Error::invalid("/extremes", message));
         }
         if let Some(quantity) = &self.quantity {
             if names.len() > 1 {
@@ -199,6 +214,8 @@ pub(crate) struct Plan<'a> {
     /// A column that may name the sensor of each row, although the parameters do not mention it.
     pub(crate) label: Option<String>,
     pub(crate) confidence: f64,
+    pub(crate) repeats: bool,
+    pub(crate) on_change: bool,
 }
 
 impl<'a> Plan<'a> {
@@ -207,7 +224,7 @@ impl<'a> Plan<'a> {
     /// # Errors
     /// Points to the parameter if its column does not exist, or has a type that cannot be used.
     pub(crate) fn new(parameters: &'a Parameters, columns: &[ColumnInfo]) -> Result<Self, Error> {
-        let values = parameters
+        let mut values = parameters
             .value
             .with_pointers("/value")
             .into_iter()
@@ -224,6 +241,9 @@ impl<'a> Plan<'a> {
                 return Err(Error::invalid(format!("/value/{at}"), message));
             }
         }
+        for (at, name) in parameters.extremes.iter().enumerate() {
+            values.push(extreme_column(&values[0], columns, name, &format!("/extremes/{at}"))?);
+        }
         let time = match &parameters.time {
             Some(Time::Used(_)) => None,
             Some(Time::Column(name)) => {
@@ -235,6 +255,9 @@ impl<'a> Plan<'a> {
             }
             None => ColumnInfo::of_times(columns)?.map(str::to_owned),
         };
+        if parameters.on_change && (time.is_none() || !values.iter().all(|one| is_numeric(one.kind))) {
+            return Err(Error::invalid("/on_change", "needs a column of times, and numbers in `value`"));
+        }
         let mut uncertainty = parameters.uncertainty.clone();
         if let Some(Uncertainty::Column(name)) = &mut uncertainty {
             let column = named(columns, name, "/uncertainty")?;
@@ -281,6 +304,8 @@ impl<'a> Plan<'a> {
             accuracy: parameters.accuracy,
             conditions,
             confidence: parameters.confidence,
+            repeats: parameters.repeats,
+            on_change: parameters.on_change,
         })
     }
 }
@@ -315,6 +340,24 @@ fn value_column(
     }
     let unit = unit_or(column, parameters.unit.as_deref())?.unwrap_or("1").to_owned();
     Ok(ValueColumn { name: column.name.clone(), kind: column.kind, quantity, unit })
+}
+
+/// A further column with the quantity and the unit of `main`.
+fn extreme_column(
+    main: &ValueColumn,
+    columns: &[ColumnInfo],
+    name: &str,
+    pointer: &str,
+) -> Result<ValueColumn, Error> {
+    let column = named(columns, name, pointer)?;
+    if !is_numeric(column.kind) || !is_numeric(main.kind) {
+        return Err(Error::invalid(pointer, format!("`{name}` and `{}` must both hold numbers", main.name)));
+    }
+    if let Some(unit) = column.unit.as_ref().filter(|unit| **unit != main.unit) {
+        let message = format!("column `{name}` is in `{unit}`, and `{}` in `{}`", main.name, main.unit);
+        return Err(Error::invalid(pointer, message));
+    }
+    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, ..main.clone() })
 }
 
 fn is_numeric(kind: ColumnType) -> bool {

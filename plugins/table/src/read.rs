@@ -5,7 +5,7 @@ use inquisitor_sdk::{
     SubstrateError, Value, log,
 };
 
-use crate::losses::Losses;
+use crate::losses::{Losses, note_outages};
 use crate::parameters::{Plan, Uncertainty, ValueColumn};
 
 /// Rows that are requested at a time. The cost of a call is then negligible, and a batch of a few columns fits in a
@@ -35,11 +35,13 @@ struct Output<'p> {
     /// Readings for which the accuracy states nothing.
     unspecified: u64,
     losses: Losses,
+    /// The times of the rows without a value, if each value holds until the next row.
+    outages: Vec<i64>,
 }
 
 /// Whether the column becomes a series. Integers stay integers, unless they have an uncertainty and so are measured numbers.
 fn is_series(column: &ValueColumn, plan: &Plan<'_>) -> bool {
-    let is_measured = plan.uncertainty.is_some() || plan.accuracy.is_some();
+    let is_measured = plan.uncertainty.is_some() || plan.accuracy.is_some() || plan.on_change;
     column.kind == ColumnType::Number || (column.kind == ColumnType::Integer && is_measured)
 }
 
@@ -110,6 +112,9 @@ impl<'p> Output<'p> {
         if plan.values.len() > 1 {
             template = template.attribute("column", column.name.as_str());
         }
+        if plan.on_change {
+            template = template.attribute("inquisitor:holds", true);
+        }
         Self {
             column,
             series: SeriesBuilder::like(template),
@@ -117,6 +122,7 @@ impl<'p> Output<'p> {
             span: None,
             unspecified: 0,
             losses: Losses::default(),
+            outages: Vec::new(),
         }
     }
 
@@ -144,6 +150,7 @@ impl<'p> Output<'p> {
             self.losses.pass_all(time.flatten().as_slice());
             let Some(&value) = values.get(row).filter(|value| value.is_finite()) else {
                 self.series.skip(time.flatten());
+                self.outages.extend(time.flatten().filter(|_| plan.on_change));
                 continue;
             };
             let uncertainty = uncertainties
@@ -287,7 +294,9 @@ impl<'p> Output<'p> {
         if self.series.is_empty() {
             return Ok(());
         }
-        if self.is_of_several(plan.label.is_none()) {
+        let readings = self.series.timed().map(|(time, _)| time);
+        note_outages(&column.quantity, std::mem::take(&mut self.outages), readings, observation)?;
+        if !plan.repeats && self.is_of_several(plan.label.is_none()) {
             let choose = match &plan.label {
                 Some(label) => format!(
                     "choose one by the column `{label}`, as `where: {{ {label}: … }}`, or leave that out of the source's `columns`"
@@ -297,7 +306,7 @@ impl<'p> Output<'p> {
             return Err(Error::invalid(
                 "/where",
                 format!(
-                    "many times stand in several rows with different values of `{}`, as if they were of several sensors; {choose}. If the rows are separate items, write `time: false`",
+                    "many times stand in several rows with different values of `{}`, as if they were of several sensors; {choose}. If the rows are separate items, write `time: false`; if they are of one sensor, `repeats: true`",
                     column.name
                 ),
             ));

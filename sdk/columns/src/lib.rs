@@ -54,11 +54,11 @@ pub fn fit(name: &str, unit: Unit, quantity: Option<&str>) -> Fit {
     // `Pressure sensor (°C)` is a temperature, but the percent of `Battery (%)` is not a humidity.
     let unit_settles = unit == Unit::Fits && quantity != Some("humidity");
     let is_other = quantity.is_some() && !mentioned.is_empty() && !is_named && !unit_settles;
-    if unit == Unit::Differs || is_other || words.has(&NOT_MEASURED) {
+    if unit == Unit::Differs || is_other || is_limit(name) || is_calculated(name) {
         Fit::No
     } else if unit == Unit::Fits || is_named {
         Fit::Stated
-    } else if words.has(&COUNTERS) || name.trim() == "#" {
+    } else if is_counter(name) {
         Fit::No
     } else {
         Fit::Possible
@@ -81,6 +81,21 @@ pub fn names_sensors(name: &str) -> bool {
     Words::of(name).has(&SENSORS)
 }
 
+/// Whether a column with this name usually holds a limit, a set point or the state of an alarm.
+pub fn is_limit(name: &str) -> bool {
+    Words::of(name).has(&LIMITS)
+}
+
+/// Whether a column with this name usually holds a value that a logger calculates from its readings, such as a dew point.
+pub fn is_calculated(name: &str) -> bool {
+    Words::of(name).has(&CALCULATED)
+}
+
+/// Whether a column with this name usually holds a row number or a serial number.
+pub fn is_counter(name: &str) -> bool {
+    Words::of(name).has(&COUNTERS) || name.trim() == "#"
+}
+
 /// Signs of a meaning in a name.
 struct Signs {
     /// These count anywhere in the name, with everything but letters removed.
@@ -89,18 +104,20 @@ struct Signs {
     words: &'static [&'static str],
 }
 
+#[rustfmt::skip]
 const QUANTITIES: [(&str, Signs); 7] = [
     (
         "temperature",
         Signs {
-            parts: &["temper", "tempér", "celsius", "fahrenheit", "teplota", "температ", "温度"],
-            words: &["temp", "tempc", "tempf", "tmp", "t", "tc"],
+            parts: &["temper", "tempér", "celsius", "fahrenheit", "teplota", "температ", "lämpötila", "hőmérs", "sıcaklık", "温度",
+                "溫度", "気温", "온도"],
+            words: &["temp", "tempc", "tempf", "tmp", "t", "tc", "tt", "tmin", "tmax", "tavg", "mintemp", "maxtemp", "tempmin", "tempmax"],
         },
     ),
     (
         "humidity",
         Signs {
-            parts: &["umid", "humed", "feucht", "vocht", "влажн", "湿度"],
+            parts: &["umid", "humed", "feucht", "vocht", "влажн", "kosteus", "fukt", "fugt", "wilgot", "vlhk", "湿度", "濕度", "습도"],
             words: &["hum", "humi", "rh", "rf"],
         },
     ),
@@ -111,24 +128,14 @@ const QUANTITIES: [(&str, Signs); 7] = [
     ("signal_strength", Signs { parts: &["rssi", "linkquality", "signalstrength"], words: &[] }),
 ];
 
-/// Limits, and values that a logger calculates from its readings.
-const NOT_MEASURED: Signs = Signs {
-    parts: &[
-        "alarm",
-        "limit",
-        "threshold",
-        "setpoint",
-        "sollwert",
-        "grenz",
-        "dewp",
-        "taupunkt",
-        "heatindex",
-        "wetbulb",
-    ],
-    words: &["dew", "mkt", "vpd", "uncertainty"],
+const LIMITS: Signs =
+    Signs { parts: &["alarm", "limit", "threshold", "setpoint", "sollwert", "grenz"], words: &[] };
+
+const CALCULATED: Signs = Signs {
+    parts: &["dewp", "taupunkt", "heatindex", "wetbulb", "windchill", "feelslike"],
+    words: &["dew", "mkt", "vpd", "uncertainty", "std", "stdev", "stddev"],
 };
 
-/// Row numbers and serial numbers.
 const COUNTERS: Signs = Signs {
     parts: &["serial", "index", "nummer"],
     words: &["id", "idx", "no", "nr", "num", "number", "record", "row", "seq", "sample", "sn"],

@@ -8,6 +8,8 @@ mod table;
 mod tests;
 mod words;
 
+use std::ops::RangeInclusive;
+
 pub use table::Place;
 pub use words::{OVERLOAD, Word};
 
@@ -19,6 +21,19 @@ pub const FAHRENHEIT: &str = "[degF]";
 /// Whether a UCUM code is that of degrees Celsius, degrees Fahrenheit or kelvins.
 pub fn is_temperature(code: &str) -> bool {
     matches!(code, CELSIUS | FAHRENHEIT | "K")
+}
+
+/// The values that a temperature in °C or °F can have, or a relative humidity in percent. `None` for any other unit.
+pub fn possible(code: &str, is_humidity: bool) -> Option<RangeInclusive<f64>> {
+    // A converted value may lie slightly below absolute zero.
+    let above = |zero: f64| Some(zero - 1e-6..=f64::INFINITY);
+    match code {
+        CELSIUS => above(-273.15),
+        FAHRENHEIT => above(-459.67),
+        // Good sensors read a little beyond the ends.
+        "%" if is_humidity => Some(-5.0..=105.0),
+        _ => None,
+    }
 }
 
 /// Each spelling that a place understands, with its UCUM code.

@@ -158,7 +158,7 @@ fn no_alarm_opens_during_a_pause_and_the_report_shows_both() {
         "“Still cooling down”",
         "for all instruments",
         "“Cleaning”",
-        "FALSIFIED",
+        "Out of limits",
     ] {
         assert!(report.contains(part), "{part}: {report}");
     }

@@ -1,5 +1,10 @@
 //! `inquisitor check`: from exports and limits to a finding.
 
+mod advice;
+mod columns;
+mod loggers;
+mod report;
+
 use inquisitor_tests::server::{API_KEY, Server, ended};
 use inquisitor_tests::{Ended, inquisitor};
 use serde_json::Value;
@@ -27,7 +32,26 @@ impl Desk {
     }
 
     fn run(&self, words: &str) -> Ended {
-        ended(inquisitor().current_dir(self.0.path()).env("INQUISITOR_KEY", API_KEY).args(words.split(' ')))
+        let quoted = words.split('\'').enumerate();
+        let words = quoted
+            .flat_map(|(at, part)| if at % 2 == 1 { vec![part] } else { part.split_whitespace().collect() });
+        ended(inquisitor().current_dir(self.0.path()).env("INQUISITOR_KEY", API_KEY).args(words))
+    }
+
+    /// Each answer or advice that a command prints, with the exit code after following it.
+    fn followed(&self, words: &str) -> Vec<(String, i32)> {
+        let ended = self.run(words);
+        let (text, indent) = if ended.code == 2 { (&ended.stderr, "    ") } else { (&ended.stdout, "  ") };
+        let lines = text.lines().filter_map(|line| line.strip_prefix(indent));
+        let follow = |line: &str| match line.strip_prefix("leave out ") {
+            Some(option) => {
+                let (before, after) = words.split_once(option).unwrap();
+                format!("{before}{}", after.find(" --").map_or("", |next| &after[next..]))
+            }
+            None => format!("{words} {line}"),
+        };
+        let options = lines.filter(|line| line.starts_with("--") || line.starts_with("leave out"));
+        options.map(|line| (line.to_owned(), self.run(&follow(line)).code)).collect()
     }
 
     fn requirement(&self, words: &str) -> Value {
@@ -39,6 +63,12 @@ impl Desk {
     fn read(&self, name: &str) -> String {
         std::fs::read_to_string(self.0.path().join(name)).unwrap()
     }
+}
+
+/// A table with a column of times before these, and a row every ten minutes from 08:00.
+fn table(header: &str, rows: &[&str]) -> String {
+    let row = |(at, cells): (usize, &&str)| format!("2026-03-02 {:02}:{}0,{cells}\n", 8 + at / 6, at % 6);
+    format!("Time,{header}\n{}", rows.iter().enumerate().map(row).collect::<String>())
 }
 
 fn decisions(requirement: &Value) -> Vec<(&str, &str)> {
@@ -71,7 +101,7 @@ fn three_exports_and_their_limits_give_a_verdict_and_a_report() {
     assert_eq!(ended.code, 4, "{}", ended.stderr);
     insta::assert_snapshot!(stable(&ended));
     let report = desk.read("shipment.html");
-    assert!(report.contains("FALSIFIED") && report.contains("times taken as written"), "{report}");
+    assert!(report.contains("Out of limits") && report.contains("times taken as written"), "{report}");
 }
 
 #[test]
@@ -169,13 +199,6 @@ fn a_probe_that_dies_leaves_the_rest_of_its_record_unseen() {
 }
 
 #[test]
-fn a_time_between_two_exports_is_pointed_out() {
-    let desk = Desk::new().logger("a.csv", "Temp", 8, &[4.5, 4.6]).logger("b.csv", "Temp", 11, &[4.7, 4.8]);
-    let ended = desk.run(&format!("check a.csv b.csv {FRIDGE}"));
-    assert!(ended.stdout.contains("! no record covers the 2 h 50 min"), "{}", ended.stdout);
-}
-
-#[test]
 fn the_saved_manifest_repeats_the_check() {
     let desk = shipment();
     let checked = desk.run(&format!("check logger-b.csv {FRIDGE} --save b.yaml --output json")).json();
@@ -256,7 +279,11 @@ fn mistakes_in_the_options_are_refused_before_anything_is_written() {
         ("--max 8 --sheet Data", "none of the files is one"),
         ("--max 8 --from 2026-03-02T08:00-05:00", "add --time-zone"),
         ("--max 8 --report a.docx", "must end in"),
-        ("--max 8 --column Humidity", "there is no column \"Humidity\""),
+        ("--max 8 --column Humidity", "--column matched nothing"),
+        ("--max 8 --offset b=0.2", "--offset matched nothing"),
+        ("--max 8 --skip b", "matches no file"),
+        ("--max 8 --humidity-max 60", "no column says that it holds humidity"),
+        ("--limits frozen --unit °F", "--limits are in °C"),
         ("--max 8 --unit kPa", "no column says that it holds pressure"),
         ("--max 8 --from yesterday", "write the time as"),
         ("logger-b.csv --max 8", "with --unit"),
@@ -321,23 +348,8 @@ fn each_advice_about_an_unreadable_row_settles_it() {
         (&at_the_ends, &["--null-value 'E 5' --null-value E04", "--max-loss 1s"]),
     ];
     for (lines, expected) in cases {
-        let desk = damaged(6.0, lines);
-        let ended = desk.run(&format!("check d.csv {FRIDGE}"));
-        let advice: Vec<&str> =
-            ended.stdout.lines().map(str::trim).filter(|line| line.starts_with("--")).collect();
-        assert_eq!((ended.code, advice.as_slice()), (3, expected), "{}{}", ended.stdout, ended.stderr);
-        assert!(!ended.stdout.contains('`'), "{}", ended.stdout);
-        for line in advice {
-            let quoted = line.split('\'').enumerate();
-            let words =
-                quoted.flat_map(
-                    |(at, part)| if at % 2 == 1 { vec![part] } else { part.split_whitespace().collect() },
-                );
-            let mut command = inquisitor();
-            command.current_dir(desk.0.path()).args(["check", "d.csv"]).args(FRIDGE.split(' ')).args(words);
-            let followed = inquisitor_tests::server::ended(&mut command);
-            assert_eq!(followed.code, 0, "{line}: {}{}", followed.stdout, followed.stderr);
-        }
+        let followed = damaged(6.0, lines).followed(&format!("check d.csv {FRIDGE}"));
+        assert_eq!(followed, Vec::from_iter(expected.iter().map(|line: &&str| ((*line).to_owned(), 0))));
     }
 }
 

@@ -125,7 +125,7 @@ fn the_file_that_a_manifest_names_goes_along() {
     let example = example.to_str().unwrap();
     let watched = server.run(["submit", example, "--watch"]);
     assert_eq!(watched.code, 0, "{}\n{}", watched.stderr, server.log());
-    assert!(watched.stdout.contains("✓ VERIFIED"), "{}", watched.stdout);
+    assert!(watched.stdout.contains("✓ Within limits"), "{}", watched.stdout);
     assert!(watched.stderr.contains("with shipment.csv"), "{}", watched.stderr);
     let id = server.run(["inquiry", "list", "-o", "json"]).json()[0]["id"].as_str().unwrap().to_owned();
     let report =

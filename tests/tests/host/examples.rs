@@ -117,7 +117,7 @@ fn what_telegraf_or_its_stand_in_pushes_is_judged() {
     let mut script = inquisitor_by(&repository().join("examples/telegraf/run.sh"));
     let ended: Ended = script.arg("3").env("PORT", free_port().to_string()).output().unwrap().into();
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
-    assert!(ended.stdout.contains("VERIFIED  The memory of a machine"), "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.stdout.contains("(VERIFIED)  The memory of a machine"), "{}{}", ended.stdout, ended.stderr);
 }
 
 #[test]

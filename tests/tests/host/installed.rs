@@ -57,7 +57,7 @@ fn an_example_is_written_and_runs_with_the_commands_that_are_printed() {
     insta::assert_snapshot!(installed.good("inquisitor example"));
     let said = installed.good("inquisitor example cold-chain 'my example'");
     let finding = installed.good(said.split_once("Next:").unwrap().1);
-    assert!(finding.contains("VERIFIED  Cold chain of a vaccine shipment"), "{finding}");
+    assert!(finding.contains("(VERIFIED)  Cold chain of a vaccine shipment"), "{finding}");
     installed
         .good("inquisitor example telegraf && test -x telegraf/run.sh && ! grep -F ../.. telegraf/README.md");
 }

@@ -9,28 +9,31 @@ use super::plugin_sources::PluginSources;
 
 /// Check that the readings in logger exports stayed within limits.
 ///
-/// Reads text files (CSV and the like), workbooks and JSON lines as loggers write them. Each file is an instrument, and so is
+/// Reads text files (CSV and the like), workbooks and JSON lines as loggers write them. Each logger is an instrument, and so is
 /// each sensor of a file that has a column of sensor names. The command writes a manifest and runs it like `inquisitor run`.
 /// With --server or --context, it submits the manifest and the files to that host.
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("limits").args(["min", "max"]).required(true).multiple(true))]
+#[command(group = ArgGroup::new("asked").args(["min", "max", "limits", "max_mkt", "humidity_min", "humidity_max"]).required(true).multiple(true))]
+#[command(args_override_self = true)]
 #[command(after_help = "\
 Examples:
   inquisitor check logger-*.csv --min 2 --max 8 --unit °C --accuracy 0.5 --report shipment.pdf
+  inquisitor check exports/ --limits refrigerated --shipment 4711 --report shipment.pdf
+  inquisitor check store.csv --min 15 --max 25 --unit C --humidity-max 60
   inquisitor check freezer.xlsx --max -15 --unit C --from 2026-03-02 --until 2026-03-09
   inquisitor check fridge.csv --min 2 --max 8 --allow-per-excursion 30min --allow-up-to 15
   inquisitor check mapping.csv --min 15 --max 25 --unit C --column 'Probe *' --save mapping.yaml
 
-Exit codes: 0 verified, 1 error, 2 usage or a question about a file, 3 inconclusive, 4 falsified.")]
+Exit codes: 0 within limits, 1 error, 2 usage or a question about a file, 3 cannot be decided, 4 out of limits.")]
 pub(crate) struct Check {
-    /// The exports.
-    #[arg(required = true, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    /// The exports, or folders of them.
+    #[arg(required = true, value_name = "FILE", value_hint = ValueHint::AnyPath)]
     pub(crate) files: Vec<PathBuf>,
 
     #[command(flatten)]
     pub(crate) options: Options,
 
-    /// Write the compliance report to this file: .pdf, .html, .md or .json.
+    /// Write the compliance report to this file: .pdf, .html, .md or .json. Only an earlier report is replaced.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) report: Option<PathBuf>,
 

@@ -126,13 +126,14 @@ fn why(subjects: &[&SubjectFinding]) -> String {
 pub fn limits(finding: &RequirementFinding) -> String {
     let scale = Scale::of(finding);
     let value = |value: f64| scale.limit_number(value);
+    let kinetic = finding.max_mkt.map(|max| format!("an MKT of at most {}", scale.limit(max)));
     let range = match (finding.min, finding.max) {
         (Some(min), Some(max)) => format!("{} to {}", value(min), value(max)),
         (Some(min), None) => format!("at least {}", value(min)),
         (None, Some(max)) => format!("at most {}", value(max)),
-        (None, None) => "any value".to_owned(),
+        (None, None) => return kinetic.unwrap_or_else(|| "any value".to_owned()),
     };
-    with_unit(&range, scale.unit())
+    with_unit(&range, scale.unit()) + &kinetic.map(|kinetic| format!(" with {kinetic}")).unwrap_or_default()
 }
 
 /// The unit of differences: kelvin for degrees Celsius.

@@ -18,7 +18,8 @@ pub fn rule(finding: &RequirementFinding) -> Vec<String> {
     steps.extend(finding.expression.iter().map(|expression| {
         format!(
             "{} = {expression} is calculated at each time at which an input has a reading. Its uncertainty is propagated from the \
-             inputs, which are taken as independent unless their calibrations share a reference.",
+             inputs, which are taken as independent unless their calibrations share a reference. Two different rows of an input for one \
+             moment leave the record undecided.",
             finding.quantity
         )
     }));
@@ -39,11 +40,19 @@ pub fn rule(finding: &RequirementFinding) -> Vec<String> {
                 .to_owned(),
         );
     }
+    steps.extend(finding.max_mkt.map(|max| {
+        format!(
+            "The mean kinetic temperature (MKT) of the whole period, for {} kJ/mol, must be below {} by at least w. The record does not \
+             conform if the MKT is above that by more than w, and all of the period was seen.",
+            plain(ACTIVATION_ENERGY),
+            scale.limit(max)
+        )
+    }));
     steps.extend(gaps(finding));
     steps.extend(finding.combination.map(consensus));
     steps.extend(uncertainties(finding, &scale));
     steps.push(
-        "These facts also leave a record undecided: rows that could not be read, a failed step, two different rows for one moment, \
+        "These facts also leave a record undecided: rows that could not be read, a failed step, \
          and an excluded reading beyond a limit, unless a consensus outvoted it, or a rate axiom or a bounds axiom wider than the \
          limits excluded it."
             .to_owned(),
@@ -110,10 +119,15 @@ fn gaps(finding: &RequirementFinding) -> Vec<String> {
             ids.push(&record.instrument);
         }
     }
+    let course = match finding.records.iter().any(|record| record.holds) {
+        true => "A sensor that reports only changes keeps each value until its next reading.",
+        false => "The course between two readings is straight.",
+    };
     let timed = by_value(&gaps).map(|gaps| {
         format!(
-            "Time is unseen where two readings are more than max_gap apart, and where an end of the period is more than max_gap \
-             from a reading. max_gap is {gaps}. Otherwise the course between two readings is straight. Unseen time ends an excursion."
+            "The longest gap is {gaps}. Time is unseen where two readings are further apart, or where an end of the period is further \
+             from a reading. Unseen time ends an excursion. {course} If a moment has several readings, all are judged. The course then \
+             passes through the mildest, and to conform, the worst counts for the whole time since the moment before."
         )
     });
     let has_untimed = finding.records.iter().any(|record| record.max_gap.is_none());
@@ -123,7 +137,7 @@ fn gaps(finding: &RequirementFinding) -> Vec<String> {
             let unless = match max_loss {
                 0 => String::new(),
                 _ => format!(
-                    ", unless the loss is no longer than max_loss, which is {}",
+                    ", unless the loss is no longer than {}",
                     elapsed_in_full(max_loss)
                 ),
             };

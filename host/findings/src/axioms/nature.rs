@@ -13,27 +13,19 @@ pub(super) struct Range {
 impl Range {
     /// The possible values of a quantity in this unit; `None` if it can have any value.
     pub(super) fn of(quantity: &str, unit: &str) -> Option<Self> {
-        let above = |zero: f64| Self {
-            // A converted value may lie slightly below.
-            least: zero - 1e-6,
-            greatest: f64::INFINITY,
-            words: "a temperature lies above absolute zero",
-        };
-        match unit {
-            "Cel" => Some(above(-273.15)),
-            "[degF]" => Some(above(-459.67)),
+        let is_humidity = matches!(quantity, "humidity" | "relative_humidity");
+        let (least, greatest) = match unit {
             // Differences are written in kelvin, too, and only a name tells them from temperatures.
             "K" if matches!(quantity, "temperature" | "air_temperature" | "room_temperature") => {
-                Some(above(0.0))
+                (-1e-6, f64::INFINITY)
             }
-            // Good sensors read a little beyond the ends.
-            "%" if matches!(quantity, "humidity" | "relative_humidity") => Some(Self {
-                least: -5.0,
-                greatest: 105.0,
-                words: "a relative humidity lies between 0 and 100 %",
-            }),
-            _ => None,
-        }
+            _ => inquisitor_units::possible(unit, is_humidity)?.into_inner(),
+        };
+        let words = match unit {
+            "%" => "a relative humidity lies between 0 and 100 %",
+            _ => "a temperature lies above absolute zero",
+        };
+        Some(Self { least, greatest, words })
     }
 
     pub(super) fn has(&self, value: f64) -> bool {

@@ -61,7 +61,7 @@ pub struct Finding {
 
 /// The version of the rules of this program. Raise it with every change after which the same manifest and the same files give another
 /// plan, other rows or another finding, even if only a word or the last digit differs.
-pub const RULES: u32 = 2;
+pub const RULES: u32 = 3;
 
 impl Finding {
     /// The present state of each requirement and subject. Empty unless the inquiry is running.
@@ -91,6 +91,18 @@ pub enum Verdict {
     Inconclusive,
     /// Something that was asked was decided against.
     Falsified,
+}
+
+impl Verdict {
+    /// The words with which reports, pages and the terminal lead. To a pharmacist, "falsified" means counterfeit.
+    pub fn in_words(self) -> &'static str {
+        match self {
+            Self::Verified => "Within limits",
+            Self::Measured => "Measured",
+            Self::Inconclusive => "Cannot be decided",
+            Self::Falsified => "Out of limits",
+        }
+    }
 }
 
 /// The same word as in JSON, such as `VERIFIED`. The ledger stores it, so it must not change.

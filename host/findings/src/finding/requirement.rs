@@ -25,6 +25,9 @@ pub struct RequirementFinding {
     pub min: Option<f64>,
     /// Largest value that conforms.
     pub max: Option<f64>,
+    /// Largest mean kinetic temperature of the whole period that conforms.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_mkt: Option<f64>,
     /// Beginning of the period, nanoseconds since the Unix epoch.
     pub from: i64,
     /// Its end.
@@ -113,6 +116,9 @@ pub struct RecordFinding {
     pub quantity: String,
     /// Longest time between two readings that counts as seen, in nanoseconds; `None` for rows without times.
     pub max_gap: Option<u64>,
+    /// Whether each reading holds until the next one, because the sensor reports only changes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub holds: bool,
     /// The standard uncertainty of its readings in the unit of their quantity, if all have the same.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standard_uncertainty: Option<f64>,

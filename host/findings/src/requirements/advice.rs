@@ -27,6 +27,10 @@ pub(super) fn of(
 ) -> Vec<Advice> {
     let mut lines = Lines { evidence, limits, all: Vec::new() };
     let undecided = || subjects.iter().filter(|judged| decide(&judged.causes) == Decision::Undecided);
+    // No line tells how far beyond its range an instrument was.
+    if undecided().any(|judged| judged.tally.has_overload) {
+        return Vec::new();
+    }
     lines.placeholders(
         undecided().filter(|judged| judged.tally.samples > 0).flat_map(|judged| &judged.lost).copied(),
     );
@@ -60,7 +64,10 @@ impl Lines<'_, '_, '_> {
                 self.accuracy(judged);
                 self.simple_acceptance();
             }
-            Cause::TooLong { .. } | Cause::TooWarm { .. } => self.simple_acceptance(),
+            Cause::TooLong { .. } if judged.has_several() => {}
+            Cause::TooLong { .. } | Cause::TooWarm { .. } | Cause::MeanTooWarm { .. } => {
+                self.simple_acceptance();
+            }
             Cause::TwoMeanings { permitted, .. } => {
                 let value = show_duration(permitted);
                 self.add(
@@ -93,7 +100,7 @@ impl Lines<'_, '_, '_> {
             }
             Cause::Unseen => self.gaps(judged),
             Cause::NoReading => self.no_reading(judged, subjects),
-            Cause::Excluded if !judged.tally.has_overload => self.bounds(judged),
+            Cause::Excluded => self.bounds(judged),
             Cause::Contradicted if !judged.members.is_empty() => {
                 self.add("of", "each_instrument", "if the instruments stand at different places", 0.0);
                 self.max_faulty(judged);
@@ -179,6 +186,11 @@ impl Lines<'_, '_, '_> {
     fn gaps(&mut self, judged: &Judged<'_, '_, '_>) {
         let Judged { tally, period, records, .. } = judged;
         let has_ended = self.evidence.clock.is_none();
+        if has_ended && records.iter().all(|record| record.shows_only_changes()) {
+            let condition =
+                "if the sensor writes a row only when its value changes, in the parameters of `table`";
+            self.add("on_change", "true", condition, 0.0);
+        }
         for gap in tally.gaps.listed() {
             if has_ended && Some(gap.until) == tally.sums.since {
                 self.add(

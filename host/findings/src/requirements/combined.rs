@@ -77,7 +77,7 @@ pub(super) fn follow(
         }
         let uncertainty = uncertainty(parts.iter().flatten());
         let sample = Sample { time, value, uncertainty: uncertainty.max(0.0) };
-        tallies.push(sample, !uncertainty.is_nan(), may_be_seen);
+        tallies.push(sample, &[], !uncertainty.is_nan(), may_be_seen);
         if time >= tallies.period.from {
             each(&sample);
         }

@@ -35,6 +35,10 @@ pub(super) enum Cause {
         bound: usize,
         is_certain: bool,
     },
+    /// The mean kinetic temperature of the whole period is above its limit, or may be.
+    MeanTooWarm {
+        is_certain: bool,
+    },
     /// An allowance would have to cover samples that have no duration.
     NoDuration,
     NoAccuracy,
@@ -44,7 +48,7 @@ pub(super) enum Cause {
     Excluded,
     /// Readings contradict the value of their moment, and are not outvoted.
     Contradicted,
-    /// One instrument has two different rows for this moment.
+    /// An input of a formula has two different rows for this moment.
     Ambiguous(i64),
     /// Data exist or existed that were not judged. The text says which.
     Unjudged(String),
@@ -60,6 +64,7 @@ impl Cause {
             Self::Beyond { .. }
             | Self::EachFails(_)
             | Self::TooLong { is_certain: true, .. }
+            | Self::MeanTooWarm { is_certain: true }
             | Self::TooWarm { is_certain: true, .. } => Decision::DoesNotConform,
             _ => Decision::Undecided,
         }
@@ -87,13 +92,16 @@ pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
         causes.push(Cause::NoAccuracy);
     } else {
         allowances(limits, tally, &mut causes);
+        causes.extend(mean_too_warm(limits, tally));
     }
     let is_contradicted = tally.dissenters.values().any(|one| !one.is_outvoted);
     let facts = [
         (is_contradicted, Cause::Contradicted),
+        // An overload explains the time that it leaves unseen.
+        (tally.has_overload, Cause::Excluded),
         (tally.samples == 0 && !is_contradicted, Cause::NoReading),
         (tally.samples > 0 && tally.unassessed > 0, Cause::Unseen),
-        (tally.possibly_true > 0, Cause::Excluded),
+        (tally.possibly_true > 0 && !tally.has_overload, Cause::Excluded),
     ];
     causes.extend(facts.into_iter().filter_map(|(holds, cause)| holds.then_some(cause)));
     causes.extend(faults(tally));
@@ -114,6 +122,16 @@ pub(super) fn faults(tally: &Tally) -> impl Iterator<Item = Cause> + use<> {
     });
     let untimely = [late, ahead, backdated].into_iter().flatten().map(Cause::Unjudged);
     tally.ambiguous.map(Cause::Ambiguous).into_iter().chain(untimely)
+}
+
+/// The instrument's error moves all readings together, so the guard band of their mean applies. Unseen time may have been cold.
+fn mean_too_warm(limits: &Limits, tally: &Tally) -> Option<Cause> {
+    /// What the sums may have gained by rounding.
+    const ROUNDING: f64 = 1e-9;
+    let (max, [_, uncertainty, activity]) = limits.max_mkt.zip(tally.sums.means())?;
+    let is_above =
+        |bands: f64| activity * (1.0 - ROUNDING) > limits.activity(max + bands * limits.guard * uncertainty);
+    is_above(-1.0).then(|| Cause::MeanTooWarm { is_certain: is_above(1.0) && tally.unassessed == 0 })
 }
 
 fn allowances(limits: &Limits, tally: &Tally, causes: &mut Vec<Cause>) {

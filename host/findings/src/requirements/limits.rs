@@ -14,6 +14,7 @@ use crate::units::{Converter, UnitError};
 pub(super) struct Limits {
     pub(super) min: Option<f64>,
     pub(super) max: Option<f64>,
+    pub(super) max_mkt: Option<f64>,
     /// The values without a warning.
     pub(super) calm: RangeInclusive<f64>,
     /// The upper and the lower side, if they have a limit.
@@ -93,10 +94,11 @@ impl Limits {
         let zero = kelvin.as_ref().map_or(0.0, |kelvin| kelvin.value(0.0)).abs();
         // Differences are written in kelvin too, and only a name tells them from temperatures.
         let is_temperature = !is_derived && (zero > 0.0 || asked.quantity.contains("temp"));
-        let needs_kelvin = asked.allow.iter().any(|one| one.kinetic.is_some());
+        let needs_kelvin = asked.max_mkt.is_some() || asked.allow.iter().any(|one| one.kinetic.is_some());
         let mut limits = Self {
             min: value(min),
             max: value(max),
+            max_mkt: value(asked.max_mkt),
             calm: value(low).unwrap_or(f64::NEG_INFINITY)..=value(high).unwrap_or(f64::INFINITY),
             sides: Vec::new(),
             allowances: asked.allow.iter().map(permitted).collect(),

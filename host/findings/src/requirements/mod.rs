@@ -146,6 +146,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             expression: derived.map(|derived| derived.expression.clone()),
             min: asked.min,
             max: asked.max,
+            max_mkt: asked.max_mkt,
             from,
             until,
             risk: None,
@@ -167,6 +168,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             }
         };
         (finding.min, finding.max, finding.risk) = (limits.min, limits.max, limits.risk);
+        finding.max_mkt = limits.max_mkt;
         finding.allowances.clone_from(&limits.allowances);
 
         let arbitration = &self.plan.arbitration;
@@ -203,6 +205,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
                 instrument: record.id.to_owned(),
                 quantity: self.table.quantities[record.of.1 as usize].to_owned(),
                 max_gap: (record.kind != Kind::Untimed).then_some(record.max_gap),
+                holds: record.holds,
                 standard_uncertainty: record.uncertainty(),
                 alone: judged.members.iter().find(|(id, _)| id == record.id).map(|(_, alone)| *alone),
             }));
@@ -214,7 +217,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         }
         let records: Vec<&Record<'_, '_>> =
             subjects.iter().flat_map(|judged| judged.records.iter().copied()).collect();
-        let remarks = remarks::of(asked, &finding, &records, period);
+        let remarks = remarks::of(self, asked, &finding, &records, period);
         transitions.extend(self.alarms(asked, carryover, &finding, &subjects, Some(&limits)));
         (finding, remarks)
     }

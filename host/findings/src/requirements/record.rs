@@ -7,9 +7,13 @@ use super::limits::Limits;
 use super::sample::Sample;
 use super::tally::Period;
 use crate::numeric::mean_of;
+use crate::reading;
 use crate::table::{Place, Row, Table};
-use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, Point, Trace, traces};
+use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, Point, SAME_MOMENT, Trace, traces};
 use crate::units::Converter;
+
+/// The attribute of a series whose sensor reports only changes.
+const HOLDS: &str = "inquisitor:holds";
 
 pub(super) struct Record<'t, 'a> {
     pub(super) table: &'t Table<'a>,
@@ -25,6 +29,8 @@ pub(super) struct Record<'t, 'a> {
     /// The median time between two readings.
     pub(super) interval: Option<u64>,
     pub(super) kind: Kind,
+    /// Whether each reading holds until the next one.
+    pub(super) holds: bool,
     /// The reference whose error it shares with other instruments.
     pub(super) reference: Option<u32>,
 }
@@ -33,7 +39,7 @@ pub(super) struct Record<'t, 'a> {
 pub(super) enum Kind {
     /// Answers of a device. Samples of one moment are repeats.
     Answers,
-    /// Rows of a table. Each row is judged by itself.
+    /// Rows of a table. Each reading is judged by itself, also if several have one time.
     Rows,
     /// Rows without times. They have no gaps and no durations.
     Untimed,
@@ -103,8 +109,16 @@ impl<'t, 'a> Record<'t, 'a> {
                 plan.instruments.get(id).and_then(|planned| planned.probe_interval).filter(|_| is_repeated);
             let interval = probe_interval.or(trace.sampling_interval).or(shortest);
             let by_default = interval.map_or(LONGEST_GAP, |interval| interval.saturating_mul(INTERVALS_SEEN));
+            let holds = trace.points.first().is_some_and(|first| {
+                table.attributes(first.row).get(HOLDS) == Some(&reading::Value::Boolean(true))
+            });
+            // A finished record of changes shows how long its sensor may be silent.
+            let silences = trace.points.windows(2).map(|pair| pair[0].time.abs_diff(pair[1].time));
+            let by_default =
+                if holds && clock.is_none() { silences.fold(by_default, u64::max) } else { by_default };
             Self {
                 table,
+                holds,
                 id,
                 of: (trace.instrument, quantity),
                 points: trace.points,
@@ -170,14 +184,48 @@ impl<'t, 'a> Record<'t, 'a> {
         }
     }
 
-    /// The values that are judged if the instrument answers alone. A row that was read twice counts once.
-    pub(super) fn values(&self, period: Period) -> impl Iterator<Item = Value> {
-        let is_repeat = move |a: &Point, b: &Point| match self.kind {
+    /// The readings of each moment of the period.
+    pub(super) fn moments(&self, period: Period) -> impl Iterator<Item = &[Point]> {
+        let is_together = move |a: &Point, b: &Point| match self.kind {
             Kind::Answers => a.time == b.time,
-            Kind::Rows => a.time == b.time && a.value == b.value && has_time(self.table, a.row),
+            Kind::Rows => a.time == b.time && has_time(self.table, a.row),
             Kind::Untimed => false,
         };
-        self.within(period).chunk_by(is_repeat).map(|points| self.mean(points))
+        self.within(period).chunk_by(is_together)
+    }
+
+    /// The reading that holds at a moment between two readings, dated at that moment.
+    pub(super) fn held_at(&self, time: i64) -> Option<Point> {
+        let next = self.points.partition_point(|point| point.time < time);
+        let (before, after) = (self.points.get(next.checked_sub(1)?)?, self.points.get(next)?);
+        (self.holds && time < after.time && self.sees(time)).then_some(Point { time, ..*before })
+    }
+
+    /// The different readings among the rows of one moment, in rising order. Empty unless there are several, so a row that was
+    /// read twice counts once.
+    pub(super) fn several(&self, moment: &[Point]) -> Vec<Sample> {
+        if self.kind != Kind::Rows || moment.iter().all(|point| point.value == moment[0].value) {
+            return Vec::new();
+        }
+        let mut samples: Vec<Sample> = moment.iter().map(|point| self.value(point).sample()).collect();
+        samples.sort_by(|a, b| a.value.total_cmp(&b.value));
+        samples.dedup_by(|a, b| a.value == b.value);
+        samples
+    }
+
+    /// Whether the rows look like those of a sensor that reports only changes: hardly any value follows itself, and many
+    /// intervals are not the usual one.
+    pub(super) fn shows_only_changes(&self) -> bool {
+        let pairs = || self.points.windows(2);
+        let is_usual = |pair: &&[Point]| {
+            self.interval.is_some_and(|usual| {
+                usual.abs_diff(pair[0].time.abs_diff(pair[1].time)) <= usual / SAME_MOMENT
+            })
+        };
+        self.kind == Kind::Rows
+            && !self.holds
+            && 10 * pairs().filter(|pair| pair[0].value == pair[1].value).count() <= pairs().count()
+            && 3 * pairs().filter(is_usual).count() < 2 * pairs().count()
     }
 
     /// The times of which the record has two different rows.

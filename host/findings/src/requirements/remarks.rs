@@ -1,32 +1,72 @@
 //! Suspicions about a record. They stand beside the verdict, and never change it.
 
+use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Requirement;
 
+use super::evidence::Evidence;
 use super::record::{Kind, Record};
 use super::tally::Period;
-use crate::answer::MAX_LISTED;
+use crate::answer::{MAX_LISTED, Scale};
 use crate::finding::RequirementFinding;
-use crate::format::{elapsed, time};
+use crate::format::{counted, counted_as, elapsed, time};
+use crate::trace::Point;
 use crate::units::Converter;
 
 /// Fewer equal readings are common by chance.
 const MIN_EQUAL: usize = 20;
+/// In nanoseconds.
+const HOUR: u64 = 3_600_000_000_000;
 
 /// Remarks on a requirement and its records.
 pub(super) fn of(
+    evidence: &Evidence<'_, '_>,
     asked: &Requirement,
     finding: &RequirementFinding,
     records: &[&Record<'_, '_>],
     period: Period,
 ) -> Vec<String> {
     let unchanged = records.iter().filter_map(|record| unchanged(record, period));
-    let of_records = unchanged.chain(copies(records)).chain(missed(records, period)).take(MAX_LISTED);
-    differences(asked, finding)
+    let repeated = records.iter().filter_map(|record| repeated(record, period));
+    let of_records =
+        unchanged.chain(repeated).chain(copies(records)).chain(missed(records, period)).take(MAX_LISTED);
+    let is_finished = evidence.clock.is_none() && evidence.plan.calendar().is_none();
+    (is_finished.then(|| outside(asked, finding, records)).flatten())
         .into_iter()
+        .chain(differences(asked, finding))
         .chain(error_code(finding))
         .chain(short_records(finding))
         .chain(of_records)
         .collect()
+}
+
+/// A sentence about the readings that `from` and `until` leave out, so that no reader overlooks them.
+fn outside(asked: &Requirement, finding: &RequirementFinding, records: &[&Record<'_, '_>]) -> Option<String> {
+    asked.from.or(asked.until).filter(|_| finding.expression.is_none())?;
+    let period = asked.from.unwrap_or(i64::MIN)..=asked.until.unwrap_or(i64::MAX);
+    let points = records.iter().flat_map(|record| &record.points);
+    let values = points.filter(|point| !period.contains(&point.time)).map(|point| point.value);
+    let (least, greatest) = (values.clone().reduce(f64::min)?, values.clone().reduce(f64::max)?);
+    Some(format!(
+        "{} outside the period and {} not judged: {}",
+        counted_as(values.clone().count(), "reading lies", "readings lie"),
+        if values.count() == 1 { "is" } else { "are" },
+        Scale::of(finding).range(least, greatest)
+    ))
+}
+
+/// A sentence about moments for which one column has different readings. The extremes of an interval are in columns of their own.
+fn repeated(record: &Record<'_, '_>, period: Period) -> Option<String> {
+    let column = |point: &Point| record.table.attributes(point.row).get("column");
+    let differ = |pair: &[Point]| pair[0].value != pair[1].value && column(&pair[0]) == column(&pair[1]);
+    let mut moments =
+        record.moments(period).filter(|moment| record.kind == Kind::Rows && moment.windows(2).any(differ));
+    let first = moments.next()?[0].time;
+    Some(format!(
+        "{} has different readings for {}, first at {}; all of them are judged",
+        record.id,
+        counted(1 + moments.count(), "moment"),
+        time(first)
+    ))
 }
 
 /// A sentence about a least reading that is a common code for a broken or missing probe.
@@ -35,8 +75,7 @@ fn error_code(finding: &RequirementFinding) -> Option<String> {
     finding.subjects.iter().find_map(|subject| {
         let code = subject.least.map(|least| least.value).filter(|least| CODES.contains(least))?;
         Some(format!(
-            "{} read {code}, which many loggers write for a missing probe; if this one does, add it to the source's `null_values` \
-             (for `check`: `--null-value={code}`)",
+            "{} read {code}, which many loggers write for a missing probe; if this one does, write `null_values: [{code}]`",
             subject.subject
         ))
     })
@@ -48,28 +87,34 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<String> {
     let run = points.chunk_by(|a, b| a.value == b.value).max_by_key(|run| run.len())?;
     let (from, until) = (run.first()?.time, run.last()?.time);
     let is_long = record.kind == Kind::Rows && run.len() >= MIN_EQUAL.max(points.len() / 10) && from < until;
+    // The axiom must exclude this run, even if that is short.
+    let longest = from.abs_diff(until).min(HOUR);
     is_long.then(|| {
         format!(
             "{} showed one value for {} from {}; if only a broken sensor does that, add an axiom such as `{{ quantity: {}, \
-             frozen: 1h }}`",
+             frozen: {} }}`",
             record.id,
             elapsed(from.abs_diff(until)),
             time(from),
-            record.table.quantities[record.of.1 as usize]
+            record.table.quantities[record.of.1 as usize],
+            show_duration(longest)
         )
     })
 }
 
 /// A sentence about the longest time without a reading, if `max_gap` accepts it although readings are missing.
 fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<String> {
-    let longest = records.iter().filter(|record| record.kind == Kind::Rows).filter_map(|record| {
-        let pauses =
-            record.within(period).windows(2).map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
-        let ((length, from), usual) = (pauses.max()?, record.interval?);
-        // Twice the usual interval, by a clock that is not exact.
-        (length / 19 >= usual / 10 && length > usual && length <= record.max_gap)
-            .then_some((length, from, usual, record.id))
-    });
+    let longest =
+        records.iter().filter(|record| record.kind == Kind::Rows && !record.holds).filter_map(|record| {
+            let pauses = record
+                .within(period)
+                .windows(2)
+                .map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
+            let ((length, from), usual) = (pauses.max()?, record.interval?);
+            // Twice the usual interval, by a clock that is not exact.
+            (length / 19 >= usual / 10 && length > usual && length <= record.max_gap)
+                .then_some((length, from, usual, record.id))
+        });
     let (length, from, usual, id) = longest.max()?;
     let (length, from, usual) = (elapsed(length), time(from), elapsed(usual));
     Some(format!(

@@ -12,6 +12,7 @@ use crate::answer::Scale;
 use crate::finding::{Decision, Gap};
 use crate::format::{counted, elapsed, elapsed_beside, elapsed_in_full, time};
 use crate::loss::unreadable;
+use crate::reading::is_overload;
 
 /// Instruments that a sentence names.
 const MAX_NAMED: usize = 3;
@@ -104,6 +105,8 @@ impl Telling<'_, '_, '_> {
                     fact,
                     if is_certain {
                         String::new()
+                    } else if self.judged.has_several() {
+                        ", because nobody knows how long an extreme lasted".to_owned()
                     } else {
                         ", depending on the instrument's error".to_owned()
                     },
@@ -133,6 +136,21 @@ impl Telling<'_, '_, '_> {
                     scale.limit(limit)
                 );
                 (fact, if is_certain { String::new() } else { ", which is within the guard band".to_owned() })
+            }
+            Cause::MeanTooWarm { is_certain } => {
+                let limit = self.limits.max_mkt.unwrap_or(f64::NAN);
+                let mean =
+                    tally.sums.means().and_then(|[.., activity]| kinetic_temperature(activity, self.unit));
+                let (mean, limit) = (scale.beside(mean.unwrap_or(f64::NAN), limit), scale.limit(limit));
+                let doubt = match (is_certain, tally.unassessed) {
+                    (true, _) => "",
+                    (false, 0) => ", which is within the guard band",
+                    (false, _) => ", but a part of the period was not seen",
+                };
+                (
+                    format!("the mean kinetic temperature is {mean}, and the limit is {limit}"),
+                    doubt.to_owned(),
+                )
             }
             Cause::NoDuration => {
                 plain("the readings have no duration, so no allowance for a time can cover them")
@@ -257,11 +275,11 @@ impl Telling<'_, '_, '_> {
     fn excluded(&self) -> Sentence {
         let Judged { tally, excluded, .. } = self.judged;
         if tally.has_overload {
-            let when = excluded.map(|one| self.at(one.time)).unwrap_or_default();
-            return (
-                "an instrument was overloaded".to_owned(),
-                format!("{when}, so nobody knows how large the value was"),
-            );
+            let when = excluded
+                .filter(|_| self.has_times())
+                .map(|one| format!(", first at {}", time(one.time)))
+                .unwrap_or_default();
+            return (self.overload(), format!("{when}, so nobody knows how large the value was"));
         }
         let readings = counted(tally.contradicting, "excluded reading");
         if self.is_derived {
@@ -272,6 +290,29 @@ impl Telling<'_, '_, '_> {
         let doubt = if tally.possibly_true > 0 { ", which may be true" } else { "" };
         let lie = if tally.contradicting == 1 { "lies" } else { "lie" };
         (format!("{readings} {lie} beyond the limits"), example.unwrap_or_default() + doubt)
+    }
+
+    /// For how long a single instrument with a finished record was beyond its range. Each overload stands for one interval.
+    fn overload(&self) -> String {
+        let Judged { records, excluded, period, .. } = self.judged;
+        let ([record], None) = (records.as_slice(), self.evidence.clock) else {
+            return "an instrument was overloaded".to_owned();
+        };
+        let mut overloads = record.excluded(self.evidence, None);
+        overloads.retain(|one| is_overload(one.value) && (period.from..=period.until).contains(&one.time));
+        let side = if overloads.first().or(excluded.as_ref()).is_some_and(|one| one.value < 0.0) {
+            "under"
+        } else {
+            "over"
+        };
+        let amount = match record.interval {
+            Some(interval) => {
+                overloads.dedup_by_key(|one| one.time);
+                elapsed(interval.saturating_mul(overloads.len() as u64))
+            }
+            None => counted(overloads.len(), "reading"),
+        };
+        format!("the instrument was {side} its range for {amount}")
     }
 
     fn dissenters(&self, is_outvoted: bool) -> Option<String> {

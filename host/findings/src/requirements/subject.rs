@@ -53,6 +53,11 @@ pub(super) struct Judged<'r, 't, 'a> {
 }
 
 impl<'t> Judged<'_, 't, '_> {
+    /// Whether a moment of its period has several different readings of one instrument.
+    pub(super) fn has_several(&self) -> bool {
+        self.records.iter().any(|record| record.ambiguous(self.period).next().is_some())
+    }
+
     fn add_losses(&mut self, lost: Vec<&'t Span>) {
         let max_gap = self.records.iter().map(|record| record.max_gap).min().unwrap_or(0);
         lost::add_cause(&mut self.causes, &lost, &self.tally, max_gap);
@@ -69,12 +74,19 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(record) = record {
             // A summary cannot take unseen time back, so it gets no loss that may still be recovered.
             let for_good = lost::counting(&self.carryover.losses, self.asked, id);
-            for value in record.values(tallies.followed()) {
+            let period = tallies.followed();
+            let held = |time| record.held_at(time).filter(|_| self.evidence.clock.is_none());
+            let (first, last) = (held(period.from), held(period.until));
+            tallies.holds = record.holds;
+            let moments = first.as_slice().chunks(1).chain(record.moments(period));
+            for moment in moments.chain(last.as_slice().chunks(1)) {
+                let (value, several) = (record.mean(moment), record.several(moment));
                 let may_be_seen = !lost::is_between(&for_good, tallies.all.until, value.time);
-                tallies.push(value.sample(), !value.own.is_nan(), may_be_seen);
+                tallies.push(value.sample(), &several, !value.own.is_nan(), may_be_seen);
                 // Repeats that differ may hide a reading beyond a limit in their mean.
-                let differ =
-                    value.extremes[0] < value.extremes[1] && self.limits.beyond(value.value).is_none();
+                let differ = several.is_empty()
+                    && value.extremes[0] < value.extremes[1]
+                    && self.limits.beyond(value.value).is_none();
                 if let Some(Sample { time, value, .. }) =
                     differ.then(|| value.against(self.limits, value.value)).flatten()
                 {
@@ -129,9 +141,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             if alone.tally.samples == 0 {
                 judged.silent.push((*id).to_owned());
             }
-            for fault in
-                alone.causes.into_iter().filter(|one| matches!(one, Cause::Ambiguous(_) | Cause::Unjudged(_)))
-            {
+            for fault in alone.causes.into_iter().filter(|one| matches!(one, Cause::Unjudged(_))) {
                 faulty.insert(*id);
                 faults.push(fault);
             }
@@ -194,6 +204,10 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         for record in &records {
             let mut own = record.excluded(self.evidence, None);
             own.retain(|one| one.may_be_true);
+            // A formula takes the mean of a moment's rows, which may hide one of them.
+            for time in record.ambiguous(tallies.period) {
+                tallies.at(time, |tally| tally.ambiguous = tally.ambiguous.or(Some(time)));
+            }
             self.note_faults(record, None, &own, &mut tallies);
             excluded.extend(own);
         }
@@ -217,6 +231,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             max_gap,
             lead_from: period.from.saturating_sub_unsigned(if has_lead_in { lead_in(plan) } else { 0 }),
             lead: None,
+            holds: false,
             is_joined: plan.calendar().is_some(),
             recent: self.carryover.watch.as_ref().map(|_| Recent::after(&earlier, max_gap)),
             kept: earlier.clone(),
@@ -245,9 +260,6 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         excluded: &[Excluded],
         tallies: &mut Tallies<'_>,
     ) {
-        for time in record.ambiguous(tallies.period) {
-            tallies.at(time, |tally| tally.ambiguous = tally.ambiguous.or(Some(time)));
-        }
         let Some(clock) = self.evidence.clock else { return };
         let Carryover { called, heard, .. } = self.carryover;
         let judging = Judging { plan: self.evidence.plan, record, limits, period: self.period };

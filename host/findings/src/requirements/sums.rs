@@ -1,7 +1,7 @@
 //! Running sums for the means of a course.
 //!
 //! A sample counts for half of the interval on each side. At the end of a seen stretch, it counts for the whole interval on
-//! its other side. For equal intervals, the mean is therefore the plain average.
+//! its other side. For equal intervals, the mean is therefore the plain average. A sample that holds counts for the interval after it.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,9 +24,9 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    /// `previous` is the time of the sample before, if the time between them is seen.
+    /// `previous` is the time of the sample before, if the time between them is seen. The caller counts the `samples`.
     #[inline]
-    pub(super) fn add(&mut self, sample: Sample, activity: f64, previous: Option<i64>) {
+    pub(super) fn add(&mut self, sample: Sample, activity: f64, previous: Option<i64>, holds: bool) {
         let terms = [1.0, sample.value, sample.uncertainty, activity];
         let interval = previous.map(|previous| seconds(previous.abs_diff(sample.time)));
         if let Some(((last, before), interval)) = self.last.zip(interval) {
@@ -34,8 +34,7 @@ impl Sums {
         }
         add(&mut self.plain, terms, 1.0);
         self.since.get_or_insert(sample.time);
-        self.samples += 1;
-        self.last = Some((terms, interval));
+        self.last = Some((terms, interval.filter(|_| !holds)));
     }
 
     /// Ends a seen stretch.

@@ -3,6 +3,9 @@
 //! Samples come in time order. Between them the course is a straight line. Durations are counted for three courses: as
 //! measured, and shifted by the guard band to the better and to the worse.
 //!
+//! A moment may have several readings, such as the extremes of an interval. For each limit, the course passes through the mildest
+//! of them. The others have no known duration, so on the worse course they last for the whole time since the moment before.
+//!
 //! Continuous inquiries store these types, and members of different versions read them. So a new field needs a default,
 //! and a field without one must still be written.
 
@@ -10,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::kinetic::Kinetic;
 use super::limits::{Limits, SideLimits};
-use super::sample::{MEASURED, SHIFTS, Sample, part, seconds};
+use super::sample::{MEASURED, SHIFTS, Sample, WORSE, part, seconds};
 use super::sums::Sums;
 use crate::dissent::Dissenters;
 use crate::finding::{Excursion, Gap, MAX_STRETCHES, Present, State};
@@ -40,6 +43,8 @@ pub(super) struct Tallies<'l> {
     pub(super) lead: Option<Tally>,
     /// Whether the period follows another one, so that a gap across its start is measured whole.
     pub(super) is_joined: bool,
+    /// Whether each sample holds until the next one.
+    pub(super) holds: bool,
     /// The samples for alarms, if the inquiry has alarms.
     pub(super) recent: Option<Recent>,
 }
@@ -62,6 +67,23 @@ impl Recent {
     }
 }
 
+/// What a summary learns at one time.
+struct Moment<'s> {
+    sample: Sample,
+    several: &'s [Sample],
+    states_accuracy: bool,
+    /// Whether the sample before it held until now.
+    follows_held: bool,
+    /// The longest time that an extreme may have lasted, if no sample before it tells.
+    max_gap: u64,
+}
+
+impl Moment<'_> {
+    fn readings(&self) -> &[Sample] {
+        if self.several.is_empty() { std::slice::from_ref(&self.sample) } else { self.several }
+    }
+}
+
 impl Tallies<'_> {
     /// Notes what happened at `time` in each summary that covers this time and does not know it yet.
     pub(super) fn at(&mut self, time: i64, note: impl Fn(&mut Tally)) {
@@ -74,15 +96,24 @@ impl Tallies<'_> {
         }
     }
 
-    /// Adds the next sample. `may_be_seen` is false if the time before it is unseen, however short it is.
-    pub(super) fn push(&mut self, sample: Sample, states_accuracy: bool, may_be_seen: bool) {
+    /// Adds the next sample. `may_be_seen` is false if the time before it is unseen, however short it is. If its moment has
+    /// `several` readings, they are in rising order, and the sample is their mean.
+    pub(super) fn push(
+        &mut self,
+        sample: Sample,
+        several: &[Sample],
+        states_accuracy: bool,
+        may_be_seen: bool,
+    ) {
+        let moment =
+            Moment { sample, several, states_accuracy, follows_held: self.holds, max_gap: self.max_gap };
         let lead_last = self.lead.as_ref().and_then(|lead| lead.last).filter(|_| self.is_joined);
         let is_far = lead_last.is_some_and(|last| last.time.abs_diff(sample.time) > self.max_gap);
         let (limits, max_gap) = (self.limits, if may_be_seen && !is_far { self.max_gap } else { 0 });
         let add = |tally: &mut Tally, before: Option<Sample>| {
             let previous = tally.last.filter(|last| last.time == tally.until).or(before);
             let is_seen = tally.reach(sample.time, max_gap);
-            tally.push(limits, previous.filter(|_| is_seen), sample, states_accuracy);
+            tally.push(limits, previous.filter(|_| is_seen), &moment);
         };
         if sample.time < self.period.from {
             return add(self.lead.get_or_insert_with(|| Tally::new(limits, sample.time)), None);
@@ -97,7 +128,7 @@ impl Tallies<'_> {
         if let Some(recent) = &mut self.recent
             && recent.before.is_none_or(|before| before.time < sample.time)
         {
-            recent.samples.push(sample);
+            recent.samples.extend(moment.readings());
         }
     }
 
@@ -134,6 +165,9 @@ pub(super) struct Tally {
     /// End of the time that is covered.
     pub(super) until: i64,
     pub(super) last: Option<Sample>,
+    /// The least and the greatest reading of that sample's moment, if it had several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spread: Option<[f64; 2]>,
     /// The state at `until`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) present: Option<Present>,
@@ -159,7 +193,7 @@ pub(super) struct Tally {
     pub(super) ahead: Option<i64>,
     /// The time of a reading beyond the limits from a clock that was set back to before the inquiry.
     pub(super) backdated: Option<i64>,
-    /// The first moment of which one instrument has two different rows.
+    /// The first moment of which an input of a formula has two different rows.
     pub(super) ambiguous: Option<i64>,
     /// In the order of [`Limits::sides`].
     pub(super) sides: Vec<Side>,
@@ -231,6 +265,15 @@ pub(super) struct Spell {
     current: u64,
 }
 
+impl Spell {
+    fn add(&mut self, lasted: u64, goes_on: bool) {
+        self.total = self.total.saturating_add(lasted);
+        let current = self.current.saturating_add(lasted);
+        self.longest = self.longest.max(current);
+        self.current = if goes_on { current } else { 0 };
+    }
+}
+
 impl Tally {
     pub(super) fn new(limits: &Limits, from: i64) -> Self {
         let side = |side: &SideLimits| Side {
@@ -249,6 +292,7 @@ impl Tally {
     /// Takes over the moving windows of the time before the period, and its lasting excursions if the course `is_unbroken`.
     /// Totals begin anew.
     fn go_on_from(&mut self, lead: Self, is_unbroken: bool) {
+        self.spread = lead.spread;
         self.kinetic = lead.kinetic.into_iter().map(Kinetic::without_past_windows).collect();
         for (side, before) in self.sides.iter_mut().zip(lead.sides).filter(|_| is_unbroken) {
             side.open = before.open;
@@ -271,27 +315,48 @@ impl Tally {
     }
 
     /// `previous` is the sample before, if a straight line leads from it to this one.
-    fn push(&mut self, limits: &Limits, previous: Option<Sample>, sample: Sample, states_accuracy: bool) {
+    fn push(&mut self, limits: &Limits, previous: Option<Sample>, moment: &Moment<'_>) {
+        let Moment { sample, states_accuracy, follows_held, .. } = *moment;
+        let readings = moment.readings();
+        let (least, greatest) = (readings[0], readings[readings.len() - 1]);
+        let end_of_line =
+            |from: Sample, to: Sample| if follows_held { Sample { time: to.time, ..from } } else { to };
         self.accuracy_is_known &= states_accuracy;
         for (side, of) in self.sides.iter_mut().zip(&limits.sides) {
-            if let Some(previous) = previous {
-                side.segment(limits, of, previous, sample);
+            let (mildest, worst) = if of.is_upper { (least, greatest) } else { (greatest, least) };
+            let worst = (readings.len() > 1).then_some(worst);
+            if let Some(mut from) = previous {
+                from.value = self.spread.map_or(from.value, |spread| spread[usize::from(!of.is_upper)]);
+                side.segment(limits, of, from, end_of_line(from, mildest), worst);
+            } else if let Some(worst) = worst {
+                side.before_first(limits, of, worst, moment.max_gap);
             }
-            side.sample(of, sample, states_accuracy || limits.risk.is_none());
+            // The mildest reading comes last, because it decides whether an excursion goes on.
+            for at in 0..readings.len() {
+                let reading = readings[if of.is_upper { readings.len() - 1 - at } else { at }];
+                side.sample(of, reading, states_accuracy || limits.risk.is_none());
+            }
         }
         for (kinetic, of) in self.kinetic.iter_mut().zip(&limits.kinetic) {
-            previous.inspect(|previous| kinetic.segment(limits, *of, *previous, sample));
+            previous.inspect(|from| kinetic.segment(limits, *of, *from, end_of_line(*from, sample)));
         }
-        if self.least.is_none_or(|least| sample.value < least.value) {
-            self.least = Some(sample);
+        if self.least.is_none_or(|known| least.value < known.value) {
+            self.least = Some(least);
         }
-        if self.greatest.is_none_or(|greatest| sample.value > greatest.value) {
-            self.greatest = Some(sample);
+        if self.greatest.is_none_or(|known| greatest.value > known.value) {
+            self.greatest = Some(greatest);
         }
-        self.sums.add(sample, limits.activity(sample.value), previous.map(|previous| previous.time));
-        self.samples += 1;
+        let (mut activity, mut state) = (limits.activity(least.value), self.state_at(limits, least.value));
+        self.spread = (readings.len() > 1).then_some([least.value, greatest.value]);
+        if self.spread.is_some() {
+            activity = activity.midpoint(limits.activity(greatest.value));
+            state = state.max(self.state_at(limits, greatest.value));
+        }
+        self.sums.add(sample, activity, previous.map(|previous| previous.time), follows_held);
+        self.sums.samples += readings.len() as u64;
+        self.samples += readings.len() as u64;
         self.last = Some(sample);
-        self.enter(self.state_at(limits, sample.value), sample.time);
+        self.enter(state, sample.time);
     }
 
     /// The state that the latest value leads to.
@@ -376,7 +441,17 @@ impl Side {
         }
     }
 
-    fn segment(&mut self, limits: &Limits, of: &SideLimits, from: Sample, to: Sample) {
+    /// Counts the time that the `worst` of several readings may have lasted, when no line leads to its moment.
+    fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: u64) {
+        for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
+            if of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond {
+                spells[WORSE].add(length, true);
+            }
+        }
+    }
+
+    /// `worst` is the worst reading at the end of the line, if that moment has several.
+    fn segment(&mut self, limits: &Limits, of: &SideLimits, from: Sample, to: Sample, worst: Option<Sample>) {
         let length = from.time.abs_diff(to.time);
         let beyond = |level: f64, shift: f64| {
             [from, to].map(|sample| of.turned(sample.value) + shift * limits.band(&sample) - level)
@@ -389,12 +464,18 @@ impl Side {
             self.open.get_or_insert((depths[1], begun)).1.until = at(end);
         }
         for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
-            for (spell, shift) in spells.iter_mut().zip(SHIFTS) {
-                let depths = beyond(spell_limit.beyond, shift);
-                let lasted = above(depths).map_or(0, |(start, end)| part(length, end - start));
-                spell.total += lasted;
-                spell.longest = spell.longest.max(spell.current + lasted);
-                spell.current = if depths[1] > 0.0 { spell.current + lasted } else { 0 };
+            let may_have_lasted =
+                worst.is_some_and(|worst| of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond);
+            for (course, (spell, shift)) in spells.iter_mut().zip(SHIFTS).enumerate() {
+                if course == WORSE && may_have_lasted {
+                    spell.add(length, true);
+                } else {
+                    let depths = beyond(spell_limit.beyond, shift);
+                    spell.add(
+                        above(depths).map_or(0, |(start, end)| part(length, end - start)),
+                        depths[1] > 0.0,
+                    );
+                }
             }
         }
     }

@@ -201,7 +201,7 @@ fn an_overload_confirms_nothing_unless_others_saw_that_all_was_well() {
     let observed = [of_series("a", overloaded), of_series("b", steady(5.01)), of_series("c", steady(5.02))];
     let alone = decide(&["a"], &observed[..1], false, 0);
     assert_eq!(alone.verdict, Verdict::Inconclusive);
-    assert!(alone.reasons[0].contains("overloaded"), "{:?}", alone.reasons);
+    assert!(alone.reasons[0].contains("over its range for 1 min"), "{:?}", alone.reasons);
     assert!((alone.estimates[0].value - 5.0).abs() < 0.1);
     assert_eq!(decide(&["a", "b", "c"], &observed, false, 1).verdict, Verdict::Verified);
 }

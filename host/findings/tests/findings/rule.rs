@@ -126,8 +126,8 @@ fn rows_without_times_are_judged_one_by_one() {
 }
 
 #[test]
-fn two_different_rows_for_one_moment_confirm_nothing() {
-    for (second, verdict) in [(5.0, Verified), (5.1, Inconclusive), (9.0, Falsified)] {
+fn two_different_rows_for_one_moment_are_both_judged() {
+    for (second, verdict) in [(5.0, Verified), (5.1, Verified), (7.9, Inconclusive), (9.0, Falsified)] {
         let mut rows = logger("a", 5, &record(20, &[(10, 1, second)]));
         rows.observation.series[0].times[10] -= 5 * MINUTE;
         assert_verdict(&checked(&[rows], |_| ()), verdict);
@@ -275,7 +275,7 @@ fn suspicions_are_remarks_and_change_no_verdict() {
 
     let finding = checked(&[logger("a", 5, &record(12, &[(5, 1, -127.0)]))], |_| ());
     assert_verdict(&finding, Falsified);
-    assert!(finding.remarks[0].contains("--null-value=-127"), "{:?}", finding.remarks);
+    assert!(finding.remarks[0].contains("null_values: [-127]"), "{:?}", finding.remarks);
 
     let mut difference = logger("a", 5, &[30.0; 10]);
     "K".clone_into(&mut difference.observation.series[0].unit);

@@ -135,7 +135,8 @@ fn columns_of<'m>(
     };
     let mut columns: Vec<_> = match plugin.as_str() {
         "table" => {
-            let several = parameter("value").and_then(Value::as_array).into_iter().flatten();
+            let several =
+                ["value", "extremes"].into_iter().filter_map(|key| parameter(key)?.as_array()).flatten();
             let numbers = several.filter_map(Value::as_str).chain(text("value")).chain(text("uncertainty"));
             let conditions = parameter("where").and_then(Value::as_object).into_iter().flatten();
             let conditions = conditions.map(|(name, wanted)| {

@@ -255,6 +255,7 @@ static CALIBRATION: Object = object(
             list_of(&CALIBRATION_POINT_ITEM, MAX_CALIBRATION_POINTS),
             "Corrections by reading.",
         ),
+        optional("offset", ANY_NUMBER, "What is added to every reading, beside the corrections of `points`."),
         optional(
             "drift",
             Shape::Text(TextRule::Drift),

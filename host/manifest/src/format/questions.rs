@@ -112,6 +112,11 @@ static REQUIREMENT: Object = Object {
         optional("min", ANY_NUMBER, "Smallest value that conforms."),
         optional("max", ANY_NUMBER, "Largest value that conforms."),
         optional(
+            "max_mkt",
+            ANY_NUMBER,
+            "Largest mean kinetic temperature of the whole period that conforms.",
+        ),
+        optional(
             "warning",
             Shape::Object(&WARNING),
             "Inner limits for the present state of a continuous inquiry.",
@@ -144,7 +149,7 @@ static REQUIREMENT: Object = Object {
         optional("decision", Shape::Object(&DECISION), "How measurement uncertainty enters the decision."),
     ],
     rest: None,
-    one_of: &["min", "max"],
+    one_of: &["min", "max", "max_mkt"],
 };
 static WARNING: Object = Object {
     name: "warning",

@@ -204,6 +204,9 @@ pub struct Calibration {
     pub due: Option<i64>,
     /// Corrections by reading, ascending.
     pub points: Vec<CalibrationPoint>,
+    /// What is added to every reading.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offset: Option<f64>,
     /// Largest change of the error in a year.
     pub drift_per_year: Option<f64>,
     /// The step of the instrument's display.

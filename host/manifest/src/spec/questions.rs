@@ -125,6 +125,9 @@ pub struct Requirement {
     pub min: Option<f64>,
     /// Largest value that conforms.
     pub max: Option<f64>,
+    /// Largest mean kinetic temperature of the whole period that conforms.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_mkt: Option<f64>,
     /// Inner limits, beyond which the present state is a warning. No verdict depends on them, so older members may ignore them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<WarningLimits>,

@@ -26,6 +26,8 @@ pub(super) struct Selection<'a, 'n> {
     /// `None` for all.
     instruments: Option<Vec<&'a str>>,
     pub(super) period: RangeInclusive<i64>,
+    /// Whether the readings outside of `period` are drawn too.
+    pub(super) shows_outside: bool,
     /// Whether the readings are drawn by their number, although no requirement says that they have no times.
     is_numbered: bool,
     finding: &'a Finding,
@@ -39,6 +41,8 @@ pub(super) struct Series<'a> {
     /// The readings that no axiom excluded.
     pub(super) usable: Reduced,
     pub(super) excluded: Reduced,
+    /// The readings before and after the period, if they are drawn.
+    pub(super) outside: [Reduced; 2],
     /// The worst answer to a requirement at this instrument.
     pub(super) decision: Option<Decision>,
     pub(super) ink: Ink,
@@ -79,6 +83,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             requirements,
             instruments: instruments.map(|all| all.iter().map(String::as_str).collect()),
             period: i64::MIN..=i64::MAX,
+            shows_outside: false,
             is_numbered: false,
             finding,
             numbers,
@@ -102,6 +107,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
                 recorded.chain(asked.subjects.iter().map(|one| one.subject.as_str())).collect(),
             ),
             period: if is_all_timed { asked.from..=asked.until } else { i64::MIN..=i64::MAX },
+            shows_outside: false,
             is_numbered: false,
             finding,
             numbers,
@@ -161,7 +167,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
                 let is_listed = self.instruments.as_ref().is_none_or(|all| all.contains(&number.instrument));
                 last = Some((number.instrument, is_listed));
             }
-            last.is_some_and(|(_, is_listed)| is_listed) && self.period.contains(&number.time)
+            last.is_some_and(|(_, is_listed)| is_listed)
+                && (self.shows_outside || self.period.contains(&number.time))
         };
         let selected = self.numbers.of(&self.quantity).filter(is_wanted);
         selected.map(move |number| Number { value: convert(number.value), ..number })
@@ -180,10 +187,16 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
                 current = series.iter().position(|one| one.name == name).unwrap_or(series.len());
             }
             if current == series.len() {
-                let (usable, excluded) = Default::default();
-                series.push(Series { name, usable, excluded, decision: None, ink: Ink::Quiet });
+                let (usable, excluded, outside) = Default::default();
+                series.push(Series { name, usable, excluded, outside, decision: None, ink: Ink::Quiet });
             }
             let one = &mut series[current];
+            if !self.period.contains(&time) {
+                if !is_excluded {
+                    one.outside[usize::from(time > *self.period.end())].push(Reading { time, value });
+                }
+                return;
+            }
             let time = if has_times { time } else { (one.usable.count + one.excluded.count + 1) as i64 };
             (if is_excluded { &mut one.excluded } else { &mut one.usable }).push(Reading { time, value });
         };
@@ -200,11 +213,18 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         for one in &mut series {
             one.usable.finish();
             one.excluded.finish();
+            one.outside.iter_mut().for_each(Reduced::finish);
         }
         self.order(&mut series);
         let left_out = series.len().saturating_sub(MAX_SERIES);
         series.truncate(MAX_SERIES);
         Records { series, left_out, incomparable }
+    }
+
+    /// Whether each reading of a record holds until the next one.
+    pub(super) fn holds(&self, series: &Series<'_>) -> bool {
+        let mut records = self.requirements.iter().flat_map(|asked| &asked.records);
+        records.any(|record| record.instrument == series.name && record.holds)
     }
 
     /// The parts of a record between its gaps.

@@ -125,14 +125,16 @@ pub(crate) fn draw(
     Ok((title, drawing))
 }
 
-/// The chart of a requirement's period, and its title.
+/// The chart of a requirement's period, and its title. `shows_outside` adds the readings around the period.
 pub(crate) fn draw_requirement(
     asked: &RequirementFinding,
     finding: &Finding,
     numbers: &Numbers<'_>,
     times: &Times,
+    shows_outside: bool,
 ) -> (String, Drawing) {
-    let selection = Selection::of_requirement(asked, finding, numbers);
+    let mut selection = Selection::of_requirement(asked, finding, numbers);
+    selection.shows_outside = shows_outside;
     let title = capitalized(&frame::with_unit(&selection.quantity, &selection.unit));
     let drawing = over_time::draw(&title, "", &selection, Mark::Lines, times);
     (title, drawing)

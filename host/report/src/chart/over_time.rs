@@ -17,6 +17,8 @@ use crate::times::Times;
 /// Diameter of a reading that is drawn as a dot, and of an excluded one.
 const DOT: f64 = 4.5;
 const EXCLUDED_DOT: f64 = 3.0;
+/// A shorter grey line also has a dot for each reading.
+const MAX_DOTS: usize = 20;
 
 /// How the readings of an instrument are drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,12 +47,28 @@ pub(super) fn draw(
     };
     let periods = limits.iter().filter(|_| has_times);
     let (first, last) = periods.fold(recorded, |ends, one| with_period(ends, one.asked, selection));
+    // The period keeps at least a third of the width.
+    let reach = first.abs_diff(last);
+    let near = first.saturating_sub_unsigned(reach)..=last.saturating_add_unsigned(reach);
+    let outside = || {
+        records
+            .series
+            .iter()
+            .flat_map(|series| &series.outside)
+            .flat_map(|part| &part.kept)
+            .filter(|one| near.contains(&one.time))
+    };
+    let (first, last) =
+        outside().fold((first, last), |(first, last), one| (first.min(one.time), last.max(one.time)));
 
     // Excluded readings do not set the scale: they may lie so far off that all others are one flat line.
     let levels: Vec<_> = limits.iter().flat_map(Limits::levels).collect();
     let of_estimate = estimate.iter().flat_map(|course| course.upper.kept.iter().chain(&course.lower.kept));
-    let values =
-        usable().chain(of_estimate).map(|one| one.value).chain(levels.iter().map(|level| level.value));
+    let values = usable()
+        .chain(outside())
+        .chain(of_estimate)
+        .map(|one| one.value)
+        .chain(levels.iter().map(|level| level.value));
     let values = range(values).or_else(|| range(all().map(|one| one.value))).unwrap_or_default();
     let margin = levels.iter().map(|level| LABEL.bold().width(&level.label) + 10.0).fold(0.0, f64::max);
     let mut frame = Frame::new(title, y_name, padded(values), margin.min(200.0));
@@ -72,6 +90,7 @@ pub(super) fn draw(
         }
     }
     draw_excluded(&mut frame, &x, &records);
+    draw_outside(&mut frame, &x, &records);
     // The first record needs most attention, so it lies on top.
     for (series, lines) in records.series.iter().zip(lines).rev() {
         let (dots, lines): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| line.len() == 1);
@@ -82,7 +101,9 @@ pub(super) fn draw(
     estimate.iter().for_each(|course| course.draw(&mut frame, &x));
     draw_levels(&mut frame, levels);
     if has_times {
-        draw_period(&mut frame, &x, &limits);
+        if !selection.shows_outside {
+            draw_period(&mut frame, &x, &limits);
+        }
         limits.iter().take(1).for_each(|one| one.draw_extremes(&mut frame, &x));
         frame.x_axis(&x.ticks(times), &times.name());
     } else {
@@ -129,7 +150,42 @@ fn lines_of(
     if mark == Mark::Dots {
         return series.usable.kept.iter().map(|reading| vec![at(reading)]).collect();
     }
-    selection.parts(series).map(|part| part.iter().map(at).collect()).collect()
+    let holds = selection.holds(series);
+    let line = |part: &[Reading]| {
+        let mut line: Vec<Point> = Vec::new();
+        for moment in part.chunk_by(|a, b| a.time == b.time) {
+            // The readings of one moment are an upright stroke, which the line meets in its middle.
+            let mean = moment.iter().map(|one| one.value).sum::<f64>() / moment.len() as f64;
+            let middle = at(&Reading { value: mean, ..moment[0] });
+            line.extend(line.last().filter(|_| holds).map(|before| (middle.0, before.1)));
+            line.push(middle);
+            if moment.len() > 1 {
+                line.extend(moment.iter().map(at).chain([middle]));
+            }
+        }
+        line
+    };
+    selection.parts(series).map(line).collect()
+}
+
+/// Grey lines for the readings before and after the period.
+fn draw_outside(frame: &mut Frame, x: &TimeAxis, records: &Records<'_>) {
+    const PEN: Pen = Pen::new(Ink::Quiet, 1.4);
+    let sides = || records.series.iter().flat_map(|series| &series.outside);
+    let is_drawn = |one: &&Reading| (x.first..=x.last).contains(&one.time);
+    for part in sides().flat_map(|side| side.parts(None)) {
+        let line: Vec<Point> =
+            part.iter().filter(is_drawn).map(|one| (x.at(one.time), frame.y.at(one.value))).collect();
+        if line.len() < MAX_DOTS {
+            frame.drawing.dots(line.clone(), EXCLUDED_DOT, Ink::Quiet);
+        }
+        frame.drawing.lines(vec![line], PEN);
+    }
+    if let count @ 1.. = sides().map(|side| side.count).sum() {
+        let is_cut = !sides().flat_map(|side| &side.kept).all(|one| is_drawn(&one));
+        let cut = if is_cut { " (the nearest are drawn)" } else { "" };
+        frame.explain(Key::Line(PEN), format!("{} outside the period{cut}", counted(count, "reading")));
+    }
 }
 
 /// Small grey dots. Those beyond the scale lie on its edge.

@@ -11,12 +11,11 @@ use inquisitor_findings::finding::Verdict;
 use inquisitor_findings::format::counted_as;
 use unicode_width::UnicodeWidthStr;
 
-pub(crate) use self::advice::{for_audience, settling};
 use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, PLAIN, Page, plain};
 use crate::files::{self, Account};
 use crate::text::printable;
 use crate::times::Times;
-use crate::{Summary, verdict};
+use crate::{Audience, Summary, verdict};
 
 /// Narrower than this nothing can be aligned.
 const MIN_WIDTH: usize = 40;
@@ -24,16 +23,6 @@ const MIN_WIDTH: usize = 40;
 const MAX_WIDTH: usize = 120;
 /// Sentences of one kind under the verdict.
 const MAX_ANSWERS: usize = 3;
-
-/// How the reader of a summary asked the question.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Audience {
-    /// With a manifest. Advice is a line to add to it.
-    Manifest,
-    /// With the flags of `check`. Advice is a flag. The files come before the figures, because the reader has yet to see how
-    /// they were understood.
-    Flags,
-}
 
 /// The finding as a person reads it at a glance, in lines of at most `width` columns (40 to 120; a single word that is
 /// longer stays whole). Colours are ANSI sequences, and only used if `color` is set; nothing is said by colour alone.
@@ -43,8 +32,8 @@ pub fn console_summary(input: &Summary<'_>, audience: Audience, width: usize, co
 }
 
 /// The summary as part of a report.
-pub(crate) fn plain_summary(input: &Summary<'_>, width: usize, times: &Times) -> String {
-    write(input, Audience::Manifest, Page::new(width, false), times)
+pub(crate) fn plain_summary(input: &Summary<'_>, audience: Audience, width: usize, times: &Times) -> String {
+    write(input, audience, Page::new(width, false), times)
 }
 
 fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times) -> String {
@@ -52,10 +41,11 @@ fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times)
     let accounts = files::accounts(input.steps, times);
     head(&mut page, input, audience, times);
     advice::all(&mut page, finding, audience, times);
-    if audience == Audience::Flags {
+    // A user of `check` has yet to see how the files were understood.
+    if audience != Audience::Manifest {
         files_read(&mut page, &accounts, audience);
     }
-    requirements::all(&mut page, finding, times);
+    requirements::all(&mut page, finding, audience, times);
     belief::belief(&mut page, input, times);
     figures::estimates(&mut page, finding, times);
     figures::derived(&mut page, finding, times);
@@ -79,12 +69,11 @@ fn files_read(page: &mut Page, accounts: &[Account<'_>], audience: Audience) {
     for account in accounts {
         let path = (BOLD, format!("Read {}:", printable(account.path)));
         page.unbroken_line(&[path, plain(format!(" {}", printable(&account.summary)))]);
+        for (name, text) in account.facts.iter().filter(|_| audience != Audience::Manifest) {
+            page.line(INDENT, 2 * INDENT, &[(DIM, format!("{name}: {}", printable(text)))]);
+        }
         for note in &account.notes {
-            page.line(
-                INDENT,
-                2 * INDENT,
-                &[(DOUBTFUL, format!("! {}", printable(&for_audience(note, audience))))],
-            );
+            page.line(INDENT, 2 * INDENT, &[(DOUBTFUL, format!("! {}", printable(&audience.words(note))))]);
         }
     }
 }
@@ -97,14 +86,17 @@ fn head(page: &mut Page, input: &Summary<'_>, audience: Audience, times: &Times)
         Verdict::Inconclusive => (DOUBTFUL, "?"),
         Verdict::Falsified => (BAD, "✗"),
     };
-    let verdict = format!("{mark} {}", finding.verdict);
-    let indent = verdict.width() + 2;
+    let verdict = match finding.verdict {
+        Verdict::Measured => format!("{mark} {}", finding.verdict),
+        code => format!("{mark} {} ({code})", code.in_words()),
+    };
+    let indent = (verdict.width() + 2).min(MIN_WIDTH / 2);
     let title = printable(input.name).into_owned();
     page.line(0, indent, &[(style.bold(), verdict), (BOLD, format!("  {title}"))]);
-    let headlines = verdict::headlines(finding).into_iter().map(|(_, headline)| headline).collect();
+    let headlines =
+        verdict::headlines(finding).into_iter().map(|(_, headline)| audience.words(&headline)).collect();
     let answers = verdict::other_answers(finding).into_iter().cloned().collect();
-    let remarks =
-        finding.remarks.iter().map(|remark| format!("! {}", for_audience(remark, audience))).collect();
+    let remarks = finding.remarks.iter().map(|remark| format!("! {}", audience.words(remark))).collect();
     let kinds: [(_, _, Vec<String>); 3] =
         [(BOLD, MAX_LINES, headlines), (PLAIN, MAX_ANSWERS, answers), (DOUBTFUL, MAX_ANSWERS, remarks)];
     for (style, most, sentences) in kinds {

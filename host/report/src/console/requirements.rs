@@ -5,6 +5,7 @@ use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
 use inquisitor_findings::format;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, Page, Piece, name, plain};
+use crate::Audience;
 use crate::key_figures::{self, KeyFigures};
 use crate::text::printable;
 use crate::times::Times;
@@ -13,14 +14,14 @@ use crate::verdict::worst_first;
 /// Reasons that are shown for one requirement. The reports have them all.
 const MAX_REASONS: usize = 5;
 
-pub(super) fn all(page: &mut Page, finding: &Finding, times: &Times) {
+pub(super) fn all(page: &mut Page, finding: &Finding, audience: Audience, times: &Times) {
     for asked in worst_first(finding).into_iter().take(MAX_LINES) {
-        one(page, asked, times);
+        one(page, asked, audience, times);
     }
     page.rest(finding.requirements.len(), "requirement", "requirements");
 }
 
-fn one(page: &mut Page, asked: &RequirementFinding, times: &Times) {
+fn one(page: &mut Page, asked: &RequirementFinding, audience: Audience, times: &Times) {
     let id = if asked.id == asked.quantity { String::new() } else { format!("{}: ", name(&asked.id)) };
     page.section(
         "Requirement",
@@ -45,7 +46,11 @@ fn one(page: &mut Page, asked: &RequirementFinding, times: &Times) {
     let reasons: Vec<_> = reasons.filter(|(_, reason)| !headline.ends_with(reason.as_str())).collect();
     for (subject, reason) in reasons.iter().take(MAX_REASONS) {
         let subject = if figures.len() > 1 { format!("{}: ", name(subject)) } else { String::new() };
-        page.line(INDENT, 2 * INDENT, &[plain(format!("- {subject}{}", printable(&times.local(reason))))]);
+        page.line(
+            INDENT,
+            2 * INDENT,
+            &[plain(format!("- {subject}{}", printable(&audience.words(&times.local(reason)))))],
+        );
     }
     if reasons.len() > MAX_REASONS {
         let more = format::counted(reasons.len() - MAX_REASONS, "more reason");

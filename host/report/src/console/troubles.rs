@@ -4,11 +4,10 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, counted_as};
 
 use super::page::{BAD, DIM, INDENT, MAX_LINES, Page, name, plain};
-use super::{Audience, for_audience};
-use crate::StepOutcome;
 use crate::losses::{self, Unreadable};
 use crate::text::printable;
 use crate::times::Times;
+use crate::{Audience, StepOutcome};
 
 /// Unreadable rows that are listed. The others are counted.
 const MAX_UNREADABLE: usize = 5;
@@ -21,7 +20,7 @@ pub(super) fn unreadable(page: &mut Page, finding: &Finding, audience: Audience,
     }
     page.section("Not read", &counted_as(number, "row or message", "rows or messages"));
     let line = |row: &Unreadable<'_>| {
-        let why = for_audience(row.why, audience);
+        let why = audience.words(row.why);
         vec![plain(name(row.instrument)), plain(&*row.when), plain(printable(&why))]
     };
     let lines: Vec<_> = rows.iter().take(MAX_UNREADABLE).map(line).collect();

@@ -37,7 +37,12 @@ fn write(block: &Block, page: &mut String) -> fmt::Result {
         Block::Paragraph(paragraph) => writeln!(page, "<p>{}</p>", inline(paragraph)),
         Block::Note(note) => writeln!(page, "<p class=\"note\">{}</p>", inline(note)),
         Block::Answer { verdict, headlines, sentences } => {
-            writeln!(page, "<div{}>\n<strong>{verdict}</strong>", class("answer", tone(*verdict)))?;
+            writeln!(
+                page,
+                "<div{}>\n<strong>{}</strong>",
+                class("answer", tone(*verdict)),
+                verdict.in_words()
+            )?;
             for one in headlines {
                 writeln!(page, "<p><b{}>{}</b></p>", class("", one.tone), inline(&one.text))?;
             }

@@ -25,7 +25,7 @@ fn write(block: &Block, text: &mut String) -> fmt::Result {
         }
         Block::Paragraph(paragraph) | Block::Note(paragraph) => writeln!(text, "{}", escape(paragraph)),
         Block::Answer { verdict, headlines, sentences } => {
-            writeln!(text, "**{verdict}**")?;
+            writeln!(text, "**{}**", verdict.in_words())?;
             headlines.iter().try_for_each(|one| writeln!(text, "\n**{}**", escape(&one.text)))?;
             sentences.iter().try_for_each(|one| writeln!(text, "\n{}", escape(one)))
         }

@@ -39,7 +39,7 @@ pub(crate) enum Block {
         headlines: Vec<Cell>,
         sentences: Vec<String>,
     },
-    /// Lines to copy into a manifest, each with the condition under which it is right.
+    /// Lines or options to copy, each with the condition under which it is right.
     Advice(Vec<(String, String)>),
     /// Names with their values.
     Facts(Vec<(String, String)>),

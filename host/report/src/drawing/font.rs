@@ -1,8 +1,13 @@
-//! The font that PDF reports embed. Its widths also lay out SVG charts: Helvetica and Arial have almost the same.
+//! Text as glyphs. PDF reports embed the built-in font, and its widths also lay out SVG charts: Helvetica and Arial have almost the
+//! same. An [`installed`] font stands in for the characters that it lacks.
 
 use std::sync::LazyLock;
 
-use ttf_parser::{Face, GlyphId};
+use rustybuzz::{Direction, Face, UnicodeBuffer};
+use ttf_parser::GlyphId;
+use unicode_bidi::{Level, ParagraphBidiInfo};
+
+use super::installed;
 
 /// How heavy the letters are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -11,46 +16,136 @@ pub(crate) enum Weight {
     Bold,
 }
 
-static FACES: LazyLock<[Face<'static>; 2]> = LazyLock::new(|| {
-    Weight::ALL.map(|weight| Face::parse(weight.file(), 0).expect("the fonts in the binary are valid"))
+pub(crate) struct Font {
+    /// Its PostScript name.
+    pub(crate) name: String,
+    pub(crate) file: &'static [u8],
+    /// Its position in a file with several fonts.
+    pub(crate) index: u32,
+    pub(crate) face: Face<'static>,
+}
+
+/// Glyphs of one font, from left to right.
+pub(crate) struct Run {
+    pub(crate) font: &'static Font,
+    pub(crate) glyphs: Vec<Glyph>,
+}
+
+/// Lengths are for a font of size 1.
+pub(crate) struct Glyph {
+    pub(crate) id: GlyphId,
+    /// The character that a search or a copy finds.
+    pub(crate) letter: char,
+    pub(crate) advance: f64,
+    /// To the right and upwards, as for an accent.
+    pub(crate) offset: (f64, f64),
+}
+
+static BUILT_IN: LazyLock<[Font; 2]> = LazyLock::new(|| {
+    let font = |name: &str, file| Font::new(name, file, 0).expect("the fonts in the binary are valid");
+    [
+        font("Roboto-Regular", include_bytes!("../../fonts/Roboto-Regular.ttf")),
+        font("Roboto-Bold", include_bytes!("../../fonts/Roboto-Bold.ttf")),
+    ]
 });
 
-impl Weight {
-    pub(crate) const ALL: [Self; 2] = [Self::Regular, Self::Bold];
-
-    /// The font's PostScript name.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Regular => "Roboto-Regular",
-            Self::Bold => "Roboto-Bold",
-        }
-    }
-
-    pub(crate) fn file(self) -> &'static [u8] {
-        match self {
-            Self::Regular => include_bytes!("../../fonts/Roboto-Regular.ttf"),
-            Self::Bold => include_bytes!("../../fonts/Roboto-Bold.ttf"),
-        }
-    }
-
-    pub(crate) fn face(self) -> &'static Face<'static> {
-        &FACES[self as usize]
-    }
-
-    /// The character that is drawn for `letter`, and its glyph. A character that the font lacks becomes U+FFFD.
-    pub(crate) fn glyph(self, letter: char) -> (char, GlyphId) {
-        let similar = match letter {
-            '✓' => '√',
-            '✗' => '×',
-            other => other,
-        };
-        let drawn = |letter: char| Some((letter, self.face().glyph_index(letter)?));
-        drawn(similar).or_else(|| drawn(char::REPLACEMENT_CHARACTER)).unwrap_or((letter, GlyphId(0)))
+impl Font {
+    pub(super) fn new(name: &str, file: &'static [u8], index: u32) -> Option<Self> {
+        Some(Self { name: name.to_owned(), file, index, face: Face::from_slice(file, index)? })
     }
 
     /// The width of a glyph at size 1.
-    pub(crate) fn advance(self, glyph: GlyphId) -> f64 {
-        f64::from(self.face().glyph_hor_advance(glyph).unwrap_or(0)) / f64::from(self.face().units_per_em())
+    pub(crate) fn advance(&self, glyph: GlyphId) -> f64 {
+        self.scaled(self.face.glyph_hor_advance(glyph).unwrap_or(0).into())
+    }
+
+    fn scaled(&self, units: i32) -> f64 {
+        f64::from(units) / f64::from(self.face.units_per_em())
+    }
+
+    /// The glyph of a character by itself. A character that the font lacks becomes U+FFFD.
+    fn glyph(&self, letter: char) -> Glyph {
+        let drawn = |letter: char| Some((letter, self.face.glyph_index(letter)?));
+        let (letter, id) = drawn(similar(letter))
+            .or_else(|| drawn(char::REPLACEMENT_CHARACTER))
+            .unwrap_or((letter, GlyphId(0)));
+        Glyph { id, letter, advance: self.advance(id), offset: (0.0, 0.0) }
+    }
+
+    /// The glyphs of a text in a script whose letters may join or change places.
+    fn shaped(&self, text: &str, is_right_to_left: bool) -> Vec<Glyph> {
+        let mut buffer = UnicodeBuffer::new();
+        buffer.push_str(text);
+        buffer.set_direction(if is_right_to_left { Direction::RightToLeft } else { Direction::LeftToRight });
+        let shaped = rustybuzz::shape(&self.face, &[], buffer);
+        let glyph = |(info, at): (&rustybuzz::GlyphInfo, &rustybuzz::GlyphPosition)| Glyph {
+            id: GlyphId(u16::try_from(info.glyph_id).unwrap_or(0)),
+            letter: text.get(info.cluster as usize..).and_then(|rest| rest.chars().next()).unwrap_or(' '),
+            advance: self.scaled(at.x_advance),
+            offset: (self.scaled(at.x_offset), self.scaled(at.y_offset)),
+        };
+        shaped.glyph_infos().iter().zip(shaped.glyph_positions()).map(glyph).collect()
+    }
+}
+
+impl Weight {
+    fn font(self) -> &'static Font {
+        &BUILT_IN[self as usize]
+    }
+
+    fn has(self, letter: char) -> bool {
+        self.font().face.glyph_index(similar(letter)).is_some()
+    }
+
+    /// Whether no font has a character of the text.
+    pub(crate) fn lacks_some(self, text: &str) -> bool {
+        text.chars().any(|letter| !self.has(letter) && installed::with(letter).is_none())
+    }
+
+    /// The width of a text at size 1.
+    pub(crate) fn width(self, text: &str) -> f64 {
+        if text.chars().all(|letter| self.has(letter)) {
+            return text.chars().map(|letter| self.font().glyph(letter).advance).sum();
+        }
+        self.runs(text).iter().flat_map(|run| &run.glyphs).map(|glyph| glyph.advance).sum()
+    }
+
+    /// A line of text from left to right.
+    pub(crate) fn runs(self, text: &str) -> Vec<Run> {
+        if text.is_empty() {
+            return Vec::new();
+        }
+        let (levels, stretches) = ParagraphBidiInfo::new(text, Some(Level::ltr())).visual_runs(0..text.len());
+        let mut runs = Vec::new();
+        for stretch in stretches {
+            let (is_right_to_left, first) = (levels[stretch.start].is_rtl(), runs.len());
+            let with_font =
+                |letter: char| (letter, (!self.has(letter)).then(|| installed::with(letter)).flatten());
+            let letters: Vec<(char, Option<&'static Font>)> = text[stretch].chars().map(with_font).collect();
+            for part in letters.chunk_by(|a, b| a.1.map(std::ptr::from_ref) == b.1.map(std::ptr::from_ref)) {
+                let (letters, font) =
+                    (part.iter().map(|(letter, _)| *letter), part[0].1.unwrap_or(self.font()));
+                let glyphs = match (part[0].1, is_right_to_left) {
+                    (Some(_), _) => font.shaped(&letters.collect::<String>(), is_right_to_left),
+                    (None, true) => letters.rev().map(|letter| font.glyph(letter)).collect(),
+                    (None, false) => letters.map(|letter| font.glyph(letter)).collect(),
+                };
+                runs.push(Run { font, glyphs });
+            }
+            if is_right_to_left {
+                runs[first..].reverse();
+            }
+        }
+        runs
+    }
+}
+
+/// The character that the built-in font has in place of a mark of the terminal.
+fn similar(letter: char) -> char {
+    match letter {
+        '✓' => '√',
+        '✗' => '×',
+        other => other,
     }
 }
 
@@ -58,13 +153,23 @@ impl Weight {
 mod tests {
     use super::*;
 
+    fn drawn(weight: Weight, text: &str) -> String {
+        weight.runs(text).iter().flat_map(|run| &run.glyphs).map(|glyph| glyph.letter).collect()
+    }
+
     #[test]
-    fn the_font_has_the_signs_of_measurement_and_replaces_what_it_lacks() {
-        for weight in Weight::ALL {
-            for letter in "°±µΩΩτ√×∞≤≥−²³·…“”•ßőșЖї".chars() {
-                assert_eq!(weight.glyph(letter).0, letter);
-            }
-            assert_eq!(weight.glyph('冷').0, char::REPLACEMENT_CHARACTER);
+    fn the_font_has_the_signs_of_measurement_and_replaces_what_no_font_has() {
+        for weight in [Weight::Regular, Weight::Bold] {
+            assert!("°±µΩΩτ√×∞≤≥−²³·…“”•ßőșЖї".chars().all(|letter| weight.has(letter)));
+            assert!(weight.lacks_some("a\u{378}"));
+            assert_eq!(drawn(weight, "a\u{378}"), "a\u{fffd}");
         }
+    }
+
+    #[test]
+    fn words_that_are_read_from_the_right_keep_their_order() {
+        let expected =
+            if Weight::Regular.lacks_some("אבג") { "a � 12 �� b" } else { "a ג 12 בא b" };
+        assert_eq!(drawn(Weight::Regular, "a אב 12 ג b"), expected);
     }
 }

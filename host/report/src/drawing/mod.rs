@@ -1,6 +1,7 @@
 //! Lines, areas and texts on a plane. Charts and the pages of a PDF are drawings, so a chart is the same in SVG and in PDF.
 
 pub(crate) mod font;
+mod installed;
 mod svg;
 
 use self::font::Weight;
@@ -132,7 +133,7 @@ impl Style {
     }
 
     pub(crate) fn width(self, text: &str) -> f64 {
-        self.size * text.chars().map(|letter| self.weight.advance(self.weight.glyph(letter).1)).sum::<f64>()
+        self.size * self.weight.width(text)
     }
 
     /// The text, or as much of its beginning and end as fits into `width`. Names often differ only at their ends.

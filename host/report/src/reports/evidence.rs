@@ -9,7 +9,7 @@ use super::{Report, fact};
 use crate::document::Block;
 use crate::files::{self, Account};
 use crate::times::Times;
-use crate::{SOFTWARE, StepOutcome};
+use crate::{Audience, SOFTWARE, StepOutcome};
 
 impl Report<'_, '_> {
     pub(super) fn steps(&mut self, title: &str, is_listed: impl Fn(&StepOutcome) -> bool) {
@@ -53,7 +53,7 @@ impl Report<'_, '_> {
                 Substrate::Push { .. } => "Rows that were pushed while the inquiry ran.".to_owned(),
                 Substrate::File { .. } | Substrate::Brought { .. } | Substrate::Files { .. } => {
                     let new = source.files().into_iter().filter(|file| seen.insert(file.path.clone()));
-                    blocks.extend(new.map(|file| file_facts(&file, &accounts)));
+                    blocks.extend(new.map(|file| file_facts(&file, &accounts, self.options.audience)));
                     continue;
                 }
             };
@@ -107,7 +107,7 @@ impl Report<'_, '_> {
     }
 }
 
-fn file_facts(file: &NamedFile, accounts: &[Account<'_>]) -> Block {
+fn file_facts(file: &NamedFile, accounts: &[Account<'_>], audience: Audience) -> Block {
     let account = accounts.iter().find(|account| account.path == file.path);
     let sha256 = match (&file.sent, account.map_or(&[][..], |account| &account.digests)) {
         (Some(sent), _) => sent.sha256.clone(),
@@ -119,7 +119,8 @@ fn file_facts(file: &NamedFile, accounts: &[Account<'_>]) -> Block {
     let mut facts = vec![fact("File", format!("{}{sent}", file.path)), fact("SHA-256", sha256)];
     if let Some(account) = account {
         facts.push(fact("Read as", &account.summary));
-        facts.extend(account.notes.iter().map(|note| fact("Note", note)));
+        facts.extend(account.facts.iter().map(|(name, text)| fact(name, text)));
+        facts.extend(account.notes.iter().map(|note| fact("Note", audience.words(note))));
     }
     Block::Facts(facts)
 }

@@ -17,7 +17,7 @@ impl Report<'_, '_> {
         let headlines = verdict::headlines(finding);
         let more = headlines.len().saturating_sub(MAX_ANSWERS);
         let headline =
-            |(decision, text): (_, String)| Cell { text: self.times.local(&text), tone: Some(decision) };
+            |(decision, text): (_, String)| Cell { text: self.own_words(&text), tone: Some(decision) };
         let mut headlines: Vec<Cell> = headlines.into_iter().take(MAX_ANSWERS).map(headline).collect();
         let mut sentences: Vec<String> = verdict::other_answers(finding)
             .into_iter()
@@ -44,7 +44,10 @@ impl Report<'_, '_> {
         for asked in finding.requirements.iter().filter(|asked| !asked.advice.is_empty()) {
             let it = if finding.requirements.len() > 1 { asked.id.as_str() } else { "it" };
             self.blocks.push(Block::Heading(3, format!("What would settle {it}")));
-            let lines = asked.advice.iter().map(|one| (one.line(), self.times.local(&one.condition)));
+            let lines = asked
+                .advice
+                .iter()
+                .map(|one| self.options.audience.settling(finding, asked, one, self.times));
             self.blocks.push(Block::Advice(lines.collect()));
         }
     }
@@ -64,7 +67,12 @@ impl Report<'_, '_> {
 
     /// A sentence of the finding as a report prints it.
     pub(super) fn sentence(&self, sentence: &str) -> String {
-        text::sentence(&self.times.local(sentence))
+        text::sentence(&self.own_words(sentence))
+    }
+
+    /// A text of the finding with the report's times and the reader's terms.
+    pub(super) fn own_words(&self, text: &str) -> String {
+        self.options.audience.words(&self.times.local(text))
     }
 
     /// The sentences of the finding that no other section shows. `has_exclusions` says that the report has a table of

@@ -24,9 +24,12 @@ impl Report<'_, '_> {
                 records.filter(|record| record.instrument == *id).filter_map(|record| record.alone).max();
             let statuses =
                 planned.calibrations.iter().filter_map(|one| status(one, spans.get(id.as_str()).copied()));
+            let is_in_file =
+                self.loggers(id).any(|logger| logger.calibrated.is_some() || logger.due.is_some());
+            let otherwise = if is_in_file { "stated in the file" } else { "none stated" };
             rows.push(vec![
                 id.clone().into(),
-                statuses.max_by_key(|status| status.tone).unwrap_or_else(|| "none stated".to_owned().into()),
+                statuses.max_by_key(|status| status.tone).unwrap_or_else(|| otherwise.to_owned().into()),
                 alone.map_or_else(|| String::new().into(), Cell::from),
                 summary.map_or(0, |summary| summary.readings).to_string().into(),
                 summary.map_or(0, |summary| summary.excluded).to_string().into(),
@@ -76,7 +79,7 @@ fn status(calibration: &Calibration, span: Option<(i64, i64)>) -> Option<Cell> {
 }
 
 /// The unit of a calibration's figures: its own, or that of the instrument's readings.
-fn unit<'a>(observed: &'a [Observed], id: &str, calibration: &'a Calibration) -> &'a str {
+pub(super) fn unit<'a>(observed: &'a [Observed], id: &str, calibration: &'a Calibration) -> &'a str {
     let is_meant =
         |quantity: &String| calibration.quantity.as_ref().is_none_or(|calibrated| calibrated == quantity);
     let shown = || {
@@ -89,9 +92,12 @@ fn unit<'a>(observed: &'a [Observed], id: &str, calibration: &'a Calibration) ->
     calibration.unit.as_deref().or_else(shown).unwrap_or("1")
 }
 
+/// A date of a certificate has no zone.
+pub(super) fn day(date: i64) -> String {
+    times::day(&Times::utc().zoned(date))
+}
+
 fn detail(id: &str, calibration: &Calibration, unit: &str) -> Vec<String> {
-    // A date of a certificate has no zone.
-    let day = |date: Option<i64>| date.map(|date| times::day(&Times::utc().zoned(date)));
     let figure = |value: f64| format::with_unit(&format::significant(value, 3), difference_unit(unit));
     let worst =
         calibration.points.iter().max_by(|a, b| a.expanded_uncertainty.total_cmp(&b.expanded_uncertainty));
@@ -107,8 +113,8 @@ fn detail(id: &str, calibration: &Calibration, unit: &str) -> Vec<String> {
         calibration.quantity.clone(),
         calibration.serial.clone(),
         calibration.certificate.clone(),
-        day(calibration.date),
-        day(calibration.due),
+        calibration.date.map(day),
+        calibration.due.map(day),
         parts.into_iter().flatten().reduce(|a, b| format!("{a}, {b}")),
     ];
     cells.map(Option::unwrap_or_default).to_vec()

@@ -10,6 +10,7 @@ mod head;
 mod instruments;
 mod requirement;
 mod stretches;
+mod subject;
 mod unreadable;
 
 use inquisitor_findings::finding::Finding;
@@ -17,6 +18,7 @@ use inquisitor_findings::numbers::Numbers;
 use inquisitor_manifest::spec::ArtifactKind;
 
 use crate::document::{Block, Cell, Document, Table};
+use crate::parameters::ArtifactOptions;
 use crate::times::Times;
 use crate::{ReportError, ReportInput, console};
 
@@ -29,6 +31,7 @@ pub(crate) struct Report<'a, 'n> {
     finding: &'a Finding,
     numbers: &'a Numbers<'n>,
     times: &'a Times,
+    options: &'a ArtifactOptions,
     /// Names and descriptions of the files that the report carries.
     attachments: &'a [(String, String)],
     blocks: Vec<Block>,
@@ -42,9 +45,10 @@ impl<'a, 'n> Report<'a, 'n> {
         input: &'a ReportInput<'a>,
         numbers: &'a Numbers<'n>,
         times: &'a Times,
+        options: &'a ArtifactOptions,
         attachments: &'a [(String, String)],
     ) -> Self {
-        Self { input, finding: input.finding, numbers, times, attachments, blocks: Vec::new() }
+        Self { input, finding: input.finding, numbers, times, options, attachments, blocks: Vec::new() }
     }
 
     pub(crate) fn write(mut self, kind: ArtifactKind, title: &str) -> Result<Document, ReportError> {
@@ -64,6 +68,7 @@ impl<'a, 'n> Report<'a, 'n> {
             ArtifactKind::ConsoleSummary => {
                 self.blocks.push(Block::Code(console::plain_summary(
                     &self.input.summary(),
+                    self.options.audience,
                     CONSOLE_WIDTH,
                     self.times,
                 )));
@@ -78,6 +83,7 @@ impl<'a, 'n> Report<'a, 'n> {
     /// For people who decide: the answer, the figures, and how to check them.
     fn executive_summary(&mut self) {
         self.head();
+        self.subject();
         self.requirements(false);
         self.belief();
         self.estimates();
@@ -92,6 +98,7 @@ impl<'a, 'n> Report<'a, 'n> {
     /// Everything that the finding holds.
     fn detailed_report(&mut self) -> Result<(), ReportError> {
         self.head();
+        self.subject();
         self.requirements(false);
         self.belief();
         self.estimates();
@@ -119,6 +126,7 @@ impl<'a, 'n> Report<'a, 'n> {
     /// For an auditor: the verdict, the chart and the key figures, then the evidence, then lines to sign on.
     fn compliance_report(&mut self) {
         self.head();
+        self.subject();
         self.requirements(true);
         self.belief();
         self.estimates();

@@ -22,7 +22,10 @@ impl Report<'_, '_> {
             }
             self.terms(asked);
             if with_charts && position < MAX_CHARTS {
-                let (title, drawing) = chart::draw_requirement(asked, finding, self.numbers, self.times);
+                // The readings around a period of a continuous inquiry belong to other reports.
+                let is_finished = !self.input.plan.is_continuous();
+                let (title, drawing) =
+                    chart::draw_requirement(asked, finding, self.numbers, self.times, is_finished);
                 let file = chart::file_of(&asked.quantity, &self.input.plan.analysis.visualizations, finding);
                 self.blocks.push(Block::Chart { title, file, drawing });
             }

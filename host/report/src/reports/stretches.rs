@@ -41,7 +41,7 @@ impl Report<'_, '_> {
             subjects.iter().flat_map(|subject| subject.reasons.iter().map(move |reason| (subject, reason)));
         let told = |(subject, reason): (&&SubjectFinding, &String)| match subjects.len() {
             1 => self.sentence(reason),
-            _ => format!("{}: {}.", subject.subject, self.times.local(reason)),
+            _ => format!("{}: {}.", subject.subject, self.own_words(reason)),
         };
         let mut reasons: Vec<String> = reasons.map(told).collect();
         let more = reasons.len().saturating_sub(MAX_ROWS);

@@ -57,11 +57,11 @@ fn pages(case: &Case) -> Vec<Vec<String>> {
             stream.lines().filter(|line| line.starts_with('<')).filter_map(|line| line.split_once(' '));
         pairs.map(|(glyph, letter)| (code(&string(glyph)), code(&string(letter)))).collect()
     };
-    // The regular font, then the bold one.
+    // The bold font, then the regular one.
     let fonts: Vec<_> = streams.iter().filter(|stream| stream.contains("beginbfchar")).map(map).collect();
     let lines = |page: &String| {
         let line = |object: &str| {
-            let font = &fonts[usize::from(object.starts_with("/Roboto-Bold"))];
+            let font = &fonts[usize::from(!object.starts_with("/Roboto-Bold"))];
             let shown = string(object.lines().find_map(|line| line.strip_suffix(" Tj")).unwrap());
             String::from_utf16(&shown.chunks(2).map(|glyph| font[&code(glyph)]).collect::<Vec<_>>()).unwrap()
         };
@@ -122,8 +122,8 @@ fn a_report_says_if_it_has_no_readings_attached() {
 #[test]
 fn a_character_that_the_font_lacks_is_marked_and_explained() {
     let mut case = fridge();
-    case.plan.name = "Холодильник 冷 (a\\b)".into();
+    case.plan.name = "Холодильник \u{378} (a\\b)".into();
     let first = &pages(&case)[0];
     assert_eq!(first[1], "Холодильник \u{fffd} (a\\b)");
-    assert!(first.last().unwrap().contains("a character that the font lacks"));
+    assert!(first.last().unwrap().contains("a character that no installed font has"));
 }

@@ -40,12 +40,13 @@ impl Badge {
     }
 
     pub(super) fn of_verdict(verdict: Verdict) -> Self {
-        match verdict {
-            Verdict::Verified => Self::new("good", "Verified"),
-            Verdict::Measured => Self::new("plain", "Measured"),
-            Verdict::Inconclusive => Self::new("warn", "Inconclusive"),
-            Verdict::Falsified => Self::new("bad", "Falsified"),
-        }
+        let tone = match verdict {
+            Verdict::Verified => "good",
+            Verdict::Measured => "plain",
+            Verdict::Inconclusive => "warn",
+            Verdict::Falsified => "bad",
+        };
+        Self::new(tone, verdict.in_words())
     }
 
     pub(super) fn of_decision(decision: Decision) -> Self {

@@ -1,18 +1,24 @@
 //! Turns the parser's description of a file into the form that a step records.
 
-use inquisitor_findings::files::{ColumnRead, FileRead, Label, Zone};
+use inquisitor_columns::quantity_in;
+use inquisitor_findings::files::{ColumnRead, ColumnRole, FileRead, Label, Logger, Role, Zone};
+use inquisitor_findings::units;
 use inquisitor_substrate::description::{self, Description, ZoneOrigin};
+use inquisitor_substrate::roles;
 
 /// Characters of a column name or a label that are recorded.
 const MAX_TEXT: usize = 100;
 /// Columns of one file that are recorded.
 const MAX_COLUMNS: usize = 64;
 
-/// `unit` is that of all readings, if they have the same one.
-pub(super) fn file_read(path: &str, description: Description, unit: Option<&str>, most: usize) -> FileRead {
+/// How a file was read. `unit` is that of all readings, if they have the same one. The lists have at `most` so many entries.
+pub fn file_read(path: &str, description: Description, unit: Option<&str>, most: usize) -> FileRead {
     // With several columns, only the instrument knows which one gave the readings.
     let unit = unit.filter(|_| description.columns_read.len() == 1);
+    let roles = roles(&description).take(most.min(MAX_COLUMNS)).collect();
+    let description::Logger { model, serial, calibrated, due } = description.logger;
     let column = |column: description::ColumnRead| ColumnRead {
+        is_unit_given: description.given_units.contains(&column.name),
         name: shortened(&column.name),
         taken_as: unit.filter(|unit| column.unit.as_deref() != Some(unit)).map(shortened),
         unit: column.unit,
@@ -45,8 +51,37 @@ pub(super) fn file_read(path: &str, description: Description, unit: Option<&str>
         },
         skipped_lines: description.skipped.total(),
         assumptions: description.assumptions,
+        roles,
+        logger: Logger { model, serial, calibrated, due },
         labels: labels.into_iter().take(most.min(description::MAX_LABELS)).map(label).collect(),
     }
+}
+
+/// The role of each column for the instrument that read the file. Columns that were joined into a time are not listed again.
+fn roles(description: &Description) -> impl Iterator<Item = ColumnRole> {
+    let unit = |name: &str| description.parameters.get("units").and_then(|units| units.get(name)?.as_str());
+    let is_read = |name: &str| description.columns_read.iter().any(|read| read.name == name);
+    let is_alike = move |name: &str| {
+        description.columns_read.iter().any(|read| match read.unit.as_deref().zip(unit(name)) {
+            Some((read, own)) => units::is_comparable(read, own),
+            None => quantity_in(name).is_some() && quantity_in(name) == quantity_in(&read.name),
+        })
+    };
+    let joined = usize::from(description.parameters.contains_key("join"));
+    description.roles.iter().take(description.roles.len().saturating_sub(joined)).map(move |(name, role)| {
+        let role = match role {
+            roles::Role::Extreme(main) if is_read(name) && is_read(main) => Role::Extreme,
+            _ if is_read(name) => Role::Reading,
+            roles::Role::Time => Role::Time,
+            roles::Role::Extreme(main) if is_alike(main) || is_read(main) => Role::NotChosen,
+            roles::Role::Measurement if is_alike(name) => Role::NotChosen,
+            roles::Role::Measurement | roles::Role::Extreme(_) | roles::Role::Other => Role::OtherQuantity,
+            roles::Role::Label => Role::Label,
+            roles::Role::Limit => Role::Limit,
+            roles::Role::Unknown => Role::Unknown,
+        };
+        ColumnRole { name: shortened(name), role }
+    })
 }
 
 fn shortened(text: &str) -> String {

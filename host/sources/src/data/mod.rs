@@ -15,7 +15,7 @@ use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::batch::Source;
 
-use self::description::file_read;
+pub use self::description::file_read;
 pub(crate) use self::original::Original;
 use crate::context::Host;
 

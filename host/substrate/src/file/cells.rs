@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use inquisitor_units::OVERLOAD;
+
 use super::dialect::Dialect;
 use super::record::Record;
 use super::time::History;
@@ -87,12 +89,21 @@ pub(super) fn read<'a>(
             _ => Err(NO_INTEGER.to_owned()),
         },
     };
+    let is_possible =
+        |number: f64| dialect.columns[column].possible.contains(&number) || number.abs() == OVERLOAD;
+    let cell = match cell {
+        Ok(Cell::Number(number)) if !is_possible(number) => Err(IMPOSSIBLE.to_owned()),
+        Ok(Cell::Integer(integer)) if !is_possible(integer as f64) => Err(IMPOSSIBLE.to_owned()),
+        cell => cell,
+    };
     cell.or_else(|why| match is_missing() {
         true => Ok(Cell::Absent),
         false => Err(Unreadable::Cell(holds(why))),
     })
 }
 
+const IMPOSSIBLE: &str =
+    "is not a possible value; if it stands for a missing reading, add it to `null_values`";
 const NO_INTEGER: &str = "is not an integer of 64 bits; declare the column in `types` as `number`";
 
 /// A text as it is written. One that is not UTF-8, beyond the part that decided the encoding, is read as Windows wrote it.

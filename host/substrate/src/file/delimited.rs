@@ -29,6 +29,8 @@ pub(super) struct Layout {
     pub(super) unit_rows: Vec<Record>,
     /// The number of columns.
     pub(super) width: usize,
+    /// The number of fields that nearly all rows have; 0 if a shorter row means nothing.
+    pub(super) full: usize,
     pub(super) shape: Shape,
 }
 
@@ -43,6 +45,17 @@ impl Layout {
                 .chain(&self.unit_rows)
                 .chain(&self.preamble)
                 .any(|line| line.is_like(record))
+    }
+
+    /// Whether a row has numbers, and may have lost a cell between them. A row may leave out texts at its end, if its other cells
+    /// fit their columns.
+    fn may_be_shifted(&self, record: &Record) -> bool {
+        let look = |column: usize| Look::of(record.trimmed(column));
+        let numeric = || self.shape.numeric().filter(|column| *column < self.full);
+        record.len() < self.full
+            && record.fault.is_none()
+            && (1..record.len()).any(|column| look(column) == Look::Number)
+            && numeric().any(|column| column >= record.len() || look(column) == Look::Text)
     }
 
     /// Whether a record that is no plain row is the header of another table. It has only names, and either one of them is also in
@@ -159,7 +172,11 @@ impl Delimited {
             ));
         }
         if !splits_numbers && record.filled() <= width {
-            return None;
+            let (fields, full) = (record.len(), self.layout.full);
+            let is_short = self.layout.may_be_shifted(record);
+            return is_short.then(|| {
+                format!("{} has {fields} fields, and other rows have {full}", record.written(delimiter))
+            });
         }
         let mut mended = record.clone();
         let is_paired = delimiter != Delimiter::COMMA || mend_numbers(&mut mended);

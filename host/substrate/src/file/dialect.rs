@@ -1,5 +1,6 @@
 //! Everything that it takes to read one file: the result of its options and of detection.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use super::content::Input;
@@ -35,6 +36,8 @@ pub(super) struct Column {
     pub(super) ignores_case: bool,
     /// Whether the column was found inside of a JSON object or list.
     pub(super) is_nested: bool,
+    /// The values that its quantity can have.
+    pub(super) possible: RangeInclusive<f64>,
 }
 
 /// How numbers and their absence are written.

@@ -27,6 +27,7 @@ mod value;
 mod window;
 
 pub use self::detect::unit_in_name;
+pub(crate) use self::detect::words;
 pub use self::limits::{MAX_COLUMNS, MAX_LINE_BYTES, MAX_SKIPPED_ROWS, SAMPLE_ROWS};
 pub use self::options::TextFormat;
 pub use self::origin::Origin;
@@ -58,6 +59,8 @@ pub struct Opened<'a> {
     /// The byte at which the text begins.
     pub(crate) start: u64,
     pub(crate) origin: Origin,
+    /// Whether the text was made of a sheet.
+    pub(crate) is_sheet: bool,
     /// Set when nobody waits for the rows any more.
     pub(crate) stop: Arc<AtomicBool>,
 }
@@ -65,7 +68,7 @@ pub struct Opened<'a> {
 impl<'a> Opened<'a> {
     /// `name` is what messages call the file. Its extension may choose the format.
     pub fn new(file: File, name: &'a str, origin: Origin) -> Self {
-        Self { file, path: name, start: 0, origin, stop: Arc::default() }
+        Self { file, path: name, start: 0, origin, is_sheet: false, stop: Arc::default() }
     }
 
     /// All reading ends soon after `stop` is set, so it may run on a thread that cannot be interrupted.
@@ -89,8 +92,9 @@ pub(crate) fn read(
     parameters: &Parameters,
     amend: impl FnOnce(&mut Description),
 ) -> Result<Arc<dyn Source>, OpenError> {
-    let Opened { file, path, start, origin, stop } = opened;
+    let Opened { file, path, start, origin, is_sheet, stop } = opened;
     let options = options::read(path, parameters, origin).map_err(OpenError::Parameters)?;
+    let options = options::Options { is_sheet, ..options };
     let mut content =
         Content { store: Store::File(Arc::new(file)), range: start..u64::MAX, encoding: None, stop };
     let mut description = Description { parameters: parameters.clone(), ..Description::default() };

@@ -36,6 +36,8 @@ pub(super) struct Options {
     pub(super) format: Option<TextFormat>,
     /// Whether the text is one message of many, which need not have all columns that the parameters name.
     pub(super) is_message: bool,
+    /// Whether the text was made of a sheet. Its cells keep their columns, however short a row is.
+    pub(super) is_sheet: bool,
     pub(super) delimiter: Option<Delimiter>,
     /// The delimiter that `format` or the extension suggests.
     pub(super) usual_delimiter: Option<Delimiter>,
@@ -149,6 +151,7 @@ pub(super) fn read(
     let options = Options {
         format: named.or(is_delimited.then_some(TextFormat::Delimited)),
         is_message: false,
+        is_sheet: false,
         delimiter: delimiter(&mut reader, comment),
         usual_delimiter: match format.as_deref() {
             Some("csv") => Some(Delimiter::COMMA),

@@ -156,6 +156,23 @@ impl FileRecords {
         cells::read(&self.dialect, column, &self.record, &mut self.column_states.borrow_mut()[column])
     }
 
+    /// Adds the reading of a void row to the reason. False if the row has only values that nobody reads.
+    fn note_untimed(&mut self) -> bool {
+        let columns = &self.dialect.columns;
+        let numeric = (0..columns.len())
+            .filter(|column| matches!(columns[*column].info.kind, ColumnType::Number | ColumnType::Integer));
+        let (used, others): (Vec<usize>, Vec<usize>) = numeric.partition(|column| self.used.contains(column));
+        let is_filled = |column: &&usize| !self.record.trimmed(**column).is_empty();
+        let Some(reading) = used.iter().find(is_filled) else {
+            // A torn row has lost its end, so only a value after the time shows that the row is whole.
+            return used.is_empty()
+                || !others.iter().filter(is_filled).any(|column| Some(*column) > self.clock);
+        };
+        let text = shown(&self.record.text(*reading));
+        self.void = self.void.take().map(|why| format!("{text} is not judged, because {why}"));
+        true
+    }
+
     /// Marks the current row.
     fn lose(&mut self, why: &str) {
         let why = format!("{}: {why}", self.record.place());
@@ -290,6 +307,9 @@ impl Records for FileRecords {
                 None
             })
         });
+        if self.record.fault.is_none() && self.void.is_some() && !self.note_untimed() {
+            return false;
+        }
         if let Some(fault) = self.record.fault.take() {
             if !self.used.iter().any(|column| fault.loses(&self.dialect.columns[*column].info.name)) {
                 return false;
@@ -327,10 +347,12 @@ impl Records for FileRecords {
         if of.unit_column.is_none() && numbers.null_numbers.is_empty() {
             let field = self.record.get(column);
             let bytes = match kind {
-                ColumnType::Number => {
-                    short_decimal(field, numbers.mark).map(|number| target.push_number(number))
-                }
-                ColumnType::Integer => short_integer(field).map(|integer| target.push_integer(integer)),
+                ColumnType::Number => short_decimal(field, numbers.mark)
+                    .filter(|number| of.possible.contains(number))
+                    .map(|number| target.push_number(number)),
+                ColumnType::Integer => short_integer(field)
+                    .filter(|integer| of.possible.contains(&(*integer as f64)))
+                    .map(|integer| target.push_integer(integer)),
                 _ => None,
             };
             if let Some(bytes) = bytes {

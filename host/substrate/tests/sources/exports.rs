@@ -28,6 +28,49 @@ fn refusal(text: &str, column: &str) -> String {
 }
 
 #[test]
+fn a_date_with_its_hour_is_no_unix_time() {
+    for name in ["MESS_DATUM", "Time", "When"] {
+        let (log, _) =
+            export(format!("{name};T\n2018091523;13.7\n2018091600;13.9\n"), "T", &json!({})).unwrap();
+        assert_eq!(log.rows, ["2018-09-15T23:00:00Z 13.7", "2018-09-16T00:00:00Z 13.9"], "{name}");
+    }
+}
+
+#[test]
+fn rows_before_the_clock_was_set_stay_below_the_header() {
+    let early = "20s after startup,21.5,\n90s after startup,,3.1\n".repeat(6);
+    let later = Vec::from_iter((10..60).map(|minute| format!("2026-03-22 08:{minute},4.6,3.1\n")));
+    let (_folder, source) =
+        open_text("a.csv", format!("Timestamp,Temp,Tilt\n{early}{}", later.concat()), &json!({}));
+    let source = source.unwrap();
+    rows(
+        &*source,
+        &Selection { columns: vec!["Timestamp".into(), "Temp".into()], ..Selection::default() },
+        99,
+    )
+    .unwrap();
+    let lost = source.lost(0);
+    assert!(lost.len() == 6 && lost[0].why.starts_with("line 2: \"21.5\" is not judged"), "{lost:?}");
+}
+
+#[test]
+fn the_logger_is_named_in_the_preamble_the_header_or_a_column() {
+    for (above, row, model, serial) in [
+        ("Device: Tag 2\n Serial: 130500\nTime,T\n", "V", Some("Tag 2"), Some("130500")),
+        ("Model:,RC-5,Serial No.:,EF71\nGateway serial,9\nTime,T\n", "V", Some("RC-5"), Some("EF71")),
+        ("Time,\"T, °C (LGR S/N: 2002, SEN S/N: 2003)\"\n", "V", None, Some("2002")),
+        ("Time,T,Serial Number\n", "V,00111", None, Some("00111")),
+        ("Serial number,0000\nTime,T,Serial\n", "V,#", None, None),
+    ] {
+        let (_folder, source) =
+            open_text("a.csv", text(above, &format!("2026-03-22 08:MM,{row}"), ""), &json!({}));
+        let source = source.unwrap();
+        let logger = source.description().unwrap().logger;
+        assert_eq!((logger.model.as_deref(), logger.serial.as_deref()), (model, serial), "{above}");
+    }
+}
+
+#[test]
 fn each_shape_gives_the_same_record() {
     const ISO: &str = "2026-03-22 08:MM:00,V";
     #[rustfmt::skip]
@@ -51,6 +94,14 @@ fn each_shape_gives_the_same_record() {
         ("Date;Time;Temp\n", "22.03.2026;08:MM;W", "Max;;12\n", "Temp", None),
         ("sensor,time,Temp\n", "door,2026-03-22 08:MM,V", "Total,,16.1\n", "Temp", None),
         ("Time, Temp [°C]\n", "2026-03-22 08:MM, \"W\"", "", "Temp [°C]", CELSIUS),
+        ("Päivä;Aika;Temp\n", "22.03.2026;08.MM;W", "", "Temp", None),
+        ("a;b;Temp\n", "22.03.2026;08.MM.00;V", "", "Temp", None),
+        ("Date,HHMM,Temp\n", "2026-03-22,08MM,V", "", "Temp", None),
+        ("ID;MESS_DATUM;Temp\n", "320;2026032208MM;V", "", "Temp", None),
+        ("Time,Sensor 1 (F)\n", ISO, "", "Sensor 1 (F)", FAHRENHEIT),
+        ("1049;Unit;Grad C\nDatum;Uhrzeit;Luft\n", "22.03.2026;08:MM;W", "", "Luft", CELSIUS),
+        ("#1\tChannel 1:\tTemp(°C)\t3\n#2\tLine color:\t1\t2\n", "#\t22/03/2026 08:MM:00\tV", "", "Temp(°C)", CELSIUS),
+        ("[Channel 1]\n  Range =100\n[Data]\n3\n", "2026/03/22 08:MM:00.0   10.2   V", "", "column 4", None),
         ("date time temp\n", "2026-03-22  08:MM   V", "", "temp", None),
         ("Year,Month,Day,Hour,Minute,Temp\n", "2026,03,22,8,MM,V", "", "Temp", None),
         ("Date,Time,Temp\n", "46103,08:MM:00,V", "", "Temp", None),
@@ -129,17 +180,29 @@ fn nothing_that_looks_like_a_reading_is_skipped() {
     let row = "2026-03-22 08:MM,V";
     let table = text("Time,Temp\n", row, "");
     for (text, cause) in [
-        (format!("{table}2026-03-2X 08:30,40\n"), "line 5: column \"Time\" holds \"2026-03-2X 08:30\""),
-        (format!("{table}ERROR,40\n"), "line 5: column \"Time\" holds \"ERROR\""),
+        (
+            format!("{table}2026-03-2X 08:30,40\n"),
+            "line 5: \"40\" is not judged, because column \"Time\" holds \"2026-03-2X 08:30\"",
+        ),
+        (
+            format!("{table}ERROR,40\n"),
+            "line 5: \"40\" is not judged, because column \"Time\" holds \"ERROR\"",
+        ),
         (format!("{table}2026-03-22 08:30;40\n"), "line 5: column \"Time\""),
-        (format!("{table}Max,12\n2026-03-22 08:30,40\n"), "line 5: column \"Time\" holds \"Max\""),
+        (
+            format!("{table}Max,12\n2026-03-22 08:30,40\n"),
+            "line 5: \"12\" is not judged, because column \"Time\" holds \"Max\"",
+        ),
         (
             format!("{table}2026-03-22 08:30,4O\n"),
             "line 5: column \"Temp\" holds \"4O\", which is not a number",
         ),
-        (text("Time,Temp\n2026-03-2X 07:50,40\n", row, ""), "line 2: column \"Time\""),
+        (text("Time,Temp\n2026-03-2X 07:50,40\n", row, ""), "line 2: \"40\" is not judged"),
         (text("Time,Temp\n2026-03-22 07:50,ERR\n", row, ""), "line 2: column \"Temp\" holds \"ERR\""),
-        (text("Time,Temp\n2026-03-22 07:50,40\nLogger,restarted\n", row, ""), "line 3: column \"Time\""),
+        (
+            text("Time,Temp\n2026-03-22 07:50,40\nLogger,restarted\n", row, ""),
+            "line 3: \"restarted\" is not judged",
+        ),
         ("n,Temp\n1,40.5\nx,y\n2,4.5\n3,4.5\n4,4.5\n".to_owned(), "line 3: column \"Temp\" holds \"y\""),
     ] {
         let told = refusal(&text, "Temp");

@@ -2,6 +2,7 @@
 //!
 //! [`inquisitor_check`] writes a manifest. Everything after that is the code of `run` or `submit`.
 
+mod folder;
 mod outputs;
 
 use std::collections::BTreeMap;
@@ -94,18 +95,20 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
     if remote.is_named() && args.data_dir.is_some() && std::env::var_os("DATA_DIR").is_none() {
         bail!("--data-dir is for a check on this machine; leave it out, or leave out --server and --context");
     }
-    let outputs = Outputs::new(args)?;
-    let inputs: Vec<Input> = args.files.iter().unique().map(|file| outputs.input(file)).try_collect()?;
+    let files = folder::expand(&args.files)?;
+    let outputs = Outputs::new(args, &files)?;
+    let inputs: Vec<Input> = files.iter().unique().map(|file| outputs.input(file)).try_collect()?;
     let purpose = Purpose {
         report: outputs.report.as_ref().map(|(_, format)| *format),
+        advice: "options",
         is_saved: args.save.is_some(),
         tag: None,
     };
-    let exports = match inquisitor_check::open(&inputs, &args.options, purpose).await {
-        Ok(exports) => exports,
+    let files = match inquisitor_check::open(&inputs, &args.options, purpose).await {
+        Ok(files) => files,
         Err(questions) => bail!(questions.iter().join("\nerror: ")),
     };
-    let Written { text, notes } = inquisitor_check::write(&args.options, purpose, &exports)?;
+    let Written { text, assumptions, notes } = inquisitor_check::write(&args.options, purpose, &files)?;
     let differs =
         |path: &&PathBuf| path.is_file() && std::fs::read(path).is_ok_and(|old| old != text.as_bytes());
     if let Some(path) = args.save.as_ref().filter(differs) {
@@ -114,10 +117,14 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
             printable(&path.to_string_lossy())
         );
     }
-    let of_files =
-        exports.iter().flat_map(|export| export.notes.iter().map(|note| format!("{}: {note}", export.shown)));
-    notes.into_iter().chain(of_files).for_each(|note| print::note(&printable(&format!("note: {note}"))));
+    let of_files = files
+        .exports
+        .iter()
+        .flat_map(|export| export.notes.iter().map(|note| format!("{}: {note}", export.shown)));
+    for note in assumptions.into_iter().chain(notes).chain(of_files) {
+        print::note(&printable(&format!("note: {}", Audience::Flags.words(&note))));
+    }
     let name = args.save.as_ref().map_or_else(|| "<check>".to_owned(), |path| path.display().to_string());
     let manifest = input::Text { name, text, folder: outputs.folder.clone() };
-    Ok((outputs, inputs, manifest))
+    Ok((outputs, files.exports.into_iter().map(|export| export.input).collect(), manifest))
 }

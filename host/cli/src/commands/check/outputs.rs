@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use inquisitor_check::Input;
+use inquisitor_check::{Input, is_report};
 use inquisitor_report::printable;
 
 use crate::args::check::Check;
@@ -17,7 +17,7 @@ pub(super) struct Outputs {
 }
 
 impl Outputs {
-    pub(super) fn new(args: &Check) -> anyhow::Result<Self> {
+    pub(super) fn new(args: &Check, files: &[PathBuf]) -> anyhow::Result<Self> {
         let outputs = [("--report", &args.report), ("--save", &args.save), ("--bundle", &args.bundle)];
         for (position, (option, path)) in outputs.into_iter().enumerate() {
             if let Some((other, _)) =
@@ -30,11 +30,20 @@ impl Outputs {
                 bail!("{option} {}: name a file in a folder that exists", path.display());
             }
             let real = |path: &Path| std::fs::canonicalize(path).ok();
-            if real(path)
-                .is_some_and(|output| args.files.iter().any(|input| real(input).as_ref() == Some(&output)))
-            {
+            let is_input = real(path)
+                .is_some_and(|output| args.files.iter().any(|input| real(input).as_ref() == Some(&output)));
+            // An earlier report is not read if other files are.
+            if is_input && (files.len() == 1 || !is_report(path)) {
                 bail!("{option} {} would overwrite one of the files to check", path.display());
             }
+        }
+        let is_other_file =
+            |path: &&PathBuf| path.metadata().is_ok_and(|there| there.len() > 0) && !is_report(path);
+        if let Some(path) = args.report.as_ref().filter(is_other_file) {
+            bail!(
+                "--report would overwrite {}, which is no report of Inquisitor; choose another name",
+                path.display()
+            );
         }
         let report =
             args.report.as_ref().map(|path| anyhow::Ok((path.clone(), format_of(path)?))).transpose()?;

@@ -156,6 +156,7 @@ pub fn storage(of: Subject) -> Requirement {
         unit: Some("Cel".to_owned()),
         min: Some(2.0),
         max: Some(8.0),
+        max_mkt: None,
         of: Some(of),
         instruments: Vec::new(),
         from: None,

@@ -46,9 +46,9 @@ pub(super) fn of(block: &Block) -> Strips {
         Block::Answer { verdict, headlines, sentences } => {
             let ink = ink(tone(*verdict), Ink::Muted);
             let mut column =
-                Column::new(15.0, WIDTH - 27.0).with(CELL.bold().with_ink(ink), &verdict.to_string());
+                Column::new(15.0, WIDTH - 27.0).with(Style::new(16.0, ink).bold(), verdict.in_words());
             for one in headlines {
-                column = column.with(Style::new(13.5, self::ink(one.tone, Ink::Text)).bold(), &one.text);
+                column = column.with(Style::new(11.0, self::ink(one.tone, Ink::Text)).bold(), &one.text);
             }
             let column = sentences.iter().fold(column, |column, sentence| column.with(BODY, sentence));
             let background = |part: &mut Drawing| {

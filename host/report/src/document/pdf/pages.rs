@@ -94,7 +94,7 @@ impl<'a> Pages<'a> {
             page.text((LEFT, y), Anchor::Start, SMALL, &format!("{title} · {}", document.reference));
             page.text((right, y), Anchor::End, SMALL, &format!("Page {number} of {count}"));
             if page.shapes.iter().any(lacks_letters) {
-                let note = "\u{fffd} stands for a character that the font lacks. The attachments have the full names.";
+                let note = "\u{fffd} stands for a character that no installed font has. The attachments have the full names.";
                 page.text((LEFT, y + 11.0), Anchor::Start, SMALL, note);
             }
         }
@@ -107,7 +107,7 @@ fn height(strips: &[Drawing]) -> f64 {
 
 fn lacks_letters(shape: &Shape) -> bool {
     let Shape::Text(text) = shape else { return false };
-    text.text.chars().any(|letter| text.style.weight.glyph(letter).0 == char::REPLACEMENT_CHARACTER)
+    text.style.weight.lacks_some(&text.text)
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use ttf_parser::GlyphId;
 
 use super::deflated;
 use crate::ReportError;
-use crate::drawing::font::Weight;
+use crate::drawing::font::{Font, Run};
 use crate::drawing::{Anchor, Drawing, Ink, Point, Shape, Text};
 
 /// Glyphs are addressed by their numbers in the embedded font.
@@ -20,13 +20,15 @@ const IDENTITY: SystemInfo<'_> =
 /// Paints pages, and remembers which resources they need.
 #[derive(Default)]
 pub(super) struct Painter {
-    fonts: BTreeMap<Weight, Subset>,
+    /// By the name of the font.
+    fonts: BTreeMap<&'static str, Subset>,
     /// In percent.
     opacities: BTreeSet<u8>,
 }
 
 /// The glyphs of a font that are used.
 struct Subset {
+    font: &'static Font,
     numbers: GlyphRemapper,
     /// The character of each new number, so that the text can be searched and copied.
     letters: BTreeMap<u16, char>,
@@ -66,33 +68,42 @@ impl Painter {
     }
 
     fn text(&mut self, content: &mut Content, Text { at, anchor, angle, style, text }: &Text) {
-        let new = || Subset { numbers: GlyphRemapper::new(), letters: BTreeMap::new() };
-        let subset = self.fonts.entry(style.weight).or_insert_with(new);
-        let mut encoded = Vec::with_capacity(2 * text.len());
-        for (letter, glyph) in text.chars().map(|letter| style.weight.glyph(letter)) {
-            let number = subset.numbers.remap(glyph.0);
-            subset.letters.entry(number).or_insert(letter);
-            encoded.extend(number.to_be_bytes());
-        }
-        let before = match anchor {
+        let mut along = match anchor {
             Anchor::Start => 0.0,
-            Anchor::Middle => style.width(text) / 2.0,
-            Anchor::End => style.width(text),
+            Anchor::Middle => -style.width(text) / 2.0,
+            Anchor::End => -style.width(text),
         };
         let (sin, cos) = angle.to_radians().sin_cos();
         let [red, green, blue] = rgb(style.ink);
         content.set_fill_rgb(red, green, blue).begin_text();
-        content.set_font(Name(style.weight.name().as_bytes()), rounded(style.size));
-        content
-            .set_text_matrix([cos, -sin, -sin, -cos, at.0 - before * cos, at.1 + before * sin].map(rounded));
-        content.show(Str(&encoded)).end_text();
+        for Run { font, glyphs } in style.weight.runs(text) {
+            let new = || Subset { font, numbers: GlyphRemapper::new(), letters: BTreeMap::new() };
+            let subset = self.fonts.entry(&font.name).or_insert_with(new);
+            content.set_font(Name(font.name.as_bytes()), rounded(style.size));
+            // A viewer moves on by the width of each glyph, so only the others need a place of their own.
+            for part in glyphs.chunk_by(|a, b| a.offset == b.offset && a.advance == font.advance(a.id)) {
+                let (x, y) = (along + style.size * part[0].offset.0, style.size * part[0].offset.1);
+                let mut encoded = Vec::with_capacity(2 * part.len());
+                for glyph in part {
+                    let number = subset.numbers.remap(glyph.id.0);
+                    subset.letters.entry(number).or_insert(glyph.letter);
+                    encoded.extend(number.to_be_bytes());
+                    along += style.size * glyph.advance;
+                }
+                let place = (at.0 + x * cos - y * sin, at.1 - x * sin - y * cos);
+                content
+                    .set_text_matrix([cos, -sin, -sin, -cos, place.0, place.1].map(rounded))
+                    .show(Str(&encoded));
+            }
+        }
+        content.end_text();
     }
 
     /// Writes the fonts, and at `id` the resources that all pages share.
     pub(super) fn finish(self, pdf: &mut Pdf, id: Ref, next: &mut Ref) -> Result<(), ReportError> {
         let mut fonts = Vec::new();
-        for (weight, subset) in &self.fonts {
-            fonts.push((Name(weight.name().as_bytes()), subset.embed(*weight, pdf, next)?));
+        for (name, subset) in &self.fonts {
+            fonts.push((Name(name.as_bytes()), subset.embed(pdf, next)?));
         }
         let mut resources = pdf.indirect(id).start::<Resources<'_>>();
         resources.fonts().pairs(fonts);
@@ -106,9 +117,9 @@ impl Painter {
 }
 
 impl Subset {
-    fn embed(&self, weight: Weight, pdf: &mut Pdf, next: &mut Ref) -> Result<Ref, ReportError> {
+    fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Result<Ref, ReportError> {
         let [font, glyphs, descriptor, to_unicode, file] = [(); 5].map(|()| next.bump());
-        let name = format!("{}+{}", self.tag(), weight.name());
+        let name = format!("{}+{}", self.tag(), self.font.name);
         let name = Name(name.as_bytes());
         pdf.type0_font(font)
             .base_font(name)
@@ -116,16 +127,18 @@ impl Subset {
             .descendant_font(glyphs)
             .to_unicode(to_unicode);
         let widths =
-            self.numbers.remapped_gids().map(|glyph| rounded(1000.0 * weight.advance(GlyphId(glyph))));
-        pdf.cid_font(glyphs)
-            .subtype(CidFontType::Type2)
-            .base_font(name)
-            .system_info(IDENTITY)
-            .font_descriptor(descriptor)
-            .cid_to_gid_map_predefined(Name(b"Identity"))
-            .widths()
-            .consecutive(0, widths);
-        let face = weight.face();
+            self.numbers.remapped_gids().map(|glyph| rounded(1000.0 * self.font.advance(GlyphId(glyph))));
+        let face: &ttf_parser::Face<'_> = &self.font.face;
+        let is_true_type = face.tables().glyf.is_some();
+        {
+            let mut font = pdf.cid_font(glyphs);
+            font.subtype(if is_true_type { CidFontType::Type2 } else { CidFontType::Type0 });
+            font.base_font(name).system_info(IDENTITY).font_descriptor(descriptor);
+            if is_true_type {
+                font.cid_to_gid_map_predefined(Name(b"Identity"));
+            }
+            font.widths().consecutive(0, widths);
+        }
         let scaled = |units: i16| 1000.0 * f32::from(units) / f32::from(face.units_per_em());
         let bounds = face.global_bounding_box();
         pdf.font_descriptor(descriptor)
@@ -143,15 +156,19 @@ impl Subset {
             .cap_height(scaled(face.capital_height().unwrap_or(face.ascender())))
             // Required, and used only to choose a substitute for a font that is not embedded.
             .stem_v(f32::from(face.weight().to_number()) / 4.0)
-            .font_file2(file);
+            .pair(Name(if is_true_type { b"FontFile2" } else { b"FontFile3" }), file);
         let mut map = UnicodeCmap::new(Name(b"Custom"), IDENTITY);
         self.letters.iter().for_each(|(number, letter)| map.pair(*number, *letter));
         pdf.stream(to_unicode, &deflated(&map.finish())?).filter(Filter::FlateDecode);
-        let subset = subsetter::subset(weight.file(), 0, &self.numbers)
+        let subset = subsetter::subset(self.font.file, self.font.index, &self.numbers)
             .map_err(|error| ReportError::Pdf(error.to_string()))?;
-        pdf.stream(file, &deflated(&subset)?)
-            .filter(Filter::FlateDecode)
-            .pair(Name(b"Length1"), subset.len() as i32);
+        let packed = deflated(&subset)?;
+        let mut stream = pdf.stream(file, &packed);
+        stream.filter(Filter::FlateDecode);
+        match is_true_type {
+            true => stream.pair(Name(b"Length1"), subset.len() as i32),
+            false => stream.pair(Name(b"Subtype"), Name(b"OpenType")),
+        };
         Ok(font)
     }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::files::{FileRead, Zone};
+use inquisitor_findings::files::{FileRead, Logger, Zone};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
@@ -219,6 +219,7 @@ fn shipment_plan() -> Plan {
         unit: Some("Cel".into()),
         min: Some(2.0),
         max: Some(8.0),
+        max_mkt: None,
         of: Some(Subject::EachInstrument),
         instruments: Vec::new(),
         from: None,
@@ -235,6 +236,7 @@ fn shipment_plan() -> Plan {
         planned.quantities = vec!["temperature".into()];
         planned.calibrations = vec![Calibration {
             quantity: Some("temperature".into()),
+            offset: None,
             unit: Some("Cel".into()),
             certificate: Some(format!("K-2025-{}", 118 + position)),
             serial: Some(format!("TL{}", 40_311 + position)),
@@ -344,6 +346,8 @@ pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> 
         skipped_lines: 0,
         assumptions: Vec::new(),
         labels: Vec::new(),
+        roles: Vec::new(),
+        logger: Logger::default(),
     };
     let series = in_celsius(times, values);
     let mut case = Case::new(plan, vec![observed("fridge", Vec::new(), vec![series])]);

@@ -10,7 +10,6 @@ use crate::pages::form::Form;
 
 pub(super) struct Field {
     pub(super) name: &'static str,
-    pub(super) label: &'static str,
     pub(super) hint: &'static str,
     pub(super) kind: Kind,
 }
@@ -21,69 +20,110 @@ pub(super) enum Kind {
     /// One value in each line.
     Lines,
     Checkbox,
+    /// One of these values, each with its words, or none.
+    Choice(&'static [(&'static str, &'static str)]),
 }
 
-const fn text(name: &'static str, label: &'static str, hint: &'static str) -> Field {
-    Field { name, label, hint, kind: Kind::Text }
+const fn text(name: &'static str, hint: &'static str) -> Field {
+    Field { name, hint, kind: Kind::Text }
 }
+
+const fn lines(name: &'static str, hint: &'static str) -> Field {
+    Field { name, hint, kind: Kind::Lines }
+}
+
+const fn checkbox(name: &'static str, hint: &'static str) -> Field {
+    Field { name, hint, kind: Kind::Checkbox }
+}
+
+const NAMED_LIMITS: Kind = Kind::Choice(&[
+    ("refrigerated", "Refrigerated, 2 to 8 °C"),
+    ("frozen", "Frozen, -25 to -10 °C"),
+    ("controlled-room-temperature", "Controlled room temperature"),
+]);
+const LOGGERS: Kind =
+    Kind::Choice(&[("one", "All files are of one logger"), ("separate", "Each file is a logger")]);
 
 /// The fields that are always shown.
 pub(super) const LIMITS: &[Field] = &[
-    text("min", "Lowest value", "Such as 2"),
-    text("max", "Highest value", "Such as 8"),
-    text("unit", "Unit", "°C, °F, %RH. Empty: as in the files"),
-    text("accuracy", "Accuracy", "The ± of the data sheet. Empty: readings count as shown"),
+    text("min", "Such as 2"),
+    text("max", "Such as 8"),
+    text("unit", "°C, °F, %RH. Empty: as in the files"),
+    text("accuracy", "The ± of the data sheet. Empty: readings count as shown"),
+    Field { name: "limits", hint: "After USP <659>, in place of typed limits", kind: NAMED_LIMITS },
 ];
 
 /// The other fields, in groups that the reader opens.
-pub(super) const GROUPS: [(&str, &[Field]); 4] = [
+pub(super) const GROUPS: [(&str, &[Field]); 6] = [
     (
         "Permitted excursions",
         &[
-            text("allow-per-excursion", "Longest excursion", "Such as 30min"),
-            text("allow-in-total", "All excursions together", "Such as 2h"),
-            text("allow-up-to", "Permitted up to", "The highest value of an excursion"),
-            text("allow-down-to", "Permitted down to", "The lowest value of an excursion"),
+            text("allow-per-excursion", "Such as 30min"),
+            text("allow-in-total", "Such as 2h"),
+            text("allow-up-to", "The highest value of an excursion"),
+            text("allow-down-to", "The lowest value of an excursion"),
+            text("max-mkt", "A limit on the mean kinetic temperature of the whole period"),
+        ],
+    ),
+    (
+        "Humidity",
+        &[
+            text("humidity-min", "In percent"),
+            text("humidity-max", "In percent, such as 60"),
+            text("humidity-accuracy", "The ± of the data sheet"),
+            lines("humidity-column", "One column’s name or number in each line"),
         ],
     ),
     (
         "Period",
         &[
-            text("from", "From", "On the loggers’ clock, such as 2026-03-02 08:00. Empty: the first reading"),
-            text("until", "Until", "On the loggers’ clock. Empty: the last reading"),
-            text("max-gap", "Longest gap", "Such as 30min. Empty: three intervals"),
-            text(
-                "max-loss",
-                "Longest loss",
-                "Accepts unreadable rows, such as 20min. Empty: none is accepted",
-            ),
+            text("from", "On the loggers’ clock, such as 2026-03-02 08:00. Empty: the first reading"),
+            text("until", "On the loggers’ clock. Empty: the last reading"),
+            text("max-gap", "Such as 30min. Empty: three intervals"),
+            text("max-loss", "Accepts unreadable rows, such as 20min. Empty: none is accepted"),
+        ],
+    ),
+    (
+        "Loggers and their calibration",
+        &[
+            Field {
+                name: "loggers",
+                hint: "Empty: files with the same serial number are of one logger",
+                kind: LOGGERS,
+            },
+            lines("sensor", "Judges only these. One name in each line"),
+            lines("offset", "Added to each reading, such as -0.2. For one file: a.csv=-0.2"),
+            lines("calibrated", "Such as 2026-01-15. For one file: a.csv=2026-01-15"),
+            text("stuck", "A value that stays the same for this long is missing, such as 2h"),
+            checkbox("on-change", "The sensors write a row only when their value changes"),
+            checkbox("consensus", "The loggers measure the same thing: judge their combined value"),
+            text("max-faulty", "How many loggers of a consensus may be wrong"),
         ],
     ),
     (
         "How to read the files",
         &[
-            text("time-zone", "Time zone", "Of the loggers’ clocks, such as Europe/Berlin"),
-            text("date-order", "Date order", "dmy, mdy or ymd"),
-            text("sheet", "Sheet", "Of a workbook"),
-            Field { kind: Kind::Lines, ..text("column", "Columns", "One name or number in each line") },
-            Field {
-                kind: Kind::Lines,
-                ..text("null-value", "Missing readings", "One text in each line, such as ERR")
-            },
+            text("time-zone", "Of the loggers’ clocks, such as Europe/Berlin"),
+            text("date-order", "dmy, mdy or ymd"),
+            text("time-column", "The name of the column with the times"),
+            text("time-format", "Such as %d.%m.%Y %H:%M, or minutes"),
+            lines("column", "One name or number in each line"),
+            lines("ignore-column", "One name or number in each line"),
+            lines("file-unit", "The unit of files that state none. For one file: a.csv=°F"),
+            lines("null-value", "One text in each line, such as ERR"),
+            text("sheet", "Of a workbook"),
+            lines("skip", "One name in each line"),
+            lines("read", "One in each line, such as decimal=comma"),
         ],
     ),
     (
         "Report",
         &[
-            text("author", "Author", "The name in the report"),
-            Field {
-                kind: Kind::Checkbox,
-                ..text(
-                    "consensus",
-                    "Consensus",
-                    "The loggers measure the same thing: judge their combined value",
-                )
-            },
+            text("author", "Who did the check"),
+            text("shipment", "Its number or name"),
+            text("room", "The room, fridge or freezer"),
+            text("product", "What was stored"),
+            text("note", "For the first page"),
         ],
     ),
 ];
@@ -101,7 +141,7 @@ pub(super) fn options(form: &Form) -> Result<Options, String> {
         let values = form.get(field.name).lines().map(str::trim).filter(|value| !value.is_empty());
         values.map(|value| match field.kind {
             Kind::Checkbox => format!("--{}", field.name),
-            Kind::Text | Kind::Lines => format!("--{}={value}", field.name),
+            Kind::Text | Kind::Lines | Kind::Choice(_) => format!("--{}={value}", field.name),
         })
     });
     let matches =
@@ -111,6 +151,12 @@ pub(super) fn options(form: &Form) -> Result<Options, String> {
         let why = match (error.source(), error.get(ContextKind::ValidValue)) {
             (Some(why), _) => why.to_string(),
             (None, Some(choices)) => format!("write one of {choices}"),
+            (None, None)
+                if let Some(other) =
+                    error.get(ContextKind::PriorArg).filter(|other| other.to_string() != option) =>
+            {
+                format!("leave it empty, or else {}", other.to_string().split(' ').next().unwrap_or_default())
+            }
             (None, None) => "another field needs one value here".to_owned(),
         };
         format!("{}: {why}", option.split(' ').next().unwrap_or_default())
@@ -119,17 +165,7 @@ pub(super) fn options(form: &Form) -> Result<Options, String> {
 
 /// The label of the field for an option.
 pub(super) fn label_of(option: &str) -> &str {
-    all().find(|field| field.name == option).map_or(option, |field| field.label)
-}
-
-/// A message of `inquisitor check`, with the label of a field in place of each option.
-pub(in crate::pages) fn in_words_of_form(text: &str) -> String {
-    let word = |word: &str| {
-        let (option, rest) = word.split_at(word.trim_end_matches([',', ';', ':', '.']).len());
-        let field = all().find(|field| option.strip_prefix("--") == Some(field.name));
-        field.map_or_else(|| word.to_owned(), |field| format!("“{}”{rest}", field.label))
-    };
-    text.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    inquisitor_report::label_of(option).unwrap_or(option)
 }
 
 #[cfg(test)]
@@ -139,7 +175,8 @@ mod tests {
     use super::*;
 
     async fn parsed(form: &'static str) -> Result<Options, String> {
-        options(&Form::plain(form.into()).await.unwrap()).map_err(|why| in_words_of_form(&why))
+        options(&Form::plain(form.into()).await.unwrap())
+            .map_err(|why| inquisitor_report::Audience::Form.words(&why))
     }
 
     #[test]
@@ -147,6 +184,7 @@ mod tests {
         let command = Options::augment_args(Command::new("check"));
         let options: BTreeSet<&str> = command.get_arguments().filter_map(clap::Arg::get_long).collect();
         assert_eq!(all().map(|field| field.name).collect::<BTreeSet<_>>(), options);
+        assert!(options.iter().all(|option| label_of(option) != *option));
     }
 
     #[tokio::test]
@@ -161,7 +199,8 @@ mod tests {
         for (form, expected) in [
             ("max=8,5", "“Highest value”: write a number with a decimal point and no unit, as 2.5"),
             ("date-order=iso", "“Date order”: write one of dmy, mdy, ymd"),
-            ("min=2&allow-up-to=15", "“Highest value”: another field needs one value here"),
+            ("min=2&max-faulty=1", "“Consensus”: another field needs one value here"),
+            ("min=2&limits=frozen", "“Lowest value”: leave it empty, or else “Named limits”"),
         ] {
             assert_eq!(parsed(form).await.unwrap_err(), expected);
         }

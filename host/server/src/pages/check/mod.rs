@@ -12,10 +12,10 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
-use inquisitor_check::{Export, Options, Question};
+use inquisitor_check::{Files, Options, Question};
 use inquisitor_conductor::SummaryStage;
 use inquisitor_journal::policy::Origin;
-use inquisitor_report::Times;
+use inquisitor_report::{Audience, Times};
 
 use self::fields::{Field, GROUPS, Kind, LIMITS, label_of};
 use self::reading::Reading;
@@ -27,7 +27,6 @@ use crate::app::App;
 use crate::gate::{Action, Principal};
 use crate::problem::{Problem, Result};
 
-pub(super) use self::fields::in_words_of_form;
 pub(super) use self::reading::TAG;
 
 /// How long the form waits for the finding. After that, the page of the inquiry shows how far it is.
@@ -40,19 +39,29 @@ struct Check {
     form: Form,
     max_bytes: u64,
     readings: Vec<Reading>,
+    /// The files that are not read, each with the reason.
+    not_read: Vec<String>,
     questions: Vec<Question>,
 }
 
 /// What a form comes to.
 enum Outcome {
-    Read(Vec<Reading>),
-    Manifest(String),
+    Read(Vec<Reading>, Vec<String>),
+    /// The text, and the names of the files that it reads.
+    Manifest(String, Vec<String>),
 }
 
 pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let max_bytes = app.config.max_body_bytes;
-    render(&Check { frame, form: Form::default(), max_bytes, readings: Vec::new(), questions: Vec::new() })
+    render(&Check {
+        frame,
+        form: Form::default(),
+        max_bytes,
+        readings: Vec::new(),
+        not_read: Vec::new(),
+        questions: Vec::new(),
+    })
 }
 
 /// Shows how the files are read, or submits their check.
@@ -65,28 +74,29 @@ pub(super) async fn submit(
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let max_bytes = app.config.max_body_bytes;
     let form = Form::with_files(&headers, body, max_bytes).await?;
-    let (files, only_reads) = (reading::named(&form.files), form.get("action") == "read");
+    let (mut files, only_reads) = (reading::named(&form.files), form.get("action") == "read");
     let outcome = match complete(&form, only_reads) {
         Ok(options) => {
             let (files, times, incoming) =
                 (files.clone(), frame.times.clone(), app.plugins.uploads.incoming.clone());
             let work = move || {
                 let folder = tempfile::tempdir_in(incoming)?;
-                let exports = reading::open(&files, &options, folder.path())?;
-                std::io::Result::Ok(
-                    exports.and_then(|exports| outcome(&exports, &options, only_reads, &times)),
-                )
+                let opened = reading::open(&files, &options, folder.path())?;
+                std::io::Result::Ok(opened.and_then(|opened| outcome(&opened, &options, only_reads, &times)))
             };
             app.in_turn(&principal, work).await?.map_err(|error| Problem::internal(&error))?
         }
         Err(text) => Err(mistake(text)),
     };
-    let (status, readings, questions) = match outcome {
-        Ok(Outcome::Manifest(text)) => return run(&app, &principal, text, files).await,
-        Ok(Outcome::Read(readings)) => (StatusCode::OK, readings, Vec::new()),
-        Err(questions) => (StatusCode::UNPROCESSABLE_ENTITY, Vec::new(), questions),
+    let (status, readings, not_read, questions) = match outcome {
+        Ok(Outcome::Manifest(text, read)) => {
+            files.retain(|name, _| read.contains(name));
+            return run(&app, &principal, text, files).await;
+        }
+        Ok(Outcome::Read(readings, not_read)) => (StatusCode::OK, readings, not_read, Vec::new()),
+        Err(questions) => (StatusCode::UNPROCESSABLE_ENTITY, Vec::new(), Vec::new(), questions),
     };
-    Ok((status, render(&Check { frame, form, max_bytes, readings, questions })?).into_response())
+    Ok((status, render(&Check { frame, form, max_bytes, readings, not_read, questions })?).into_response())
 }
 
 /// The options of a form that lacks nothing.
@@ -95,23 +105,25 @@ fn complete(form: &Form, only_reads: bool) -> Result<Options, String> {
     if form.files.is_empty() {
         return Err("Choose the files to check.".to_owned());
     }
-    if !only_reads && options.min.or(options.max).is_none() {
-        return Err("Type a limit into --min, --max, or both.".to_owned());
+    if !only_reads && !options.has_limits() {
+        return Err("Type a limit into --min or --max, or choose --limits.".to_owned());
     }
     Ok(options)
 }
 
 fn outcome(
-    exports: &[Export],
+    files: &Files,
     options: &Options,
     only_reads: bool,
     times: &Times,
 ) -> Result<Outcome, Vec<Question>> {
     if !only_reads {
-        return reading::manifest(exports, options).map(Outcome::Manifest).map_err(mistake);
+        let read = files.exports.iter().map(|export| export.input.name.clone()).collect();
+        return Ok(Outcome::Manifest(reading::manifest(files, options).map_err(mistake)?, read));
     }
-    let readings = exports.iter().map(|export| Reading::of(export, times));
-    readings.collect::<Result<_, _>>().map(Outcome::Read).map_err(|question| vec![question])
+    let readings = files.exports.iter().map(|export| Reading::of(export, times));
+    let readings = readings.collect::<Result<_, _>>().map_err(|question| vec![question])?;
+    Ok(Outcome::Read(readings, files.not_read.clone()))
 }
 
 fn mistake(text: String) -> Vec<Question> {
@@ -141,6 +153,11 @@ async fn run(
 }
 
 impl Check {
+    /// A message of `inquisitor check`, with the label of a field in place of each option.
+    fn in_words(text: &str) -> String {
+        Audience::Form.words(text)
+    }
+
     fn has_values(&self, fields: &[Field]) -> bool {
         fields.iter().any(|field| !self.form.get(field.name).is_empty())
     }

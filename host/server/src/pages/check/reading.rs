@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use inquisitor_check::{Export, Input, Options, Purpose, Question, Record};
+use inquisitor_check::{Export, Files, Input, Options, Purpose, Question, Record};
 use inquisitor_findings::format;
 use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_report::Times;
@@ -13,12 +13,14 @@ use inquisitor_substrate::description::Zone;
 const MAX_RECORDS: usize = 8;
 /// The tag of the inquiries that this page submits.
 pub(in crate::pages) const TAG: &str = "check";
-const PURPOSE: Purpose = Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG) };
+const PURPOSE: Purpose = Purpose { report: Some("pdf"), advice: "form", is_saved: false, tag: Some(TAG) };
 
 /// How a file was read.
 pub(super) struct Reading {
     pub(super) name: String,
     pub(super) records: Vec<String>,
+    /// The logger, and the roles of the columns: each a name with its text.
+    pub(super) facts: Vec<(String, String)>,
     pub(super) rows: u64,
     pub(super) period: Option<String>,
     pub(super) zone: String,
@@ -42,7 +44,7 @@ pub(super) fn open(
     files: &BTreeMap<String, Bytes>,
     options: &Options,
     folder: &std::path::Path,
-) -> std::io::Result<Result<Vec<Export>, Vec<Question>>> {
+) -> std::io::Result<Result<Files, Vec<Question>>> {
     let mut inputs = Vec::new();
     for (number, (name, content)) in files.iter().enumerate() {
         let file = folder.join(number.to_string());
@@ -53,9 +55,9 @@ pub(super) fn open(
 }
 
 /// The manifest, or what is wrong with the options. The page of the finding could not show an assumption, so that is an error too.
-pub(super) fn manifest(exports: &[Export], options: &Options) -> Result<String, String> {
-    let written = inquisitor_check::write(options, PURPOSE, exports).map_err(|error| format!("{error:#}"))?;
-    match written.notes.first() {
+pub(super) fn manifest(files: &Files, options: &Options) -> Result<String, String> {
+    let written = inquisitor_check::write(options, PURPOSE, files).map_err(|error| format!("{error:#}"))?;
+    match written.assumptions.first() {
         None => Ok(written.text),
         Some(note) => Err(format!("{note}. To confirm or change that, fill in --time-zone.")),
     }
@@ -81,7 +83,11 @@ impl Reading {
             description.columns_read.iter().map(|column| column.empty + column.placeholders).sum();
         let missing =
             (missing > 0).then(|| format!("{} without a reading.", format::counted(missing, "cell")));
+        let read = inquisitor_sources::file_read(&export.shown, description.clone(), None, usize::MAX);
+        let facts =
+            inquisitor_report::about_file(&[&read]).into_iter().map(|(name, text)| (name.to_owned(), text));
         Ok(Self {
+            facts: facts.collect(),
             name: export.shown.clone(),
             records,
             rows: description.rows,
@@ -93,7 +99,7 @@ impl Reading {
     }
 }
 
-fn record(Record { column, unit, sensor }: &Record) -> String {
+fn record(Record { column, unit, sensor, .. }: &Record) -> String {
     let unit = unit
         .as_deref()
         .map_or_else(|| "without a unit".to_owned(), |unit| format!("in {}", format::unit(unit)));

@@ -158,13 +158,8 @@ impl Answer {
         };
         let is_check = inquiry.tags.iter().any(|tag| tag == check::TAG);
         let mut overview =
-            Overview::of(&summary, if is_check { Audience::Flags } else { Audience::Manifest }, &times);
+            Overview::of(&summary, if is_check { Audience::Form } else { Audience::Manifest }, &times);
         overview.text = cut(&overview.text, MAX_TEXT);
-        for (line, condition) in overview.advice.iter_mut().filter(|_| is_check) {
-            // The page has the manifest, so nobody needs to save it.
-            (*line, *condition) =
-                (check::in_words_of_form(line), condition.replace(" that --save writes", ""));
-        }
         let quantities: Vec<String> =
             Plot::quantities(finding).into_iter().take(MAX_ROWS).map(str::to_owned).collect();
         let chosen =

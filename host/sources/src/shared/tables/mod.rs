@@ -1,6 +1,7 @@
-//! Converts tables that are not text, in a child process: a workbook to CSV, and Parquet and SQLite to JSON lines.
+//! Converts tables that are not text, in a child process: a workbook to CSV, a PDF to its attachment, and Parquet and SQLite to JSON lines.
 
 mod parquet;
+mod pdf;
 mod sqlite;
 mod workbook;
 
@@ -26,7 +27,7 @@ const WORKBOOK_MIB: usize = 192;
 pub(crate) fn memory_mib(file: &File, format: Format) -> Result<usize, Error> {
     match format {
         Format::Parquet => return Ok(MEMORY_MIB as usize),
-        Format::Workbook => return Ok(WORKBOOK_MIB),
+        Format::Workbook | Format::Pdf => return Ok(WORKBOOK_MIB),
         Format::Sqlite => {}
     }
     let length = file.metadata().map_err(|error| Error::Unavailable(error.to_string()))?.len();
@@ -49,6 +50,7 @@ pub(crate) async fn convert(file: File, table: &Table, timeout: Duration) -> Res
 pub(crate) fn write(table: &Table, rows: &mut Rows<impl Write>) -> Result<(), Error> {
     match table.format {
         Format::Parquet => parquet::write(table, rows),
+        Format::Pdf => pdf::write(input::From(0), table.sheet.as_deref(), &mut rows.output),
         Format::Sqlite => sqlite::write(table, rows),
         Format::Workbook => workbook::write(input::From(0), table.sheet.as_deref(), &mut rows.output),
     }

@@ -2,7 +2,7 @@
 
 use std::io::{Read, Seek, Write};
 
-use calamine::{Data, ExcelDateTime, Reader as _, SheetType, Sheets};
+use calamine::{Data, ExcelDateTime, Reader as _, SheetType, Sheets, Style};
 use inquisitor_substrate::table::SheetChoice;
 
 /// The size of the largest sheet that a spreadsheet can have. A cell beyond it would only ask for a file of empty lines.
@@ -95,9 +95,21 @@ fn each_cell<F: Read + Seek>(
     let broken = |error: &dyn std::fmt::Display| format!("the sheet {sheet:?} cannot be read: {error}");
     if let Sheets::Xlsx(workbook) = workbook {
         let mut cells = workbook.worksheet_cells_reader(sheet).map_err(|error| broken(&error))?;
-        while let Some(cell) = cells.next_cell().map_err(|error| broken(&error))? {
+        let format = |style: &Style| style.number_format.as_ref().map(|format| format.format_code.clone());
+        let is_percent: Vec<bool> = cells
+            .styles()
+            .iter()
+            .map(|style| format(style).is_some_and(|code| shows_percent(&code)))
+            .collect();
+        while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(|error| broken(&error))? {
             match Data::from(cell.get_value().clone()) {
                 Data::Empty => {}
+                Data::Float(share) if is_percent.get(style) == Some(&true) => {
+                    visit(
+                        cell.get_position(),
+                        &Data::String(format!("{} %", field(&Data::Float(100.0 * share)))),
+                    )?;
+                }
                 value => visit(cell.get_position(), &value)?,
             }
         }
@@ -108,6 +120,11 @@ fn each_cell<F: Read + Seek>(
     range
         .used_cells()
         .try_for_each(|(row, column, value)| visit((top + row as u32, left + column as u32), value))
+}
+
+/// Whether a number format shows 0.71 as 71 %. A percent sign in quotes or after a backslash is only text.
+fn shows_percent(format: &str) -> bool {
+    format.split('"').step_by(2).any(|code| code.replace("\\%", "").replace("_%", "").contains('%'))
 }
 
 fn field(value: &Data) -> String {
@@ -154,6 +171,12 @@ mod tests {
     use calamine::ExcelDateTimeType;
 
     use super::*;
+
+    #[test]
+    fn only_a_bare_percent_sign_scales_a_number() {
+        let formats = ["0%", "0.0\\ %", "0\" %\"", "0\\%", "General"];
+        assert_eq!(formats.map(shows_percent), [true, true, false, false, false]);
+    }
 
     #[test]
     fn cells_become_fields_of_one_line() {

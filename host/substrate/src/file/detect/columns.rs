@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use inquisitor_columns::quantity_in;
 use inquisitor_manifest::ParameterProblem;
 use serde_json::Value as Json;
 
@@ -12,7 +13,7 @@ use super::order::Votes;
 use super::refusal::Refusal;
 use super::sample::Sample;
 use super::times::{Search, Times};
-use super::{names, units};
+use super::{logger, names, units};
 use crate::batch::{ColumnInfo, ColumnType, SourceError};
 use crate::description::Description;
 use crate::file::delimited::Layout;
@@ -25,10 +26,13 @@ use crate::file::time::written::Written;
 use crate::file::time::{Clock, Format};
 use crate::file::value::{Value, integer};
 use crate::parameters::{nearest, position_of, shown};
+use crate::roles::{self, Role, Sampled};
 use crate::units::{Conversion, spelled};
 
 /// Different units in one column that are told apart.
 const MAX_UNITS: usize = 64;
+/// Rows in which an extreme is compared with the columns that it may belong to.
+const COMPARED_ROWS: usize = 100;
 
 /// The columns while they are found out.
 struct Table<'a> {
@@ -75,7 +79,7 @@ pub(super) fn dialect(
     let times = table.find_times(description)?;
     table.find_units(description);
     let votes = table.survey(times.as_ref())?;
-    table.declare_units();
+    table.declare_units(description);
     let time_column = times.as_ref().map(|times| times.columns[0]);
     table.find_case_sensitive_labels(time_column);
     let clock = match &times {
@@ -83,6 +87,9 @@ pub(super) fn dialect(
         None => Clock { format: Format::Written, order: None, zone: None, since: 0 },
     };
     table.describe(time_column, description);
+    if !options.is_message {
+        table.describe_roles(description);
+    }
     let Table { columns, join, numbers, .. } = table;
     if let Syntax::Named { members, .. } = &mut syntax {
         Arc::make_mut(members).values = values(&columns).collect();
@@ -112,7 +119,11 @@ fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refus
         (None, header) => {
             let written =
                 |column| header.as_ref().map(|header| header.text(column).into_owned()).unwrap_or_default();
-            let written: Vec<String> = (0..layout.width).map(written).collect();
+            let mut written: Vec<String> = (0..layout.width).map(written).collect();
+            let channels: Vec<String> = layout.preamble.iter().filter_map(channel).collect();
+            if let Some(first) = layout.width.checked_sub(channels.len()).filter(|_| header.is_none()) {
+                written.splice(first.., channels);
+            }
             let mut taken: HashSet<String> = written.iter().cloned().collect();
             let name = |(column, name): (usize, &String)| match name.as_str() {
                 "" => unused(&format!("column {}", column + 1), &mut taken),
@@ -122,6 +133,14 @@ fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refus
             Ok(written.iter().enumerate().map(name).collect())
         }
     }
+}
+
+/// The name in a line of the preamble such as `Channel 1:`, `Temperature (°C)`. The channels are the last columns.
+fn channel(line: &Record) -> Option<String> {
+    let is_key =
+        |field: &usize| line.text(*field).ends_with(':') && names::words(&line.text(*field)) == ["channel"];
+    let key = (0..line.filled().saturating_sub(1)).find(is_key)?;
+    Some(line.text(key + 1).into_owned())
 }
 
 fn unused(name: &str, taken: &mut HashSet<String>) -> String {
@@ -157,6 +176,7 @@ impl Table<'_> {
             unit_column: None,
             ignores_case: self.origin != Origin::Live,
             is_nested: false,
+            possible: f64::NEG_INFINITY..=f64::INFINITY,
         });
     }
 
@@ -378,11 +398,21 @@ impl Table<'_> {
         Ok(votes)
     }
 
-    /// Declared units win over those that the header states.
-    fn declare_units(&mut self) {
+    /// Declared units win over those that the header states. The unit limits the values that a column can have.
+    fn declare_units(&mut self, description: &mut Description) {
         for (name, unit) in &self.options.units {
             if let Some(column) = self.position(name) {
-                self.columns[column].info.unit = Some(unit.clone());
+                let Column { info, unit_column, .. } = &mut self.columns[column];
+                let is_unstated = info.unit.replace(unit.clone()).is_none() && unit_column.is_none();
+                description.given_units.extend(is_unstated.then(|| info.name.clone()));
+            }
+        }
+        for Column { info, possible, .. } in &mut self.columns {
+            let is_humidity = quantity_in(&info.name) == Some("humidity");
+            if let Some(range) =
+                info.unit.as_deref().and_then(|unit| inquisitor_units::possible(unit, is_humidity))
+            {
+                *possible = range;
             }
         }
     }
@@ -422,6 +452,47 @@ impl Table<'_> {
             is_declared: *is_declared,
         }
         .clock(order, description)
+    }
+
+    /// Writes the roles of the columns, and what else the header tells a person.
+    fn describe_roles(&self, description: &mut Description) {
+        let (search, names) = (self.search(), self.names());
+        let sampled = |(column, Column { info, .. }): (usize, &'_ Column)| {
+            let is_numeric = is_numeric(&self.columns[column]);
+            let of_name = Role::of_numbers(&info.name, info.unit.is_some());
+            let role = match () {
+                () if info.kind == ColumnType::Timestamp
+                    || self.join.contains(&column)
+                    || search.has_times(column) =>
+                {
+                    Role::Time
+                }
+                () if !is_numeric || (of_name == Role::Unknown && !self.is_value(column)) => Role::Label,
+                () if of_name == Role::Unknown && units::is_foreign(column, &info.name, self.layout) => {
+                    Role::Other
+                }
+                () => of_name,
+            };
+            let value = |row: &Record| match self.numbers.value(row.trimmed(column)) {
+                Value::Number(number, _) => number,
+                _ => f64::NAN,
+            };
+            (
+                role,
+                self.sample.rows.iter().take(if is_numeric { COMPARED_ROWS } else { 0 }).map(value).collect(),
+            )
+        };
+        let all = self.columns.iter().enumerate().map(sampled).zip(&self.columns);
+        let mut all: Vec<Sampled<'_>> =
+            all.map(|((role, values), Column { info, .. })| Sampled { info, role, values }).collect();
+        roles::find_extremes(&mut all);
+        description.roles = all.into_iter().map(|column| (column.info.name.clone(), column.role)).collect();
+        let without_unit = (0..names.len()).filter(|column| self.columns[*column].info.unit.is_none());
+        let strange =
+            |column: usize| Some((names[column].to_owned(), units::strange(column, &names, self.layout)?));
+        description.strange_units = without_unit.filter_map(strange).collect();
+        description.logger =
+            logger::find(self.layout.map_or(&[], |layout| &layout.preamble), &names, &self.sample);
     }
 
     /// Writes the columns of times and the units into the parameters.

@@ -6,6 +6,7 @@ use super::sample::Sample;
 use crate::batch::ColumnType;
 use crate::file::dialect::Numbers;
 use crate::file::record::Delimiter;
+use crate::file::time::written::is_bare_clock;
 use crate::file::value::{Value, boolean, integer};
 
 /// The mark that most numbers have. `1,234` may also be a thousand, and counts only where that is out of the question:
@@ -19,6 +20,9 @@ pub(super) fn decimal_mark(sample: &Sample, delimiter: Delimiter, units: &[Optio
             |text: &[u8], mark| text.contains(&mark) && matches!(Value::of(text, mark), Value::Number(..));
         // A few rows are enough, and a date is not tried as a number a thousand times.
         let cells = || sample.cells(column).take(200);
+        if cells().all(is_bare_clock) {
+            continue;
+        }
         points += cells().filter(|text| has(text, b'.')).count();
         if cells().any(|text| has(text, b',') && (is_clear || !may_be_thousands(text))) {
             commas += cells().filter(|text| has(text, b',')).count();

@@ -49,6 +49,11 @@ impl Line {
         }
     }
 
+    /// Whether it is a line of a preamble such as `#9`, `Channel 1:`, `Temperature`.
+    fn is_numbered_note(&self) -> bool {
+        matches!(self.record.trimmed(0), [b'#', b'0'..=b'9', ..]) && self.record.trimmed(1).ends_with(b":")
+    }
+
     fn has(&self, look: Look, columns: impl IntoIterator<Item = usize>) -> bool {
         columns.into_iter().any(|column| self.look(column) == look)
     }
@@ -121,8 +126,18 @@ fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
     }
     // Spaces occur inside of fields, so they come last.
     if options.usual_delimiter.is_none() && best.shape.looks.len() <= 1 {
-        let spaced = read(Delimiter::Whitespace);
+        let mut spaced = read(Delimiter::Whitespace);
         if !spaced.run.is_empty() && spaced.rank() > best.rank() {
+            return spaced;
+        }
+        // Rows with times and numbers are the table, even if no line above them names their columns.
+        let has_readings = spaced.shape.time.is_some() && spaced.shape.numeric().next().is_some();
+        if has_readings
+            && best.shape.time.is_none()
+            && options.has_header.is_none()
+            && spaced.rows().count() > best.rows().count()
+        {
+            (spaced.header, spaced.first) = (None, spaced.first_row());
             return spaced;
         }
     }
@@ -258,7 +273,7 @@ impl<'a> Reading<'a> {
                 None => has_value && !line.has(Look::Text, self.valued()),
             }
         };
-        while first > 0 && is_row(&self.lines[first - 1]) {
+        while first > 0 && is_row(&self.lines[first - 1]) && !self.lines[first - 1].is_numbered_note() {
             first -= 1;
         }
         first
@@ -281,7 +296,15 @@ impl<'a> Reading<'a> {
             Some(true) => Some(self.best_header(first_row).unwrap_or(first_row.saturating_sub(1))),
             None if first_row == 0 => self.is_numbered_header().then_some(0),
             None if skip_rows.is_some() => Some(0),
-            None => self.best_header(first_row),
+            None => {
+                let near = self.best_header(first_row);
+                let is_doubtful = near.is_none_or(|near| self.lines[near].values() > 0);
+                if let Some(far) = self.header_above_untimed_rows(first_row).filter(|_| is_doubtful) {
+                    (self.header, self.first) = (Some(far), far + 1);
+                    return;
+                }
+                near
+            }
         };
         self.first = match self.header {
             None if skip_rows.is_some()
@@ -300,6 +323,17 @@ impl<'a> Reading<'a> {
                     .min(self.lines.len())
             }
         };
+    }
+
+    /// The line of names above rows whose clock was not set yet. Those rows are as wide as the others, and have values.
+    fn header_above_untimed_rows(&self, first_row: usize) -> Option<usize> {
+        let (time, width) = (self.shape.time?, self.lines.get(first_row)?.looks.len());
+        let header = self.lines[..first_row]
+            .iter()
+            .rposition(|line| line.looks.len() != width || line.values() == 0)?;
+        let line = &self.lines[header];
+        (header + 1 < first_row && line.looks.len() == width && names::is_time(&line.record.text(time)))
+            .then_some(header)
     }
 
     /// Whether the first line names columns although it has numbers, as `sensor,1,2`: small, whole and distinct ones.
@@ -333,6 +367,7 @@ impl<'a> Reading<'a> {
                     || (line.look(column) == Look::Number && self.names_a_time(line))
             };
             !line.looks.contains(&Look::Time)
+                && !line.is_numbered_note()
                 && if has_numbers {
                     self.shape.numeric().any(is_named)
                         && (self.shape.looks.len() == 1
@@ -481,7 +516,12 @@ impl<'a> Reading<'a> {
         let above = &head[..head.partition_point(|(number, _)| *number < top.unwrap_or(0))];
         let preamble = (0..above.len()).map(|line| split(&above[line..=line], self.delimiter).0);
         let below_header = self.header.map_or(0..0, |header| header + 1..self.first);
+        let mut lengths: Vec<usize> = self.rows().map(|row| row.looks.len().min(width)).collect();
+        lengths.sort_unstable();
+        // Four of five rows are at least so long.
+        let full = lengths.get((lengths.len() + 1) / 5).copied().filter(|_| !self.options.is_sheet);
         Ok(Layout {
+            full: full.unwrap_or(0),
             delimiter: self.delimiter,
             comment: *comment,
             splits_numbers,

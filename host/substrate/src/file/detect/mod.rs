@@ -2,7 +2,7 @@
 //! always wins. Everything that is detected is written into the description as parameters.
 //!
 //! The steps, in order: `encoding`; the `format`; the `layout` of the first lines; the names, `kinds` and `units` of the columns from a
-//! sample of rows; the columns of `times`; the `order` of their dates; and their `clock`.
+//! sample of rows; the columns of `times`; the `order` of their dates; their `clock`; the roles of the columns; and the `logger`.
 
 mod clock;
 mod columns;
@@ -10,6 +10,7 @@ mod encoding;
 pub(super) mod format;
 mod kinds;
 mod layout;
+mod logger;
 mod names;
 mod order;
 pub(super) mod refusal;
@@ -19,6 +20,7 @@ mod units;
 
 pub(super) use self::columns::values;
 pub use self::names::unit as unit_in_name;
+pub(crate) use self::names::words;
 use std::io::Read as _;
 use std::sync::Arc;
 

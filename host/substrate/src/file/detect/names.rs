@@ -6,7 +6,7 @@ use crate::file::time::written::DateOrder;
 use crate::units;
 
 /// The words of a name in lower case. `dateTime`, `date_time` and `Date/Time` have the same two.
-pub(super) fn words(name: &str) -> Vec<String> {
+pub(crate) fn words(name: &str) -> Vec<String> {
     let mut spaced = String::with_capacity(name.len());
     let mut previous = ' ';
     for letter in name.chars() {
@@ -27,13 +27,15 @@ pub(super) fn words(name: &str) -> Vec<String> {
 const TIME_WORDS: &[&str] = &[
     "time", "timestamp", "datetime", "date", "clock", "epoch", "unix", "unixtime", "elapsed", "zeit", "uhrzeit", "zeitstempel",
     "zeitpunkt", "datum", "fecha", "hora", "tiempo", "heure", "temps", "horodatage", "ora", "tijd", "tid", "czas", "时间", "日期",
-    "日時", "время", "дата",
+    "日時", "время", "дата", "päivä", "päivämäärä", "pvm", "aika", "kello", "kellonaika", "klo", "aikaleima", "dato", "kl",
+    "klokken", "klokkeslett", "klockslag", "tidspunkt", "tidpunkt", "godzina", "čas", "dátum", "idő", "tarih", "saat", "時刻", "時間",
+    "日付", "yyyymmdd", "hhmm",
 ];
 /// Words that may stand beside those above in the name of the rows' own times.
 #[rustfmt::skip]
 const QUALIFIERS: &[&str] = &[
     "utc", "gmt", "local", "stamp", "posix", "excel", "serial", "sample", "log", "record", "reading", "measurement", "relative",
-    "rel", "in", "since", "start", "of",
+    "rel", "in", "since", "start", "of", "mess",
 ];
 
 /// Whether a name speaks of a time, as `Start time` does.
@@ -123,8 +125,12 @@ pub(super) fn is_temperature(name: &str) -> bool {
 
 /// The UCUM code of the unit in a name, as in `Temp, °F (S/N 12)`, `RH [%]` or `temp_c`.
 pub fn unit(name: &str) -> Option<&'static str> {
-    // One letter may be anything: `Logger (C)`, `Phase (A)`.
+    let is_bracketed = |text: &str| bracketed(name).any(|inside| inside == text);
+    // One letter may be anything: `Logger C`, `Phase (A)`.
     let is_clear = |text: &str, code| match text.trim() {
+        letter @ ("C" | "F") if is_bracketed(letter) => {
+            !words(name).iter().any(|word| word.starts_with("capacit") || word == "charge")
+        }
         "C" | "F" | "K" | "c" | "f" | "k" => is_temperature(name),
         "A" => words(name).iter().any(|word| word == "current"),
         // A column may be called `min` or `h`.
@@ -144,6 +150,26 @@ pub fn unit(name: &str) -> Option<&'static str> {
             let scale = scale.map(|word| word.trim_start_matches("temp").to_owned());
             last.or_else(|| units::spelled(&scale?).filter(|code| inquisitor_units::is_temperature(code)))
         })
+}
+
+/// The texts in the brackets of a name.
+pub(super) fn bracketed(name: &str) -> impl Iterator<Item = &str> {
+    name.split(['(', ')', '[', ']']).skip(1).step_by(2).map(str::trim)
+}
+
+/// The part of a name that is written like a unit: with a degree sign, in square brackets, or as one or two letters in round ones.
+pub(super) fn like_unit(name: &str) -> Option<&str> {
+    let is_like = |inside: &&str| {
+        let letters = inside.chars().filter(|letter| letter.is_alphabetic()).count();
+        let is_short = letters <= 2 && letters == inside.chars().count();
+        letters > 0 && (is_short || has_degrees(inside) || name.contains(&format!("[{inside}]")))
+    };
+    bracketed(name).find(is_like).or_else(|| name.split([' ', ',', '_']).find(|word| has_degrees(word)))
+}
+
+pub(super) fn has_degrees(text: &str) -> bool {
+    text.contains(['°', 'º', '˚', '\u{fffd}'])
+        || words(text).iter().any(|word| word.starts_with("deg") || word == "grad")
 }
 
 /// The scale that a text names anywhere, if it names only one. `°C/min` is no temperature.
@@ -201,7 +227,10 @@ mod tests {
             ("Pressure (hPa)", Some("hPa")),
             ("Rate (°C/min)", None),
             ("PAR [umol/m2,sec]", None),
-            ("Logger (C)", None),
+            ("101 (C)", Some("Cel")),
+            ("Sensor 1 [F]", Some("[degF]")),
+            ("Logger C", None),
+            ("Capacitance (F)", None),
             ("Phase (A)", None),
             ("temperature", None),
             ("m", None),
@@ -210,6 +239,13 @@ mod tests {
         ] {
             assert_eq!(unit(name), expected, "{name}");
         }
+    }
+
+    #[test]
+    fn a_text_may_be_a_unit_although_it_is_not_understood() {
+        let found =
+            ["Probe (°R)", "Ch 1 [mK]", "TC1 (K)", "Probe °Ra", "Temp (door)", "Temp (2)"].map(like_unit);
+        assert_eq!(found, [Some("°R"), Some("mK"), Some("K"), Some("°Ra"), None, None]);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::batch::ColumnType;
 use crate::file::dialect::{Column, Numbers};
 use crate::file::options::TimeOptions;
 use crate::file::origin::Origin;
-use crate::file::time::written::Written;
+use crate::file::time::written::{Written, is_bare_clock};
 use crate::file::time::{Format, epoch, has_offset};
 use crate::file::value::{Value, number};
 use crate::parameters::shown;
@@ -21,6 +21,9 @@ use crate::parameters::shown;
 const LOOKED_AT: usize = 100;
 /// The serial days of 2000 and 2100 in a spreadsheet.
 const SERIALS: Range<f64> = 36_526.0..73_051.0;
+
+/// The `timestamp_format` of `2018091500`.
+const DATED_HOUR: &str = "%Y%m%d%H";
 
 /// What most cells of a column are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -96,19 +99,21 @@ impl Search<'_> {
 
     fn scan(&self, column: usize, text: &[u8]) -> Option<Written> {
         let written = Written::scan_parts(text, self.has_joined && column + 1 == self.columns.len())?;
-        // `20260302` is a date only by its column's name.
+        // `20260302` is a date only by its column's name. With a time of day, it is enough that the numbers rise.
         let is_number = number(text).is_some();
         let is_date = || {
-            names::is_time(self.name(column))
-                && matches!(text.len(), 8 | 12 | 14)
+            matches!(text.len(), 8 | 12 | 14)
                 && written.shown(None).is_some()
+                && (names::mentions_time(self.name(column)) || (text.len() > 8 && self.rises(column)))
         };
         (!is_number || is_date()).then_some(written)
     }
 
     fn holds(&self, column: usize) -> Holds {
         let dated = |text: &[u8]| self.scan(column, text).filter(|written| written.date.is_some());
-        if !self.mostly(column, |text| self.scan(column, text).is_some() || has_offset(text)) {
+        if self.has_bare_clocks(column) {
+            Holds::Clocks
+        } else if !self.mostly(column, |text| self.scan(column, text).is_some() || has_offset(text)) {
             Holds::Other
         } else if self.cells(column).any(has_offset) {
             Holds::Moments
@@ -119,6 +124,45 @@ impl Search<'_> {
         } else {
             Holds::LocalTimes
         }
+    }
+
+    /// Whether a column has times of day such as `08.10`. It must follow the dates, and be named like a time or rise within each day.
+    fn has_bare_clocks(&self, column: usize) -> bool {
+        let Some(dates) = column.checked_sub(1).filter(|_| self.mostly(column, is_bare_clock)) else {
+            return false;
+        };
+        let is_date = |text: &[u8]| {
+            self.scan(dates, text)
+                .is_some_and(|written| written.date.is_some() && written.clock.unwrap_or(0) == 0)
+        };
+        let rises_each_day = || {
+            let pairs = self.sample.rows.windows(2).take(LOOKED_AT);
+            let mut same_day =
+                pairs.filter(|pair| pair[0].trimmed(dates) == pair[1].trimmed(dates)).peekable();
+            same_day.peek().is_some()
+                && same_day.all(|pair| pair[0].trimmed(column) < pair[1].trimmed(column))
+        };
+        let is_unnamed =
+            self.columns[column].info.unit.is_none() && !names::is_temperature(self.name(column));
+        self.mostly(dates, is_date)
+            && (names::is_time(self.name(column))
+                || (is_unnamed && self.cells(column).all(is_bare_clock) && rises_each_day()))
+    }
+
+    /// Whether the cells are dates with an hour, as `2018091500`. Consecutive Unix times are hardly ever all such dates.
+    fn has_dated_hours(&self, column: usize) -> bool {
+        let is_one = |text: &[u8]| {
+            let time = strtime::parse(DATED_HOUR, text).and_then(|time| time.to_datetime());
+            text.len() == 10 && time.is_ok_and(|time| time.year() >= 1800)
+        };
+        self.cells(column).nth(1).is_some()
+            && self.cells(column).all(is_one)
+            && (names::mentions_time(self.name(column)) || self.rises(column))
+    }
+
+    /// Whether a column has dates or times of day.
+    pub(super) fn has_times(&self, column: usize) -> bool {
+        self.holds(column) != Holds::Other
     }
 
     fn fits_pattern(&self, column: usize) -> bool {
@@ -194,6 +238,16 @@ impl Search<'_> {
             |wanted| holds.iter().filter(move |(_, holds)| *holds == wanted).map(|(column, _)| *column);
         let given =
             self.options.format.clone().or(self.options.since.map(|_| Format::Counted(1_000_000_000)));
+        let has_others =
+            self.declared().next().is_some() || holds.iter().any(|(_, holds)| *holds != Holds::Other);
+        let mut candidates = self.declared().take(1).chain(self.open().filter(|_| !has_others));
+        if given.is_none()
+            && self.origin != Origin::Live
+            && let Some(column) = candidates.find(|column| self.has_dated_hours(*column))
+        {
+            let format = Format::Pattern { pattern: DATED_HOUR.to_owned(), has_offset: false };
+            return Ok(Some(Times { columns: vec![column], format, is_elapsed: false }));
+        }
         let mut columns: Vec<usize> = self.declared().collect();
         let mut counted = None;
         match &given {
@@ -217,7 +271,9 @@ impl Search<'_> {
             }
             None | Some(Format::Written) => {
                 // Rows that are pushed must all be read in one way, so what the first ones look like must not count.
-                if let (Some(first), Origin::Finished, None) = (columns.first(), self.origin, &given) {
+                if let (Some(first), Origin::Finished, None) = (columns.first(), self.origin, &given)
+                    && !self.has_times(*first)
+                {
                     counted = self.counting(*first, has_start, assumptions);
                 }
                 columns.extend(with(Holds::Moments));
@@ -358,12 +414,15 @@ impl Search<'_> {
             return Some(("excel", false));
         }
         let is_complete = self.origin == Origin::Finished && values.len() > 2;
-        if !(names::is_time(name) && rises && (has_start || is_complete)) {
+        if !((names::is_time(name) || self.columns[column].is_declared)
+            && rises
+            && (has_start || is_complete))
+        {
             return None;
         }
         if !has_start {
             assumptions.push(format!(
-                "Nothing says from when {} counts, so it counts from 1970-01-01. The parameter `since` gives the true start.",
+                "Nothing says from when {} counts, so it counts from 1970-01-01. For the true start, write `since: TIME`.",
                 shown(name)
             ));
         }
@@ -414,7 +473,7 @@ impl Search<'_> {
 
     /// The refusal of a column that looks like times and cannot be read: all rows would count as one moment.
     fn unread_times(&self, holds: &[(usize, Holds)]) -> Option<Refusal> {
-        const ESCAPE: &str = "If these are not the times of the rows, declare the column in `types` as";
+        const ESCAPE: &str = "If these are not the times of the rows, write";
         if self.sample.rows.len() < 2
             || self.options.parameter.is_some_and(|name| name != "time_zone" && name != "date_order")
         {
@@ -425,14 +484,14 @@ impl Search<'_> {
             let is_named = names::is_time(self.name(*column));
             if is_named && self.rises(*column) && !self.has_serial_days(*column) && self.sample.rows.len() > 2 {
                 let message = format!(
-                    "column {name} counts time, and nothing says from when; write the start, as `since: 2026-02-16T06:00:00Z`. {ESCAPE} `number`"
+                    "column {name} counts time, and nothing says from when; write the start, as `since: 2026-02-16T06:00:00Z`. {ESCAPE} `types: {{ {name}: number }}`"
                 );
                 return Some(Refusal::question("since", &[], message));
             }
             let is_textual = self.columns[*column].info.kind == ColumnType::Text;
             let has_digits = |text: &[u8]| text.iter().filter(|byte| byte.is_ascii_digit()).count() >= 4;
             let advice = match holds {
-                Holds::Clocks => "with no date; add a column with the date, or `join` the columns that have it",
+                Holds::Clocks => "with no date; add a column with the date, or name the columns that have it, as `join: [DATE, TIME]`",
                 Holds::Other if self.columns.len() == 1 && self.name(0).contains([',', ';']) => {
                     "as each whole line is one field; remove the quotes around the lines"
                 }
@@ -442,7 +501,7 @@ impl Search<'_> {
             let is_like = |text: &[u8]| *holds == Holds::Clocks || shows_clock(text) || (is_named && has_digits(text));
             let row = self.sample.rows.iter().take(LOOKED_AT).find(|row| !row.trimmed(*column).is_empty() && is_like(row.trimmed(*column)))?;
             let (line, text) = (row.line, shown(&row.text(*column)));
-            Some(Refusal::Row(format!("line {line}: column {name} has times such as {text}, {advice}. {ESCAPE} `text`")))
+            Some(Refusal::Row(format!("line {line}: column {name} has times such as {text}, {advice}. {ESCAPE} `types: {{ {name}: text }}`")))
         })
     }
 }

@@ -15,7 +15,7 @@ pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option
     let is_aligned = |(position, line): &(usize, &Record)| {
         let has_numbers = (0..line.len()).any(|field| Look::of(line.trimmed(field)) == Look::Number);
         let is_last = position + 1 == above.len() && line.len() >= names.len() && !has_numbers;
-        is_last || (line.filled() > 2 && names::mentions_units(&line.text(0)))
+        is_last || (line.filled() > 2 && is_of_units(line))
     };
     let aligned: Vec<&Record> = above.iter().enumerate().filter(is_aligned).map(|(_, line)| line).collect();
     let unit = |(column, name): (usize, &String)| {
@@ -25,14 +25,47 @@ pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option
         // Above the header, a letter is more often a label, and a value with a unit is a setting.
         let is_clear = |line: &&&Record| {
             let text = line.trimmed(column);
-            (text.len() > 1 || names::mentions_units(&line.text(0)))
-                && !text.first().is_some_and(u8::is_ascii_digit)
+            (text.len() > 1 || is_of_units(line)) && !text.first().is_some_and(u8::is_ascii_digit)
         };
         of_name()
             .or_else(|| below.iter().filter(|row| row.trimmed(column) != b"min").find_map(in_row))
             .or_else(|| aligned.iter().filter(is_clear).find_map(|line| in_row(line)))
     };
     names.iter().enumerate().map(unit).collect()
+}
+
+/// Whether a line says that it has units. It does so above the date or the time of day.
+fn is_of_units(line: &Record) -> bool {
+    (0..line.len().min(2)).any(|field| names::mentions_units(&line.text(field)))
+}
+
+/// Whether the header gives a column a unit that is not in the table, and that is clearly no temperature: a UCUM code, empty brackets,
+/// or any text without degrees in the row of units.
+pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> bool {
+    let is_code = |text: &str| {
+        let code = text.replace(['µ', 'μ'], "u").replace('^', "");
+        let is_unit = code.len() > 1 && code.contains(char::is_alphabetic) && ucum::validate(&code).is_ok();
+        code.is_empty() || (is_unit && units::Conversion::between(&code, "K").is_none())
+    };
+    let has_units = |row: &&Record| (0..row.len()).any(|field| units::spelled(&row.text(field)).is_some());
+    let below =
+        layout.and_then(|layout| layout.unit_rows.first()).filter(has_units).map(|row| row.text(column));
+    names::bracketed(name).any(is_code)
+        || below.is_some_and(|text| text.len() > 1 && !names::has_degrees(&text))
+}
+
+/// What the header has for a column in place of a unit that is understood.
+pub(super) fn strange(column: usize, names: &[&str], layout: Option<&Layout>) -> Option<String> {
+    // `Logger (A)`, `Logger (B)` and `Logger (C)` count their columns.
+    let is_counted = |text: &&str| {
+        let stem = names[column].split(['(', '[']).next().unwrap_or_default();
+        text.len() == 1 && names.iter().any(|name| name.strip_prefix(stem) == Some("(A)"))
+    };
+    let in_name = names::like_unit(names[column]).filter(|text| !is_counted(text)).map(str::to_owned);
+    in_name.or_else(|| {
+        let mut below = layout?.unit_rows.iter().map(|row| row.text(column).into_owned());
+        below.find(|text| names::has_degrees(text) || names::like_unit(text).is_some())
+    })
 }
 
 /// The unit of temperatures that the preamble states, as in `Temp unit: C`, or the only one that it mentions.

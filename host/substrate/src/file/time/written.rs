@@ -155,6 +155,19 @@ impl Written {
     }
 }
 
+/// Whether a text is a time of day without a colon: `08.10`, `8.10`, `08.10.30`, `0810` or `081030`. Only its column can tell it
+/// from a number.
+pub(in crate::file) fn is_bare_clock(text: &[u8]) -> bool {
+    let parts: Vec<&[u8]> = match text.len() {
+        _ if text.contains(&b'.') => text.split(|byte| *byte == b'.').collect(),
+        4 | 6 => text.chunks(2).collect(),
+        _ => return false,
+    };
+    parts.len() <= 3
+        && matches!(parts[0], [b'0'..=b'9'] | [b'0' | b'1', b'0'..=b'9'] | [b'2', b'0'..=b'4'])
+        && parts[1..].iter().all(|part| matches!(part, [b'0'..=b'5', b'0'..=b'9']))
+}
+
 /// How the names of months begin in English, German, French, Spanish, Italian, Portuguese and Dutch.
 const MONTHS: [&[&str]; 12] = [
     &["jan", "jän", "ene", "gen"],

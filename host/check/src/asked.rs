@@ -1,0 +1,182 @@
+//! What the options ask of each quantity.
+
+use anyhow::bail;
+use inquisitor_columns::Unit;
+use inquisitor_findings::{format, units};
+use inquisitor_manifest::show_duration;
+use serde::Serialize;
+
+use crate::options::Options;
+
+const CELSIUS: &str = "Cel";
+pub(crate) const HUMIDITY: &str = "humidity";
+/// Quantities that a unit reveals, each with one of its units.
+const QUANTITIES: [(&str, &str); 4] =
+    [("temperature", "K"), ("pressure", "Pa"), ("mass", "g"), ("voltage", "V")];
+
+/// The limits of one quantity. They become one requirement.
+pub(crate) struct Asked<'o> {
+    pub(crate) quantity: Option<&'static str>,
+    /// UCUM code of the limits, if the options tell it.
+    pub(crate) unit: Option<&'o str>,
+    pub(crate) min: Option<f64>,
+    pub(crate) max: Option<f64>,
+    pub(crate) max_mkt: Option<f64>,
+    pub(crate) accuracy: Option<f64>,
+    pub(crate) allowances: Vec<Allowance>,
+    /// The option that names its columns, and that option's values.
+    pub(crate) columns: (&'static str, &'o [String]),
+    /// Whether it is the humidity beside another quantity.
+    pub(crate) is_beside: bool,
+}
+
+/// An entry of a requirement's `allow`.
+#[derive(Serialize, Default, PartialEq)]
+pub(crate) struct Allowance {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) up_to: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) down_to: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) per_excursion: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) in_total: Option<String>,
+}
+
+impl<'o> Asked<'o> {
+    /// The main quantity, and the humidity if it has limits of its own.
+    ///
+    /// # Errors
+    /// If the options contradict each other.
+    pub(crate) fn all(options: &'o Options) -> anyhow::Result<Vec<Self>> {
+        let humidity = Self {
+            quantity: Some(HUMIDITY),
+            unit: Some("%"),
+            min: options.humidity_min,
+            max: options.humidity_max,
+            max_mkt: None,
+            accuracy: options.humidity_accuracy,
+            allowances: Vec::new(),
+            columns: ("humidity-column", &options.humidity_column),
+            is_beside: true,
+        };
+        let has_humidity = humidity.min.or(humidity.max).is_some();
+        if !has_humidity && (humidity.accuracy.is_some() || !options.humidity_column.is_empty()) {
+            bail!("the humidity has no limits; add --humidity-max or --humidity-min");
+        }
+        let mut all = match (has_humidity, options.has_main_limits()) {
+            (false, _) => vec![Self::main(options)?],
+            (true, true) => vec![Self::main(options)?, humidity],
+            (true, false) if options.unit.is_some() || !options.column.is_empty() => {
+                bail!(
+                    "--unit and --column go with --min and --max; add those limits, or leave the option out"
+                );
+            }
+            (true, false) => {
+                vec![Self { accuracy: options.accuracy.or(humidity.accuracy), is_beside: false, ..humidity }]
+            }
+        };
+        if all.len() > 1 && all[0].quantity == Some(HUMIDITY) {
+            bail!("the humidity has limits twice; leave out --humidity-min and --humidity-max");
+        }
+        for asked in &all {
+            let of = if asked.columns.0 == "column" { "" } else { "humidity-" };
+            if let Some((min, max)) = asked.min.zip(asked.max).filter(|(min, max)| min > max) {
+                bail!("--{of}min {min} is above --{of}max {max}");
+            }
+        }
+        if let Some(allowance) = all[0].allowance(options)? {
+            if !all[0].allowances.is_empty() {
+                bail!(
+                    "these --limits have their own permitted excursions; to permit others, write the limits with --min and --max"
+                );
+            }
+            all[0].allowances.push(allowance);
+        }
+        Ok(all)
+    }
+
+    fn main(options: &'o Options) -> anyhow::Result<Self> {
+        let mut unit = options.unit.as_ref().map(|unit| unit.code.as_str());
+        let (mut min, mut max, mut max_mkt) = (options.min, options.max, options.max_mkt);
+        if let Some(named) = options.limits {
+            if *unit.get_or_insert(CELSIUS) != CELSIUS {
+                bail!("--limits are in °C, so leave out --unit; --file-unit states the unit of a file");
+            }
+            let range = named.range();
+            (min, max, max_mkt) = (Some(range.0), Some(range.1), max_mkt.or(range.2));
+        }
+        let is_humidity = options.unit.as_ref().is_some_and(|unit| unit.is_humidity);
+        let mut quantity = if is_humidity { Some(HUMIDITY) } else { unit.and_then(quantity_of) };
+        // Limits beside those of the humidity are nearly always those of the temperature.
+        if unit.is_none() && max_mkt.or(options.humidity_min).or(options.humidity_max).is_some() {
+            quantity = Some("temperature");
+        }
+        if max_mkt.is_some() && quantity != Some("temperature") {
+            bail!("--max-mkt is for temperatures, and --unit names another quantity");
+        }
+        let allowances = options.limits.map(crate::named::NamedLimits::allowances).unwrap_or_default();
+        let columns = ("column", options.column.as_slice());
+        Ok(Self {
+            quantity,
+            unit,
+            min,
+            max,
+            max_mkt,
+            accuracy: options.accuracy,
+            allowances,
+            columns,
+            is_beside: false,
+        })
+    }
+
+    /// The allowance that the `--allow-…` options describe together.
+    fn allowance(&self, options: &Options) -> anyhow::Result<Option<Allowance>> {
+        match (options.allow_up_to, self.max) {
+            (Some(up_to), Some(max)) if up_to <= max => {
+                bail!("--allow-up-to {up_to} permits nothing; it must be above --max {max}")
+            }
+            (Some(_), None) => bail!("--allow-up-to needs --max"),
+            _ => {}
+        }
+        match (options.allow_down_to, self.min) {
+            (Some(down_to), Some(min)) if down_to >= min => {
+                bail!("--allow-down-to {down_to} permits nothing; it must be below --min {min}")
+            }
+            (Some(_), None) => bail!("--allow-down-to needs --min"),
+            _ => {}
+        }
+        let length = |option: &str, period: Option<u64>| match period {
+            Some(0) => bail!("{option} 0s permits nothing; leave it out, or write a time such as 30min"),
+            period => Ok(period.map(show_duration)),
+        };
+        let allowance = Allowance {
+            up_to: options.allow_up_to,
+            down_to: options.allow_down_to,
+            per_excursion: length("--allow-per-excursion", options.allow_per_excursion)?,
+            in_total: length("--allow-in-total", options.allow_in_total)?,
+        };
+        Ok((allowance != Allowance::default()).then_some(allowance))
+    }
+
+    /// How a unit that a file states compares with the quantity.
+    pub(crate) fn compare(&self, stated: Option<&str>) -> Unit {
+        let of_quantity =
+            || QUANTITIES.into_iter().find(|(name, _)| Some(*name) == self.quantity).map(|(_, unit)| unit);
+        match (stated, self.unit.or_else(of_quantity)) {
+            (None, _) => Unit::Unknown,
+            (Some(stated), Some(wanted)) if !units::is_comparable(stated, wanted) => Unit::Differs,
+            (Some(_), _) => Unit::Fits,
+        }
+    }
+
+    pub(crate) fn in_words(&self) -> String {
+        let unit = self.unit.map(|unit| format!(" in {}", format::unit(unit)));
+        format!("{}{}", self.quantity.unwrap_or("readings"), unit.unwrap_or_default())
+    }
+}
+
+/// The quantity that a unit measures, if it has a usual name.
+pub(crate) fn quantity_of(unit: &str) -> Option<&'static str> {
+    QUANTITIES.into_iter().find(|(_, known)| units::is_comparable(unit, known)).map(|(quantity, _)| quantity)
+}

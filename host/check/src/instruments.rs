@@ -1,0 +1,235 @@
+//! The instruments of a check: one `table` for each sensor of each logger.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Not;
+
+use anyhow::bail;
+use inquisitor_findings::{format, units};
+use inquisitor_manifest::{pattern, secret};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::asked::Asked;
+use crate::export::{Export, Record};
+use crate::loggers::Logger;
+use crate::options::{Each, Options, selects};
+
+/// Characters of an id that is made from the names of a file, a column and a sensor.
+const MAX_ID: usize = 120;
+/// A longer name of a column would be cut in the output, so the column's number stands for it.
+const MAX_COLUMN_IN_ID: usize = 24;
+/// Digits of an accuracy after its conversion. More would only show the rounding of the conversion.
+const ACCURACY_DIGITS: u8 = 12;
+
+#[derive(Serialize)]
+pub(crate) struct Instrument<'a> {
+    pub(crate) id: String,
+    r#type: &'static str,
+    source: Source,
+    parameters: Table<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    calibration: Option<Value>,
+}
+
+#[derive(Serialize)]
+struct Source {
+    r#type: &'static str,
+    path: Value,
+    parameters: Value,
+}
+
+/// Parameters of the plugin `table`.
+#[derive(Serialize)]
+struct Table<'a> {
+    quantity: &'a str,
+    value: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    extremes: Vec<String>,
+    /// The name of the column, or `false`.
+    time: Value,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    r#where: BTreeMap<&'a str, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unit: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accuracy: Option<f64>,
+    #[serde(skip_serializing_if = "Not::not")]
+    repeats: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    on_change: bool,
+}
+
+/// A logger with the id of its instrument.
+pub(crate) struct Named<'e> {
+    id: String,
+    pub(crate) logger: Logger<'e>,
+}
+
+impl<'e> Named<'e> {
+    /// The loggers that `--sensor` leaves, and the ids of the others.
+    ///
+    /// # Errors
+    /// If an option names a logger that does not exist.
+    pub(crate) fn all(
+        loggers: Vec<Logger<'e>>,
+        exports: &[Export],
+        options: &Options,
+    ) -> anyhow::Result<(Vec<Self>, Vec<String>)> {
+        let mut ids = BTreeSet::from(["consensus".to_owned()]);
+        let is_one_logger = loggers.iter().all(|logger| std::ptr::eq(logger.0[0].0, loggers[0].0[0].0));
+        let name = |logger: Logger<'e>| Self {
+            id: pattern::unique(&id(&logger, exports, is_one_logger), &mut ids),
+            logger,
+        };
+        let all: Vec<Self> = loggers.into_iter().map(name).collect();
+        let sensors = options.sensor.iter().map(|name| ("sensor", name));
+        let offsets = options.offset.iter().filter_map(|one| Some(("offset", one.name.as_ref()?)));
+        let dates = options.calibrated.iter().filter_map(|one| Some(("calibrated", one.name.as_ref()?)));
+        if let Some((option, name)) = sensors
+            .chain(offsets)
+            .chain(dates)
+            .find(|(_, name)| !all.iter().any(|one| selects(name, &one.names())))
+        {
+            bail!("--{option} matched nothing: there is no logger {name}; the first is called {}", all[0].id);
+        }
+        let is_chosen = |one: &Self| options.sensor.iter().any(|name| selects(name, &one.names()));
+        // A quantity of which no sensor is named keeps them all.
+        let narrowed: BTreeSet<usize> =
+            all.iter().filter(|one| is_chosen(one)).map(|one| one.record().asked).collect();
+        let (kept, others): (Vec<Self>, _) =
+            all.into_iter().partition(|one| is_chosen(one) || !narrowed.contains(&one.record().asked));
+        Ok((kept, others.into_iter().map(|one| one.id).collect()))
+    }
+
+    pub(crate) fn record(&self) -> &'e Record {
+        self.logger.0[0].1
+    }
+
+    /// The names by which an option may select it.
+    fn names(&self) -> Vec<&str> {
+        let of_files = self.logger.0.iter().flat_map(|(export, _)| {
+            export.input.names().into_iter().chain(export.description.logger.serial.as_deref())
+        });
+        let own = [&self.id, &self.record().column].into_iter().chain(self.record().sensor.values());
+        own.map(String::as_str).chain(of_files).collect()
+    }
+
+    /// `unit` is that of the limits. `is_saved` says that the manifest states every option that was detected.
+    pub(crate) fn instrument(
+        &self,
+        asked: &Asked<'_>,
+        (quantity, unit): (&'e str, Option<&'e str>),
+        options: &Options,
+        is_saved: bool,
+    ) -> anyhow::Result<Instrument<'e>> {
+        let (first, record) = self.logger.0[0];
+        let own_unit = record.unit.as_deref().or(unit);
+        let time = first.description.time_column.as_deref();
+        if options.on_change && time.is_none() {
+            bail!("--on-change needs times, and the rows of {} have none", first.shown);
+        }
+        // If the run detects the options itself, the report can say what it had to assume.
+        let mut parameters = first.given.clone();
+        for (name, value) in first.description.parameters.iter().filter(|_| is_saved) {
+            if self.logger.0.iter().all(|(export, _)| export.description.parameters.get(name) == Some(value))
+            {
+                parameters.insert(name.clone(), value.clone());
+            }
+        }
+        // The reader needs the unit to know which values are impossible.
+        for (column, unit) in
+            self.logger.0.iter().flat_map(|(_, record)| &record.unstated).zip(own_unit.into_iter().cycle())
+        {
+            parameters.entry("units").or_insert(Value::Null)[column] = unit.into();
+        }
+        let paths: Vec<String> =
+            self.logger.0.iter().map(|(export, _)| secret::escape(&export.input.path_in_manifest)).collect();
+        Ok(Instrument {
+            id: self.id.clone(),
+            r#type: "table",
+            source: Source {
+                r#type: "file",
+                path: if let [only] = paths.as_slice() { json!(only) } else { json!(paths) },
+                parameters: literals(parameters.into()),
+            },
+            parameters: Table {
+                quantity,
+                value: secret::escape(&record.column),
+                extremes: record.extremes.iter().map(|column| secret::escape(column)).collect(),
+                time: time.map_or(false.into(), |column| secret::escape(column).into()),
+                r#where: record
+                    .sensor
+                    .iter()
+                    .map(|(column, label)| (column.as_str(), secret::escape(label)))
+                    .collect(),
+                unit: own_unit,
+                accuracy: asked.accuracy.map(|accuracy| converted(accuracy, unit, own_unit)).transpose()?,
+                repeats: time.is_some(),
+                on_change: options.on_change,
+            },
+            calibration: self.calibration(asked, unit, options),
+        })
+    }
+
+    fn calibration(&self, asked: &Asked<'_>, unit: Option<&str>, options: &Options) -> Option<Value> {
+        let mut calibration = Value::Null;
+        if let Some(offset) = Each::find(&options.offset, &self.names()).filter(|_| !asked.is_beside) {
+            calibration["offset"] = offset.value.into();
+            unit.inspect(|unit| calibration["unit"] = (*unit).into());
+        }
+        if let Some(date) = Each::find(&options.calibrated, &self.names()) {
+            calibration["date"] = date.value.to_string().into();
+        }
+        Some(calibration).filter(|calibration| !calibration.is_null())
+    }
+}
+
+/// An accuracy in the unit of a file's readings.
+fn converted(accuracy: f64, from: Option<&str>, to: Option<&str>) -> anyhow::Result<f64> {
+    let Some((from, to)) = from.zip(to).filter(|(from, to)| from != to) else { return Ok(accuracy) };
+    let converted = units::convert_uncertainty(0.0, accuracy, from, to)?;
+    Ok(format::significant(converted, ACCURACY_DIGITS).parse().unwrap_or(converted))
+}
+
+/// As much of a logger's name, its column and its sensor as tells it from the others. A logger with several files is named by its
+/// serial number.
+fn id(logger: &Logger<'_>, all: &[Export], is_one_logger: bool) -> String {
+    let (export, record) = logger.0[0];
+    let stem =
+        |export: &Export| pattern::id_of(&export.shown).unwrap_or_else(|| export.input.names()[2].to_owned());
+    let mut parts: Vec<String> = record.sensor.values().cloned().collect();
+    if export.records.iter().any(|other| other.asked == record.asked && other.column != record.column) {
+        let position = export.columns.iter().position(|column| column.name == record.column);
+        let too_long = position.filter(|_| record.column.chars().count() > MAX_COLUMN_IN_ID);
+        parts.push(too_long.map_or_else(|| record.column.clone(), |at| format!("column {}", at + 1)));
+    }
+    let name = match &export.description.logger.serial {
+        Some(serial) if logger.0.len() > 1 => serial.clone(),
+        _ if all.iter().filter(|other| stem(other) == stem(export)).count() > 1 => export.shown.clone(),
+        _ => stem(export),
+    };
+    let is_told_apart = !parts.is_empty();
+    if !is_one_logger || !is_told_apart {
+        parts.insert(0, name);
+    }
+    parts.extend((record.asked > 0 && !is_told_apart).then(|| "humidity".to_owned()));
+    as_name(&parts.join("/"))
+}
+
+/// A text as a manifest accepts it for a name. Of a long text, the beginning and the end are kept.
+pub(crate) fn as_name(text: &str) -> String {
+    let all: Vec<char> = inquisitor_report::printable(text).replace("${", "$ {").chars().collect();
+    if all.len() <= MAX_ID {
+        return all.into_iter().collect();
+    }
+    all[..MAX_ID / 2].iter().chain(&['…']).chain(&all[all.len() - MAX_ID / 2..]).collect()
+}
+
+fn literals(value: Value) -> Value {
+    match value {
+        Value::String(text) => secret::escape(&text).into(),
+        Value::Array(items) => items.into_iter().map(literals).collect(),
+        Value::Object(fields) => fields.into_iter().map(|(name, value)| (name, literals(value))).collect(),
+        other => other,
+    }
+}

@@ -1,0 +1,139 @@
+//! Opens one file with the parameters that the options stand for.
+
+use std::fs::File;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_manifest::spec::Parameters;
+use inquisitor_report::Audience;
+use inquisitor_substrate::OpenError;
+use inquisitor_substrate::batch::Source;
+use inquisitor_substrate::description::Zone;
+use inquisitor_substrate::table::{Format, Table};
+use serde_json::Value;
+
+use crate::files::Input;
+use crate::options::Options;
+use crate::question::{Answer, Question};
+
+/// The processor time that reading a workbook may take.
+const WORKBOOK_TIME: Duration = Duration::from_secs(120);
+
+/// An open file.
+pub(crate) struct Opened {
+    pub(crate) source: Arc<dyn Source>,
+    /// The parameters that come from options.
+    pub(crate) given: Parameters,
+    pub(crate) is_workbook: bool,
+    /// A statement of the file that an option overrules.
+    pub(crate) note: Option<String>,
+}
+
+/// The error's text does not name the file.
+pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, OpenError> {
+    let format = Table::of_content(&input.name, &Parameters::new(), &content(input)?)
+        .ok()
+        .flatten()
+        .map(|table| table.format);
+    let sheet = options.sheet.as_ref().filter(|_| matches!(format, Some(Format::Workbook | Format::Pdf)));
+    let mut given = Parameters::from_iter(options.read.iter().cloned());
+    for (name, value) in [
+        ("date_order", options.date_order.as_ref()),
+        ("timestamp_format", options.time_format.as_ref()),
+        ("sheet", sheet),
+    ] {
+        given.extend(value.map(|value| (name.to_owned(), value.as_str().into())));
+    }
+    if !options.null_value.is_empty() {
+        given.insert("null_values".to_owned(), options.null_value.clone().into());
+    }
+    let mut source = with_types(input, &mut given, options.time_column.as_slice(), "timestamp").await;
+    // Other ignored columns keep their types, so that their roles stay true.
+    let is_ignored =
+        |name: &str| options.ignore_column.iter().any(|ignored| ignored.trim().eq_ignore_ascii_case(name));
+    let time =
+        source.as_ref().map(|source| source.description().and_then(|description| description.time_column));
+    if !options.ignore_column.is_empty()
+        && time.ok().is_none_or(|time| time.as_deref().is_some_and(is_ignored))
+    {
+        source = with_types(input, &mut given, &options.ignore_column, "text").await;
+    }
+    let mut note = None;
+    if let Some(zone) = &options.time_zone {
+        let stated = source.as_ref().ok().and_then(|source| Some(source.description()?.zone));
+        if let Some(Zone::Named { name, .. }) = &stated {
+            note = Some(format!("the file states the zone {name}, and --time-zone {zone} is used instead"));
+        }
+        if !matches!(stated, Some(Zone::InEachTime | Zone::NoTimes)) {
+            given.insert("time_zone".to_owned(), zone.as_str().into());
+            source = parse(input, &given).await;
+        }
+    }
+    Ok(Opened { source: source?, given, is_workbook: format == Some(Format::Workbook), note })
+}
+
+/// Declares the type of each of these columns that the file has. The other names may be meant for other files.
+async fn with_types(
+    input: &Input,
+    given: &mut Parameters,
+    columns: &[String],
+    kind: &str,
+) -> Result<Arc<dyn Source>, OpenError> {
+    let declaring = |columns: &mut dyn Iterator<Item = &String>| {
+        let mut parameters = given.clone();
+        for column in columns {
+            if let types @ (Value::Null | Value::Object(_)) = parameters.entry("types").or_insert(Value::Null)
+            {
+                types[column] = kind.into();
+            }
+        }
+        parameters
+    };
+    let mut parameters = declaring(&mut columns.iter());
+    let mut source = parse(input, &parameters).await;
+    if let (Err(OpenError::Parameters(problems)), [_, ..]) = (&source, columns) {
+        let pointer =
+            |name: &String| format!("/parameters/types/{}", name.replace('~', "~0").replace('/', "~1"));
+        parameters = declaring(
+            &mut columns
+                .iter()
+                .filter(|name| problems.iter().all(|problem| problem.pointer != pointer(name))),
+        );
+        source = parse(input, &parameters).await;
+    }
+    *given = parameters;
+    source
+}
+
+fn content(input: &Input) -> Result<File, OpenError> {
+    Ok(inquisitor_substrate::find(&input.file.to_string_lossy(), Some(Path::new("")))?.0)
+}
+
+async fn parse(input: &Input, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {
+    inquisitor_sources::open_file(content(input)?, &input.name, parameters, WORKBOOK_TIME).await
+}
+
+/// The reader's refusal, with options of the check in place of the manifest's parameters.
+pub(crate) fn refusal(shown: &str, error: OpenError) -> Question {
+    let about_file = |message: &str| Question::new(format!("{shown}: {}", Audience::Flags.words(message)));
+    match error {
+        OpenError::Ambiguous { parameter, choices, message, first_lines, .. } => {
+            let answer = |choice: &String| match parameter {
+                "date_order" | "sheet" => Answer::new(&parameter.replace('_', "-"), [choice]),
+                _ => Answer::new("read", [&format!("{parameter}={choice}")]),
+            };
+            Question { first_lines, answers: choices.iter().map(answer).collect(), ..about_file(&message) }
+        }
+        OpenError::Parameters(problems) => {
+            let lines = problems.iter().map(|problem| {
+                let name =
+                    problem.pointer.trim_start_matches("/parameters/").split('/').next().unwrap_or_default();
+                Audience::Flags.words(&format!("`{name}`: {}", problem.message))
+            });
+            Question::new(format!("{shown}: {}", lines.collect::<Vec<_>>().join("; ")))
+        }
+        OpenError::Malformed { message, .. } => about_file(&message),
+        other => Question::new(other.to_string()),
+    }
+}

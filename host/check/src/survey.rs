@@ -1,0 +1,66 @@
+//! The values of the columns that no name or unit explains. They tell whether such a column could change the verdict.
+
+use inquisitor_substrate::batch::{ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError};
+
+use crate::sensors::is_present;
+
+/// Steps of a column that are kept to find its usual one.
+const MAX_STEPS: usize = 4096;
+/// A longer step is a gap, as it is between two readings.
+const STEPS_SEEN: f64 = 3.0;
+
+/// A summary of one column of numbers.
+#[derive(Default)]
+pub(crate) struct Survey {
+    /// The least and the greatest value.
+    pub(crate) range: Option<(f64, f64)>,
+    /// Whether it has more than two different values, or one with a fraction.
+    pub(crate) is_measured: bool,
+    last: f64,
+    rises: bool,
+    falls: bool,
+    steps: Vec<f64>,
+    longest_step: f64,
+}
+
+impl Survey {
+    /// Reads these columns to their end.
+    pub(crate) fn of(source: &dyn Source, columns: &[&str]) -> Result<Vec<Self>, SourceError> {
+        let mut all: Vec<Self> = columns.iter().map(|_| Self::default()).collect();
+        if columns.is_empty() {
+            return Ok(all);
+        }
+        let columns = columns.iter().map(|name| (*name).to_owned()).collect();
+        let mut rows = source.open(&Selection { columns, ..Selection::default() })?;
+        while let Some(batch) = rows.next(MAX_BATCH_ROWS)? {
+            for (survey, column) in all.iter_mut().zip(&batch.columns) {
+                for row in (0..batch.rows).filter(|row| is_present(column, *row)) {
+                    match &column.values {
+                        ColumnValues::Number(numbers) => survey.add(numbers[row]),
+                        ColumnValues::Integer(integers) => survey.add(integers[row] as f64),
+                        _ => {}
+                    }
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    fn add(&mut self, value: f64) {
+        let (least, greatest) = self.range.unwrap_or((value, value));
+        self.is_measured |= value.fract() != 0.0 || (least < greatest && value != least && value != greatest);
+        if self.range.is_some() && value != self.last {
+            *(if value > self.last { &mut self.rises } else { &mut self.falls }) = true;
+            let step = (value - self.last).abs();
+            self.longest_step = self.longest_step.max(step);
+            self.steps.extend((self.steps.len() < MAX_STEPS).then_some(step));
+        }
+        (self.range, self.last) = (Some((least.min(value), greatest.max(value))), value);
+    }
+
+    /// Whether the values run in one direction as times do, and would show a gap.
+    pub(crate) fn is_clock_with_gap(&self) -> bool {
+        let shorter = self.steps.iter().filter(|step| STEPS_SEEN * **step < self.longest_step).count();
+        self.rises != self.falls && self.steps.len() > 2 && 2 * shorter > self.steps.len()
+    }
+}

@@ -1,0 +1,52 @@
+//! The files in the folders that a check names.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, bail};
+use inquisitor_report::printable;
+
+/// The most files of one check. More are probably a wrong folder.
+const MAX_FILES: usize = 10_000;
+
+/// These paths, with the files of each folder and its subfolders in place of the folder. Hidden files are left out.
+pub(super) fn expand(paths: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for path in paths {
+        let before = files.len();
+        add(path, &mut Vec::new(), &mut files)?;
+        if files.len() == before {
+            bail!("the folder {} has no files", shown(path));
+        }
+    }
+    Ok(files)
+}
+
+/// `above` holds the folders that lead to `path`, so that a link to one of them is not followed for ever.
+fn add(path: &Path, above: &mut Vec<PathBuf>, files: &mut Vec<PathBuf>) -> anyhow::Result<()> {
+    if !path.is_dir() {
+        files.push(path.to_owned());
+        anyhow::ensure!(
+            files.len() <= MAX_FILES,
+            "one check takes at most {MAX_FILES} files; name a smaller folder"
+        );
+        return Ok(());
+    }
+    let unreadable = || format!("cannot read the folder {}", shown(path));
+    let real = path.canonicalize().with_context(unreadable)?;
+    if above.contains(&real) {
+        return Ok(());
+    }
+    let entries = path.read_dir().with_context(unreadable)?.map(|entry| Ok(entry?.file_name()));
+    let mut names = entries.collect::<std::io::Result<Vec<_>>>().with_context(unreadable)?;
+    // A spreadsheet keeps a lock file beside an open workbook.
+    names.retain(|name| !matches!(name.as_encoded_bytes(), [b'.', ..] | [b'~', b'$', ..]));
+    names.sort();
+    above.push(real);
+    names.iter().try_for_each(|name| add(&path.join(name), above, files))?;
+    above.pop();
+    Ok(())
+}
+
+fn shown(path: &Path) -> String {
+    printable(&path.to_string_lossy()).into_owned()
+}

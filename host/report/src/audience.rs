@@ -1,0 +1,196 @@
+//! Advice in the terms in which the reader asked: lines of a manifest, options of `check`, or fields of the page "Check files".
+
+use inquisitor_findings::answer::Scale;
+use inquisitor_findings::finding::{Advice, Finding, RequirementFinding};
+use inquisitor_findings::format;
+
+use crate::text::shell_word;
+use crate::times::Times;
+
+/// How the reader of a finding asked the question.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum Audience {
+    /// With a manifest.
+    #[default]
+    Manifest,
+    /// With the options of `check`.
+    Flags,
+    /// With the form of the page "Check files".
+    Form,
+}
+
+/// Each option of `check`, with the label of its field.
+#[rustfmt::skip]
+const LABELS: &[(&str, &str)] = &[
+    ("min", "Lowest value"), ("max", "Highest value"), ("unit", "Unit"), ("accuracy", "Accuracy"), ("limits", "Named limits"),
+    ("max-mkt", "Highest MKT"),
+    ("humidity-min", "Lowest humidity"), ("humidity-max", "Highest humidity"), ("humidity-accuracy", "Humidity tolerance"),
+    ("humidity-column", "Humidity headings"),
+    ("allow-per-excursion", "Longest excursion"), ("allow-in-total", "All excursions together"),
+    ("allow-up-to", "Permitted up to"), ("allow-down-to", "Permitted down to"),
+    ("from", "From"), ("until", "Until"), ("max-gap", "Longest gap"), ("max-loss", "Longest loss"),
+    ("loggers", "Loggers"), ("sensor", "Sensors"), ("offset", "Calibration offset"), ("calibrated", "Calibration date"),
+    ("stuck", "Stuck after"), ("on-change", "Changes only"), ("consensus", "Consensus"), ("max-faulty", "Faulty loggers"),
+    ("column", "Columns"), ("ignore-column", "Ignored columns"), ("file-unit", "Scale of the files"), ("time-column", "Time column"),
+    ("time-format", "Time format"), ("time-zone", "Time zone"), ("date-order", "Date order"), ("null-value", "Missing readings"),
+    ("sheet", "Sheet"), ("skip", "Skipped files"), ("read", "Reader settings"),
+    ("author", "Author"), ("shipment", "Shipment"), ("room", "Room"), ("product", "Product"), ("note", "Note"),
+];
+
+/// The parameters of a manifest that have an option of their own.
+#[rustfmt::skip]
+const OPTIONS: &[(&str, &str)] = &[
+    ("time_zone", "time-zone"), ("date_order", "date-order"), ("timestamp_format", "time-format"), ("sheet", "sheet"),
+    ("null_values", "null-value"), ("units", "file-unit"), ("max_gap", "max-gap"), ("max_loss", "max-loss"), ("frozen", "stuck"),
+    ("max_faulty", "max-faulty"), ("instruments", "sensor"), ("from", "from"), ("until", "until"),
+];
+/// The further parameters of a file. `--read` sets them.
+const OF_READER: &[&str] =
+    &["decimal", "delimiter", "has_header", "skip_rows", "unit_rows", "since", "join", "encoding"];
+
+/// The label of the field that stands for an option of `check`.
+pub fn label_of(option: &str) -> Option<&'static str> {
+    LABELS.iter().find(|(name, _)| *name == option).map(|(_, label)| *label)
+}
+
+impl Audience {
+    /// A sentence with the reader's own terms in place of each `parameter` and each --option. A last clause that proposes something
+    /// that the reader cannot write is left out.
+    pub fn words(self, sentence: &str) -> String {
+        if self == Self::Manifest {
+            return sentence.to_owned();
+        }
+        // The advice of a requirement gives the whole option for `null_values`. A pattern mends no single row.
+        let is_useless = |clause: &str| {
+            ["`null_values`", "`timestamp_format` takes", "`types`", "`where`"]
+                .iter()
+                .any(|name| clause.contains(name))
+        };
+        let sentence = match sentence.rsplit_once("; ") {
+            Some((fact, clause)) if is_useless(clause) => {
+                format!("{fact}{}", if clause.ends_with('.') { "." } else { "" })
+            }
+            _ => sentence.replace("add an axiom such as `", "add `"),
+        };
+        let (mut text, mut rest) = (String::new(), sentence.as_str());
+        while let Some((before, quoted, after)) = rest
+            .split_once('`')
+            .and_then(|(before, rest)| rest.split_once('`').map(|(quoted, after)| (before, quoted, after)))
+        {
+            text = text + before + &option_for(quoted).unwrap_or_else(|| format!("`{quoted}`"));
+            rest = after;
+        }
+        self.named(&(text + rest))
+    }
+
+    /// A text with the label of its field in place of each option, if the reader has filled in the form.
+    fn named(self, text: &str) -> String {
+        let word = |word: &str| {
+            let (option, rest) = word.split_at(word.trim_end_matches([',', ';', ':', '.']).len());
+            let label = option.strip_prefix("--").and_then(label_of).filter(|_| self == Self::Form);
+            label.map_or_else(|| word.to_owned(), |label| format!("“{label}”{rest}"))
+        };
+        text.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    }
+
+    /// What to write for an advice, and the condition under which that is right.
+    pub(crate) fn settling(
+        self,
+        finding: &Finding,
+        asked: &RequirementFinding,
+        advice: &Advice,
+        times: &Times,
+    ) -> (String, String) {
+        let (value, mut condition) = (advice.value.as_str(), without_place(&advice.condition));
+        let is_beside = finding.requirements.len() > 1 && asked.quantity == "humidity";
+        let accuracy = if is_beside { "--humidity-accuracy" } else { "--accuracy" };
+        let option = match advice.field.as_str() {
+            _ if self == Self::Manifest => None,
+            // `check` refuses an offset for files that have no zone.
+            field @ ("from" | "until") if times.is_as_written() => {
+                Some(format!("--{field} {}", value.trim_end_matches('Z')))
+            }
+            "accuracy" => {
+                Some(format!("{accuracy} {}", in_unit_of_limits(asked, value).as_deref().unwrap_or(value)))
+            }
+            "decision" => Some(format!("leave out {accuracy}")),
+            "on_change" => Some("--on-change".to_owned()),
+            "of" => Some("leave out --consensus".to_owned()),
+            "axioms" => {
+                condition = "if the value that did not change was true";
+                Some("leave out --stuck".to_owned())
+            }
+            _ => option_for(&advice.line()),
+        };
+        match option {
+            Some(option) => (self.named(&option), times.local(condition)),
+            None => (advice.line(), times.local(&advice.condition)),
+        }
+    }
+}
+
+/// The option of `check` for a parameter, or for a line such as `max_gap: 2h`.
+fn option_for(line: &str) -> Option<String> {
+    // Of an axiom, only the last member has an option.
+    let line = line
+        .strip_prefix("{ quantity: ")
+        .and_then(|axiom| axiom.strip_suffix(" }")?.split_once(", "))
+        .map_or(line, |(_, last)| last);
+    let (name, value) = line.split_once(": ").map_or((line, None), |(name, value)| (name, Some(value)));
+    let text = |value: &str| shell_word(&serde_json::from_str(value).unwrap_or_else(|_| value.to_owned()));
+    if name == "types" {
+        let (column, _) = value?.strip_prefix("{ ")?.rsplit_once(": ")?;
+        return Some(format!("--ignore-column {}", text(column)));
+    }
+    if OF_READER.contains(&name) {
+        return Some(format!("--read {}", shell_word(&format!("{name}={}", value.unwrap_or("VALUE")))));
+    }
+    let (_, option) = OPTIONS.iter().find(|(parameter, _)| *parameter == name)?;
+    let Some(value) = value else { return Some(format!("--{option}")) };
+    let values = match serde_json::from_str::<Vec<serde_json::Value>>(value) {
+        Ok(items) => items.iter().map(|item| text(&item.to_string())).collect(),
+        Err(_) => vec![text(value)],
+    };
+    Some(Vec::from_iter(values.iter().map(|value| format!("--{option} {value}"))).join(" "))
+}
+
+/// The manifest takes an accuracy in the unit of the readings, and `--accuracy` in that of the limits.
+fn in_unit_of_limits(asked: &RequirementFinding, accuracy: &str) -> Option<String> {
+    asked.written_unit.as_ref()?;
+    let exact = Scale::of(asked).convert_difference(asked.max.or(asked.min)?, accuracy.parse().ok()?);
+    // Rounded down to two digits, because a wider accuracy may settle nothing.
+    let step = 10_f64.powf(exact.log10().floor() - 1.0);
+    Some(format::significant((exact / step + 1e-9).floor() * step, 2))
+}
+
+/// A condition without its end that says where in a manifest the line goes.
+fn without_place(condition: &str) -> &str {
+    let is_place =
+        |place: &str| ["in the ", "in each ", "under `"].iter().any(|start| place.starts_with(start));
+    condition.rsplit_once(", ").filter(|(_, place)| is_place(place)).map_or(condition, |(rest, _)| rest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_user_of_check_gets_options_in_place_of_parameters() {
+        for (sentence, expected) in [
+            ("The first is \"a; b\"; if it is missing, add it to `null_values`.", "The first is \"a; b\"."),
+            ("it has no offset; write `time_zone: \"+01:00\"`", "it has no offset; write --time-zone +01:00"),
+            ("it is torn; `timestamp_format` takes a pattern, as `%d`", "it is torn"),
+            ("write `decimal: comma`", "write --read decimal=comma"),
+            ("write `types: { \"Log time\": text }`", "write --ignore-column 'Log time'"),
+            ("write `null_values: [-127]`", "write --null-value -127"),
+            ("add an axiom such as `{ quantity: temperature, frozen: 1h }`", "add --stuck 1h"),
+            ("there is no file `a.csv`, only a `", "there is no file `a.csv`, only a `"),
+        ] {
+            assert_eq!(Audience::Flags.words(sentence), expected);
+        }
+        assert_eq!(
+            Audience::Form.words("write `max_gap: 2h`, or leave out --min."),
+            "write “Longest gap” 2h, or leave out “Lowest value”."
+        );
+    }
+}

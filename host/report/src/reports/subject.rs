@@ -1,0 +1,93 @@
+//! What an inspector looks for first: who checked what, and with which loggers.
+
+use inquisitor_findings::answer::Scale;
+use inquisitor_findings::files::Logger;
+use inquisitor_findings::{format, units};
+use inquisitor_manifest::plan::PlannedInstrument;
+use inquisitor_manifest::spec::Calibration;
+
+use super::instruments::{day, unit};
+use super::{Report, fact};
+use crate::document::Block;
+
+const HEADER: [(&str, bool); 6] = [
+    ("Logger", false),
+    ("Model", false),
+    ("Serial number", false),
+    ("Accuracy", false),
+    ("Calibrated", false),
+    ("Calibration due", false),
+];
+
+impl Report<'_, '_> {
+    pub(super) fn subject(&mut self) {
+        let plan = self.input.plan;
+        let mut facts: Vec<_> = self.options.facts.iter().map(|(name, text)| fact(name, text)).collect();
+        facts.extend(plan.author.iter().map(|author| fact("Checked by", author)));
+        let mut rows: Vec<Vec<String>> =
+            plan.instruments.iter().map(|(id, planned)| self.logger_row(id, planned)).collect();
+        if rows.iter().flat_map(|row| &row[1..]).all(String::is_empty) {
+            rows.clear();
+        }
+        if rows.len() == 1 {
+            let known = HEADER.iter().zip(rows.remove(0)).skip(1).filter(|(_, text)| !text.is_empty());
+            facts.extend(known.map(|((name, _), text)| fact(name, text)));
+        }
+        self.blocks.extend((!facts.is_empty()).then_some(Block::Facts(facts)));
+        self.table(&HEADER, rows);
+    }
+
+    /// What the files of an instrument say about it.
+    pub(super) fn loggers(&self, id: &str) -> impl Iterator<Item = &Logger> {
+        let steps = self.input.steps.iter().filter(move |step| step.instrument.as_deref() == Some(id));
+        steps.flat_map(|step| &step.files).map(|file| &file.logger)
+    }
+
+    /// The manifest's calibration comes before what the files say.
+    fn logger_row(&self, id: &str, planned: &PlannedInstrument) -> Vec<String> {
+        let of_files = |field: fn(&Logger) -> &Option<String>| {
+            let mut texts: Vec<&str> =
+                self.loggers(id).filter_map(|logger| field(logger).as_deref()).collect();
+            texts.dedup();
+            texts.join(", ")
+        };
+        let calibrations = || planned.calibrations.iter();
+        vec![
+            id.to_owned(),
+            of_files(|logger| &logger.model),
+            calibrations()
+                .find_map(|one| one.serial.clone())
+                .unwrap_or_else(|| of_files(|logger| &logger.serial)),
+            self.accuracy(id, planned).unwrap_or_default(),
+            calibrations()
+                .find_map(|one| one.date)
+                .map_or_else(|| of_files(|logger| &logger.calibrated), day),
+            calibrations().find_map(|one| one.due).map_or_else(|| of_files(|logger| &logger.due), day),
+        ]
+    }
+
+    /// A plain accuracy in the unit of the limits, and the offset by which the readings were corrected.
+    fn accuracy(&self, id: &str, planned: &PlannedInstrument) -> Option<String> {
+        /// More digits would only show the rounding of a conversion.
+        const DIGITS: u8 = 6;
+        let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
+        let scale =
+            Scale::of(requirements.find(|asked| asked.records.iter().any(|record| record.instrument == id))?);
+        let converted = |difference: f64, from: &str| {
+            let difference = units::convert_uncertainty(0.0, difference, from, scale.unit()).ok()?;
+            Some(format::with_unit(&format::significant(difference, DIGITS), scale.unit()))
+        };
+        let observed = self.numbers.observed();
+        let accuracy = planned.parameters.get("accuracy").and_then(|accuracy| {
+            Some(format!("± {}", converted(accuracy.as_f64()?, unit(observed, id, &Calibration::default()))?))
+        });
+        let offset = planned.calibrations.iter().find_map(|one| {
+            let sign = if one.offset? < 0.0 { '−' } else { '+' };
+            Some(format!(
+                "readings corrected by {sign}{}",
+                converted(one.offset?.abs(), unit(observed, id, one))?
+            ))
+        });
+        accuracy.into_iter().chain(offset).reduce(|a, b| format!("{a}, {b}"))
+    }
+}

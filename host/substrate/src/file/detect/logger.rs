@@ -1,0 +1,98 @@
+//! What a file says about its logger: in the preamble, in the names of its columns, or in a column of its own.
+
+use super::names;
+use super::sample::Sample;
+use crate::description::Logger;
+use crate::file::record::Record;
+use crate::file::shape::Look;
+
+/// The characters of a fact. A longer text is a remark.
+const LONGEST: usize = 60;
+
+pub(super) fn find(preamble: &[Record], columns: &[&str], sample: &Sample) -> Logger {
+    let mut logger = Logger::default();
+    for line in preamble {
+        let parts = parts(line);
+        // Further down, `device` may be the phone that read the logger out.
+        let is_meant = |pair: &&[String]| line.line == 1 || !pair[0].eq_ignore_ascii_case("device");
+        parts.windows(2).filter(is_meant).for_each(|pair| note(&mut logger, &pair[0], &pair[1]));
+    }
+    for (column, name) in columns.iter().enumerate() {
+        // `Temp, °C (LGR S/N: 20024354, SEN S/N: 20024355)`
+        for (key, value) in name.split(['(', ')', ',']).filter_map(|part| part.split_once(':')) {
+            note(&mut logger, key, value.trim());
+        }
+        let mut cells = sample.cells(column);
+        if let Some(only) = cells
+            .next()
+            .filter(|first| field(&mut logger, name).is_some() && cells.all(|cell| cell == *first))
+        {
+            note(&mut logger, name, &String::from_utf8_lossy(only));
+        }
+    }
+    logger
+}
+
+/// The keys and the values of a line, in their order.
+fn parts(line: &Record) -> Vec<String> {
+    let mut parts = Vec::new();
+    for field in 0..line.filled() {
+        let text = line.text(field);
+        for part in text.split("  ") {
+            // The colon of a time of day follows a digit.
+            match part
+                .split_once([':', '='])
+                .filter(|(key, _)| !key.ends_with(|last: char| last.is_ascii_digit()))
+            {
+                Some((key, value)) => parts.extend([key, value].map(|part| part.trim().to_owned())),
+                None => parts.push(part.trim().to_owned()),
+            }
+        }
+    }
+    parts.retain(|part| !part.is_empty());
+    parts
+}
+
+/// Keeps the first value for each fact.
+fn note(logger: &mut Logger, key: &str, value: &str) {
+    let value = value.trim_start_matches('\'');
+    let is_key = field(logger, value).is_some() && !value.contains(|letter: char| letter.is_ascii_digit());
+    let Some((field, is_value)) = field(logger, key) else { return };
+    if field.is_none() && !is_key && value.chars().count() <= LONGEST && is_value(value) {
+        *field = Some(value.to_owned());
+    }
+}
+
+type Test = fn(&str) -> bool;
+
+/// The fact that a key names, and the test for its value.
+fn field<'l>(logger: &'l mut Logger, key: &str) -> Option<(&'l mut Option<String>, Test)> {
+    let words = names::words(key);
+    let has = |starts: &[&str]| words.iter().any(|word| starts.iter().any(|start| word.starts_with(start)));
+    let is = |keys: &[&str]| keys.contains(&words.join(" ").as_str());
+    let is_date: Test = |text| Look::of(text.as_bytes()) == Look::Time;
+    // Loggers that share a default would pass for one.
+    let is_serial: Test =
+        |text| text.contains(|digit| ('1'..='9').contains(&digit)) && Look::of(text.as_bytes()) != Look::Time;
+    Some(match () {
+        // Several loggers may share these.
+        () if words.len() > 6 || has(&["gateway", "base", "software", "port", "baud", "reference"]) => {
+            return None;
+        }
+        () if has(&["calib", "kalib"]) && has(&["due", "next", "expir", "valid", "until", "fällig"]) => {
+            (&mut logger.due, is_date)
+        }
+        () if has(&["calib", "kalib"]) => (&mut logger.calibrated, is_date),
+        () if has(&["serial", "serien", "registration"])
+            || is(&["sn", "s n", "lgr s n", "logger s n", "device s n", "logger id", "recorder"]) =>
+        {
+            (&mut logger.serial, is_serial)
+        }
+        () if has(&["model"])
+            || is(&["device", "device type", "logger type", "gerätetyp", "wire i button part number"]) =>
+        {
+            (&mut logger.model, |text| !text.is_empty())
+        }
+        () => return None,
+    })
+}

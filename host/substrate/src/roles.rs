@@ -1,0 +1,247 @@
+//! What each column of a table is, by its name, its unit and its first values.
+
+use inquisitor_columns::{is_calculated, is_counter, is_limit, quantity_in};
+use serde::Serialize;
+
+use crate::batch::ColumnInfo;
+use crate::file::words;
+
+/// What a column is, whatever a reader asks of it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    /// Dates or times of day, whether or not they are the times of the rows.
+    Time,
+    /// Values whose unit or name tells their quantity.
+    Measurement,
+    /// The minimum, maximum or mean of each interval. The text is the name of the sensor's main column.
+    Extreme(String),
+    /// Texts, flags and row numbers.
+    Label,
+    /// A limit or a set point.
+    Limit,
+    /// A calculated value, or a quantity that loggers record on the side.
+    Other,
+    /// Numbers of which nothing tells what they are.
+    Unknown,
+}
+
+/// Words for further quantities. They count only whole, because `Window` and `Counter` are places.
+#[rustfmt::skip]
+const OTHER_QUANTITIES: &[&str] = &[
+    "dust", "particles", "pm", "co", "oxygen", "ozone", "voc", "tvoc", "radon", "aqi", "lux", "illuminance", "light", "brightness", "uv",
+    "radiation", "solar", "wind", "windspeed", "gust", "rain", "rainfall", "precipitation", "snow", "noise", "sound", "tilt", "shock",
+    "acceleration", "depth", "height", "altitude", "elevation", "latitude", "longitude", "lat", "lon", "lng", "speed", "direction",
+    "power", "energy", "conductivity", "salinity", "turbidity", "ph", "moisture", "signal", "snr", "count", "counts", "quality", "qn",
+    "qc", "flag", "status", "error", "interval", "duration", "elapsed", "uptime", "time", "zeit", "year", "month", "day", "hour",
+    "hours", "minutes", "seconds", "prcp",
+];
+
+impl Role {
+    /// The role of numbers under this name. In a table in long form, the name is a sensor's label.
+    pub fn of_numbers(name: &str, has_unit: bool) -> Self {
+        let is_other = |word: &String| OTHER_QUANTITIES.contains(&word.as_str());
+        match () {
+            () if is_limit(name) => Self::Limit,
+            () if is_calculated(name) => Self::Other,
+            () if has_unit || quantity_in(name).is_some() => Self::Measurement,
+            () if is_counter(name) => Self::Label,
+            () if words(name).iter().any(is_other) => Self::Other,
+            () => Self::Unknown,
+        }
+    }
+}
+
+/// A column with its values in the first rows.
+pub(crate) struct Sampled<'a> {
+    pub(crate) info: &'a ColumnInfo,
+    pub(crate) role: Role,
+    /// One for each row; NaN where the row has no number.
+    pub(crate) values: Vec<f64>,
+}
+
+/// In the order in which they are preferred as the main column of a sensor.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Statistic {
+    Mean,
+    Least,
+    Greatest,
+}
+
+/// A name in its parts: `Door temp. max (°C)` is the greatest temperature of the sensor `door`.
+struct Parts {
+    statistic: Option<Statistic>,
+    quantity: Option<&'static str>,
+    sensor: Vec<String>,
+}
+
+impl Parts {
+    fn of(name: &str) -> Self {
+        let statistic = |word: &str| match word {
+            "avg" | "average" | "mean" | "tavg" | "mittel" | "mittelwert" | "moy" => Some(Statistic::Mean),
+            "min" | "mini" | "minimum" | "tmin" | "mintemp" | "tempmin" | "lo" | "low" | "lowest" => {
+                Some(Statistic::Least)
+            }
+            "max" | "maxi" | "maximum" | "tmax" | "maxtemp" | "tempmax" | "hi" | "high" | "highest" => {
+                Some(Statistic::Greatest)
+            }
+            _ => None,
+        };
+        let outside: Vec<&str> = name.split(['(', ')', '[', ']']).step_by(2).collect();
+        let outside = outside.join(" ");
+        let is_of_sensor = |word: &String| {
+            let is_scale = crate::units::spelled(word).is_some_and(inquisitor_units::is_temperature);
+            statistic(word).is_none() && quantity_in(word).is_none() && !is_scale
+        };
+        let mut sensor: Vec<String> = words(&outside).into_iter().filter(is_of_sensor).collect();
+        let numbers =
+            outside.split(|letter: char| !letter.is_ascii_digit()).filter(|digits| !digits.is_empty());
+        sensor.extend(numbers.map(str::to_owned));
+        Self {
+            statistic: words(name).iter().find_map(|word| statistic(word)),
+            quantity: quantity_in(name),
+            sensor,
+        }
+    }
+}
+
+/// Gives the columns of minima, maxima and means to their sensors. If a sensor has no column of plain values, one of these stands
+/// for it.
+pub(crate) fn find_extremes(columns: &mut [Sampled<'_>]) {
+    let parts: Vec<Parts> = columns.iter().map(|column| Parts::of(&column.info.name)).collect();
+    let may_be_read = |at: &usize| matches!(columns[*at].role, Role::Measurement | Role::Unknown);
+    let (statistics, plain): (Vec<usize>, Vec<usize>) =
+        (0..columns.len()).filter(may_be_read).partition(|at| parts[*at].statistic.is_some());
+    let agree = |a: usize, b: usize| {
+        let (units, quantities) = (
+            columns[a].info.unit.as_ref().zip(columns[b].info.unit.as_ref()),
+            parts[a].quantity.zip(parts[b].quantity),
+        );
+        units.is_none_or(|(a, b)| a == b) && quantities.is_none_or(|(a, b)| a == b)
+    };
+    let mut groups: Vec<Vec<usize>> = Vec::new();
+    // A bare `Max` that never changes may be a limit.
+    let may_be_limit = |at: &usize| {
+        let values = || columns[*at].values.iter().filter(|value| !value.is_nan());
+        parts[*at].quantity.is_none()
+            && values().nth(2).is_some()
+            && values().zip(values().skip(1)).all(|(a, b)| a == b)
+    };
+    let (doubtful, statistics): (Vec<usize>, Vec<usize>) = statistics.into_iter().partition(may_be_limit);
+    for at in statistics {
+        let goes_with = |other: &usize| {
+            parts[*other].sensor == parts[at].sensor
+                && parts[*other].statistic != parts[at].statistic
+                && agree(*other, at)
+        };
+        match groups.iter_mut().rfind(|group| group.iter().all(goes_with)) {
+            Some(group) => group.push(at),
+            None => groups.push(vec![at]),
+        }
+    }
+    let mut extremes = Vec::new();
+    for mut group in groups {
+        group.sort_by_key(|at| parts[*at].statistic);
+        let sensor = &parts[group[0]].sensor;
+        let is_between = |main: usize| {
+            group.iter().all(|at| match parts[*at].statistic {
+                Some(Statistic::Least) => mean_difference(&columns[main], &columns[*at]) >= 0.0,
+                Some(Statistic::Greatest) => mean_difference(&columns[main], &columns[*at]) <= 0.0,
+                _ => true,
+            })
+        };
+        let fits = |main: &usize| {
+            (sensor.is_empty() || *sensor == parts[*main].sensor)
+                && group.iter().all(|at| agree(*main, *at))
+                && (columns[*main].role == Role::Measurement || is_between(*main))
+        };
+        let distance = |main: &usize| {
+            group.iter().map(|at| mean_difference(&columns[*main], &columns[*at]).abs()).sum::<f64>()
+        };
+        let main = plain
+            .iter()
+            .copied()
+            .filter(fits)
+            .min_by(|a, b| distance(a).total_cmp(&distance(b)))
+            .unwrap_or(group[0]);
+        extremes.extend(group.iter().filter(|at| **at != main).map(|at| (*at, main)));
+    }
+    for (at, main) in extremes {
+        columns[at].role = Role::Extreme(columns[main].info.name.clone());
+    }
+    doubtful.into_iter().for_each(|at| columns[at].role = Role::Unknown);
+}
+
+/// Whether a name says that its column holds a minimum, a maximum or a mean.
+pub fn is_statistic(name: &str) -> bool {
+    Parts::of(name).statistic.is_some()
+}
+
+/// The mean of `a − b` over the rows that have both; zero if there are none.
+fn mean_difference(a: &Sampled<'_>, b: &Sampled<'_>) -> f64 {
+    let differences =
+        a.values.iter().zip(&b.values).map(|(a, b)| a - b).filter(|difference| !difference.is_nan());
+    let (sum, count) =
+        differences.fold((0.0, 0.0), |(sum, count), difference| (sum + difference, count + 1.0));
+    sum / f64::max(count, 1.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::ColumnType;
+
+    /// The main column of each extreme. Each column has three values from the given one upwards, or the same thrice if it is whole.
+    fn mains(columns: &[(&str, f64)]) -> Vec<String> {
+        let info = |(name, _): &(&str, f64)| ColumnInfo {
+            name: (*name).to_owned(),
+            kind: ColumnType::Number,
+            unit: crate::file::unit_in_name(name).map(str::to_owned),
+        };
+        let infos: Vec<ColumnInfo> = columns.iter().map(info).collect();
+        let mut sampled = Vec::new();
+        for (info, (_, first)) in infos.iter().zip(columns) {
+            let values = [0.0, 1.0, 2.0].map(|step| first + step * first.fract()).into();
+            sampled.push(Sampled { info, role: Role::of_numbers(&info.name, info.unit.is_some()), values });
+        }
+        find_extremes(&mut sampled);
+        let main = |column: &Sampled<'_>| match &column.role {
+            Role::Extreme(main) => Some(format!("{} of {main}", column.info.name)),
+            _ => None,
+        };
+        sampled.iter().filter_map(main).collect()
+    }
+
+    #[test]
+    fn extremes_belong_to_the_sensor_that_their_names_or_values_show() {
+        for (columns, expected) in [
+            (
+                &[("Temp (°C)", 5.1), ("RH (%)", 45.1), ("Min", 4.1), ("Max", 6.1)][..],
+                &["Min of Temp (°C)", "Max of Temp (°C)"][..],
+            ),
+            (&[("Min", 4.1), ("Max", 6.1), ("Current", 5.1)], &["Min of Current", "Max of Current"]),
+            (&[("T1", 5.1), ("T2", 5.2), ("T2 max", 5.1)], &["T2 max of T2"]),
+            (&[("Air_Max", 6.1), ("Air_Avg", 5.1), ("Soil_Avg", 5.1)], &["Air_Max of Air_Avg"]),
+            (&[("Crates", 60.1), ("Tmin", 4.1), ("Tmax", 6.1)], &["Tmax of Tmin"]),
+            (&[("Temp Out", 5.1), ("Hi Temp", 6.1), ("High Alarm", 8.1)], &["Hi Temp of Temp Out"]),
+            (&[("Temp (°C)", 5.1), ("Min", 2.0), ("Max", 8.0), ("Duration (min)", 10.1)], &[]),
+        ] {
+            assert_eq!(mains(columns), expected, "{columns:?}");
+        }
+    }
+
+    #[test]
+    fn a_name_tells_the_role_of_its_numbers() {
+        for (name, has_unit, role) in [
+            ("High Alarm", true, Role::Limit),
+            ("Dew Point", true, Role::Other),
+            ("Light box", true, Role::Measurement),
+            ("Lämpötila", false, Role::Measurement),
+            ("CO2", false, Role::Other),
+            ("Serial Number", false, Role::Label),
+            ("Bottom", false, Role::Unknown),
+        ] {
+            assert_eq!(Role::of_numbers(name, has_unit), role, "{name}");
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! No column is passed over on the way to a verdict.
+
+use inquisitor_tests::fixture;
+
+use super::{Desk, FRIDGE, flat, table};
+
+fn check(text: &str, options: &str) -> inquisitor_tests::Ended {
+    Desk::new().file("a.csv", text).run(format!("check a.csv {FRIDGE} {options}").trim())
+}
+
+#[test]
+fn the_extremes_beside_a_value_are_judged_and_have_no_duration() {
+    for header in ["Temperature (°C),Min,Max", "Current,Min,Max", "Avg Temp,Min Temp,Max Temp"] {
+        let rows = table(header, &["5.0,4.5,5.5", "5.2,4.6,11.3", "5.1,4.4,5.6", "5.3,4.7,5.8"]);
+        let ended = check(&rows, "");
+        assert_eq!(ended.code, 4, "{header}: {}", ended.stderr);
+        assert!(flat(&ended).contains("1 of 12 readings above 8 °C, peak 11.3 °C"), "{}", ended.stdout);
+        // The extreme lasted for at most one interval of ten minutes.
+        let allowed =
+            ["5min", "10min"].map(|length| check(&rows, &format!("--allow-per-excursion {length}")).code);
+        assert_eq!(allowed, [3, 0], "{header}");
+    }
+}
+
+#[test]
+fn a_daily_sheet_of_extremes_needs_no_question() {
+    let sheet = "Date,Min,Max\n2026-03-01,1.2,6.0\n2026-03-02,4.4,6.5\n2026-03-03,4.0,6.1\n";
+    assert!(flat(&check(sheet, "")).contains("1 of 6 readings below 2 °C"));
+    assert_eq!(check(sheet, "--allow-in-total 2h").code, 3);
+}
+
+#[test]
+fn the_output_names_the_role_of_each_column() {
+    let header = "Temp (°C),Max,Dew point,High alarm,Door,State";
+    let ended =
+        check(&table(header, &["5.0,5.4,1.1,8,0,ok", "5.2,5.5,1.2,8,1,ok", "5.1,5.6,1.0,8,0,ok"]), "");
+    let roles = r#"time "Time"; reading "Temp (°C)"; extreme "Max"; label "State"; limit "High alarm"; other quantity "Dew point"; unknown "Door""#;
+    assert!(ended.code == 0 && flat(&ended).contains(roles), "{}{}", ended.stdout, ended.stderr);
+}
+
+#[test]
+fn an_unknown_column_is_a_question_only_if_it_could_change_the_verdict() {
+    for (name, values, code) in [
+        ("Window", ["5.5", "11.3", "5.6"], 2),
+        ("Window", ["5", "11", "6"], 2),
+        ("Window", ["5.5", "6.3", "5.6"], 0),
+        ("Raw", ["1551", "1553", "1552"], 0),
+        ("DO (mg/l)", ["10.4", "10.5", "10.3"], 0),
+    ] {
+        let rows = values.map(|value| format!("5.1,{value}"));
+        let ended = check(&table(&format!("Temp (°C),{name}"), &rows.each_ref().map(String::as_str)), "");
+        assert_eq!(ended.code, code, "{name} {values:?}: {}", ended.stderr);
+    }
+}
+
+#[test]
+fn a_cell_in_percent_is_read_as_it_is_shown() {
+    let desk = Desk::new();
+    std::fs::copy(fixture("files/percent.xlsx"), desk.0.path().join("a.xlsx")).unwrap();
+    let humidity = "check a.xlsx --max 60 --unit %RH --column";
+    assert_eq!(desk.requirement(&format!("{humidity} 2"))["subjects"][0]["greatest"]["value"], 71.0);
+    assert_eq!(
+        desk.followed(&format!("{humidity} 3")),
+        [("--file-unit 1".to_owned(), 4), ("--file-unit %".to_owned(), 0)]
+    );
+    assert_eq!(desk.run("check a.xlsx --max 25 --unit °C").code, 0, "an empty last cell shifts nothing");
+}
+
+#[test]
+fn a_short_row_and_an_impossible_value_are_unreadable() {
+    let good = "11,5.0,98200";
+    for (header, bad, told) in [
+        ("Dust,Temp (°C),Pressure (Pa)", "6.1,98207", "has 3 fields, and other rows have 4"),
+        ("Dust,Temp (°C),Pressure (Pa)", "11,-999,98200", "is not a possible value"),
+        ("Dust,Temp,Pressure (Pa)", "11,-999,98200", "is not a possible value"),
+    ] {
+        let ended = check(&table(header, &[good, good, bad, good, good, good]), "");
+        assert!(
+            ended.code == 3 && flat(&ended).contains("line 4") && flat(&ended).contains(told),
+            "{}{}",
+            ended.stdout,
+            ended.stderr
+        );
+    }
+}
+
+#[test]
+fn two_values_at_one_time_are_both_judged() {
+    let rows = |second: &str| table("Temp", &["5.0", "5.1", "5.2"]) + &format!("2026-03-02 08:10,{second}\n");
+    assert_eq!([check(&rows("5.6"), "").code, check(&rows("12.0"), "").code], [0, 4]);
+}
+
+#[test]
+fn long_form_may_mix_quantities() {
+    let cells = ["Temperature,4.5,°C", "Battery,3.5,V", "Pings,204,", "Humidity,71,%"].repeat(4);
+    let desk = Desk::new().file("a.csv", &table("Description,Data,Units", &cells));
+    let requirement = desk.requirement(&format!("check a.csv {FRIDGE}"));
+    assert_eq!(super::decisions(&requirement), [("Temperature", "conforms")]);
+    assert_eq!(desk.run(&format!("check a.csv {FRIDGE} --humidity-max 60")).code, 4);
+}
+
+#[test]
+fn an_overload_is_told_first_and_has_no_advice() {
+    let ended = check(&table("Temp", &["5.0", "5.1", "Hi", "Hi", "Hi", "Hi", "5.2", "5.3"]), "");
+    assert!(
+        flat(&ended).contains("Undecided: the instrument was over its range for 40 min"),
+        "{}",
+        ended.stdout
+    );
+    assert!(!ended.stdout.contains("To settle"));
+}
