@@ -183,8 +183,9 @@ impl<'e> Columns<'e> {
         };
         let (min, max) = (asked.min.map(converted), asked.max.or(asked.max_mkt).map(converted));
         let is_beyond = |column: &ColumnInfo, survey: &Survey| {
-            let Some((least, greatest)) =
-                survey.range.filter(|_| survey.is_measured || is_statistic(&column.name))
+            let Some((least, greatest)) = survey
+                .range
+                .filter(|_| survey.is_measured || is_statistic(&column.name) || names_sensors(&column.name))
             else {
                 return false;
             };

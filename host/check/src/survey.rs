@@ -14,7 +14,7 @@ const STEPS_SEEN: f64 = 3.0;
 pub(crate) struct Survey {
     /// The least and the greatest value.
     pub(crate) range: Option<(f64, f64)>,
-    /// Whether it has more than two different values, or one with a fraction.
+    /// Whether it is neither a flag of 0 and 1, nor one whole number throughout.
     pub(crate) is_measured: bool,
     last: f64,
     rises: bool,
@@ -48,14 +48,15 @@ impl Survey {
 
     fn add(&mut self, value: f64) {
         let (least, greatest) = self.range.unwrap_or((value, value));
-        self.is_measured |= value.fract() != 0.0 || (least < greatest && value != least && value != greatest);
+        let (least, greatest) = (least.min(value), greatest.max(value));
+        self.is_measured |= value.fract() != 0.0 || (least < greatest && (least, greatest) != (0.0, 1.0));
         if self.range.is_some() && value != self.last {
             *(if value > self.last { &mut self.rises } else { &mut self.falls }) = true;
             let step = (value - self.last).abs();
             self.longest_step = self.longest_step.max(step);
             self.steps.extend((self.steps.len() < MAX_STEPS).then_some(step));
         }
-        (self.range, self.last) = (Some((least.min(value), greatest.max(value))), value);
+        (self.range, self.last) = (Some((least, greatest)), value);
     }
 
     /// Whether the values run in one direction as times do, and would show a gap.

@@ -120,14 +120,19 @@ pub(crate) fn find_extremes(columns: &mut [Sampled<'_>]) {
         units.is_none_or(|(a, b)| a == b) && quantities.is_none_or(|(a, b)| a == b)
     };
     let mut groups: Vec<Vec<usize>> = Vec::new();
-    // A bare `Max` that never changes may be a limit.
+    // A bare `Min` and `Max` that never change may be limits.
     let may_be_limit = |at: &usize| {
         let values = || columns[*at].values.iter().filter(|value| !value.is_nan());
         parts[*at].quantity.is_none()
             && values().nth(2).is_some()
             && values().zip(values().skip(1)).all(|(a, b)| a == b)
     };
-    let (doubtful, statistics): (Vec<usize>, Vec<usize>) = statistics.into_iter().partition(may_be_limit);
+    let is_changing_extreme = |other: &usize, at: &usize| {
+        parts[*other].sensor == parts[*at].sensor && parts[*other].quantity.is_none() && !may_be_limit(other)
+    };
+    let (doubtful, statistics): (Vec<usize>, Vec<usize>) = statistics
+        .iter()
+        .partition(|at| may_be_limit(at) && !statistics.iter().any(|other| is_changing_extreme(other, at)));
     for at in statistics {
         let goes_with = |other: &usize| {
             parts[*other].sensor == parts[at].sensor
@@ -220,6 +225,7 @@ mod tests {
                 &["Min of Temp (°C)", "Max of Temp (°C)"][..],
             ),
             (&[("Min", 4.1), ("Max", 6.1), ("Current", 5.1)], &["Min of Current", "Max of Current"]),
+            (&[("Min", 4.1), ("Max", 6.0), ("Current", 5.1)], &["Min of Current", "Max of Current"]),
             (&[("T1", 5.1), ("T2", 5.2), ("T2 max", 5.1)], &["T2 max of T2"]),
             (&[("Air_Max", 6.1), ("Air_Avg", 5.1), ("Soil_Avg", 5.1)], &["Air_Max of Air_Avg"]),
             (&[("Crates", 60.1), ("Tmin", 4.1), ("Tmax", 6.1)], &["Tmax of Tmin"]),

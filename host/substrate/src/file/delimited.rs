@@ -149,11 +149,14 @@ impl Delimited {
                 Some(_) => {}
             },
         }
-        let Layout { width, splits_numbers, .. } = *self.layout;
-        if record.len() != width || splits_numbers || record.line >= self.next_table {
-            if record.line > self.next_table {
-                return Ok(false);
-            }
+        let Layout { width, splits_numbers, delimiter, .. } = *self.layout;
+        if record.line >= self.next_table {
+            let header = record.written(delimiter);
+            let why =
+                format!("{header} begins a second table, which is not read; put each table in its own file");
+            return Err(malformed(record.line, why));
+        }
+        if record.len() != width || splits_numbers {
             if let Some(why) = self.fit(record) {
                 record.lose(why);
             }
@@ -165,12 +168,6 @@ impl Delimited {
     /// Joins the halves of numbers. Returns the reason if the record's fields do not fit the columns.
     fn fit(&self, record: &mut Record) -> Option<String> {
         let Layout { width, splits_numbers, delimiter, .. } = *self.layout;
-        if record.line == self.next_table {
-            let header = record.written(delimiter);
-            return Some(format!(
-                "{header} begins a second table, which is not read; put each table in its own file"
-            ));
-        }
         if !splits_numbers && record.filled() <= width {
             let (fields, full) = (record.len(), self.layout.full);
             let is_short = self.layout.may_be_shifted(record);

@@ -60,7 +60,7 @@ fn the_logger_is_named_in_the_preamble_the_header_or_a_column() {
         ("Model:,RC-5,Serial No.:,EF71\nGateway serial,9\nTime,T\n", "V", Some("RC-5"), Some("EF71")),
         ("Time,\"T, °C (LGR S/N: 2002, SEN S/N: 2003)\"\n", "V", None, Some("2002")),
         ("Time,T,Serial Number\n", "V,00111", None, Some("00111")),
-        ("Serial number,0000\nTime,T,Serial\n", "V,#", None, None),
+        ("Salinity model:,Standard\nSerial number,0000\nTime,T,Serial\n", "V,#", None, None),
     ] {
         let (_folder, source) =
             open_text("a.csv", text(above, &format!("2026-03-22 08:MM,{row}"), ""), &json!({}));

@@ -77,8 +77,11 @@ fn the_rows_of_a_second_table_are_not_taken_for_those_of_the_first() {
         let text = format!(
             "time,v\n2026-03-02 08:00,4\n2026-03-02 08:10,5\n2026-03-02 08:20,6\n{header}\n2026-03-02 08:00,40\n"
         );
-        let (values, markers) = read(&text, &json!({}), None);
-        assert!(values == "4 5 6" && markers[0].contains("begins a second table"), "{values}: {markers:?}");
+        let (_folder, source) = open_text("export", &text, &json!({}));
+        let mut rows =
+            source.unwrap().open(&Selection { columns: vec!["v".into()], ..Selection::default() }).unwrap();
+        assert_eq!(rows.next(99).unwrap().unwrap().rows, 3);
+        assert!(rows.next(99).unwrap_err().to_string().contains("begins a second table"));
     }
 }
 

@@ -42,7 +42,8 @@ fn the_output_names_the_role_of_each_column() {
 fn an_unknown_column_is_a_question_only_if_it_could_change_the_verdict() {
     for (name, values, code) in [
         ("Window", ["5.5", "11.3", "5.6"], 2),
-        ("Window", ["5", "11", "6"], 2),
+        ("Window", ["8", "9", "9"], 2),
+        ("Probe 2", ["9", "9", "9"], 2),
         ("Window", ["5.5", "6.3", "5.6"], 0),
         ("Raw", ["1551", "1553", "1552"], 0),
         ("DO (mg/l)", ["10.4", "10.5", "10.3"], 0),
@@ -51,6 +52,15 @@ fn an_unknown_column_is_a_question_only_if_it_could_change_the_verdict() {
         let ended = check(&table(&format!("Temp (°C),{name}"), &rows.each_ref().map(String::as_str)), "");
         assert_eq!(ended.code, code, "{name} {values:?}: {}", ended.stderr);
     }
+}
+
+#[test]
+fn no_table_of_a_file_is_passed_over() {
+    let wider = table("Temp (°C),RH (%)", &["5.0,45"; 6]);
+    assert_eq!(check(&(table("Temp (°C)", &["5.0", "14.0"]) + &wider), "").code, 4);
+    // Nobody knows how much the second table holds, so no short loss stands for it.
+    let ended = check(&(table("Temp (°C)", &["5.0", "5.1"]) + &wider), "--max-loss 1h");
+    assert!(ended.code == 3 && flat(&ended).contains("put each table in its own file"), "{}", ended.stdout);
 }
 
 #[test]

@@ -255,12 +255,27 @@ impl<'a> Reading<'a> {
     fn first_row(&self) -> usize {
         let Some(model) = self.rows().next() else { return 0 };
         let is_timed_like = |line: &Line| self.shape.time.is_some() && line.signature() == model.signature();
-        let is_reading = |line: &Line| {
+        let names = |below: usize| {
+            let above =
+                below.checked_sub(1).map(|above| &self.lines[above]).filter(|line| line.values() == 0);
+            above
+                .into_iter()
+                .flat_map(|line| (0..line.record.filled()).map(|field| line.record.trimmed(field)))
+        };
+        // An earlier table with fewer or more columns is no preamble either.
+        let shares_header = |row: usize| {
+            names(row)
+                .filter(|name| !name.is_empty() && names(self.run.start).any(|own| own == *name))
+                .count()
+                > 1
+        };
+        let is_reading = |at: &usize| {
+            let line = &self.lines[*at];
             is_timed_like(line)
-                && line.looks.len() == model.looks.len()
+                && (line.looks.len() == model.looks.len() || shares_header(*at))
                 && line.has(Look::Number, self.shape.numeric())
         };
-        let mut first = self.lines[..self.run.start].iter().position(is_reading).unwrap_or(self.run.start);
+        let mut first = (0..self.run.start).find(is_reading).unwrap_or(self.run.start);
         let is_row = |line: &Line| {
             let has_value =
                 line.has(Look::Number, self.shape.numeric()) || line.has(Look::Missing, self.shape.numeric());

@@ -88,7 +88,8 @@ fn field<'l>(logger: &'l mut Logger, key: &str) -> Option<(&'l mut Option<String
         {
             (&mut logger.serial, is_serial)
         }
-        () if has(&["model"])
+        () if words.first().is_some_and(|word| word.starts_with("model"))
+            || is(&["device model", "logger model", "product model", "instrument model"])
             || is(&["device", "device type", "logger type", "gerätetyp", "wire i button part number"]) =>
         {
             (&mut logger.model, |text| !text.is_empty())
