@@ -4,11 +4,11 @@ use anyhow::bail;
 use inquisitor_columns::Unit;
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::show_duration;
+use inquisitor_units::CELSIUS;
 use serde::Serialize;
 
 use crate::options::Options;
 
-const CELSIUS: &str = "Cel";
 pub(crate) const HUMIDITY: &str = "humidity";
 /// Quantities that a unit reveals, each with one of its units.
 const QUANTITIES: [(&str, &str); 4] =
@@ -80,7 +80,7 @@ impl<'o> Asked<'o> {
             bail!("the humidity has limits twice; leave out --humidity-min and --humidity-max");
         }
         for asked in &all {
-            let of = if asked.columns.0 == "column" { "" } else { "humidity-" };
+            let of = asked.prefix();
             if let Some((min, max)) = asked.min.zip(asked.max).filter(|(min, max)| min > max) {
                 bail!("--{of}min {min} is above --{of}max {max}");
             }
@@ -157,6 +157,11 @@ impl<'o> Asked<'o> {
             in_total: length("--allow-in-total", options.allow_in_total)?,
         };
         Ok((allowance != Allowance::default()).then_some(allowance))
+    }
+
+    /// What the names of its options begin with.
+    pub(crate) fn prefix(&self) -> &'static str {
+        self.columns.0.trim_end_matches("column")
     }
 
     /// How a unit that a file states compares with the quantity.

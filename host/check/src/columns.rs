@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_columns::{Fit, Unit, best, fit, is_counter, named, names_sensors};
-use inquisitor_findings::{format, units};
+use inquisitor_findings::{ERROR_CODES, format, units};
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
 use inquisitor_substrate::description::Description;
 use inquisitor_substrate::file::unit_in_name;
@@ -178,10 +178,8 @@ impl<'e> Columns<'e> {
         asked: &Asked<'_>,
         unit: Option<&str>,
     ) -> Result<Vec<&'e ColumnInfo>, Question> {
-        let converted = |limit: f64| {
-            asked.unit.zip(unit).and_then(|(from, to)| units::convert(limit, from, to).ok()).unwrap_or(limit)
-        };
-        let (min, max) = (asked.min.map(converted), asked.max.or(asked.max_mkt).map(converted));
+        let [min, max] =
+            [asked.min, asked.max.or(asked.max_mkt)].map(|limit| Some(converted(limit?, asked.unit, unit)));
         let is_beyond = |column: &ColumnInfo, survey: &Survey| {
             let Some((least, greatest)) = survey
                 .range
@@ -193,15 +191,43 @@ impl<'e> Columns<'e> {
             min.is_some_and(|min| least < min && is_near(min))
                 || max.is_some_and(|max| greatest > max && is_near(max))
         };
-        let mut doubtful = Vec::new();
-        for column in columns {
-            let sensor = [vec![*column], self.extremes(column)].concat();
-            let surveys = self.survey(&sensor)?;
-            doubtful.extend(
-                sensor.iter().zip(&surveys).any(|(one, survey)| is_beyond(one, survey)).then_some(*column),
-            );
+        let all = self.with_extremes(columns);
+        let surveyed = all.iter().zip(self.survey(&all)?);
+        let beyond: Vec<_> =
+            surveyed.filter(|(one, survey)| is_beyond(one, survey)).map(|(one, _)| one).collect();
+        let is_doubtful =
+            |column: &&'e ColumnInfo| self.with_extremes(&[column]).iter().any(|one| beyond.contains(&one));
+        Ok(columns.iter().copied().filter(is_doubtful).collect())
+    }
+
+    fn with_extremes(&self, columns: &[&'e ColumnInfo]) -> Vec<&'e ColumnInfo> {
+        columns.iter().flat_map(|column| [vec![*column], self.extremes(column)].concat()).collect()
+    }
+
+    /// Asks about the code for a missing probe if no lower limit judges it. It would conform to any upper limit.
+    pub(crate) fn check_codes(&self, chosen: &[&'e ColumnInfo], asked: &Asked<'_>) -> Result<(), Question> {
+        if asked.min.is_some() || asked.max.or(asked.max_mkt).is_none() {
+            return Ok(());
         }
-        Ok(doubtful)
+        let all = self.with_extremes(chosen);
+        for (column, survey) in all.iter().zip(self.survey(&all)?) {
+            let Some((code, _)) = survey.range.filter(|(least, _)| ERROR_CODES.contains(least)) else {
+                continue;
+            };
+            // Twice the code is a limit that accepts it with any guard band.
+            let min = converted(2.0 * code, column.unit.as_deref(), asked.unit).floor();
+            let answers = vec![
+                Answer::new("null-value", [&code.to_string()]),
+                Answer::new(&format!("{}min", asked.prefix()), [&min.to_string()]),
+            ];
+            let text = format!(
+                "the column \"{}\" holds {code}, which many loggers write for a missing probe. Is it a missing reading, or a true \
+                 one that a lower limit should judge?",
+                column.name
+            );
+            return Err(Question { answers, ..Question::new(text) });
+        }
+        Ok(())
     }
 
     /// The question for a file in which no column fits.
@@ -221,6 +247,11 @@ impl<'e> Columns<'e> {
         let range = self.survey(&[column]).ok().and_then(|surveys| surveys.first()?.range);
         range.is_some_and(|(least, greatest)| least >= 0.0 && greatest <= 1.0)
     }
+}
+
+/// The value in another unit, if both units are known.
+fn converted(value: f64, from: Option<&str>, to: Option<&str>) -> f64 {
+    from.zip(to).and_then(|(from, to)| units::convert(value, from, to).ok()).unwrap_or(value)
 }
 
 /// Refuses a column that cannot be judged by these limits.

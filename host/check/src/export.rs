@@ -1,7 +1,7 @@
 //! One export, and the records in it that become instruments.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use inquisitor_columns::Unit;
 use inquisitor_findings::{format, units};
@@ -35,6 +35,8 @@ pub struct Export {
     pub notes: Vec<String>,
     is_workbook: bool,
     source: Arc<dyn Source>,
+    /// The result of [`Self::read_through`].
+    whole: OnceLock<Description>,
 }
 
 /// The readings of one sensor in one file.
@@ -80,6 +82,7 @@ impl Export {
             notes,
             is_workbook,
             source,
+            whole: OnceLock::new(),
         })
     }
 
@@ -96,6 +99,7 @@ impl Export {
         columns.check_times(&all[0]).map_err(|question| self.question(question))?;
         for (position, asked) in all.iter().enumerate() {
             let mut chosen = columns.choose(asked).map_err(|question| self.question(question))?;
+            columns.check_codes(&chosen, asked).map_err(|question| self.question(question))?;
             let is_named = !chosen.is_empty();
             if !is_named {
                 // In long form, one column has the values of all quantities.
@@ -242,6 +246,9 @@ impl Export {
     /// # Errors
     /// If a row cannot be read.
     pub fn read_through(&self) -> Result<Description, Question> {
+        if let Some(whole) = self.whole.get() {
+            return Ok(whole.clone());
+        }
         let of_records =
             self.records.iter().flat_map(|one| one.sensor.keys().chain(&one.extremes).chain([&one.column]));
         let columns =
@@ -250,6 +257,6 @@ impl Export {
         let mut rows =
             self.source.open(&Selection { columns, ..Selection::default() }).map_err(unreadable)?;
         while rows.next(MAX_BATCH_ROWS).map_err(unreadable)?.is_some() {}
-        Ok(self.source.description().unwrap_or_default())
+        Ok(self.whole.get_or_init(|| self.source.description().unwrap_or_default()).clone())
     }
 }

@@ -50,6 +50,11 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
     {
         return Err(mistake(format!("--skip {unused} matches no file")));
     }
+    if options.sheet.windows(2).any(|pair| pair[0] != pair[1]) {
+        return Err(mistake(
+            "a check reads one sheet; give --sheet once, and check each sheet by itself".to_owned(),
+        ));
+    }
     let (mut exports, mut not_read, mut questions) = (Vec::new(), Vec::new(), Vec::new());
     let or_skip = |mut question: Question, input: &Input| {
         question.answers.extend(
@@ -132,7 +137,7 @@ fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
     {
         return Err(Question::new(format!("--file-unit matched nothing: there is no file {unused}")));
     }
-    if options.sheet.is_some() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
+    if !options.sheet.is_empty() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
         return Err(Question::new("--sheet is for workbooks, and none of the files is one".to_owned()));
     }
     Ok(())

@@ -2,15 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_findings::INTERVALS_SEEN;
 use inquisitor_findings::format::elapsed;
 
 use crate::asked::Asked;
 use crate::export::{Export, Record};
 use crate::options::{Loggers, Options};
 use crate::question::{Answer, Question};
-
-/// A longer time between two files is a gap, as it is between two readings.
-const INTERVALS_SEEN: u64 = 3;
 
 /// The records of one sensor, each with its file. There is at least one.
 pub(crate) struct Logger<'e>(pub(crate) Vec<(&'e Export, &'e Record)>);

@@ -152,7 +152,7 @@ pub struct Options {
 
     /// The sheet of a workbook to read, or the attachment of a PDF.
     #[arg(long, value_name = "NAME", help_heading = READING)]
-    pub sheet: Option<String>,
+    pub sheet: Vec<String>,
 
     /// A file to leave out, by its name or a pattern. The report names it as not read. Repeatable.
     #[arg(long, value_name = "NAME", help_heading = READING)]

@@ -36,7 +36,7 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
         .ok()
         .flatten()
         .map(|table| table.format);
-    let sheet = options.sheet.as_ref().filter(|_| matches!(format, Some(Format::Workbook | Format::Pdf)));
+    let sheet = options.sheet.first().filter(|_| matches!(format, Some(Format::Workbook | Format::Pdf)));
     let mut given = Parameters::from_iter(options.read.iter().cloned());
     for (name, value) in [
         ("date_order", options.date_order.as_ref()),

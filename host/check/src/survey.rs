@@ -1,13 +1,12 @@
-//! The values of the columns that no name or unit explains. They tell whether such a column could change the verdict.
+//! The values of columns in outline. They tell whether an unexplained column or an error code could change the verdict.
 
+use inquisitor_findings::INTERVALS_SEEN;
 use inquisitor_substrate::batch::{ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError};
 
 use crate::sensors::is_present;
 
 /// Steps of a column that are kept to find its usual one.
 const MAX_STEPS: usize = 4096;
-/// A longer step is a gap, as it is between two readings.
-const STEPS_SEEN: f64 = 3.0;
 
 /// A summary of one column of numbers.
 #[derive(Default)]
@@ -61,7 +60,8 @@ impl Survey {
 
     /// Whether the values run in one direction as times do, and would show a gap.
     pub(crate) fn is_clock_with_gap(&self) -> bool {
-        let shorter = self.steps.iter().filter(|step| STEPS_SEEN * **step < self.longest_step).count();
+        let shorter =
+            self.steps.iter().filter(|step| INTERVALS_SEEN as f64 * **step < self.longest_step).count();
         self.rises != self.falls && self.steps.len() > 2 && 2 * shorter > self.steps.len()
     }
 }

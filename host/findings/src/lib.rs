@@ -79,6 +79,7 @@ pub use axioms::language::check_expression;
 pub use conclude::{conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
 pub use reading::StepFailure;
-pub use requirements::{Carryover, Clock, lead_in};
+pub use requirements::{Carryover, Clock, ERROR_CODES, lead_in};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
+pub use trace::INTERVALS_SEEN;
 pub use units::{check_conversion, check_unit};

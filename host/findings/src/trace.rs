@@ -20,7 +20,7 @@ use crate::table::{Row, Table};
 /// The longest gap that counts as seen by default, in nanoseconds: one hour.
 pub(crate) const LONGEST_GAP: u64 = 3_600_000_000_000;
 /// By default, a gap of up to this many sampling intervals counts as seen.
-pub(crate) const INTERVALS_SEEN: u64 = 3;
+pub const INTERVALS_SEEN: u64 = 3;
 /// Readings belong to one moment if they are at most one twentieth of a sampling interval apart.
 pub(crate) const SAME_MOMENT: u64 = 20;
 /// A call that takes at most 10 s counts as one sample. In nanoseconds.

@@ -47,6 +47,8 @@ const OPTIONS: &[(&str, &str)] = &[
 /// The further parameters of a file. `--read` sets them.
 const OF_READER: &[&str] =
     &["decimal", "delimiter", "has_header", "skip_rows", "unit_rows", "since", "join", "encoding"];
+/// Parameters whose bare name is no advice that a user of `check` could follow.
+const NEEDS_VALUE: &[&str] = &["null_values", "timestamp_format", "types", "where"];
 
 /// The label of the field that stands for an option of `check`.
 pub fn label_of(option: &str) -> Option<&'static str> {
@@ -54,25 +56,21 @@ pub fn label_of(option: &str) -> Option<&'static str> {
 }
 
 impl Audience {
-    /// A sentence with the reader's own terms in place of each `parameter` and each --option. A last clause that proposes something
-    /// that the reader cannot write is left out.
+    /// A sentence with the reader's own terms in place of each `parameter` and each --option. Stored findings and the errors
+    /// of plugins are text, so backticks are all that marks a parameter. A last clause that the reader cannot follow is left out.
     pub fn words(self, sentence: &str) -> String {
         if self == Self::Manifest {
             return sentence.to_owned();
         }
-        // The advice of a requirement gives the whole option for `null_values`. A pattern mends no single row.
-        let is_useless = |clause: &str| {
-            ["`null_values`", "`timestamp_format` takes", "`types`", "`where`"]
-                .iter()
-                .any(|name| clause.contains(name))
-        };
-        let sentence = match sentence.rsplit_once("; ") {
-            Some((fact, clause)) if is_useless(clause) => {
-                format!("{fact}{}", if clause.ends_with('.') { "." } else { "" })
+        let needs_value =
+            |clause: &str| clause.split('`').skip(1).step_by(2).any(|name| NEEDS_VALUE.contains(&name));
+        let (mut rest, end) = match sentence.rsplit_once("; ") {
+            Some((fact, clause)) if needs_value(clause) => {
+                (fact, if clause.ends_with('.') { "." } else { "" })
             }
-            _ => sentence.replace("add an axiom such as `", "add `"),
+            _ => (sentence, ""),
         };
-        let (mut text, mut rest) = (String::new(), sentence.as_str());
+        let mut text = String::new();
         while let Some((before, quoted, after)) = rest
             .split_once('`')
             .and_then(|(before, rest)| rest.split_once('`').map(|(quoted, after)| (before, quoted, after)))
@@ -80,7 +78,7 @@ impl Audience {
             text = text + before + &option_for(quoted).unwrap_or_else(|| format!("`{quoted}`"));
             rest = after;
         }
-        self.named(&(text + rest))
+        self.named(&(text + rest + end))
     }
 
     /// A text with the label of its field in place of each option, if the reader has filled in the form.
@@ -133,8 +131,8 @@ impl Audience {
 fn option_for(line: &str) -> Option<String> {
     // Of an axiom, only the last member has an option.
     let line = line
-        .strip_prefix("{ quantity: ")
-        .and_then(|axiom| axiom.strip_suffix(" }")?.split_once(", "))
+        .strip_prefix("falsification: { axioms: [{ quantity: ")
+        .and_then(|axiom| axiom.strip_suffix(" }] }")?.split_once(", "))
         .map_or(line, |(_, last)| last);
     let (name, value) = line.split_once(": ").map_or((line, None), |(name, value)| (name, Some(value)));
     let text = |value: &str| shell_word(&serde_json::from_str(value).unwrap_or_else(|_| value.to_owned()));
@@ -183,7 +181,10 @@ mod tests {
             ("write `decimal: comma`", "write --read decimal=comma"),
             ("write `types: { \"Log time\": text }`", "write --ignore-column 'Log time'"),
             ("write `null_values: [-127]`", "write --null-value -127"),
-            ("add an axiom such as `{ quantity: temperature, frozen: 1h }`", "add --stuck 1h"),
+            (
+                "write `falsification: { axioms: [{ quantity: temperature, frozen: 1h }] }`",
+                "write --stuck 1h",
+            ),
             ("there is no file `a.csv`, only a `", "there is no file `a.csv`, only a `"),
         ] {
             assert_eq!(Audience::Flags.words(sentence), expected);

@@ -29,7 +29,7 @@ pub enum Role {
 /// Words for further quantities. They count only whole, because `Window` and `Counter` are places.
 #[rustfmt::skip]
 const OTHER_QUANTITIES: &[&str] = &[
-    "dust", "particles", "pm", "co", "oxygen", "ozone", "voc", "tvoc", "radon", "aqi", "lux", "illuminance", "light", "brightness", "uv",
+    "dust", "particles", "co", "oxygen", "ozone", "voc", "tvoc", "radon", "aqi", "lux", "illuminance", "light", "brightness", "uv",
     "radiation", "solar", "wind", "windspeed", "gust", "rain", "rainfall", "precipitation", "snow", "noise", "sound", "tilt", "shock",
     "acceleration", "depth", "height", "altitude", "elevation", "latitude", "longitude", "lat", "lon", "lng", "speed", "direction",
     "power", "energy", "conductivity", "salinity", "turbidity", "ph", "moisture", "signal", "snr", "count", "counts", "quality", "qn",
@@ -40,7 +40,15 @@ const OTHER_QUANTITIES: &[&str] = &[
 impl Role {
     /// The role of numbers under this name. In a table in long form, the name is a sensor's label.
     pub fn of_numbers(name: &str, has_unit: bool) -> Self {
-        let is_other = |word: &String| OTHER_QUANTITIES.contains(&word.as_str());
+        // `PM10` is dust, and `PM Max` is the afternoon's maximum.
+        let has_size = || {
+            name.to_lowercase()
+                .split("pm")
+                .skip(1)
+                .any(|rest| rest.trim_start_matches([' ', '_']).starts_with(char::is_numeric))
+        };
+        let is_other =
+            |word: &String| OTHER_QUANTITIES.contains(&word.as_str()) || (word == "pm" && has_size());
         match () {
             () if is_limit(name) => Self::Limit,
             () if is_calculated(name) => Self::Other,

@@ -38,7 +38,7 @@ pub enum Format {
 pub struct SheetChoice {
     /// The sheets that fit equally well. If there is only one, its rows follow, one on each line.
     pub chosen: Vec<String>,
-    /// The other sheets that hold numbers, unless the manifest names the sheet.
+    /// The other sheets that may hold numbers.
     pub left_out: Vec<String>,
 }
 

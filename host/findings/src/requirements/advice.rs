@@ -15,7 +15,7 @@ use crate::format::{elapsed, significant, time};
 use crate::loss::Span;
 
 const SECOND: u64 = 1_000_000_000;
-const HOUR: u64 = 3600 * SECOND;
+pub(super) const HOUR: u64 = 3600 * SECOND;
 /// More different texts in unreadable cells than this are hardly a logger's codes for a missing reading.
 const MAX_PLACEHOLDERS: usize = 5;
 

@@ -48,6 +48,7 @@ pub(crate) use self::evidence::Evidence;
 use self::limits::Limits;
 pub use self::limits::lead_in;
 use self::record::{Kind, Record};
+pub use self::remarks::ERROR_CODES;
 use self::sentences::Telling;
 use self::subject::{Judge, Judged};
 use self::tally::{Period, Recent, Tally};

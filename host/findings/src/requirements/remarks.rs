@@ -3,6 +3,7 @@
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Requirement;
 
+use super::advice::HOUR;
 use super::evidence::Evidence;
 use super::record::{Kind, Record};
 use super::tally::Period;
@@ -14,8 +15,8 @@ use crate::units::Converter;
 
 /// Fewer equal readings are common by chance.
 const MIN_EQUAL: usize = 20;
-/// In nanoseconds.
-const HOUR: u64 = 3_600_000_000_000;
+/// Numbers that many loggers write for a broken or missing probe. -196.6 °F is -127 °C.
+pub const ERROR_CODES: [f64; 6] = [-99.9, -127.0, -196.6, -999.0, -999.9, -9999.0];
 
 /// Remarks on a requirement and its records.
 pub(super) fn of(
@@ -71,9 +72,8 @@ fn repeated(record: &Record<'_, '_>, period: Period) -> Option<String> {
 
 /// A sentence about a least reading that is a common code for a broken or missing probe.
 fn error_code(finding: &RequirementFinding) -> Option<String> {
-    const CODES: [f64; 5] = [-99.9, -127.0, -999.0, -999.9, -9999.0];
     finding.subjects.iter().find_map(|subject| {
-        let code = subject.least.map(|least| least.value).filter(|least| CODES.contains(least))?;
+        let code = subject.least.map(|least| least.value).filter(|least| ERROR_CODES.contains(least))?;
         Some(format!(
             "{} read {code}, which many loggers write for a missing probe; if this one does, write `null_values: [{code}]`",
             subject.subject
@@ -91,8 +91,8 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<String> {
     let longest = from.abs_diff(until).min(HOUR);
     is_long.then(|| {
         format!(
-            "{} showed one value for {} from {}; if only a broken sensor does that, add an axiom such as `{{ quantity: {}, \
-             frozen: {} }}`",
+            "{} showed one value for {} from {}; if only a broken sensor does that, write `falsification: {{ axioms: [{{ quantity: {}, \
+             frozen: {} }}] }}`",
             record.id,
             elapsed(from.abs_diff(until)),
             time(from),

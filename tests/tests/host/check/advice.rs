@@ -96,10 +96,17 @@ fn a_stuck_value_is_a_remark_until_an_option_makes_it_missing() {
     let values = [&[4.5, 4.7][..], &[5.0; 24], &[4.8, 4.6]].concat();
     let desk = Desk::new().logger("a.csv", "Temp", 8, &values);
     let remarked = desk.run(&format!("check a.csv {FRIDGE}"));
-    assert!(remarked.code == 0 && super::flat(&remarked).contains("add --stuck 1h"), "{}", remarked.stdout);
+    assert!(remarked.code == 0 && super::flat(&remarked).contains("write --stuck 1h"), "{}", remarked.stdout);
     assert_followed(
         &desk,
         &format!("check a.csv {FRIDGE} --stuck 1h"),
         &[("--max-gap 5h", 0), ("--stuck 5h", 0)],
     );
+}
+
+#[test]
+fn the_code_of_a_missing_probe_does_not_conform_to_an_upper_limit() {
+    let desk =
+        Desk::new().logger("a.csv", "Temp", 8, &[-20.5, -20.1, -127.0, -127.0, -127.0, -127.0, -20.3, -20.4]);
+    assert_followed(&desk, "check a.csv --max -15 --unit °C", &[("--null-value -127", 3), ("--min -254", 0)]);
 }

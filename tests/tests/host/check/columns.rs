@@ -119,3 +119,21 @@ fn an_overload_is_told_first_and_has_no_advice() {
     );
     assert!(!ended.stdout.contains("To settle"));
 }
+
+#[test]
+fn the_extremes_of_the_afternoon_are_judged_and_dust_is_not() {
+    let rows = ["5.0,4.5,5.5,11", "5.2,4.6,9.5,14", "5.1,4.4,5.6,12"];
+    let ended = check(&table("PM Temp (°C),PM Min,PM Max,PM2.5", &rows), "");
+    assert!(ended.code == 4 && flat(&ended).contains("peak 9.5 °C"), "{}{}", ended.stdout, ended.stderr);
+}
+
+#[test]
+fn no_sheet_of_readings_is_passed_over() {
+    let (desk, command) = (Desk::new(), format!("check a.xlsx {FRIDGE}"));
+    std::fs::copy(fixture("files/two-months.xlsx"), desk.0.path().join("a.xlsx")).unwrap();
+    assert_eq!(desk.followed(&command), [("--sheet March".to_owned(), 0), ("--sheet April".to_owned(), 4)]);
+    assert!(
+        flat(&desk.run(&format!("{command} --sheet March"))).contains(r#""March" is read, and not "April""#)
+    );
+    assert!(desk.run(&format!("{command} --sheet April --sheet March")).stderr.contains("give --sheet once"));
+}

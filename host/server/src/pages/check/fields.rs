@@ -37,7 +37,7 @@ const fn checkbox(name: &'static str, hint: &'static str) -> Field {
 }
 
 const NAMED_LIMITS: Kind = Kind::Choice(&[
-    ("refrigerated", "Refrigerated, 2 to 8 °C"),
+    ("refrigerated", "Fridge, 2 to 8 °C"),
     ("frozen", "Frozen, -25 to -10 °C"),
     ("controlled-room-temperature", "Controlled room temperature"),
 ]);

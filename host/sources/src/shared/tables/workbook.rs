@@ -1,5 +1,6 @@
 //! One sheet of a workbook as CSV. Each row of the sheet is one line, so that a line's number in a message is the row's.
 
+use std::collections::BTreeMap;
 use std::io::{Read, Seek, Write};
 
 use calamine::{Data, ExcelDateTime, Reader as _, SheetType, Sheets, Style};
@@ -42,8 +43,40 @@ pub(crate) fn write(
 
 /// A sheet with more numbers than this is no summary.
 const SUMMARY_NUMBERS: u64 = 50;
+/// The cells at the top of a sheet among which its header is looked for.
+const HEAD_CELLS: usize = 1000;
 
-/// The sheet that is named, else all but the summaries: small sheets with at most half as many numbers as the largest.
+/// What tells a sheet of readings from a summary.
+struct Outline {
+    numbers: u64,
+    /// The last row of several texts that stands above a row with a number.
+    header: Option<Vec<String>>,
+}
+
+impl Outline {
+    fn of<F: Read + Seek>(workbook: &mut Sheets<F>, sheet: &str) -> Result<Self, String> {
+        let (mut numbers, mut cells, mut head) = (0, 0, BTreeMap::<u32, Vec<Option<String>>>::new());
+        each_cell(workbook, sheet, |(row, _), value| {
+            let is_number = match value {
+                Data::String(text) => text
+                    .trim_start_matches([' ', '-', '+'])
+                    .starts_with(|letter: char| letter.is_ascii_digit()),
+                value => !matches!(value, Data::Error(_)),
+            };
+            numbers += u64::from(is_number);
+            cells += 1;
+            if cells <= HEAD_CELLS {
+                head.entry(row).or_default().push((!is_number).then(|| value.to_string()));
+            }
+            Ok(())
+        })?;
+        let rows = head.into_values().rev().map(Option::<Vec<String>>::from_iter);
+        Ok(Self { numbers, header: rows.skip_while(Option::is_some).flatten().find(|texts| texts.len() > 1) })
+    }
+}
+
+/// The sheet that is named, else all but the summaries: small sheets with at most half as many numbers as the largest, and
+/// another header.
 fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Result<SheetChoice, String> {
     let sheets = workbook.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
     let names: Vec<String> = sheets.map(|sheet| sheet.name.clone()).collect();
@@ -52,38 +85,27 @@ fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Res
         // A spreadsheet allows no two names that differ only in case.
         let found = names.iter().find(|name| name.trim().to_lowercase() == wanted.trim().to_lowercase());
         return found
-            .map(only)
+            .map(|name| SheetChoice {
+                left_out: names.iter().filter(|other| *other != name).cloned().collect(),
+                ..only(name)
+            })
             .ok_or_else(|| format!("there is no sheet {wanted:?}; the sheets are {names:?}"));
     }
     if let [name] = names.as_slice() {
         return Ok(only(name));
     }
-    let mut counts = Vec::with_capacity(names.len());
-    for name in &names {
-        let mut numbers = 0_u64;
-        each_cell(workbook, name, |_, value| {
-            numbers += u64::from(match value {
-                Data::String(text) => text
-                    .trim_start_matches([' ', '-', '+'])
-                    .starts_with(|letter: char| letter.is_ascii_digit()),
-                value => !matches!(value, Data::Error(_)),
-            });
-            Ok(())
-        })?;
-        counts.push(numbers);
-    }
-    let most = counts.iter().copied().max().unwrap_or(0);
-    if most == 0 {
+    let outlines = names.iter().map(|name| Outline::of(workbook, name)).collect::<Result<Vec<_>, _>>()?;
+    let Some(largest) = outlines.iter().filter(|one| one.numbers > 0).max_by_key(|one| one.numbers) else {
         return names.first().map(only).ok_or_else(|| "the workbook has no sheet".to_owned());
-    }
-    let with = |fits: &dyn Fn(u64) -> bool| {
-        names.iter().zip(&counts).filter(|(_, count)| fits(**count)).map(|(name, _)| name.clone()).collect()
     };
-    let summary = SUMMARY_NUMBERS.min(most / 2);
-    Ok(SheetChoice {
-        chosen: with(&|count| count > summary),
-        left_out: with(&|count| count > 0 && count <= summary),
-    })
+    let mut choice = SheetChoice { chosen: Vec::new(), left_out: Vec::new() };
+    for (name, Outline { numbers, header }) in names.iter().zip(&outlines).filter(|(_, one)| one.numbers > 0)
+    {
+        let has_readings = *numbers > SUMMARY_NUMBERS.min(largest.numbers / 2)
+            || (header.is_some() && *header == largest.header);
+        (if has_readings { &mut choice.chosen } else { &mut choice.left_out }).push(name.clone());
+    }
+    Ok(choice)
 }
 
 /// Visits the cells that hold something, row by row. A sheet of xlsx is streamed.

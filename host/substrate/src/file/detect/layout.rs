@@ -49,9 +49,10 @@ impl Line {
         }
     }
 
-    /// Whether it is a line of a preamble such as `#9`, `Channel 1:`, `Temperature`.
-    fn is_numbered_note(&self) -> bool {
-        matches!(self.record.trimmed(0), [b'#', b'0'..=b'9', ..]) && self.record.trimmed(1).ends_with(b":")
+    /// Whether it is a comment of the form `# key: value`. A header may begin with `#` too, but has no single key.
+    fn is_setting(&self) -> bool {
+        let keys = (0..self.record.filled()).filter(|field| self.record.trimmed(*field).ends_with(b":"));
+        matches!(self.record.trimmed(0), [b'#', _, ..]) && keys.count() == 1
     }
 
     fn has(&self, look: Look, columns: impl IntoIterator<Item = usize>) -> bool {
@@ -288,7 +289,7 @@ impl<'a> Reading<'a> {
                 None => has_value && !line.has(Look::Text, self.valued()),
             }
         };
-        while first > 0 && is_row(&self.lines[first - 1]) && !self.lines[first - 1].is_numbered_note() {
+        while first > 0 && is_row(&self.lines[first - 1]) && !self.lines[first - 1].is_setting() {
             first -= 1;
         }
         first
@@ -382,7 +383,7 @@ impl<'a> Reading<'a> {
                     || (line.look(column) == Look::Number && self.names_a_time(line))
             };
             !line.looks.contains(&Look::Time)
-                && !line.is_numbered_note()
+                && !line.is_setting()
                 && if has_numbers {
                     self.shape.numeric().any(is_named)
                         && (self.shape.looks.len() == 1
