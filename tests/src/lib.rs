@@ -10,6 +10,7 @@ pub mod netns;
 pub mod peers;
 pub mod server;
 pub mod stranger;
+pub mod usage;
 pub mod worker;
 
 pub use server::Server;

@@ -237,8 +237,8 @@ fn a_step_that_ends_the_host_again_and_again_is_named_and_not_tried_for_ever() {
     let host = Host::start(&[]);
     let id = host.attack(&manifest("hostile", SLEEP, &format!("limits: {{ wall: {LONG_WALL} }}")));
     let Host { mut server, attacker, neighbour } = host;
-    for note in ["1", "2 alone"] {
-        // The host's note counts how often the step was started but did not end.
+    for note in ["", "2 alone"] {
+        // The host's note counts how often the step was started but did not end. The first note is empty.
         let running = server.folder().join("data/running");
         server.until("the step's start", || {
             let file = std::fs::read_dir(&running).ok()?.next()?.ok()?.path();

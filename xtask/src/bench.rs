@@ -38,6 +38,8 @@ enum Part {
     Server,
     /// Three members and their workers: steps by the number of workers, the time that a worker adds, the cost of a reading. Needs `wrk`.
     Workers,
+    /// The cost of a polled reading beside Prometheus, pushed readings, and the time to an alarm. Needs `prometheus`.
+    Watch,
     /// Rows of files, of PostgreSQL and in line protocol through the binary into a finding, against the bare reader of each.
     Sources,
     /// Time and peak memory of the binary for a CSV file of one million and of ten million rows, beside pandas.
@@ -51,7 +53,7 @@ enum Part {
 }
 
 impl Part {
-    const ALL: [Self; 13] = [
+    const ALL: [Self; 14] = [
         Self::Runtime,
         Self::Manifest,
         Self::Findings,
@@ -60,6 +62,7 @@ impl Part {
         Self::Substrate,
         Self::Server,
         Self::Workers,
+        Self::Watch,
         Self::Sources,
         Self::Files,
         Self::Pages,
@@ -78,6 +81,7 @@ impl Part {
             Self::Substrate => "csv",
             Self::Server => "server",
             Self::Workers => "workers",
+            Self::Watch => "watch",
             Self::Sources => "sources",
             Self::Files => "files",
             Self::Pages => "pages",
@@ -89,10 +93,18 @@ impl Part {
 
 pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     let parts = if arguments.parts.is_empty() { Part::ALL.to_vec() } else { arguments.parts.clone() };
-    let needs_host =
-        [Part::Server, Part::Workers, Part::Sources, Part::Files, Part::Pages, Part::Proof, Part::Etcd]
-            .iter()
-            .any(|part| parts.contains(part));
+    let needs_host = [
+        Part::Server,
+        Part::Workers,
+        Part::Watch,
+        Part::Sources,
+        Part::Files,
+        Part::Pages,
+        Part::Proof,
+        Part::Etcd,
+    ]
+    .iter()
+    .any(|part| parts.contains(part));
     if parts.contains(&Part::Runtime) || needs_host {
         plugins::run(repository, &plugins::Arguments::default())?;
     }
@@ -101,6 +113,9 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     }
     if parts.contains(&Part::Sources) {
         peers::debian(&peers::POSTGRESQL)?;
+    }
+    if parts.contains(&Part::Watch) {
+        peers::debian(&peers::PROMETHEUS)?;
     }
     if parts.contains(&Part::Files) {
         peers::pandas(repository)?;

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use inquisitor_findings::alarm::Pause;
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::{Carryover, Clock, StepFailure};
 use inquisitor_journal::BlobDigest;
@@ -16,6 +17,8 @@ pub struct RoundsBasis {
     pub(crate) failures: Vec<StepFailure>,
     pub(crate) clock: Clock,
     pub(crate) summary: Summary,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) pauses: Vec<Pause>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +42,20 @@ pub struct PeriodBasis {
     pub(crate) unread: Summary,
     /// What the host remarked on the bounds of the period.
     pub(crate) remarks: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) pauses: Vec<Pause>,
+    /// The edits within the period, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub edits: Vec<Edit>,
+}
+
+/// A takeover.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Edit {
+    /// The inquiry whose plan was replaced.
+    pub predecessor: String,
+    /// When, in nanoseconds since the Unix epoch.
+    pub at: i64,
 }
 
 /// A period that ended before the one that is judged.

@@ -11,17 +11,19 @@ use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::plan::Plan;
 
 use crate::clock::Clock;
-use crate::conclude::Concluder;
+use crate::conclude::{Concluder, Present, Presents};
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
-use crate::periods::{RunningPeriod, running_period};
+use crate::periods::{Answer, Purpose, SeriesRange, asked};
 use crate::placement::Pool;
+use crate::series::Revisions;
 use crate::submit::{Intake, Submission, Submitted};
 
 /// Accepts inquiries and runs them.
 pub struct Engine {
     intake: Intake,
+    presents: Presents,
     pub(crate) driver: Driver,
 }
 
@@ -44,7 +46,7 @@ impl Engine {
 
     fn around(concluder: Concluder) -> Self {
         let intake = Intake::new(concluder.journal.clone(), concluder.executor.catalogue().clone());
-        Self { intake, driver: Driver::new(concluder) }
+        Self { intake, presents: Presents::new(&concluder), driver: Driver::new(concluder) }
     }
 
     /// The journal that this engine records in.
@@ -87,17 +89,43 @@ impl Engine {
         self.pool().step_slots(self.executor().offered_slots())
     }
 
-    /// Draws the finding of the period that is running, and renders the report with this file name. The result is `None` unless the
-    /// inquiry runs and has periods. Any member can do this, and nothing is stored.
+    /// Draws the finding of the period that is running. The result is `None` unless the inquiry runs and has periods. Any member can
+    /// do this, and nothing is stored.
     ///
     /// # Errors
     /// If the journal cannot be read, or the finding takes too long.
     pub fn running_period<'a>(
         &'a self,
         id: &'a str,
-        report: Option<String>,
-    ) -> BoxFuture<'a, Result<Option<RunningPeriod>, EngineError>> {
-        Box::pin(running_period(&self.driver.concluder, id, report))
+        purpose: Purpose,
+    ) -> BoxFuture<'a, Result<Option<Answer>, EngineError>> {
+        Box::pin(asked::running_period(&self.driver.concluder, id, purpose))
+    }
+
+    /// The same for a range that these inquiries cover.
+    ///
+    /// # Errors
+    /// Also if the range lies outside the record, or has too many readings.
+    pub fn range(
+        &self,
+        revisions: Revisions,
+        range: SeriesRange,
+        purpose: Purpose,
+    ) -> BoxFuture<'_, Result<Answer, EngineError>> {
+        Box::pin(asked::range(&self.driver.concluder, revisions, range, purpose))
+    }
+
+    /// Draws the finding of a running continuous inquiry whose stored finding is from the time `stored`. The result is `None` if that
+    /// one is recent enough. Any member can do this, and nothing is stored.
+    ///
+    /// # Errors
+    /// If the journal cannot be read.
+    pub fn present<'a>(
+        &'a self,
+        id: &'a str,
+        stored: i64,
+    ) -> BoxFuture<'a, Result<Option<Present>, EngineError>> {
+        Box::pin(self.presents.get(&self.driver.concluder, id, stored))
     }
 
     /// Runs an inquiry from its current state to its end, and returns it. An inquiry that is handed back or has already ended is

@@ -61,6 +61,12 @@ pub enum EngineError {
         /// What is wrong.
         message: String,
     },
+    /// A range of a series cannot be judged as it was asked for.
+    #[error("{message}")]
+    Range {
+        /// Why, and what to ask for instead.
+        message: String,
+    },
     /// A report could not be rendered.
     #[error("report `{name}`: {message}")]
     Report {

@@ -14,7 +14,8 @@
 //! | `drive` | `Driver` | takes one inquiry from its current state to its end |
 //! | `continuous` | `Updates` | observes in rounds, and updates the finding |
 //! | [`redraw`] | | draws a stored finding again |
-//! | `periods` | `Keeper` | archives readings, and closes each period with a finding and reports |
+//! | `periods` | `Keeper` | closes each period with a finding and reports, and judges ranges |
+//! | `series` | `Archiver`, [`SeriesReader`] | archives readings, and reads any range of them |
 //! | `conclude` | `Concluder`, `Notifier` | draws findings, delivers reports, and sends notices |
 //! | `run` | `Run` | orders the steps of one inquiry, and leases, retries and records each |
 //! | `history` | `History` | holds the readings that a finding is drawn from |
@@ -36,18 +37,20 @@ mod periods;
 pub mod placement;
 pub mod redraw;
 mod run;
+mod series;
 mod signals;
 mod submit;
 #[cfg(test)]
 mod testing;
 pub mod webhook;
 
-pub use self::conclude::outcomes;
+pub use self::conclude::{Present, outcomes};
 pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
 pub use self::history::load::outcome as observed_in;
-pub use self::periods::{RunningPeriod, read_chunk};
+pub use self::periods::{Answer, DrawnPeriod, Purpose, SeriesRange, observed_for};
 pub use self::run::next_attempt;
+pub use self::series::{Revisions, SeriesReader, read_chunk};
 pub use self::submit::{Submission, Submitted};

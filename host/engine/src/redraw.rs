@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_findings::alarm::mark_pauses;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed};
+use inquisitor_findings::revisions::Replaced;
 use inquisitor_findings::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
 use inquisitor_journal::archive::Archive;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 
-pub use crate::basis::{EarlierPeriod, PeriodBasis, RoundsBasis};
+pub use crate::basis::{EarlierPeriod, Edit, PeriodBasis, RoundsBasis};
 use crate::history::load::{observed, round_of};
 use crate::history::{History, Occasion, counts};
 use crate::periods::judge::{self, Judged};
@@ -109,7 +111,8 @@ pub fn rounds(
         Some(conclude_unless(&NEVER, plan, &judged, &basis.failures, Some(basis.clock), memory)?.0)
     };
     let memory = Carryover::from(basis.summary);
-    Ok(draw(&memory).map(|finding| {
+    Ok(draw(&memory).map(|mut finding| {
+        mark_pauses(&mut finding, &basis.pauses);
         let differs = |alone: Finding| alone.verdict != finding.verdict;
         Continuous {
             needs_summary: has_forgotten || draw(&memory.only_unread()).is_none_or(differs),
@@ -118,17 +121,24 @@ pub fn rounds(
     }))
 }
 
-/// The finding of a period. `earlier` has the readings of [`PeriodBasis::earlier`].
-pub fn period(plan: &Plan, readings: &Archive, earlier: &[Archive], basis: PeriodBasis) -> Option<Finding> {
+/// The finding of a period. `earlier` has the readings of [`PeriodBasis::earlier`], and `replaced` the plans of its edits.
+pub fn period(
+    plan: &Plan,
+    replaced: &[Replaced],
+    readings: &Archive,
+    earlier: &[Archive],
+    basis: PeriodBasis,
+) -> Option<Finding> {
     let span = basis.from..basis.until;
-    let (plan, mut lead) = (judge::plan_of(plan, &span), Archive::default());
+    let (question, mut lead) = (judge::question(plan, replaced, &span), Archive::default());
     for (period, readings) in basis.earlier.iter().zip(earlier) {
-        lead.extend(judge::lead_in_of(&plan, &span, period.until, readings));
+        lead.extend(judge::lead_in_of(&question.plan, &span, period.until, readings));
     }
     let own = readings.filtered(|time| span.contains(&time));
     let Judged { mut finding, .. } =
-        judge::judge(&plan, &span, own, readings, lead, &basis.unread.into(), &NEVER)?;
+        judge::judge(&question, &span, own, readings, lead, &basis.unread.into(), &NEVER)?;
     finding.remarks.splice(0..0, basis.remarks);
+    mark_pauses(&mut finding, &basis.pauses);
     Some(finding)
 }
 
@@ -138,7 +148,11 @@ pub fn archive(plan: &Plan, records: FinalRecords) -> Archive {
     for ((position, _), FinalRecord { record, readings }) in records {
         let Some(step) = plan.steps.get(position).filter(|step| counts(step)) else { continue };
         if let Ok(observed) = observed(step, &record, readings) {
-            archive.add_round(observed, plan.source_of_step(step).is_some_and(Substrate::is_read_again));
+            archive.add_round(
+                observed,
+                Default::default(),
+                plan.source_of_step(step).is_some_and(Substrate::is_read_again),
+            );
         }
     }
     archive.filtered(|_| true)

@@ -9,7 +9,7 @@ use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_journal::lineage::Takeover;
 use inquisitor_journal::policy::{Access, Bounds, Origin};
 use inquisitor_journal::recent::RecentDigests;
-use inquisitor_journal::{Applied, Command, InquiryId, Journal, JournalError, now};
+use inquisitor_journal::{Applied, Command, DataFormat, InquiryId, Journal, JournalError, now};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_resources::blocking::spawn_blocking;
 
@@ -97,6 +97,13 @@ impl Intake {
             }
             text => (self.journal.put_blob(text.into_bytes()).await?, None),
         };
+        // Series need this format. While a member cannot read it, the inquiry runs without them.
+        if submission.plan.is_continuous()
+            && submission.origin != Origin::Local
+            && let Err(error) = self.journal.use_format(DataFormat::V9).await
+        {
+            tracing::warn!(%error, "readings outside periods are not kept yet");
+        }
         let inquiry = uuid::Uuid::now_v7().to_string();
         let at = now();
         let submit = Command::Submit {

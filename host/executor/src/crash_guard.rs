@@ -118,8 +118,14 @@ fn remove_old(folder: &Path) -> std::io::Result<()> {
 }
 
 impl Marker {
+    /// The marker of nearly all work. Its file is empty, so that it takes no block of the disk.
+    const FIRST: Self = Self { crashes: 1, was_alone: false };
+
     fn read(file: &Path) -> Self {
-        let text = std::fs::read_to_string(file).unwrap_or_default();
+        let Ok(text) = std::fs::read_to_string(file) else { return Self::default() };
+        if text.is_empty() {
+            return Self::FIRST;
+        }
         let (crashes, was_alone) = match text.strip_suffix(" alone") {
             Some(crashes) => (crashes, true),
             None => (text.as_str(), false),
@@ -130,6 +136,9 @@ impl Marker {
 
 impl std::fmt::Display for Marker {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if *self == Self::FIRST {
+            return Ok(());
+        }
         write!(f, "{}{}", self.crashes, if self.was_alone { " alone" } else { "" })
     }
 }

@@ -5,8 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::finding::{Finding, Gap, MAX_STRETCHES};
 use crate::format;
 
 /// Why an alarm opens.
@@ -66,15 +67,41 @@ impl Incident {
     /// A few words such as `temperature 9.4 °C, above 8 °C`.
     pub fn in_words(&self) -> String {
         let (quantity, side) = (&self.quantity, self.topic.cause.name());
-        let Some((value, limit)) = self.value.zip(self.limit) else {
-            return format!("no reading of {quantity}");
-        };
-        // As few digits as tell the value from the limit.
+        match self.value.zip(self.limit) {
+            Some((value, limit)) => format!("{quantity} {}, {side} {}", self.shown(value), self.shown(limit)),
+            None => format!("no reading of {quantity}"),
+        }
+    }
+
+    /// A value with its unit, and as few digits as tell it from the limit.
+    fn shown(&self, value: f64) -> String {
         let rounded = |digits: usize| format!("{value:.digits$e}").parse().unwrap_or(value);
-        let value = (3..16).map(rounded).find(|rounded| *rounded != limit).unwrap_or(value);
-        let [value, limit] =
-            [value, limit].map(|number| format::with_unit(&format::plain(number), &self.unit));
-        format!("{quantity} {value}, {side} {limit}")
+        let short = (3..16).map(rounded).find(|rounded| ![Some(*rounded), Some(value)].contains(&self.limit));
+        format::with_unit(&format::plain(short.unwrap_or(value)), &self.unit)
+    }
+}
+
+/// How the excursion of an alarm has gone on, in the unit of its incident.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Progress {
+    /// The latest reading while the alarm was open.
+    pub latest: f64,
+    /// The reading that was farthest beyond the limit.
+    pub peak: f64,
+}
+
+impl Progress {
+    /// These readings together with later ones.
+    #[must_use]
+    pub fn followed_by(self, next: Self, cause: AlarmCause) -> Self {
+        Self {
+            peak: if cause == AlarmCause::Below {
+                self.peak.min(next.peak)
+            } else {
+                self.peak.max(next.peak)
+            },
+            ..next
+        }
     }
 }
 
@@ -87,13 +114,23 @@ pub struct Closing {
     pub value: Option<f64>,
 }
 
-/// An alarm opens or closes.
+/// An alarm opens, goes on or closes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Transition {
     /// An alarm opens.
     Open(Incident),
     /// The open alarm of the topic closes.
     Close(Topic, Closing),
+    /// The open alarm of the topic has new readings, in this unit. This needs data format 9.
+    GoOn(Topic, Progress, String),
+}
+
+impl Transition {
+    /// What the alarm is about.
+    pub fn topic(&self) -> &Topic {
+        let (Self::Open(Incident { topic, .. }) | Self::Close(topic, _) | Self::GoOn(topic, ..)) = self;
+        topic
+    }
 }
 
 /// Who did something, when and why.
@@ -124,9 +161,42 @@ pub struct Alarm {
     pub closing: Option<Closing>,
     /// `None` until somebody acknowledges it.
     pub acknowledgement: Option<Signature>,
+    /// `None` until a reading differs from the one that raised the alarm.
+    #[serde(default, deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+    pub progress: Option<Progress>,
+}
+
+/// Reads the last field of a value in postcard. The values of older versions end before it.
+///
+/// # Errors
+/// Never.
+pub fn last_if_there<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Ok(T::deserialize(deserializer).unwrap_or_default())
 }
 
 impl Alarm {
+    /// The latest reading and the peak; `None` for a silence.
+    pub fn readings(&self) -> Option<Progress> {
+        let first = self.incident.limit.and(self.incident.value)?;
+        Some(self.progress.unwrap_or(Progress { latest: first, peak: first }))
+    }
+
+    /// The incident in words, with the peak and the present value if they differ from the reading that raised it.
+    pub fn in_words(&self) -> String {
+        let (incident, mut words) = (&self.incident, self.incident.in_words());
+        if let Some(Progress { latest, peak }) = self.progress {
+            let now = if self.closing.is_none() {
+                format!("now {}, ", incident.shown(latest))
+            } else {
+                String::new()
+            };
+            words += &format!("; {now}peak {}", incident.shown(peak));
+        }
+        words
+    }
+
     /// Whether it is open or unacknowledged.
     pub fn needs_attention(&self) -> bool {
         self.closing.is_none() || self.acknowledgement.is_none()
@@ -167,6 +237,20 @@ impl Pause {
     }
 }
 
+/// Notes in a finding when the alarms of each subject were paused.
+pub fn mark_pauses(finding: &mut Finding, pauses: &[Pause]) {
+    for asked in &mut finding.requirements {
+        for subject in &mut asked.subjects {
+            let concerns = |pause: &&Pause| {
+                pause.covers(&subject.subject) && pause.from <= asked.until && asked.from < pause.until
+            };
+            let latest = pauses.iter().rev().filter(concerns).take(MAX_STRETCHES);
+            subject.paused = latest.map(|pause| Gap { from: pause.from, until: pause.until }).collect();
+            subject.paused.sort_by_key(|paused| paused.from);
+        }
+    }
+}
+
 /// The latest transition of a topic. Readings before it open and close nothing, so judging them again does no harm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
@@ -181,6 +265,8 @@ pub struct Standing {
 pub struct Watch {
     /// The topics that ever had an alarm.
     pub standings: BTreeMap<Topic, Standing>,
+    /// The readings of the open alarms of excursions.
+    pub progress: BTreeMap<Topic, Progress>,
     /// The pauses that may matter.
     pub pauses: Vec<Pause>,
 }

@@ -66,12 +66,9 @@ impl<'p> Calibrations<'p> {
         for (rank, id) in (0..).zip(&table.instruments) {
             let Some(planned) = plan.instruments.get(*id) else { continue };
             for (quantity, name) in (0..).zip(&table.quantities) {
-                let named = |one: &&Calibration| one.quantity.as_deref() == Some(*name);
-                let general = |one: &&Calibration| one.quantity.is_none();
-                let of = || planned.calibrations.iter();
-                let Some(calibration) = of().find(named).or_else(|| of().find(general)) else { continue };
+                let Some(calibration) = of_quantity(&planned.calibrations, name) else { continue };
                 let Some(unit) = units[quantity as usize] else { continue };
-                if calibration.quantity.is_none() && calibration.unit.is_none() && table.gives_several(rank) {
+                if is_unspecific(calibration) && table.gives_several(rank) {
                     all.notes.push(format!(
                         "the calibration of {id} was not applied to {name}: {id} measures several quantities, so write \
                          under `calibration` which `quantity` it is of"
@@ -149,6 +146,41 @@ impl<'p> Calibrations<'p> {
     /// Whether an instrument has a calibration for a quantity.
     pub(crate) fn corrects(&self, instrument: u32, quantity: u32) -> bool {
         self.prepared.contains_key(&(instrument, quantity))
+    }
+}
+
+/// The calibration that names a quantity, or else one that names none.
+fn of_quantity<'p>(all: &'p [Calibration], quantity: &str) -> Option<&'p Calibration> {
+    [Some(quantity), None]
+        .into_iter()
+        .find_map(|wanted| all.iter().find(|one| one.quantity.as_deref() == wanted))
+}
+
+/// Such a calibration is not applied to an instrument with several quantities.
+fn is_unspecific(calibration: &Calibration) -> bool {
+    calibration.quantity.is_none() && calibration.unit.is_none()
+}
+
+/// Corrects the readings of one quantity as a finding does, and leaves them in their unit.
+#[derive(Debug)]
+pub struct Correction<'p>(Option<Prepared<'p>>);
+
+impl<'p> Correction<'p> {
+    /// `gives_several` says whether the instrument gives numbers of other quantities too.
+    pub fn new(calibrations: &'p [Calibration], quantity: &str, unit: &str, gives_several: bool) -> Self {
+        let calibration =
+            of_quantity(calibrations, quantity).filter(|one| !(gives_several && is_unspecific(one)));
+        Self(calibration.and_then(|one| Prepared::new(one, unit, unit, &mut Vec::new()).ok()))
+    }
+
+    /// The corrected value, without the rounding error of the arithmetic.
+    pub fn apply(&self, value: f64) -> f64 {
+        let corrected = self
+            .0
+            .as_ref()
+            .map(|own| own.correct(value, f64::NAN, 0).value)
+            .filter(|corrected| *corrected != value);
+        corrected.and_then(|corrected| format!("{corrected:.13e}").parse().ok()).unwrap_or(value)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The whole way from observations to a finding.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
@@ -8,6 +8,7 @@ use inquisitor_manifest::spec::Axiom;
 
 use crate::analysis;
 use crate::arbitration::Refusal;
+use crate::arrival;
 use crate::axioms::{self, Judged};
 use crate::belief;
 use crate::believing::believe;
@@ -17,16 +18,17 @@ use crate::course::thin;
 use crate::derived;
 use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
 use crate::finding::{
-    Decision, Finding, InstrumentSummary, LatestReading, RULES, RequirementFinding, Silence, Spot,
-    Undetermined, Verdict, has_times,
+    Decision, Exclusion, Finding, RULES, RequirementFinding, Silence, Undetermined, Verdict, has_times,
 };
 use crate::groups::group;
+use crate::instruments::{silent, summaries};
 use crate::quantity_units;
 use crate::reading::{Observed, StepFailure};
 use crate::reasons::{self, ReasonInput};
 use crate::requirements::{self, Carryover, Clock, Evidence};
+use crate::revisions::Combined;
 use crate::table::{MAX_READINGS, Table};
-use crate::trace::{INTERVALS_SEEN, traces};
+use crate::trace::traces;
 use crate::witnesses::listed;
 
 /// Draw the finding from what was observed.
@@ -48,7 +50,7 @@ pub fn conclude_running(
     clock: Clock,
     carryover: &Carryover,
 ) -> (Finding, Carryover) {
-    draw(plan, observed, failures, Some(clock), carryover, None, &NEVER)
+    running(plan, observed, failures, clock, carryover, &NEVER)
 }
 
 /// Like [`conclude_running`], or like [`conclude`] without a `clock`. `carryover` then has only the losses. `None` if `stop` was
@@ -61,26 +63,89 @@ pub fn conclude_unless(
     clock: Option<Clock>,
     carryover: &Carryover,
 ) -> Option<(Finding, Carryover)> {
-    let drawn = draw(plan, observed, failures, clock, carryover, None, stop);
+    let drawn = match clock {
+        Some(clock) => running(plan, observed, failures, clock, carryover, stop),
+        None => draw(plan, observed, failures, None, carryover, None, stop),
+    };
     // After a stop, some axioms were not applied, so the finding is wrong.
     (!stop.load(Ordering::Relaxed)).then_some(drawn)
 }
 
-/// Draws the finding of one period. The requirements of `plan` have its start and its end, and `own` has its readings.
+/// Draws the finding of one period. The requirements of `question` have its start and its end, and `own` has its readings.
 ///
 /// Requirements are judged on `with_lead_in`, which also has the readings of the [`lead_in`](crate::lead_in) before the period.
 /// `carryover` has only the data that were not read. The result is `None` if `stop` was set.
 pub fn conclude_period(
     stop: &AtomicBool,
-    plan: &Plan,
+    question: &Combined,
     own: &[Observed],
     with_lead_in: &[Observed],
     carryover: &Carryover,
 ) -> Option<Finding> {
-    let (longer, _) = draw(plan, with_lead_in, &[], None, carryover, None, stop);
-    let judged = Some(longer.requirements).filter(|judged| !judged.is_empty());
-    let (finding, _) = draw(plan, own, &[], None, carryover, judged, stop);
+    let mut carryover = carryover.clone();
+    carryover.stints.clone_from(&question.stints);
+    let answer = |part: Plan| advance(stop, &part, with_lead_in, None, &carryover).requirements;
+    let judged = Some(Vec::from_iter(question.parts().flat_map(answer))).filter(|judged| !judged.is_empty());
+    let (finding, _) = draw(&question.plan, own, &[], None, &carryover, judged, stop);
     (!stop.load(Ordering::Relaxed)).then_some(finding)
+}
+
+/// The part of a finding that says how things stand.
+pub struct Advanced {
+    /// As in [`Finding::requirements`].
+    pub requirements: Vec<RequirementFinding>,
+    /// As in [`Finding::silent`].
+    pub silent: Vec<Silence>,
+    /// The carryover for the next call, with the alarms that open and close.
+    pub next: Carryover,
+}
+
+/// Judges the requirements alone, without estimates, tests and belief. `observed` needs only the readings that `carryover` does not
+/// cover, and those that axioms compare them with. The result must not be used if `stop` was set.
+pub fn advance(
+    stop: &AtomicBool,
+    plan: &Plan,
+    observed: &[Observed],
+    clock: Option<Clock>,
+    carryover: &Carryover,
+) -> Advanced {
+    with_evidence(plan, observed, &[], clock, carryover, stop, |evidence, _| {
+        let (requirements, _, next) = requirements::judge(evidence, carryover);
+        let silent = clock.map(|clock| silent(plan, evidence.table, clock, carryover)).unwrap_or_default();
+        Advanced { requirements, silent, next }
+    })
+}
+
+/// The finding of a running inquiry. While a clock is ahead, its alarms and states come from a second pass.
+fn running(
+    plan: &Plan,
+    observed: &[Observed],
+    failures: &[StepFailure],
+    clock: Clock,
+    carryover: &Carryover,
+    stop: &AtomicBool,
+) -> (Finding, Carryover) {
+    let (mut finding, mut next) = draw(plan, observed, failures, Some(clock), carryover, None, stop);
+    let mut earlier = next.at_arrival.take();
+    let redated = arrival::redated(plan, observed, clock.now, &mut next.clocks_ahead);
+    if clock.has_ended || (redated.is_none() && next.clocks_ahead.is_empty()) {
+        return (finding, next);
+    }
+    let earlier = earlier.get_or_insert_with(|| Box::new(carryover.clone()));
+    (earlier.watch, earlier.losses) = (carryover.watch.clone(), carryover.losses.clone());
+    let mut arrived = advance(stop, plan, redated.as_deref().unwrap_or(observed), Some(clock), earlier);
+    for (own, other) in finding.requirements.iter_mut().zip(arrived.requirements) {
+        for (own, other) in own.subjects.iter_mut().zip(other.subjects) {
+            (own.present, own.latest, own.latest_time) = (other.present, other.latest, other.latest_time);
+        }
+    }
+    for summary in &mut finding.instruments {
+        summary.clock_ahead = next.clocks_ahead.get(&summary.instrument).copied();
+    }
+    finding.remarks.splice(0..0, next.clocks_ahead.iter().map(|(id, ahead)| arrival::remark(id, *ahead)));
+    next.transitions = std::mem::take(&mut arrived.next.transitions);
+    next.at_arrival = Some(Box::new(arrived.next));
+    (finding, next)
 }
 
 /// Never set: for callers that do not stop a finding.
@@ -100,31 +165,33 @@ fn draw(
     if total > MAX_READINGS {
         return (too_many(total), carryover.clone());
     }
+    with_evidence(plan, observed, failures, clock, carryover, stop, |evidence, exclusions| {
+        whole(evidence, exclusions, carryover, answered)
+    })
+}
+
+/// Converts and corrects the readings, applies the axioms, and calls `take` with the result and the listed exclusions.
+fn with_evidence<T>(
+    plan: &Plan,
+    observed: &[Observed],
+    failures: &[StepFailure],
+    clock: Option<Clock>,
+    carryover: &Carryover,
+    stop: &AtomicBool,
+    take: impl FnOnce(&Evidence<'_, '_>, Vec<Exclusion>) -> T,
+) -> T {
     let mut table = Table::new(plan, observed);
     let units = quantity_units::choose(plan, &table, |quantity| carryover.unit(quantity));
     let calibrations = Calibrations::new(plan, &table, &units);
     let mut judged = axioms::judge(plan, &mut table, &units, &calibrations, stop);
     judged.notes.extend(calibrations.notes.iter().cloned());
-    let is_grouped = !plan.analysis.statistical.is_empty() || !plan.derived.is_empty();
-    let is_usable = |row| table.numeric[row as usize] && judged.survives(row);
-    let groups = if is_grouped { group(&table, is_usable) } else { Vec::new() };
+    let exclusions = judged.listed(&table);
     let estimator = Estimator {
         table: &table,
         calibrations: &calibrations,
         arbitration: &plan.arbitration,
         keeps_course: plan.belief.is_some() || !plan.derived.is_empty(),
     };
-    let (mut estimated, mut undetermined) = estimate_all(plan, &estimator, &units, &judged, Meaning::Record);
-    undetermined.extend(missing(plan, &table, failures));
-    // Tests, formulas and the belief take the whole record of every quantity.
-    let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
-        .then(|| estimate_all(plan, &estimator, &units, &judged, Meaning::Constant).0);
-    let since =
-        carryover.has_forgotten(&table).then(|| table.rows().map(|row| table.heard(row)).min()).flatten();
-    estimated.iter_mut().for_each(|one| one.estimate.since = since);
-    let whole = whole.as_deref().unwrap_or(&estimated);
-    let tests = analysis::run_all(plan, &table, &units, &groups, whole);
-    let derived = derived::calculate(plan, &table, &groups, whole, stop);
     let measured =
         if plan.derived.is_empty() { Vec::new() } else { typical_values(&table, &units, carryover) };
     let formulas = derived::required(plan, &measured);
@@ -142,8 +209,32 @@ fn draw(
         losses: &losses,
         stop,
     };
-    let (requirements, remarks, mut next) = requirements::judge(&evidence, carryover);
-    let (mut believed, belief_note) = believe(&evidence, whole, carryover, &mut next);
+    take(&evidence, exclusions)
+}
+
+fn whole(
+    evidence: &Evidence<'_, '_>,
+    exclusions: Vec<Exclusion>,
+    carryover: &Carryover,
+    answered: Option<Vec<RequirementFinding>>,
+) -> (Finding, Carryover) {
+    let Evidence { plan, table, judged, units, estimator, clock, failures, losses, stop, .. } = *evidence;
+    let is_grouped = !plan.analysis.statistical.is_empty() || !plan.derived.is_empty();
+    let is_usable = |row| table.numeric[row as usize] && judged.survives(row);
+    let groups = if is_grouped { group(table, is_usable) } else { Vec::new() };
+    let (mut estimated, mut undetermined) = estimate_all(plan, estimator, units, judged, Meaning::Record);
+    undetermined.extend(missing(plan, table, failures));
+    // Tests, formulas and the belief take the whole record of every quantity.
+    let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
+        .then(|| estimate_all(plan, estimator, units, judged, Meaning::Constant).0);
+    let since =
+        carryover.has_forgotten(table).then(|| table.rows().map(|row| table.heard(row)).min()).flatten();
+    estimated.iter_mut().for_each(|one| one.estimate.since = since);
+    let whole = whole.as_deref().unwrap_or(&estimated);
+    let tests = analysis::run_all(plan, table, units, &groups, whole);
+    let derived = derived::calculate(plan, table, &groups, whole, stop);
+    let (requirements, remarks, mut next) = requirements::judge(evidence, carryover);
+    let (mut believed, belief_note) = believe(evidence, whole, carryover, &mut next);
     if let Some((belief, believed)) = plan.belief.as_ref().zip(believed.as_mut()) {
         let unit = next.unit(&belief.quantity).unwrap_or("1");
         let covered = belief::Covered {
@@ -160,29 +251,29 @@ fn draw(
         reasons: Vec::new(),
         remarks: losses
             .remarks(|id| has_times(&requirements, id))
-            .chain(duplicates(&table))
-            .chain(calibration::overdue(plan, &table))
+            .chain(duplicates(table))
+            .chain(calibration::overdue(plan, table))
             .chain(remarks)
-            .chain(estimated.iter().filter_map(|one| stands_alone(plan, &table, one)))
+            .chain(estimated.iter().filter_map(|one| stands_alone(plan, table, one)))
             .collect(),
-        exclusions: judged.listed(&table),
-        exclusion_counts: judged.counts(&table),
+        exclusions,
+        exclusion_counts: judged.counts(table),
         estimates: Vec::new(),
         undetermined,
         requirements: answered.unwrap_or(requirements),
         derived,
-        silent: clock.map(|clock| silent(plan, &table, clock, carryover)).unwrap_or_default(),
+        silent: clock.map(|clock| silent(plan, table, clock, carryover)).unwrap_or_default(),
         losses: losses.listed(),
         belief: believed.as_ref().map(|believed| believed.finding.clone()),
         tests,
-        instruments: summaries(&table, &judged, &units),
-        observations: categorical::summarize(&table, |row| judged.survives(row)),
+        instruments: summaries(table, judged, units),
+        observations: categorical::summarize(table, |row| judged.survives(row)),
     };
     finding.verdict = verdict(&finding, !estimated.is_empty(), belief_note.is_some());
     finding.reasons = reasons::all(&ReasonInput {
         plan,
-        table: &table,
-        judged: &judged,
+        table,
+        judged,
         failures,
         estimated: &estimated,
         believed: believed.as_ref(),
@@ -302,13 +393,7 @@ fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Unde
     expected.retain(|quantity| plan.derived.iter().all(|derived| derived.quantity != *quantity));
     expected.extend(plan.belief.iter().map(|belief| belief.quantity.as_str()));
     if !failures.is_empty() {
-        expected.extend(plan.falsification.axioms.iter().filter_map(|axiom| match axiom {
-            Axiom::Bounds { quantity, .. }
-            | Axiom::Rate { quantity, .. }
-            | Axiom::Frozen { quantity, .. }
-            | Axiom::Agreement { quantity, .. } => Some(quantity.as_str()),
-            Axiom::Expression { .. } => None,
-        }));
+        expected.extend(plan.falsification.axioms.iter().filter_map(Axiom::quantity));
     }
     let mut missing: Vec<Undetermined> = Vec::new();
     for quantity in expected {
@@ -341,71 +426,6 @@ fn stands_alone(plan: &Plan, table: &Table<'_>, one: &Estimated) -> Option<Strin
     let ids = listed(plan, table, quantity);
     let only = ids.first().filter(|_| ids.len() == 1 && plan.arbitration.max_faulty > 0 && !is_asked)?;
     Some(format!("{quantity} was measured by {only} alone, which no other instrument can outvote"))
-}
-
-/// Instruments that are observed at an interval, and gave no reading for more than [`INTERVALS_SEEN`] intervals.
-fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &Carryover) -> Vec<Silence> {
-    let latest = table.latest();
-    let mut silent = Vec::new();
-    for (id, planned) in &plan.instruments {
-        let Some(interval) = planned.probe_interval else { continue };
-        let heard = table.instruments.iter().position(|known| known == id).and_then(|rank| latest[rank]);
-        // The readings of a copy are left out of the table.
-        if heard.is_none() && table.duplicates.keys().any(|(_, copy)| copy == id) {
-            continue;
-        }
-        let heard = heard.max(carryover.heard(id));
-        let since = heard.unwrap_or(clock.since);
-        if since < clock.now && since.abs_diff(clock.now) > interval.saturating_mul(INTERVALS_SEEN) {
-            silent.push(Silence { instrument: id.clone(), since: heard });
-        }
-    }
-    silent
-}
-
-fn summaries(table: &Table<'_>, judged: &Judged, units: &[Option<&str>]) -> Vec<InstrumentSummary> {
-    let mut summaries: Vec<InstrumentSummary> = table
-        .instruments
-        .iter()
-        .map(|instrument| InstrumentSummary {
-            instrument: (*instrument).to_owned(),
-            readings: 0,
-            excluded: 0,
-            latest: Vec::new(),
-        })
-        .collect();
-    let mut latest: BTreeMap<(u32, u32), (Spot, Option<Spot>)> = BTreeMap::new();
-    for run in table.runs() {
-        let (instrument, quantity) = (table.instrument(run.start), table.quantity[run.start as usize]);
-        let summary = &mut summaries[instrument as usize];
-        summary.readings += run.len();
-        summary.excluded += run.len() - judged.survivors(run.clone());
-        let called = table.observed(run.start).time;
-        let spot = |at: usize| Spot { time: table.time[at].min(called), value: table.value[at] };
-        // Skip readings that have no value in the quantity's unit.
-        let mut spots =
-            run.map(|row| (row, spot(row as usize))).filter(|(_, spot)| spot.value.is_finite()).peekable();
-        let Some((_, first)) = spots.peek() else { continue };
-        let (last, usable) = latest.entry((instrument, quantity)).or_insert((*first, None));
-        for (row, spot) in spots {
-            if spot.time >= last.time {
-                *last = spot;
-            }
-            if judged.survives(row) && usable.is_none_or(|usable| spot.time >= usable.time) {
-                *usable = Some(spot);
-            }
-        }
-    }
-    for ((instrument, quantity), (last, usable)) in latest {
-        let quantity = quantity as usize;
-        summaries[instrument as usize].latest.push(LatestReading {
-            quantity: table.quantities[quantity].to_owned(),
-            unit: units[quantity].unwrap_or("1").to_owned(),
-            last,
-            usable,
-        });
-    }
-    summaries
 }
 
 fn too_many(total: usize) -> Finding {

@@ -21,6 +21,8 @@
 //! | [`arbitration`] | combines instruments; one file for each method, each a pure function |
 //! | [`requirements`] | decides whether a quantity stayed within its limits all the time |
 //! | [`alarm`] | alarms, acknowledgements and pauses |
+//! | [`revisions`], `arrival` | a record with edits of its manifest; readings from a clock that is ahead |
+//! | `instruments` | the latest readings and the silence of each instrument |
 //! | [`loss`] | data that existed and were not read |
 //! | [`belief`] | the probability of a state over time |
 //! | `derived` | quantities that are calculated from others |
@@ -41,6 +43,7 @@ pub mod alarm;
 pub mod analysis;
 pub mod answer;
 pub mod arbitration;
+mod arrival;
 pub mod axioms;
 pub mod belief;
 mod believing;
@@ -61,6 +64,7 @@ pub mod files;
 pub mod finding;
 pub mod format;
 mod groups;
+mod instruments;
 pub mod loss;
 pub mod numbers;
 pub mod numeric;
@@ -69,14 +73,17 @@ mod quantity_units;
 pub mod reading;
 mod reasons;
 pub mod requirements;
+pub mod revisions;
 pub mod series;
 mod table;
 mod trace;
 pub mod units;
 mod witnesses;
 
+pub use arrival::CLOCK_TOLERANCE;
 pub use axioms::language::check_expression;
-pub use conclude::{conclude, conclude_period, conclude_running, conclude_unless};
+pub use calibration::Correction;
+pub use conclude::{Advanced, advance, conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
 pub use reading::StepFailure;
 pub use requirements::{Carryover, Clock, ERROR_CODES, lead_in};

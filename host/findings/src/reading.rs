@@ -153,6 +153,16 @@ pub struct Observed {
     pub observation: Observation,
 }
 
+impl Observed {
+    /// The times of its readings. A series without times has that of the step, once.
+    pub fn times(&self) -> impl Iterator<Item = i64> {
+        let Observation { readings, series } = &self.observation;
+        let untimed = series.iter().filter(|one| one.times.len() < one.values.len()).map(|_| self.time);
+        let timed = series.iter().flat_map(|one| one.times.iter().copied());
+        readings.iter().map(|one| one.time.unwrap_or(self.time)).chain(untimed).chain(timed)
+    }
+}
+
 /// A measuring step that ended without readings. Its readings would have counted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepFailure {

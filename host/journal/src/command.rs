@@ -70,6 +70,22 @@ pub enum Command {
         /// Whether the step gets no further attempt.
         is_final: bool,
     },
+    /// Renew the lease of a step for its next attempt, and give that attempt's round its final record. Refused unless the lease
+    /// is from the present leader's term.
+    Round {
+        /// The inquiry.
+        inquiry: InquiryId,
+        /// Position of the step in the plan.
+        step: usize,
+        /// As in [`Command::Lease`].
+        round: u32,
+        /// The term of the lease, and the number of this attempt.
+        token: Token,
+        /// Who ran it.
+        executor: String,
+        /// How the attempt ended.
+        record: Box<StepRecord>,
+    },
     /// Store the interim finding of a continuous inquiry. It replaces the one before; the ledger names both.
     Update {
         /// The inquiry.
@@ -233,7 +249,9 @@ impl Command {
             {
                 DataFormat::V8
             }
-            Self::Lineage { .. } | Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
+            Self::Lineage { change, .. } => change.format(),
+            Self::Round { .. } => DataFormat::V9,
+            Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
             Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
             Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,
             Self::Submit { plan, .. } if plan.needs_format_5() => DataFormat::V5,

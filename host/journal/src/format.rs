@@ -25,7 +25,7 @@ impl DataFormat {
     pub const V7: Self = Self(7);
     /// Adds `recordings` to the policy of a tenant.
     pub const V8: Self = Self(8);
-    /// Adds keys that only push to one manifest, and the parameters of files in a `push` source.
+    /// Adds series, rounds without a lease of their own, keys that only push, and the parameters of files in a `push` source.
     pub const V9: Self = Self(9);
     /// The newest format that this program reads.
     pub const NEWEST: Self = Self::V9;

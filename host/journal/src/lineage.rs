@@ -5,11 +5,13 @@
 //! nanoseconds since the Unix epoch.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_findings::finding::Verdict;
 use serde::{Deserialize, Serialize};
 
+use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 
 /// The most pauses of a lineage that have not ended.
@@ -75,34 +77,80 @@ pub enum ChunkData {
     Inline(Vec<u8>),
     /// In a blob.
     Blob(BlobDigest),
+    /// Like `Inline`, with the times of the first and the last entry. This needs data format 9.
+    DatedInline(Vec<u8>, (i64, i64)),
+    /// The same for `Blob`.
+    DatedBlob(BlobDigest, (i64, i64)),
 }
 
 impl Chunk {
+    /// Its bytes if they are in the state, or else their blob.
+    ///
+    /// # Errors
+    /// The digest of that blob.
+    pub fn inline(&self) -> Result<&[u8], &BlobDigest> {
+        match &self.data {
+            ChunkData::Inline(bytes) | ChunkData::DatedInline(bytes, _) => Ok(bytes),
+            ChunkData::Blob(digest) | ChunkData::DatedBlob(digest, _) => Err(digest),
+        }
+    }
+
     /// SHA-256 of its bytes, lower-case hex.
     pub fn digest(&self) -> BlobDigest {
-        match &self.data {
-            ChunkData::Inline(bytes) => inquisitor_manifest::digest(bytes),
-            ChunkData::Blob(digest) => digest.clone(),
-        }
+        self.inline().map_or_else(Clone::clone, inquisitor_manifest::digest)
     }
 
     /// The blob that it names, if any.
     pub fn blob(&self) -> Option<&BlobDigest> {
-        match &self.data {
-            ChunkData::Inline(_) => None,
-            ChunkData::Blob(digest) => Some(digest),
+        self.inline().err()
+    }
+
+    /// The times of its first and its last entry, if it states them.
+    pub fn span(&self) -> Option<(i64, i64)> {
+        match self.data {
+            ChunkData::Inline(_) | ChunkData::Blob(_) => None,
+            ChunkData::DatedInline(_, span) | ChunkData::DatedBlob(_, span) => Some(span),
         }
+    }
+
+    /// Whether it may have an entry in this range.
+    pub fn touches(&self, times: &Range<i64>) -> bool {
+        self.span().is_none_or(|(first, last)| first < times.end && times.start <= last)
     }
 }
 
-/// The readings of a lineage that are in no closed period, as they were at one moment.
+/// A chunk of an inquiry without periods.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeriesChunk {
+    /// Its position among the chunks of its lineage.
+    pub number: u64,
+    /// The tenant, whose retention applies.
+    pub tenant: String,
+    /// When its latest readings were archived.
+    pub archived: i64,
+    /// Whether it was merged from smaller chunks, and the ledger has its digest.
+    pub is_sealed: bool,
+    /// The readings.
+    pub chunk: Chunk,
+}
+
+/// Which chunks of a lineage are wanted.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OpenReadings {
-    /// The inquiry that was asked about.
-    pub link: Link,
-    /// Its lineage.
+pub enum Chunks {
+    /// Those that wait for their period to close.
+    Open,
+    /// All that may have an entry in this range.
+    Touching(Range<i64>),
+}
+
+/// Chunks of a lineage, as they were at one moment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoredReadings {
+    /// The lineage.
     pub lineage: Lineage,
-    /// The chunks, oldest first.
+    /// The links of the inquiry that was asked about, and of its predecessors. They tell which rounds the chunks lack.
+    pub links: BTreeMap<InquiryId, Link>,
+    /// The chunks.
     pub chunks: Vec<Chunk>,
 }
 
@@ -238,17 +286,58 @@ pub enum LineageChange {
         /// By which rule, for the ledger.
         rule: String,
     },
+    /// Like `Archive`, for an inquiry without periods.
+    Append {
+        /// As in `Archive`.
+        batch: u64,
+        /// As in `Archive`.
+        archived: BTreeMap<usize, u32>,
+        /// The readings.
+        chunk: Chunk,
+    },
+    /// Replace appended chunks by one, and record its digest. Nothing changes if one of them is gone or sealed.
+    Seal {
+        /// Their numbers, ascending.
+        numbers: Vec<u64>,
+        /// All their readings.
+        chunk: Chunk,
+    },
+    /// Remove the appended chunks that were archived before a time. The command names the lineage, whose inquiries may have ended.
+    ExpireSeries {
+        /// That time.
+        before: i64,
+        /// By which rule, for the ledger.
+        rule: String,
+    },
 }
 
 impl LineageChange {
+    fn chunks(&self) -> Vec<&Chunk> {
+        match self {
+            Self::Archive { chunk: Some(chunk), .. }
+            | Self::Append { chunk, .. }
+            | Self::Seal { chunk, .. } => vec![chunk],
+            Self::ClosePeriod(closed) => vec![&closed.readings, &closed.rest],
+            _ => Vec::new(),
+        }
+    }
+
     /// The blobs that the change names.
     pub fn blobs(&self) -> Vec<&BlobDigest> {
+        let reports =
+            if let Self::ClosePeriod(closed) = self { closed.finding.blobs.as_slice() } else { &[] };
+        reports.iter().chain(self.chunks().into_iter().filter_map(Chunk::blob)).collect()
+    }
+
+    /// The oldest format that can carry the change.
+    pub fn format(&self) -> DataFormat {
         match self {
-            Self::Archive { chunk, .. } => chunk.iter().filter_map(Chunk::blob).collect(),
-            Self::ClosePeriod(closed) => {
-                closed.finding.blobs.iter().chain(closed.readings.blob()).chain(closed.rest.blob()).collect()
-            }
-            _ => Vec::new(),
+            Self::Alarm(Transition::GoOn(..))
+            | Self::Append { .. }
+            | Self::Seal { .. }
+            | Self::ExpireSeries { .. } => DataFormat::V9,
+            _ if self.chunks().iter().any(|chunk| chunk.span().is_some()) => DataFormat::V9,
+            _ => DataFormat::V7,
         }
     }
 }

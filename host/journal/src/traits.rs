@@ -11,7 +11,7 @@ use crate::command::{Applied, Command};
 use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InquiryId};
 use crate::inquiry::{Inquiry, Outline};
-use crate::lineage::{Chunk, Lineage, Link, OpenReadings, Period, PeriodFinding};
+use crate::lineage::{Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings};
 use crate::record::StepRecord;
 
 /// Size and root of the ledger.
@@ -111,6 +111,11 @@ pub trait Journal: AttemptStore {
         Ok(Vec::new())
     }
 
+    /// Whether the readings of all continuous inquiries are archived, and go on across edits.
+    fn keeps_series(&self) -> bool {
+        self.format() >= DataFormat::V9 && self.lineages().is_ok()
+    }
+
     /// The alarms, pauses and periods.
     ///
     /// # Errors
@@ -149,8 +154,14 @@ pub trait LineageStore: Send + Sync {
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError>;
 
-    /// The archived readings that are in no closed period.
-    async fn open_readings(&self, inquiry: &str) -> Result<OpenReadings, JournalError>;
+    /// Archived readings.
+    async fn chunks(&self, inquiry: &str, wanted: Chunks) -> Result<StoredReadings, JournalError>;
+
+    /// The appended chunks after the last sealed one, oldest first.
+    async fn unsealed(&self, inquiry: &str) -> Result<Vec<SeriesChunk>, JournalError>;
+
+    /// The name of the key with this id.
+    fn key_name(&self, id: &str) -> Option<String>;
 
     /// At most `limit` closed periods whose ends lie in `ends`, newest first.
     async fn periods(

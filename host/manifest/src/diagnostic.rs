@@ -143,6 +143,8 @@ codes! {
     HistoryTooShort = "history-too-short", Error;
     /// It is unknown which instruments measure the quantity, and the manifest does not list them.
     UnlistedInstruments = "unlisted-instruments", Warning;
+    /// No requirement covers an instrument that is observed again and again.
+    UnwatchedInstrument = "unwatched-instrument", Warning;
     /// Two instruments read the very same data.
     DuplicateInstrument = "duplicate-instrument", Warning;
     /// An axiom that looks like a requirement.

@@ -177,6 +177,13 @@ impl Plan {
         self.monitoring.as_ref()?.calendar.as_ref()
     }
 
+    /// The zone of the periods, or else UTC.
+    pub fn time_zone(&self) -> jiff::tz::TimeZone {
+        self.calendar()
+            .and_then(|calendar| crate::spec::time_zone_named(&calendar.time_zone))
+            .unwrap_or(jiff::tz::TimeZone::UTC)
+    }
+
     /// The systems that get notices of alarms.
     pub fn receivers(&self) -> &[Receiver] {
         self.monitoring.as_ref().map_or(&[], |monitoring| &monitoring.receivers)

@@ -28,6 +28,7 @@ impl Said {
 pub(crate) struct Submitted {
     pub(crate) manifest: String,
     pub(crate) plan: String,
+    pub(crate) predecessor: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -58,4 +59,10 @@ pub(crate) struct Closed {
 pub(crate) struct Artifact {
     pub(crate) name: String,
     pub(crate) digest: String,
+}
+
+/// When an entry was made, in nanoseconds since the Unix epoch.
+pub(crate) fn time(entry: &Entry) -> i64 {
+    let time = entry.time.parse::<jiff::Timestamp>().ok();
+    time.and_then(|time| time.as_nanosecond().try_into().ok()).unwrap_or(i64::MAX)
 }

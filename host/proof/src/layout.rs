@@ -74,6 +74,11 @@ impl Attempt {
     }
 }
 
+/// The plan of an inquiry that was replaced during the period.
+pub(crate) fn earlier_plan(inquiry: &str) -> String {
+    format!("plans/{inquiry}.json")
+}
+
 /// The readings of an attempt or of a period.
 pub(crate) fn readings(digest: &str) -> String {
     format!("readings/{digest}")

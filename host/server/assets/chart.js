@@ -141,6 +141,7 @@
         excursions.some(([, , isPermitted]) => !isPermitted) && "red: beyond a limit",
         excursions.some(([, , isPermitted]) => isPermitted) && "yellow: permitted excursion",
         gaps.length && "violet: not seen",
+        this.data.paused.length && "grey bar at the top: alarms paused",
         hasExcluded && "dots: excluded readings, which do not set the scale",
         this.outside().length && "faded: outside the period",
         this.data.is_recent && "older readings are no longer kept here",
@@ -273,15 +274,16 @@
       const { excursions, gaps, guard_bands } = this.data;
       this.within(plot, (context, box) => {
         const stretch = ([from, until]) => [x(from), box.top, Math.max(x(until) - x(from), 2), box.height];
-        const fill = (color, rectangles) => {
+        const fill = (color, rectangles, globalAlpha = 0.1) => {
           context.beginPath();
           rectangles.forEach((rectangle) => context.rect(...rectangle));
-          Object.assign(context, { fillStyle: style(color), globalAlpha: 0.1 }).fill();
+          Object.assign(context, { fillStyle: style(color), globalAlpha }).fill();
         };
         fill("--muted", guard_bands.map(([from, to]) => [box.left, y(from), box.width, y(to) - y(from)]));
         fill("--unknown", gaps.map(stretch));
         fill("--warn", excursions.filter(([, , isPermitted]) => isPermitted).map(stretch));
         fill("--bad", excursions.filter(([, , isPermitted]) => !isPermitted).map(stretch));
+        fill("--muted", this.data.paused.map(stretch).map(([left, top, width]) => [left, top, width, 6 * devicePixelRatio]), 0.8);
       });
     }
 

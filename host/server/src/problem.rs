@@ -320,6 +320,7 @@ impl From<EngineError> for Problem {
         match error {
             EngineError::Journal(error) => error.into(),
             EngineError::Refused { refusal, .. } => refusal.into(),
+            EngineError::Range { message } => Self::bad_request(message),
             EngineError::NoSuchInquiry(id) => Self::not_found(format!("there is no inquiry {id}")),
             other => Self::internal(&other),
         }

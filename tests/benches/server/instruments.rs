@@ -5,9 +5,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use inquisitor_tests::Server;
+use inquisitor_tests::usage::processor_time;
 use serde_json::{Value, json};
 
-use crate::meters::{manifest, meters, processor_time};
+use crate::meters::{manifest, meters};
 
 const INQUIRIES: usize = 10;
 const INSTRUMENTS: usize = 100;

@@ -47,11 +47,3 @@ pub(crate) fn manifest(number: usize, instruments: usize, address: &str) -> Valu
         "instruments": instruments, "capabilities": { "tcp": [address] },
     })
 }
-
-/// CPU time that a process has used, in seconds.
-pub(crate) fn processor_time(process: u32) -> f64 {
-    let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap();
-    let fields: Vec<&str> = stat.rsplit(')').next().unwrap().split_whitespace().collect();
-    let ticks = |at: usize| fields[at].parse::<f64>().unwrap();
-    (ticks(11) + ticks(12)) / 100.0
-}

@@ -20,9 +20,10 @@ use std::time::Duration;
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::{API_KEY, PATIENCE};
+use inquisitor_tests::usage::{bytes_written, processor_time};
 use inquisitor_tests::worker::{WORKER_SECRET, Worker, metric};
 
-use crate::meters::{manifest, meters, processor_time};
+use crate::meters::{manifest, meters};
 use crate::wrk::Wrk;
 
 /// The instruments of each inquiry.
@@ -148,10 +149,4 @@ fn costs(seconds: u64) {
             );
         }
     }
-}
-
-/// The bytes that a process has sent to the disk.
-fn bytes_written(process: u32) -> f64 {
-    let counts = std::fs::read_to_string(format!("/proc/{process}/io")).unwrap();
-    counts.lines().find_map(|line| line.strip_prefix("write_bytes: ")).unwrap().parse().unwrap()
 }

@@ -76,9 +76,7 @@ fn a_warm_room_opens_an_alarm_whose_acknowledgement_is_in_the_report_of_the_day(
     let cold = inquiries(&server, "running").remove(0);
     assert_eq!(server.run(["inquiry", "show", &cold, "-o", "json"]).json()["predecessor"]["id"], warm);
     let report = server.until("a report with the acknowledgement", || {
-        let periods = server.run(["period", "list", &cold, "-o", "json"]).json();
-        let name = periods[0]["name"].as_str()?;
-        let path = format!("/v1/inquiries/{cold}/periods/{name}/artifacts/compliance_report.md");
+        let path = format!("/v1/inquiries/{cold}/periods/current/artifacts/compliance_report.md");
         String::from_utf8(server.ask("GET", &path, b"")?).ok().filter(|text| text.contains("Door left open"))
     });
     assert!(report.contains("above 8 °C"), "{report}");

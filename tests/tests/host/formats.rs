@@ -62,7 +62,16 @@ fn assert_whole(folder: TempDir, format: u16) {
         assert_says(&document(&server, path), then, path);
     }
     for (path, then) in expected["texts"].as_object().unwrap() {
-        assert_eq!(String::from_utf8(body(&server, path)).unwrap(), then.as_str().unwrap(), "{path}");
+        let (mut now, then) = (String::from_utf8(body(&server, path)).unwrap(), then.as_str().unwrap());
+        if path.contains("/periods/") && path.ends_with("/readings") {
+            // A later release may add columns at the end.
+            let columns = then.lines().next().unwrap().split(',').count();
+            now = now
+                .lines()
+                .map(|row| Vec::from_iter(row.split(',').take(columns)).join(",") + "\r\n")
+                .collect();
+        }
+        assert_eq!(now, then, "{path}");
     }
     if format >= 4 {
         let then = std::fs::read(server.folder().join("report.pdf")).unwrap();

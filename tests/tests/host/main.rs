@@ -33,6 +33,7 @@ mod reports;
 mod rule;
 mod run;
 mod serial;
+mod series;
 mod sources;
 mod state;
 mod story;

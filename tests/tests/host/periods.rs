@@ -122,18 +122,25 @@ fn a_changed_manifest_takes_over_with_the_open_alarm_and_the_pushed_rows() {
     assert_eq!(entries(&server, "inquiry-cancel-requested")[0]["successor"], new);
 
     succeeded(server.run(["inquiry", "cancel", &new]));
-    let [second, first] = periods(&server, &old, 2).try_into().unwrap();
-    assert_eq!(first["until"], second["from"]);
-    assert_eq!(
-        json!([first["inquiry"], first["readings"], second["inquiry"], second["readings"]]),
-        json!([old, 1, new, 2])
+    let day = periods(&server, &old, 1).remove(0);
+    assert_eq!(json!([day["inquiry"], day["readings"], day["alarms"]]), json!([new, 3, 1]));
+    let name = day["name"].as_str().unwrap();
+    let finding = &json(&server, &format!("period show fridge {name}"))["finding"];
+    let parts = finding["requirements"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|one| json!([one["id"], one["max"], one["subjects"][0]["readings"]]));
+    assert_eq!(Value::from_iter(parts), json!([["storage", 7.0, 2], ["storage (before edit 1)", 8.0, 1]]));
+    assert!(
+        finding["remarks"][0].as_str().unwrap().ends_with("bootstrap: requirements.storage.max: 8 → 7"),
+        "{finding:#}"
     );
-    let shown =
-        |period: &Value| server.run(["period", "show", &new, period["name"].as_str().unwrap()]).stdout;
-    assert!(shown(&first).contains("this period ends early"), "{}", shown(&first));
-    assert!(shown(&second).contains("requirements.storage.max:"), "{}", shown(&second));
-    assert_eq!(json!([first["alarms"], second["alarms"]]), json!([1, 1]));
-    assert_eq!(second["name"], format!("{}.2", first["name"].as_str().unwrap()));
+    let proved = verify(&export(&server, &new, &["--period", name]), &[]);
+    assert!(
+        proved["proved"].to_string().contains("it was drawn again") && proved["differences"] == json!([]),
+        "{proved:#}"
+    );
 
     server.until("the end", || (json(&server, "inquiry list --state running") == json!([])).then_some(()));
     succeeded(server.run(["inquiry", "rm", &old]));
@@ -177,7 +184,8 @@ fn retention_removes_the_readings_of_old_periods_while_the_inquiry_runs() {
     let manifest = format!("{FRIDGE}{}", daily());
     let first = submit(&server, &manifest, &[]);
     read(&server, &first, 5.0);
-    submit(&server, &manifest, &["--replace"]);
+    // A change of the calendar ends a period.
+    submit(&server, &manifest.replace("period: day", "period: week"), &["--replace"]);
     let last = submit(&server, &manifest, &["--replace"]);
     read(&server, &last, 6.0);
     let oldest = periods(&server, &last, 2)[1]["name"].as_str().unwrap().to_owned();

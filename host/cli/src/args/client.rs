@@ -88,13 +88,13 @@ pub(crate) enum InquiryCommand {
     List(InquiryList),
     /// Show one: its steps, and its finding if there is one.
     Show {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
     },
     /// Print what the ledger says of it, in order.
     #[command(after_help = "Example:\n  inquisitor inquiry events ID --follow")]
     Events {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
         /// Go on until it has ended, with what its instruments say.
         #[arg(long, short)]
@@ -105,7 +105,7 @@ pub(crate) enum InquiryCommand {
     },
     /// Ask for it to end. One that observes continuously concludes with what it has.
     Cancel {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
     },
     Rm(InquiryRemoval),
@@ -113,7 +113,7 @@ pub(crate) enum InquiryCommand {
     ///
     /// Exits 0 if it is verified, 3 if inconclusive, 4 if falsified, 1 if there is none.
     Findings {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
     },
     /// Print its readings, and which of them count.
@@ -126,7 +126,7 @@ pub(crate) enum InquiryCommand {
         after_help = "Examples:\n  inquisitor inquiry logs ID\n  inquisitor inquiry logs ID execution/probe"
     )]
     Logs {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
         /// Name of a step; without it those of all steps.
         step: Option<String>,
@@ -137,7 +137,7 @@ Examples:
   inquisitor inquiry push ID rows.csv
   echo '{\"level\": 1.5}' | inquisitor inquiry push ID -")]
     Push {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
         /// CSV with a header (`.csv`), InfluxDB's line protocol (`.lp`), else JSON lines; `-` reads standard input.
         #[arg(value_hint = ValueHint::FilePath)]
@@ -146,7 +146,7 @@ Examples:
     /// List its reports and charts, or fetch them.
     #[command(after_help = "Example:\n  inquisitor inquiry artifacts ID --dir ./reports")]
     Artifacts {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
         /// Fetch all of them into this folder.
         #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
@@ -154,7 +154,7 @@ Examples:
     },
     /// Print its manifest.
     Manifest {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
     },
 }
@@ -214,7 +214,7 @@ impl InquiryState {
 /// Readings of an inquiry.
 #[derive(Debug, Args)]
 pub(crate) struct Readings {
-    /// Id of the inquiry.
+    /// Id of the inquiry, or of its manifest.
     pub(crate) id: String,
     /// Only those of the step of this name.
     #[arg(long, value_name = "NAME")]

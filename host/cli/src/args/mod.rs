@@ -25,7 +25,7 @@ use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
 use ledger::Ledger;
-use monitoring::{AlarmCommand, PauseCommand, PeriodCommand};
+use monitoring::{AlarmCommand, PauseCommand, PeriodCommand, Report};
 use plugin::Plugin;
 use plugin_sources::PluginSources;
 use proof::{Export, Verify};
@@ -67,11 +67,13 @@ impl Cli {
     }
 }
 
-/// In `export`, `-o` names the file. A copy of `--output` without its short form replaces the general option there.
+/// In `export` and `report`, `-o` names the file. A copy of `--output` without its short form replaces the general option there.
 fn with_short_option_for_file(command: clap::Command) -> clap::Command {
     let output = command.get_arguments().filter(|option| option.get_id() == "output");
     let output: Vec<_> = output.map(|option| option.clone().short(None)).collect();
-    command.mut_subcommand("export", |export| export.args(output))
+    ["export", "report"]
+        .into_iter()
+        .fold(command, |command, name| command.mut_subcommand(name, |sub| sub.args(output.clone())))
 }
 
 /// Treat an empty variable as not set: deployments also name variables that they have no value for.
@@ -175,6 +177,7 @@ pub(crate) enum Command {
     /// Fetch the daily, weekly or monthly findings and reports of a continuous inquiry.
     #[command(subcommand)]
     Period(PeriodCommand),
+    Report(Report),
     Export(Export),
     Verify(Verify),
     /// Write, build, check and try instruments, and put them on a host.

@@ -48,12 +48,12 @@ pub(crate) enum PauseCommand {
     Add(PauseAdd),
     /// List the pauses of an inquiry.
     List {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
     },
     /// End a pause now, or call off one that has not begun.
     End {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
         /// Id of the pause.
         pause: u64,
@@ -68,7 +68,7 @@ Examples:
   inquisitor pause add ID --from 2027-01-04T08:00+01:00 --until 2027-01-04T10:00+01:00 --instrument shelf --reason Calibration")]
 #[command(group(ArgGroup::new("end").required(true).args(["until", "length"])))]
 pub(crate) struct PauseAdd {
-    /// Id of the inquiry.
+    /// Id of the inquiry, or of its manifest.
     pub(crate) id: String,
     /// When it begins, with the offset from UTC. [default: now]
     #[arg(long, value_name = "TIME", value_parser = moment)]
@@ -95,7 +95,7 @@ fn moment(text: &str) -> Result<jiff::Timestamp, &'static str> {
 pub(crate) enum PeriodCommand {
     /// List the closed periods of an inquiry, newest first.
     List {
-        /// Id of the inquiry.
+        /// Id of the inquiry, or of its manifest.
         id: String,
     },
     /// Print the finding of a period.
@@ -117,9 +117,34 @@ pub(crate) enum PeriodCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct WhichPeriod {
-    /// Id of the inquiry.
+    /// Id of the inquiry, or of its manifest.
     pub(crate) id: String,
-    /// Name of a closed period, or `current` for the one that runs.
+    /// Name of a closed period, `current` for the one that runs, or a range such as `2026-03-02..2026-03-09@fridge-2`.
     #[arg(default_value = "current")]
     pub(crate) period: String,
+}
+
+/// Judge any range of a continuous inquiry's readings, or export them.
+///
+/// Exits 0 if the range is verified, 3 if inconclusive, 4 if falsified. An export as CSV judges nothing, and exits 0.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  inquisitor report fridges --instrument fridge-2 --from 2027-01-04 --until 2027-01-11 -o week.pdf
+  inquisitor report fridges --from 30d -o month.csv")]
+pub(crate) struct Report {
+    /// Id of the inquiry, or of its manifest.
+    pub(crate) id: String,
+    /// Only this instrument.
+    #[arg(long, value_name = "ID")]
+    pub(crate) instrument: Option<String>,
+    /// A date, a time, or a duration before now. Without an offset, it is in the manifest's `time_zone`, or else in UTC.
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<String>,
+    /// The end, which is not included. A date means the start of that day. [default: now]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) until: Option<String>,
+    /// Write the report to a .pdf or .html file, or the readings to a .csv file.
+    #[arg(short = 'o', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) file: Option<PathBuf>,
 }

@@ -18,6 +18,7 @@ mod period;
 mod plugin;
 mod policy;
 mod raft;
+mod report;
 mod run;
 mod schema;
 mod serve;
@@ -56,6 +57,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Inquiry(args) => block_on(inquiry::run(global, settings, remote, args))?,
         Command::Alarm(command) => block_on(alarm::run(global, settings, remote, command))?,
         Command::Pause(command) => block_on(pause::run(global, settings, remote, command))?,
+        Command::Report(args) => block_on(report::run(global, settings, remote, args))?,
         Command::Period(command) => block_on(period::run(global, settings, remote, command))?,
         Command::Tenant(args) => block_on(tenant::run(global, settings, remote, args))?,
         Command::Policy(command) => block_on(policy::run(global, settings, remote, command))?,

@@ -61,7 +61,7 @@ fn table(periods: &[Period]) -> Table {
     table
 }
 
-async fn show(
+pub(super) async fn show(
     global: &Global,
     client: &Client,
     WhichPeriod { id, period }: &WhichPeriod,
@@ -95,7 +95,7 @@ async fn reports(
     // A report of the running period must not replace the final one later, or be taken for it.
     let dir = download::within(
         dir,
-        &if found.name == *period { found.name.clone() } else { format!("{}-so-far", found.name) },
+        &if period != "current" { found.name.clone() } else { format!("{}-so-far", found.name) },
     )?;
     std::fs::create_dir_all(&dir).with_context(|| format!("cannot make the folder {}", dir.display()))?;
     for name in &found.artifacts {

@@ -10,6 +10,7 @@ use tokio::sync::{Mutex, MutexGuard, mpsc, oneshot};
 use tokio::task::JoinHandle;
 
 use crate::cluster::network::wire::ProposeReply;
+use crate::command::logged::is_round;
 use crate::raft::{Batch, COMMAND_FORMAT, Member, Raft, TypeConfig};
 
 /// Commands in the queue for the next batch. When it is full, callers wait; this bounds memory under load.
@@ -19,6 +20,9 @@ const MAX_BATCH: usize = 512;
 /// Bytes from which a batch is full; the command that reaches this size still goes in. Keeps log entries small enough to
 /// send quickly.
 const MAX_BATCH_BYTES: usize = 4 << 20;
+
+/// Drivers propose the rounds of all inquiries at the same moments. A batch that begins with a round waits this long for the others.
+const LINGER: std::time::Duration = std::time::Duration::from_millis(2);
 
 /// What became of a committed command.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,6 +96,9 @@ impl Proposer {
 
 async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<()>>) {
     while let Some(first) = waiting.recv().await {
+        if is_round(&first.change) {
+            tokio::time::sleep(LINGER).await;
+        }
         let _turn = gate.lock().await;
         // Lets callers that were woken together add their commands before the batch is closed.
         tokio::task::yield_now().await;

@@ -38,6 +38,8 @@ pub(crate) enum Proposal {
     Decided(Access),
     /// Gives the cluster this id, unless it has one. Not in the ledger, which is about inquiries and not about hosts.
     SetClusterId(Uuid),
+    /// A [`Change::Record`] that renews its own lease.
+    Round { executor: String, started: i64, record: Change },
 }
 
 /// A command as the log stores it.
@@ -173,6 +175,18 @@ impl Proposal {
                 Self::Authorized(*access, Change::from_command(*change)?)
             }
             Command::Decide { access } => Self::Decided(*access),
+            Command::Round { inquiry, step, round, token, executor, record } => {
+                let started = record.started;
+                let record = Change::from_command(Command::Record {
+                    inquiry,
+                    step,
+                    round,
+                    token,
+                    record,
+                    is_final: true,
+                })?;
+                Self::Round { executor, started, record }
+            }
             plain => Self::Plain(Change::from_command(plain)?),
         };
         proposal.check()?;
@@ -204,7 +218,7 @@ impl Proposal {
 impl Change {
     fn from_command(command: Command) -> Result<Self> {
         Ok(match command {
-            Command::Authorized { .. } | Command::Decide { .. } => {
+            Command::Authorized { .. } | Command::Decide { .. } | Command::Round { .. } => {
                 let problem = "a decision stands for one change, not for another decision";
                 return Err(ConductorError::Command(problem.into()));
             }
@@ -373,7 +387,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
             }
             named
         }
-        Command::Record { record, .. } => record.blobs().collect(),
+        Command::Record { record, .. } | Command::Round { record, .. } => record.blobs().collect(),
         Command::Conclude { artifacts, inline, .. } => artifacts
             .iter()
             .map(|(_, digest)| digest)

@@ -31,7 +31,7 @@ impl Proposal {
     /// Refuses what could not be applied or would not fit.
     pub(crate) fn check(&self) -> Result<()> {
         let (access, change) = match self {
-            Self::Plain(change) => (None, Some(change)),
+            Self::Plain(change) | Self::Round { record: change, .. } => (None, Some(change)),
             Self::Authorized(access, change) => (Some(access), Some(change)),
             Self::Decided(access) => (Some(access), None),
             Self::SetClusterId(_) => (None, None),

@@ -232,8 +232,20 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
             let kind = if *only_readings { "period-readings-removed" } else { "periods-removed" };
             (kind, json!({ "before": rfc3339(*before), "rule": rule }))
         }
+        LineageChange::Seal { chunk, .. } => {
+            let (first, last) = chunk.span().map(|(first, last)| (rfc3339(first), rfc3339(last))).unzip();
+            (
+                "series-sealed",
+                json!({ "readings": chunk.digest(), "count": chunk.readings, "first": first, "last": last }),
+            )
+        }
+        LineageChange::ExpireSeries { before, rule } => {
+            ("series-removed", json!({ "before": rfc3339(*before), "rule": rule }))
+        }
         // These get no entry.
-        LineageChange::Notified { .. }
+        LineageChange::Alarm(Transition::GoOn(..))
+        | LineageChange::Append { .. }
+        | LineageChange::Notified { .. }
         | LineageChange::Settled { .. }
         | LineageChange::Archive { .. }
         | LineageChange::Delivered { .. } => ("", json!({})),

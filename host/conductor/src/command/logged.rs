@@ -33,6 +33,11 @@ const ONCE: u8 = u8::MAX;
 /// length, four bytes, little-endian, and the text.
 const TEXT: u8 = u8::MAX - 1;
 
+/// Whether these bytes are a [`Proposal::Round`], by the number of its variant.
+pub(crate) fn is_round(encoded: &[u8]) -> bool {
+    encoded.first() == Some(&4)
+}
+
 /// Adds a request id to an encoded proposal.
 pub(crate) fn once(request: &RequestId, proposal: &[u8]) -> Bytes {
     [&[ONCE], request.as_slice(), proposal].concat().into()
@@ -94,6 +99,7 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
         Command::Submit { .. }
             | Command::Lease { .. }
             | Command::Record { .. }
+            | Command::Round { .. }
             | Command::Update { .. }
             | Command::CloseRounds { .. }
             | Command::Lineage { .. }

@@ -4,7 +4,9 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
-use inquisitor_journal::lineage::{Chunk, Lineage, Link, OpenReadings, Period, PeriodFinding, StoredAlarm};
+use inquisitor_journal::lineage::{
+    Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredAlarm, StoredReadings,
+};
 use inquisitor_journal::{Inquiry, InquiryId, JournalError, LineageStore, StepRecord};
 
 use super::Conductor;
@@ -13,6 +15,7 @@ use crate::state::lineages::{self, AlarmFilter, Unsettled};
 use crate::state::list::Page;
 use crate::state::read;
 use crate::state::rows::View;
+use crate::state::series;
 use crate::state::table::Table;
 
 /// Attempts that are read at once. A round has at most ten.
@@ -54,6 +57,11 @@ impl Conductor {
         self.read(move |store| lineages::expiring(&View::new(store)?, &tenant, before, only_readings)).await
     }
 
+    /// Each lineage with readings outside periods, its tenant, and the time at which the oldest of them were archived.
+    pub async fn oldest_series(&self) -> Result<Vec<(InquiryId, String, i64)>> {
+        self.read(|store| series::oldest(&View::new(store)?)).await
+    }
+
     async fn of_inquiry<T: Send + 'static>(
         &self,
         inquiry: &str,
@@ -76,7 +84,7 @@ impl LineageStore for Conductor {
     }
 
     async fn watch(&self, inquiry: &str, since: i64) -> Result<Watch, JournalError> {
-        self.of_inquiry(inquiry, move |view, id| lineages::watch(view, id, since)).await
+        Ok(self.read_few(|store| lineages::watch(&View::new(store)?, inquiry, since))?)
     }
 
     async fn log(
@@ -98,8 +106,16 @@ impl LineageStore for Conductor {
         Ok(attempts.into_iter().filter(|one| one.is_final).map(|one| (one.round, one.record)).collect())
     }
 
-    async fn open_readings(&self, inquiry: &str) -> Result<OpenReadings, JournalError> {
-        self.of_inquiry(inquiry, lineages::open_readings).await
+    async fn chunks(&self, inquiry: &str, wanted: Chunks) -> Result<StoredReadings, JournalError> {
+        self.of_inquiry(inquiry, move |view, id| series::chunks(view, id, &wanted)).await
+    }
+
+    async fn unsealed(&self, inquiry: &str) -> Result<Vec<SeriesChunk>, JournalError> {
+        self.of_inquiry(inquiry, series::unsealed).await
+    }
+
+    fn key_name(&self, id: &str) -> Option<String> {
+        self.registry().key(id).map(|key| key.name.clone())
     }
 
     async fn periods(

@@ -253,7 +253,12 @@ impl Conductor {
 
     /// The newest unfinished inquiry of a tenant's manifest, if there is one.
     pub fn running_of(&self, tenant: &str, manifest: &str) -> Result<Option<InquiryId>> {
-        self.read_few(|store| list::running(store, tenant, manifest))
+        Ok(self.all_running_of(tenant, manifest, 1)?.pop())
+    }
+
+    /// At most `limit` unfinished inquiries of a manifest, newest first.
+    pub fn all_running_of(&self, tenant: &str, manifest: &str, limit: usize) -> Result<Vec<InquiryId>> {
+        self.read_few(|store| list::running(store, tenant, manifest, limit))
     }
 
     /// Index and canonical bytes of ledger entries from an index on, at most `limit` (and at most [`crate::MAX_PAGE`]).

@@ -83,6 +83,10 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
             append_to_ledger(rows, &mut progress.ledger, &access_entry(access, "", index))?;
             return Ok(Applied::Done);
         }
+        Proposal::Round { executor, started, record } => {
+            steps::renew(rows, record, executor, progress.term, *started)?;
+            (None, record)
+        }
         Proposal::SetClusterId(cluster) => return found(rows, cluster),
     };
     if let Some(access) = access {

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::InquiryId;
-use inquisitor_journal::lineage::{Chunk, Delivery, Lineage, Link, OpenReadings, Period, StoredAlarm};
+use inquisitor_journal::lineage::{Chunk, Delivery, Lineage, Link, Period, SeriesChunk, StoredAlarm};
 use serde::de::DeserializeOwned;
 
 use crate::error::{ConductorError, Result};
@@ -110,8 +110,14 @@ pub(crate) fn pauses(rows: &impl ReadRows, lineage: &str, since: i64) -> Result<
 pub(crate) fn watch(view: &View, inquiry: &str, since: i64) -> Result<Watch> {
     let lineage = link(view, inquiry)?.lineage;
     let topics: Vec<TopicRow> = all(view, Table::Topics, &lineage)?;
+    let mut progress = BTreeMap::new();
+    for row in topics.iter().filter(|row| row.standing.is_open) {
+        progress.extend(
+            alarm(view, row.alarm)?.and_then(|stored| Some((row.topic.clone(), stored.alarm.readings()?))),
+        );
+    }
     let standings = topics.into_iter().map(|row| (row.topic, row.standing)).collect();
-    Ok(Watch { standings, pauses: pauses(view, &lineage, since)? })
+    Ok(Watch { standings, progress, pauses: pauses(view, &lineage, since)? })
 }
 
 pub(crate) fn log(view: &View, inquiry: &str, from: i64, until: i64) -> Result<(Vec<Alarm>, Vec<Pause>)> {
@@ -165,11 +171,6 @@ pub(crate) fn unsettled(view: &View) -> Result<Vec<Unsettled>> {
         Ok(Unsettled { stored, deliveries: decode("the notices of an alarm", &deliveries)?, is_latest })
     };
     view.iter(Table::Outbox, &[])?.map(one).collect()
-}
-
-pub(crate) fn open_readings(view: &View, inquiry: &str) -> Result<OpenReadings> {
-    let (link, lineage) = link_and_lineage(view, inquiry)?;
-    Ok(OpenReadings { chunks: all(view, Table::Chunks, &link.lineage)?, link, lineage })
 }
 
 /// Newest first.
@@ -237,7 +238,8 @@ pub(crate) fn bytes_of(view: &View, inquiry: &str) -> Result<u64> {
         return Ok(0);
     };
     let periods: Vec<Period> = all(view, Table::Periods, &link.lineage)?;
-    let chunks: Vec<Chunk> = all(view, Table::Chunks, &link.lineage)?;
+    let mut chunks: Vec<Chunk> = all(view, Table::Chunks, &link.lineage)?;
+    chunks.extend(all::<SeriesChunk>(view, Table::Series, &link.lineage)?.into_iter().map(|row| row.chunk));
     let alarms = view.iter(Table::LineageAlarms, &text_key(&[&link.lineage]))?.count() as u64;
     let of_periods = periods.iter().map(|period| period.report_bytes + period.readings_bytes.unwrap_or(0));
     Ok(of_periods.chain(chunks.iter().map(|chunk| chunk.bytes)).sum::<u64>() + alarms * ALARM_BYTES)

@@ -377,12 +377,16 @@ fn ended_at(inquiry: &Summary) -> Option<i64> {
     }
 }
 
-/// The newest unfinished inquiry of a tenant's manifest.
-pub(crate) fn running(store: &StateStore, tenant: &str, manifest: &str) -> Result<Option<InquiryId>> {
+/// The unfinished inquiries of a manifest, newest first.
+pub(crate) fn running(
+    store: &StateStore,
+    tenant: &str,
+    manifest: &str,
+    limit: usize,
+) -> Result<Vec<InquiryId>> {
     let prefix = text_key(&[tenant, manifest]);
-    let last = View::new(store)?.range(Table::ManifestUse, &prefix, &prefix_end(&prefix), 1, true)?.pop();
-    let made = last.map(|(_, made)| decode::<MadeRow>("an unfinished inquiry", &made)).transpose()?;
-    Ok(made.map(|made| made.inquiry))
+    let newest = View::new(store)?.range(Table::ManifestUse, &prefix, &prefix_end(&prefix), limit, true)?;
+    newest.iter().map(|(_, made)| Ok(decode::<MadeRow>("an unfinished inquiry", made)?.inquiry)).collect()
 }
 
 fn unfinished_row(row: &[u8]) -> Result<UnfinishedRow> {

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use inquisitor_journal::lineage::{Chunk, PeriodFinding};
+use inquisitor_journal::lineage::{Chunk, PeriodFinding, SeriesChunk};
 use inquisitor_journal::policy::PluginRecord;
 
 use crate::command::parts::{Digest, digest};
@@ -30,6 +30,9 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<Digest>> {
             .into_iter()
             .map(|blob| digest(blob))
             .collect::<Result<_>>()?,
+        Table::Series => Vec::from_iter(
+            decode::<SeriesChunk>("a chunk", row)?.chunk.blob().map(|blob| digest(blob)).transpose()?,
+        ),
         Table::PeriodFindings => {
             let finding: PeriodFinding = decode("the finding of a period", row)?;
             finding.blobs.iter().map(|blob| digest(blob)).collect::<Result<_>>()?

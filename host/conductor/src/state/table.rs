@@ -108,6 +108,8 @@ pub(crate) enum Table {
     PeriodFindings = 42,
     /// Their readings; by lineage and end.
     PeriodReadings = 43,
+    /// Archived readings of inquiries without periods; by lineage and number.
+    Series = 44,
 }
 
 impl Table {

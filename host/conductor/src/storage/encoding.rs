@@ -1,7 +1,8 @@
 //! The encoding of rows and entries in files: postcard, and JSON for data that others read too.
 
+pub(crate) use inquisitor_findings::alarm::last_if_there;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::error::{ConductorError, Result};
 
@@ -15,11 +16,4 @@ pub(crate) fn decode<T: DeserializeOwned>(what: &str, bytes: &[u8]) -> Result<T>
 
 pub(crate) fn decode_json<T: DeserializeOwned>(what: &str, bytes: &[u8]) -> Result<T> {
     serde_json::from_slice(bytes).map_err(|error| ConductorError::damaged(what, error))
-}
-
-/// Reads the last field of a row or a command. Those of older versions end before it.
-pub(crate) fn last_if_there<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
-    deserializer: D,
-) -> Result<T, D::Error> {
-    Ok(T::deserialize(deserializer).unwrap_or_default())
 }

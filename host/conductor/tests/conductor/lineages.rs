@@ -3,12 +3,15 @@
 use std::time::Duration;
 
 use inquisitor_conductor::{AlarmFilter, Conductor, MIN_SWEEP_AGE};
-use inquisitor_findings::alarm::{AlarmCause, Closing, Incident, Signature, Topic, Transition};
+use inquisitor_findings::alarm::{AlarmCause, Closing, Incident, Progress, Signature, Topic, Transition};
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::lineage::{
-    Chunk, ChunkData, ClosedPeriod, LineageChange, Period, PeriodFinding, Takeover,
+    Chunk, ChunkData, Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, Takeover,
 };
-use inquisitor_journal::{Abort, AttemptStore as _, Command, DataFormat, LineageStore as _, Refusal};
+use inquisitor_journal::{
+    Abort, Applied, AttemptStore as _, Command, DataFormat, Journal as _, LineageStore as _, Refusal,
+    StepRecord, StepResult, Token,
+};
 
 use crate::support::*;
 
@@ -164,7 +167,7 @@ async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_i
     let blob = conductor.put_blob(b"readings".to_vec()).await.unwrap();
     done(&conductor, period(100, 1, ChunkData::Blob(blob.clone()))).await;
     already(&conductor, period(100, 2, ChunkData::Inline(Vec::new()))).await;
-    let open = conductor.open_readings("q").await.unwrap();
+    let open = conductor.chunks("q", Chunks::Open).await.unwrap();
     assert_eq!(
         (Vec::from_iter(open.chunks.iter().map(|chunk| chunk.readings)), open.lineage.open_readings),
         (vec![2, 4], 6)
@@ -198,4 +201,99 @@ fn walk(path: &std::path::Path) -> Vec<std::path::PathBuf> {
         Ok(entries) => entries.flat_map(|entry| walk(&entry.unwrap().path())).collect(),
         Err(_) => vec![path.to_owned()],
     }
+}
+
+#[tokio::test]
+async fn an_alarm_keeps_its_peak_without_a_ledger_entry() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(&dir).await;
+    done(&conductor, opens("q", 10)).await;
+    let ledger = conductor.ledger_checkpoint().unwrap().size;
+    for value in [25.0, 11.0] {
+        let change = Transition::GoOn(topic(), Progress { latest: value, peak: value }, "Cel".into());
+        done(&conductor, of("q", LineageChange::Alarm(change))).await;
+    }
+    assert_eq!(
+        conductor.alarm(1).unwrap().unwrap().alarm.in_words(),
+        "temperature 9.5 °C, above 8 °C; now 11 °C, peak 25 °C"
+    );
+    assert_eq!((conductor.ledger_checkpoint().unwrap().size, conductor.format()), (ledger, DataFormat::V9));
+}
+
+#[tokio::test]
+async fn chunks_are_appended_and_sealed_once_and_then_expire() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(&dir).await;
+    let dated = |readings, span| chunk(readings, ChunkData::DatedInline(vec![1], span));
+    let touching = async |times| {
+        Vec::from_iter(
+            conductor
+                .chunks("q", Chunks::Touching(times))
+                .await
+                .unwrap()
+                .chunks
+                .iter()
+                .map(|one| one.readings),
+        )
+    };
+    let append = |batch, chunk| LineageChange::Append { batch, archived: [(0, 7)].into(), chunk };
+    let seal = LineageChange::Seal { numbers: vec![0, 1], chunk: dated(3, (0, 19)) };
+    // The last chunk has a late reading.
+    for change in
+        [append(0, dated(1, (0, 9))), append(1, dated(2, (10, 19))), append(2, dated(4, (5, 29))), seal]
+    {
+        done(&conductor, of("q", change.clone())).await;
+        already(&conductor, of("q", change)).await;
+    }
+    assert_eq!(
+        [touching(0..5).await, touching(0..6).await, touching(20..99).await],
+        [vec![3], vec![3, 4], vec![4]]
+    );
+    assert_eq!(conductor.unsealed("q").await.unwrap().len(), 1);
+
+    let (lineage, _, archived) = conductor.oldest_series().await.unwrap().remove(0);
+    let expire = |before| of(&lineage, LineageChange::ExpireSeries { before, rule: "test".into() });
+    already(&conductor, expire(archived)).await;
+    done(&conductor, expire(archived + 1)).await;
+    assert!(touching(0..99).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_round_renews_its_lease_and_is_recorded_once() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(&dir).await;
+    let plan = conductor.inquiry("q").await.unwrap().unwrap().plan;
+    let step = plan.steps.iter().position(|step| plan.probe_interval(step).is_some()).unwrap();
+    let lease =
+        Command::Lease { inquiry: "q".into(), step, round: 0, attempt: 1, executor: "a".into(), at: 1 };
+    let Applied::Leased(token) = conductor.propose(lease).await.unwrap() else { panic!("no lease") };
+    let record = Box::new(StepRecord::without_call(StepResult::Inline(Default::default()), 1, 2));
+    done(
+        &conductor,
+        Command::Record {
+            inquiry: "q".into(),
+            step,
+            round: 0,
+            token,
+            record: record.clone(),
+            is_final: true,
+        },
+    )
+    .await;
+
+    let round = |round, term, attempt| Command::Round {
+        inquiry: "q".into(),
+        step,
+        round,
+        token: Token { term, attempt },
+        executor: "b".into(),
+        record: record.clone(),
+    };
+    done(&conductor, round(3, token.term, 2)).await;
+    already(&conductor, round(3, token.term, 2)).await;
+    for stale in [round(3, token.term, 3), round(4, token.term, 2), round(4, token.term - 1, 3)] {
+        assert!(matches!(conductor.propose(stale).await.unwrap(), Applied::Refused(_)));
+    }
+    let state = &conductor.inquiry("q").await.unwrap().unwrap().steps[&step];
+    assert_eq!((state.round, state.missed, state.executor.as_str()), (3, 2, "b"));
 }

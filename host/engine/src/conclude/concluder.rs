@@ -1,4 +1,4 @@
-//! Draws the findings of inquiries and commits them: the interim findings of continuous inquiries, and the final one.
+//! Draws the final finding of an inquiry and commits it.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -6,16 +6,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use inquisitor_executor::{Guarded, LocalExecutor};
-use inquisitor_findings::finding::{SubjectState, Verdict};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::{Command, Failure, Inquiry, Journal, JournalError, now};
-use inquisitor_manifest::plan::Plan;
+use inquisitor_journal::{Command, Failure, Journal, JournalError, now};
 use inquisitor_report::{AlarmLog, ReportInput};
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::StopOnDrop;
 use tokio::sync::mpsc;
-use tokio_util::sync::CancellationToken;
 
 use super::deliver::Destinations;
 use super::outcomes::outcomes;
@@ -23,31 +20,12 @@ use super::reports::{self, KeptReports, Report, render, send_basis};
 use crate::clock::Clock;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
-use crate::history::load::{behind, read_history};
-use crate::history::{History, HistoryLocation, Occasion};
+use crate::history::load::{behind, read_history, readings_memory};
+use crate::history::{HistoryLocation, Occasion};
 use crate::signals::{Signals, Stop};
 
 /// The longest that drawing a finding may take. There is no partial finding, because its content must not depend on speed.
 const DEADLINE: Duration = Duration::from_secs(600);
-
-/// Pauses that ended longer ago than this are not looked at, in nanoseconds. It only matters for readings that arrive so late.
-const PAUSES_MATTER: i64 = 31 * 86_400_000_000_000;
-
-/// The result of an update.
-pub(crate) struct UpdateOutcome {
-    /// The history, if it is in memory.
-    pub(crate) history: Option<Box<History>>,
-    /// `None` if the finding was given up.
-    pub(crate) updated: Option<Updated>,
-}
-
-/// An interim finding that was committed.
-pub(crate) struct Updated {
-    pub(crate) verdict: Verdict,
-    /// Nanoseconds since the Unix epoch.
-    pub(crate) at: i64,
-    pub(crate) states: Vec<SubjectState>,
-}
 
 /// Draws the findings of all inquiries that this host drives.
 pub(crate) struct Concluder {
@@ -123,11 +101,13 @@ impl Concluder {
             }
         };
         let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
-        let occasion = Occasion { now: self.clock.now(), has_ended: true, behind, watch: None };
+
         let log = match inquiry.plan.monitoring.is_some() && is_continuous {
             true => Some(self.alarm_log(id, None, inquiry.submitted, i64::MAX).await?),
             false => None,
         };
+        let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
+        let occasion = Occasion { now: self.clock.now(), has_ended: true, behind, watch: None, pauses };
         // A successor has the same destinations, and must not overwrite these reports.
         let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
         let (checkpoint, signer) = (self.journal.checkpoint().await?, self.journal.verifier_key());
@@ -200,85 +180,22 @@ impl Concluder {
     }
 
     /// Tells the crash guard that a finding is drawn from now on. An error ends the inquiry.
-    async fn begin_drawing(&self, tenant: &str, id: &str) -> Result<Guarded, Stop> {
+    pub(super) async fn begin_drawing(&self, tenant: &str, id: &str) -> Result<Guarded, Stop> {
         self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
             tracing::error!(times, "the host died while this finding was drawn");
             Stop::NoFinding { message: Failure::HostDied { times }.to_string() }
         })
     }
 
-    /// Draw the finding over the history, which is read where there is none, and keep it. Gives the history back, or says why
-    /// the inquiry has to end.
-    pub(crate) async fn update(
+    /// Commits a change of the lineage in the name of the inquiry that is driven.
+    pub(crate) async fn change(
         &self,
-        inquiry: &Inquiry,
-        plan: Arc<Plan>,
-        history: Option<Box<History>>,
-        stop: CancellationToken,
-    ) -> Result<Result<UpdateOutcome, Stop>, EngineError> {
-        let tenant = &inquiry.bounds.tenant;
-        // Before the wait: a step may catch up meanwhile, and this history would lack that round.
-        let behind = behind(self.journal.as_ref(), self.executor.sources(), inquiry, false).await?;
-        let waits = async {
-            // Before the readings are loaded, where they are not here.
-            let slot = self.slots.wait(Some(tenant), 1).await;
-            // The driver's own copy is without the rounds.
-            let stored =
-                if history.is_none() { Some(load(self.journal.as_ref(), &inquiry.id).await?) } else { None };
-            let of_stored = || stored.as_ref().map_or(0, readings_memory) >> 20;
-            let weight = history.as_ref().map_or_else(of_stored, |history| history.weight());
-            let memory = self.executor.host().memory.wait(Some(tenant), weight).await;
-            let guarded = self.begin_drawing(tenant, &inquiry.id).await;
-            Ok::<_, EngineError>((stored, guarded.map(|guarded| ([slot, memory], guarded))))
-        };
-        let (stored, held) = tokio::select! {
-            ready = waits => ready?,
-            () = stop.cancelled() => return Ok(Ok(UpdateOutcome { history, updated: None })),
-        };
-        let held = match held {
-            Ok(held) => held,
-            Err(stop) => return Ok(Err(stop)),
-        };
-        let mut history = match history {
-            Some(history) => history,
-            None => {
-                Box::new(read_history(self.journal.as_ref(), stored.as_ref().unwrap_or(inquiry), true).await?)
-            }
-        };
-        let watch = match plan.monitoring {
-            Some(_) => {
-                Some(self.journal.lineages()?.watch(&inquiry.id, self.clock.now() - PAUSES_MATTER).await?)
-            }
-            None => None,
-        };
-        let occasion = Occasion { now: self.clock.now(), has_ended: false, behind, watch };
-        let draw = move |stop: &AtomicBool| {
-            // Held until the thread is done, also if nobody waits for it any more: its memory is taken so long.
-            let _held = held;
-            let finding = history.conclude(&plan, occasion, stop);
-            (history, finding)
-        };
-        let (mut history, finding) = self.draw(draw, stop.cancelled()).await?;
-        let Some(finding) = finding else {
-            return Ok(Ok(UpdateOutcome { history: Some(history), updated: None }));
-        };
-        // Before the summary can be stored: the next driver replays only the readings after it.
-        for transition in std::mem::take(&mut history.transitions) {
-            let (inquiry, change) = (inquiry.id.clone(), LineageChange::Alarm(transition));
-            let command = Command::Lineage { inquiry, change, at: self.clock.now() };
-            commit(self.journal.as_ref(), "opening or closing an alarm", command).await?;
-        }
-        let verdict = finding.verdict;
-        let states = finding.states().collect();
-        let at = now();
-        let command = Command::Update { inquiry: inquiry.id.clone(), finding: Box::new(finding), at };
-        match commit(self.journal.as_ref(), "keeping a finding", command).await {
-            Err(EngineError::Journal(JournalError::Invalid(message))) => {
-                return Ok(Err(Stop::NoFinding { message }));
-            }
-            accepted => accepted?,
-        };
-        Ok(Ok(UpdateOutcome { history: Some(history), updated: Some(Updated { verdict, at, states }) }))
+        id: &str,
+        doing: &'static str,
+        change: LineageChange,
+    ) -> Result<(), EngineError> {
+        let command = Command::Lineage { inquiry: id.to_owned(), change, at: self.clock.now() };
+        commit(self.journal.as_ref(), doing, command).await.map(drop)
     }
 
     /// Runs blocking work. Its flag tells it to give up: at `stop`, after [`DEADLINE`], or when this future is dropped.
@@ -304,13 +221,4 @@ impl Concluder {
         };
         ended.map_err(|error| EngineError::Defect { message: error.to_string() })
     }
-}
-
-/// Memory in bytes that the recorded readings of all steps take while a finding is drawn from them.
-pub(crate) fn readings_memory(inquiry: &Inquiry) -> usize {
-    let records = inquiry
-        .steps
-        .values()
-        .flat_map(|state| state.history.iter().map(|(_, record)| record).chain(&state.record));
-    records.map(|record| record.result.memory()).sum()
 }

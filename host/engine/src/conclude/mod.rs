@@ -4,8 +4,13 @@ mod concluder;
 mod deliver;
 mod notify;
 mod outcomes;
+mod present;
 pub(crate) mod reports;
+mod update;
 
-pub(crate) use self::concluder::{Concluder, UpdateOutcome, Updated, readings_memory};
+pub(crate) use self::concluder::Concluder;
 pub(crate) use self::notify::{NOTICE_TIMEOUT, News, Notices, Notifier};
 pub use self::outcomes::outcomes;
+pub use self::present::Present;
+pub(crate) use self::present::Presents;
+pub(crate) use self::update::{UpdateOutcome, Updated};

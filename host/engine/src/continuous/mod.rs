@@ -16,6 +16,7 @@ use crate::conclude::{Concluder, Notices};
 use crate::error::EngineError;
 use crate::periods::Keeper;
 use crate::run::{Progress, Run};
+use crate::series::Archiver;
 use crate::signals::Stop;
 
 /// Observes until the inquiry is stopped, and then runs its last steps. `None` means that every step has its record.
@@ -25,13 +26,15 @@ pub(crate) async fn work(
     concluder: &Concluder,
     notices: &Notices<'_>,
 ) -> Result<Option<Stop>, EngineError> {
-    let keeper = Keeper::new(concluder, run.inquiry).await?;
+    let archiver = Archiver::new(concluder, run.inquiry).await?;
+    let keeper = Keeper { concluder, inquiry: run.inquiry, archiver: &archiver };
     let first_rounds = run.ready_steps(progress, |step| !ending::is_final_step(step));
     let updates = Updates::new(run, concluder, notices);
     let stop = tokio::select! {
         biased;
-        stop = observe::observe(run, progress, first_rounds, updates, &keeper).boxed() => stop?,
-        error = keeper.keep().boxed() => return Err(error),
+        stop = observe::observe(run, progress, first_rounds, updates, &archiver).boxed() => stop?,
+        error = archiver.keep().boxed() => return Err(error),
+        never = keeper.keep().boxed() => match never {},
     };
     let stop = match stop {
         Stop::Asked | Stop::TimedOut => ending::end(run, progress).await?,
@@ -41,9 +44,10 @@ pub(crate) async fn work(
     if stop.is_none() && run.inquiry.plan.monitoring.is_some() {
         // The last rounds may open or close an alarm. If this finding fails, the final one fails too, and says why.
         let plan = Arc::new(run.inquiry.plan.clone());
-        let _ = concluder.update(run.inquiry, plan, None, CancellationToken::new()).boxed().await?;
+        let _ = concluder.update(run.inquiry, plan, None, None, CancellationToken::new()).boxed().await?;
     }
     if stop != Some(Stop::HandedBack) {
+        archiver.finish().boxed().await?;
         keeper.finish().boxed().await?;
     }
     Ok(stop)

@@ -15,8 +15,8 @@ use super::updates::Updates;
 use crate::commit::commit;
 use crate::error::EngineError;
 use crate::history::Added;
-use crate::periods::Keeper;
 use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
+use crate::series::Archiver;
 use crate::signals::{Stop, past};
 
 /// How long the ledger waits for what the rounds of an inquiry bring, so that it has one entry for all of it.
@@ -32,7 +32,7 @@ pub(super) async fn observe(
     progress: &mut Progress,
     mut first_rounds: ReadySteps,
     mut updates: Updates<'_>,
-    keeper: &Keeper<'_>,
+    archiver: &Archiver<'_>,
 ) -> Result<Stop, EngineError> {
     let mut running = RunningSteps::new();
     let plan = &run.inquiry.plan;
@@ -59,10 +59,13 @@ pub(super) async fn observe(
                     wake = wake.min(Duration::from_nanos(u64::try_from(at.saturating_sub(now)).unwrap_or(0)));
                     continue;
                 }
-                Due::Now(_) if running.len() >= run.workers() || updates.must_precede(position) => {
+                Due::Now(_)
+                    if running.len() >= run.workers() + run.leases.awaiting_commit()
+                        || updates.must_precede(position) =>
+                {
                     continue;
                 }
-                Due::Now(_) if keeper.holds_back(position, progress.of_step(position).round) => continue,
+                Due::Now(_) if archiver.holds_back(position, progress.of_step(position).round) => continue,
                 Due::Now(round) => round,
             };
             let Some(rounds) = waiting.remove(&position) else { continue };
@@ -133,8 +136,9 @@ pub(super) async fn observe(
                 }
             }
             () = tokio::time::sleep(wake) => {}
+            () = run.leases.freed_worker(), if running.len() >= run.workers() => {}
             () = past(possible) => {}
-            () = keeper.made_room() => {}
+            () = archiver.has_room.notified() => {}
             () = past(closes) => {
                 closes = None;
                 let (inquiry, at) = (run.inquiry.id.clone(), inquisitor_journal::now());

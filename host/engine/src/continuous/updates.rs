@@ -23,6 +23,8 @@ const MIN_UPDATE: Duration = Duration::from_secs(1);
 /// A finding is drawn no sooner than this many times as long as the last one took, so that a long history does not keep a
 /// processor and the log busy.
 const UPDATE_SHARE: u32 = 20;
+/// The same while most updates draw no finding.
+const LOOK_SHARE: u32 = 4;
 
 /// After this many probe intervals without a recorded round, the finding is drawn anyway, so that it shows the silence.
 const QUIET_INTERVALS: u64 = 4;
@@ -50,6 +52,8 @@ pub(super) struct Updates<'a> {
     next: tokio::time::Instant,
     /// The longest time between two findings.
     longest_wait: Duration,
+    /// The finding that was stored last.
+    last: Option<Arc<Updated>>,
     /// The state in the last finding, by requirement and subject.
     states: BTreeMap<(String, String), State>,
 }
@@ -66,6 +70,7 @@ impl<'a> Updates<'a> {
             unseen: BTreeMap::new(),
             max_unseen: (plan.execution.history / 2).max(1),
             is_early: true,
+            last: None,
             drawing: None,
             stop: CancellationToken::new(),
             begun: now,
@@ -108,6 +113,7 @@ impl<'a> Updates<'a> {
             self.run.inquiry,
             self.plan.clone(),
             history,
+            self.last.clone(),
             self.stop.clone(),
         )));
     }
@@ -119,13 +125,25 @@ impl<'a> Updates<'a> {
         let Some(drawing) = &mut self.drawing else { return std::future::pending().await };
         let drawn = drawing.await;
         self.drawing = None;
-        self.next = self.begun + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(UPDATE_SHARE));
+
         let UpdateOutcome { history, updated } = match drawn? {
             Ok(drawn) => drawn,
             Err(stop) => return Ok(Some(stop)),
         };
-        if let Some(Updated { verdict, at, states }) = updated {
-            self.announce(states);
+        // The next update is probably a look at the latest rounds, however long this one took.
+        let looks = history
+            .as_ref()
+            .is_some_and(|history| run.journal.keeps_series() && history.has_lookout(run.clock.now()));
+        self.next = self.begun
+            + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(if looks {
+                LOOK_SHARE
+            } else {
+                UPDATE_SHARE
+            }));
+        if let Some(updated) = updated {
+            let (verdict, at) = (updated.verdict, updated.at);
+            self.announce(updated.states.clone());
+            self.last = Some(updated);
             run.emit(Event::Updated { verdict });
             self.notices.send(&News { verdict, at, is_last: false }).detach_all();
         }

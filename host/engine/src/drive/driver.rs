@@ -138,6 +138,7 @@ impl Driver {
             calls,
             memory: Mutex::default(),
             suspects: Suspects::new(&inquiry),
+            leases: Default::default(),
             homes: Mutex::default(),
         };
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {

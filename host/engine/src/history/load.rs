@@ -1,11 +1,13 @@
 //! Turns the journal's records into the rounds of a history, and decides whether that stays in memory.
 
+use futures::future::BoxFuture;
 use inquisitor_findings::loss::{Loss, MAX_WHY, Part};
 use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_journal::text::escape;
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult, decode_readings};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
 
@@ -94,8 +96,75 @@ pub(crate) async fn behind(
     Ok(behind)
 }
 
-/// Read the history of an inquiry from the journal.
+/// Reads the history of an inquiry from the journal. Until it has a summary of its own, it goes on from its predecessor's.
 pub(crate) async fn read_history(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    is_continuous: bool,
+) -> Result<History, EngineError> {
+    let mut history = read_rounds(journal, inquiry, is_continuous).await?;
+    if is_continuous && journal.keeps_series() {
+        inherit(journal, inquiry, &mut history, MAX_QUICK_EDITS).await?;
+    }
+    Ok(history)
+}
+
+/// Inquiries in a row that may be replaced before they have stored a summary.
+const MAX_QUICK_EDITS: usize = 8;
+
+fn inherit<'a>(
+    journal: &'a dyn Journal,
+    inquiry: &'a Inquiry,
+    history: &'a mut History,
+    depth: usize,
+) -> BoxFuture<'a, Result<(), EngineError>> {
+    Box::pin(async move {
+        if depth > 0
+            && !(history.memory.has_courses() || inquiry.plan.requirements.is_empty())
+            && let Some(takeover) = journal.lineages()?.lineage(&inquiry.id).await?.0.takeover
+            && let Some(predecessor) = journal.inquiry(&takeover.predecessor).await?
+        {
+            let mut earlier = read_rounds(journal, &predecessor, true).await?;
+            inherit(journal, &predecessor, &mut earlier, depth - 1).await?;
+            let (plan, at) = (inquiry.plan.clone(), inquiry.submitted);
+            let summary = spawn_blocking(move || earlier.hand_over(&predecessor.plan, &plan, at)).await;
+            history.remember(&summary.map_err(|error| EngineError::Defect { message: error.to_string() })?);
+            history.is_news = true;
+        }
+        Ok(())
+    })
+}
+
+/// Adds the rounds that were recorded since the history was read.
+pub(crate) async fn catch_up(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    history: &mut History,
+) -> Result<(), EngineError> {
+    for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
+        while let rounds @ [_, ..] =
+            journal.lineages()?.rounds(&inquiry.id, position, history.next_round(position)).await?.as_slice()
+        {
+            for (number, record) in rounds {
+                record.memory.iter().for_each(|memory| history.remember(memory));
+                history.push(round(journal, &inquiry.plan, position, *number, record).await?);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Memory in bytes that the recorded readings of all steps take while a finding is drawn from them.
+pub(crate) fn readings_memory(inquiry: &Inquiry) -> usize {
+    let records = inquiry
+        .steps
+        .values()
+        .flat_map(|state| state.history.iter().map(|(_, record)| record).chain(&state.record));
+    records.map(|record| record.result.memory()).sum()
+}
+
+/// The history that an inquiry's own records give.
+pub(crate) async fn read_rounds(
     journal: &dyn Journal,
     inquiry: &Inquiry,
     is_continuous: bool,

@@ -1,27 +1,30 @@
 //! Holds the readings that a finding is drawn from, for as many rounds as the inquiry keeps.
 
+mod draw;
 pub(crate) mod load;
+mod lookout;
 mod losses;
 mod reread;
 #[cfg(test)]
 mod tests;
 
 use std::collections::hash_map::Entry;
-use std::collections::{BTreeMap, HashMap};
-use std::sync::atomic::AtomicBool;
+use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use inquisitor_findings::alarm::{Transition, Watch};
-use inquisitor_findings::finding::Finding;
+use inquisitor_findings::alarm::Transition;
 use inquisitor_findings::loss::Losses;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::{Carryover, Clock, StepFailure};
+use inquisitor_findings::{Carryover, StepFailure};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::shares::Share;
 use losses::{Reported, StepLosses};
 use reread::{Beginning, is_read_again};
 
-use crate::basis::{JudgedRound, RoundsBasis};
+pub(crate) use self::draw::Occasion;
+use self::lookout::Lookout;
+pub(crate) use self::lookout::Outlook;
+use crate::basis::RoundsBasis;
 
 /// Most memory, in bytes, of the readings that a finding is drawn from: a million readings. Beyond that the oldest rounds are
 /// forgotten, but never the last one of a step. So an inquiry that runs once keeps all its readings.
@@ -57,26 +60,17 @@ pub(crate) enum Added {
     InJournal,
 }
 
-/// The moment for which a finding is drawn.
-#[derive(Default)]
-pub(crate) struct Occasion {
-    /// Nanoseconds since the Unix epoch.
-    pub(crate) now: i64,
-    /// Whether it is the last finding.
-    pub(crate) has_ended: bool,
-    /// From [`load::behind`].
-    pub(crate) behind: Vec<usize>,
-    /// The state of the alarms, if this finding opens and closes any.
-    pub(crate) watch: Option<Watch>,
-}
-
 /// Rounds that are kept, each step's oldest first.
 pub(crate) struct History {
     /// Step and number of each round in `observed`.
-    rounds: Vec<(usize, u32)>,
+    rounds: VecDeque<(usize, u32)>,
     /// Their readings. A list of its own, because the finding is drawn from a slice.
-    observed: Vec<Observed>,
+    observed: VecDeque<Observed>,
     failed: Vec<(usize, u32, String)>,
+    /// For each step, the number after that of its last round.
+    next: BTreeMap<usize, u32>,
+    /// Follows the rounds since the last finding, as long as they cannot call for another one.
+    lookout: Option<Lookout>,
     /// Steps that had a broken round, each with the time of the first, and what the round before read.
     broken: BTreeMap<usize, (i64, Beginning)>,
     /// For those with a good round since: whether the file was mended, and not begun anew.
@@ -115,8 +109,10 @@ impl History {
     pub(crate) fn new(plan: &Plan, since: Option<i64>) -> Self {
         let depth = usize::try_from(plan.execution.history).unwrap_or(usize::MAX).max(1);
         Self {
-            rounds: Vec::new(),
-            observed: Vec::new(),
+            rounds: VecDeque::new(),
+            observed: VecDeque::new(),
+            next: BTreeMap::new(),
+            lookout: None,
             failed: Vec::new(),
             broken: BTreeMap::new(),
             mended: BTreeMap::new(),
@@ -146,7 +142,7 @@ impl History {
         let lost = &self.memory.lost | &memory.lost;
         let mut losses = std::mem::take(&mut self.memory.losses);
         losses.merge(&memory.losses);
-        if memory.settled() > self.memory.settled() {
+        if (memory.settled(), memory.has_courses()) > (self.memory.settled(), self.memory.has_courses()) {
             self.memory = memory.clone();
         }
         (self.memory.lost, self.memory.losses) = (lost, losses);
@@ -159,9 +155,11 @@ impl History {
 
     pub(crate) fn push(&mut self, round: Round) {
         let Round { position, number, outcome, broken_at, reported } = round;
+        self.next.insert(position, number.saturating_add(1));
         let observation = outcome.as_ref().ok().map(|observed| &observed.observation);
         let lost = self.losses.entry(position).or_default().next(&reported, observation, self.depth);
         self.is_news |= self.memory.losses.add_all(&reported.instrument, lost);
+        self.lookout.take_if(|_| self.is_news || broken_at.is_some() || !reported.losses.is_empty());
         let rereads = self.rereads.get(position) == Some(&true);
         let before = rereads.then(|| self.rounds.iter().rposition(|(step, _)| *step == position));
         let before = before.flatten().map(|index| &self.observed[index]);
@@ -197,8 +195,9 @@ impl History {
                 }
                 self.memory_of_readings += observed.observation.memory();
                 *self.times.entry(observed.time).or_default() += 1;
-                self.rounds.push((position, number));
-                self.observed.push(observed);
+                self.rounds.push_back((position, number));
+                self.lookout.take_if(|lookout| !lookout.takes(&observed));
+                self.observed.push_back(observed);
             }
             Err(message) => self.failed.push((position, number, message)),
         }
@@ -214,14 +213,14 @@ impl History {
     /// Add rounds that were recorded while the history was away, unless it has them already.
     pub(crate) fn catch_up(&mut self, rounds: Vec<Round>) {
         for round in rounds {
-            let is_later =
-                |position: usize, number: u32| position == round.position && number >= round.number;
-            let has = self.rounds.iter().any(|(position, number)| is_later(*position, *number))
-                || self.failed.iter().any(|(position, number, _)| is_later(*position, *number));
-            if !has {
+            if round.number >= self.next_round(round.position) {
                 self.push(round);
             }
         }
+    }
+
+    fn next_round(&self, position: usize) -> u32 {
+        self.next.get(&position).copied().unwrap_or(0)
     }
 
     /// Forget the oldest round of a step.
@@ -258,8 +257,10 @@ impl History {
     }
 
     fn forget(&mut self, index: usize) {
-        let (position, _) = self.rounds.remove(index);
-        let forgotten = self.observed.remove(index);
+        let Some(((position, _), forgotten)) = self.rounds.remove(index).zip(self.observed.remove(index))
+        else {
+            return;
+        };
         if !forgotten.observation.is_empty() {
             self.forgotten.insert(position, forgotten.time);
         }
@@ -277,49 +278,8 @@ impl History {
         self.memory_of_readings >> 20
     }
 
-    pub(crate) fn observed(&self) -> &[Observed] {
-        &self.observed
-    }
-
-    /// The finding; `None` if `stop` was set. Takes seconds for a million readings, so do not call it on an async thread.
-    pub(crate) fn conclude(
-        &mut self,
-        plan: &Plan,
-        Occasion { now, has_ended, behind, watch }: Occasion,
-        stop: &AtomicBool,
-    ) -> Option<Finding> {
-        self.note_unjudged(plan, &behind);
-        let failures = self.failures(plan);
-        self.memory.recoverable = self.recoverable();
-        self.memory.watch = watch;
-        let clock = self.since.map(|since| Clock { since, now, has_ended });
-        let (finding, mut next) =
-            inquisitor_findings::conclude_unless(stop, plan, &self.observed, &failures, clock, &self.memory)?;
-        self.transitions = std::mem::take(&mut next.transitions);
-        self.basis = clock.filter(|_| has_ended).map(|clock| {
-            let judged = self.rounds.iter().zip(&self.observed);
-            let rounds =
-                judged.map(|(&(step, round), one)| JudgedRound { step, round, time: one.time }).collect();
-            RoundsBasis { rounds, failures, clock, summary: self.memory.clone().into() }
-        });
-        let Some(since) = self.since else { return Some(finding) };
-        // Replace the summary when the next one covers a third more of the time that the kept rounds span. That is seldom enough
-        // for the journal, and early enough that no round is forgotten first. More than a third may never settle in a short
-        // history. Of steps with different intervals, the one that forgets first decides.
-        let mut oldest: BTreeMap<usize, i64> = BTreeMap::new();
-        for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
-            oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
-        }
-        let oldest = oldest.into_values().max().unwrap_or(since);
-        // Counted from the summary, not from the oldest round: that jumps to now when a silent instrument comes back.
-        let told = self.memory.settled().unwrap_or(since);
-        let more = next.settled().unwrap_or(since).saturating_sub(told);
-        let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
-        if is_judged && more > now.saturating_sub(oldest) / 3 {
-            self.memory = next;
-            self.is_news = true;
-        }
-        Some(finding)
+    pub(crate) fn observed(&mut self) -> &[Observed] {
+        self.observed.make_contiguous()
     }
 
     fn recoverable(&self) -> Losses {

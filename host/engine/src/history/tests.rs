@@ -53,7 +53,7 @@ fn data_that_did_not_change_are_observed_once() {
     for (position, number) in [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4), (1, 0)] {
         history.push(round(position, number, 7, 2));
     }
-    assert_eq!((history.rounds.as_slice(), history.memory_of_readings), ([(1, 0)].as_slice(), 2 * READING));
+    assert_eq!((history.rounds.clone(), history.memory_of_readings), ([(1, 0)].into(), 2 * READING));
     history.push(round(1, 1, 8, 2));
     assert_eq!(history.rounds, [(1, 0), (1, 1)], "written anew");
 }
@@ -85,7 +85,11 @@ fn no_round_is_forgotten_before_the_summary_has_it_when_a_silent_instrument_come
             history.push(if number < back { failed(1, number) } else { round(1, number, now, 2) });
             assert!(history.memory.settled().unwrap_or(0) >= now - 16 * SECOND, "{back} {number}");
             history
-                .conclude(&plan, Occasion { now, ..Occasion::default() }, &AtomicBool::new(false))
+                .update(
+                    &plan,
+                    Occasion { now, ..Occasion::default() },
+                    &std::sync::atomic::AtomicBool::new(false),
+                )
                 .unwrap();
         }
     }

@@ -1,28 +1,17 @@
 //! Closes one period, and delivers the reports of closed periods.
 
-use inquisitor_journal::Command;
-use inquisitor_journal::archive::Archive;
-use inquisitor_journal::lineage::{ClosedPeriod, LineageChange, OpenReadings, Period, PeriodFinding};
+use inquisitor_journal::lineage::{
+    Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, StoredReadings,
+};
 use tokio::sync::mpsc;
 
-use super::chunks::{Encoded, problem};
-use super::draw::{Drawing, DrawnPeriod, draw};
+use super::draw::{Drawing, DrawnPeriod, Extent, draw};
 use super::spans::Span;
-use crate::commit::commit;
 use crate::conclude::Concluder;
 use crate::conclude::reports::{self, KeptReports};
 use crate::error::EngineError;
-
-/// Commits a change in the name of the inquiry that is driven.
-pub(super) async fn change(
-    concluder: &Concluder,
-    id: &str,
-    doing: &'static str,
-    change: LineageChange,
-) -> Result<(), EngineError> {
-    let command = Command::Lineage { inquiry: id.to_owned(), change, at: concluder.clock.now() };
-    commit(concluder.journal.as_ref(), doing, command).await.map(drop)
-}
+use crate::series::SeriesReader;
+use crate::series::chunks::{Encoded, problem};
 
 /// Stores the finding, the reports and the readings of a span. Readings from its end up to `horizon` stay for the next period.
 pub(super) async fn close(
@@ -33,17 +22,24 @@ pub(super) async fn close(
     remark: Option<String>,
 ) -> Result<(), EngineError> {
     let journal = concluder.journal.as_ref();
-    let OpenReadings { lineage, chunks, .. } = journal.lineages()?.open_readings(id).await?;
+    let StoredReadings { lineage, chunks, .. } = journal.lineages()?.chunks(id, Chunks::Open).await?;
     let (open, later) = (span.from..horizon, span.until..horizon);
-    let drawing = Drawing { span, chunks, unarchived: Archive::default(), open, remark };
+    let drawing = Drawing {
+        span,
+        reader: SeriesReader::of_chunks(chunks, None),
+        extent: Extent::Period { open },
+        reaches_now: false,
+        remark,
+    };
     let (rendered, reports) = mpsc::channel(1);
     let (drawn, kept) =
         tokio::join!(draw(concluder, id, drawing, |_| true, rendered), reports::store(journal, reports));
-    let (DrawnPeriod { period, finding, readings }, KeptReports { artifacts, inline, bytes }) =
+    let (DrawnPeriod { period, finding, readings, .. }, KeptReports { artifacts, inline, bytes }) =
         (drawn?, kept?);
+    let format = journal.format();
     let encode = move || {
-        let own = Encoded::of(&readings.filtered(|time| !later.contains(&time)))?;
-        let rest = Encoded::of(&readings.filtered(|time| later.contains(&time)))?;
+        let own = Encoded::of(&readings.filtered(|time| !later.contains(&time)), format)?;
+        let rest = Encoded::of(&readings.filtered(|time| later.contains(&time)), format)?;
         Ok::<_, EngineError>((own, rest, serde_json::to_string(&finding).map_err(problem)?))
     };
     let (own, rest, json) =
@@ -64,7 +60,7 @@ pub(super) async fn close(
     tracing::info!(period = period.name, verdict = ?period.verdict, readings = period.readings, "a period closes");
     let finding = PeriodFinding { json, inline, blobs };
     let closed = ClosedPeriod { period, finding, readings, chunks_until: lineage.next_chunk, rest };
-    change(concluder, id, "closing a period", LineageChange::ClosePeriod(Box::new(closed))).await
+    concluder.change(id, "closing a period", LineageChange::ClosePeriod(Box::new(closed))).await
 }
 
 /// Writes the reports of the periods that the destinations lack, each into a folder of its own. Reports are committed before they
@@ -90,7 +86,7 @@ pub(super) async fn deliver(concluder: &Concluder, id: &str) -> Result<(), Engin
         until = outcome.is_ok().then_some(period.until).or(until);
     }
     if let Some(until) = until {
-        change(concluder, id, "noting a delivery", LineageChange::Delivered { until }).await?;
+        concluder.change(id, "noting a delivery", LineageChange::Delivered { until }).await?;
     }
     outcome
 }

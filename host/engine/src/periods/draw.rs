@@ -1,31 +1,34 @@
-//! Draws the finding of one period, and renders its reports.
+//! Draws the finding of one period or range, and renders its reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::Carryover;
+use inquisitor_findings::alarm::mark_pauses;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
+use inquisitor_findings::{CLOCK_TOLERANCE, Carryover};
 use inquisitor_journal::archive::Archive;
-use inquisitor_journal::lineage::{Chunk, Period};
+use inquisitor_journal::lineage::Period;
 use inquisitor_journal::{BASIS, Failure};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::{AlarmLog, ReportInput, StepOutcome};
 use tokio::sync::mpsc;
 
-use super::chunks::{problem, read_chunk};
-use super::judge::{Judged, judge, lead_from, lead_in_of, plan_of};
+use super::judge::{Judged, judge, lead_from, lead_in_of, question};
+use super::narrow::narrow;
 use super::remarks;
 use super::spans::Span;
-use crate::basis::{EarlierPeriod, PeriodBasis};
+use crate::basis::{EarlierPeriod, Edit, PeriodBasis};
 use crate::commit::load;
 use crate::conclude::reports::{self, Report};
-use crate::conclude::{Concluder, outcomes, readings_memory};
+use crate::conclude::{Concluder, outcomes};
 use crate::error::EngineError;
-use crate::history::load::{behind, read_history};
+use crate::history::load::{behind, read_rounds, readings_memory};
+use crate::series::SeriesReader;
+use crate::series::chunks::{problem, read_chunk};
 
 /// The most readings of a period. With more, it closes early, and another part of it begins.
 const MAX_READINGS: u64 = 3_000_000;
@@ -42,22 +45,34 @@ pub(super) fn max_readings(concluder: &Concluder) -> u64 {
 /// A period that is to be drawn.
 pub(super) struct Drawing {
     pub(super) span: Span,
-    /// The readings that are in no closed period: those of `chunks`, and `unarchived`.
-    pub(super) chunks: Vec<Chunk>,
-    pub(super) unarchived: Archive,
-    /// Readings outside this range belong to no period that is open. They are late, or from a clock that is far ahead.
-    pub(super) open: Range<i64>,
-    /// A remark for the finding, if the span is not the whole period.
+    pub(super) reader: SeriesReader,
+    pub(super) extent: Extent,
+    /// Whether the span ends at the present. Readings from the future then belong to it, but cannot be judged.
+    pub(super) reaches_now: bool,
+    /// A remark for the finding, if the span is not what its name says.
     pub(super) remark: Option<String>,
 }
 
-/// A period that was drawn.
-pub(super) struct DrawnPeriod {
+/// Which readings the reader of a drawing has.
+pub(super) enum Extent {
+    /// Those that are in no closed period. Readings outside `open` are late, or from a clock that is far ahead.
+    Period { open: Range<i64> },
+    /// Those of the span and its lead-in. A chart shows no losses, and reading them takes long.
+    Range { instrument: Option<String>, is_chart: bool },
+}
+
+/// A period or a range that was drawn.
+pub struct DrawnPeriod {
     /// Without sizes, and without the digests of its reports.
-    pub(super) period: Period,
-    pub(super) finding: Finding,
-    /// All readings that are in no closed period.
-    pub(super) readings: Archive,
+    pub period: Period,
+    /// Its finding.
+    pub finding: Finding,
+    /// The plan that judged it.
+    pub plan: Plan,
+    /// The readings that were judged.
+    pub observed: Vec<Observed>,
+    /// All readings that were read for it.
+    pub readings: Archive,
 }
 
 /// Draws the finding, and sends the wanted reports to `rendered`. `id` is any inquiry of the lineage.
@@ -68,45 +83,73 @@ pub(super) async fn draw(
     is_wanted: impl Fn(&str) -> bool + Send + 'static,
     rendered: mpsc::Sender<Report>,
 ) -> Result<DrawnPeriod, EngineError> {
-    let Drawing { span, chunks, unarchived: mut readings, open, remark } = drawing;
-    let (journal, executor) = (concluder.journal.as_ref(), &concluder.executor);
-    let (tenant, memory) = (span.inquiry.bounds.tenant.as_str(), &executor.host().memory);
+    let Drawing { span, reader, extent, reaches_now, remark } = drawing;
+    let now = concluder.clock.now();
+    let (journal, executor, inquiry) =
+        (concluder.journal.as_ref(), &concluder.executor, span.revisions.newest.clone());
+    let (tenant, memory) = (inquiry.bounds.tenant.as_str(), &executor.host().memory);
     let slot = concluder.slots.wait(Some(tenant), 1).await;
-    let inquiry = load(journal, &span.inquiry.id).await?;
-    let bytes = chunks.iter().map(|chunk| chunk.readings).sum::<u64>() * READING_BYTES;
-    let weight = (usize::try_from(bytes).unwrap_or(usize::MAX).max(readings_memory(&inquiry)) >> 20)
-        .min(memory.whole());
-    let room = memory.wait(Some(tenant), weight).await;
-    let guard = executor.crash_guard().begin(tenant, &["period", id], 0).await;
-    let held = (slot, room, guard.map_err(|times| problem(Failure::HostDied { times }))?);
-
-    let behind = behind(journal, executor.sources(), &inquiry, false).await?;
-    let unread = read_history(journal, &inquiry, true).await?.unread(&inquiry.plan, &behind);
-    let times = span.from..span.until;
-    let (steps, plan) = (outcomes(&inquiry), plan_of(&span.inquiry.plan, &times));
-    drop(inquiry);
-    for chunk in chunks {
-        readings.extend(read_chunk(journal, chunk).await?);
-    }
-    let (lead, earlier) = earlier_readings(concluder, id, &plan, &times).await?;
-    let log = concluder.alarm_log(id, Some(span.name.clone()), span.from, span.until).await?;
-    let takeovers = remarks::takeovers(journal.lineages()?, &span).await?;
+    let (times, replaced) = (span.from..span.until, span.revisions.replaced());
+    let mut question = question(&inquiry.plan, &replaced, &times);
+    let (steps, unread) = match extent {
+        Extent::Range { is_chart: true, .. } => Default::default(),
+        _ => of_rounds(concluder, &span).await?,
+    };
+    let (wanted, most) = match extent {
+        Extent::Period { .. } => (i64::MIN..i64::MAX, u64::MAX),
+        Extent::Range { .. } => (
+            lead_from(&question.plan, &times)..if reaches_now { i64::MAX } else { times.end },
+            max_readings(concluder),
+        ),
+    };
+    let weight =
+        usize::try_from((reader.at_most(&wanted).min(most) * READING_BYTES) >> 20).unwrap_or(usize::MAX);
+    let room = memory.wait(Some(tenant), weight.min(memory.whole())).await;
+    let mut log = concluder.alarm_log(id, Some(span.name.clone()), span.from, span.until).await?;
+    // Only a period is drawn again by itself after a crash.
+    let guard = match extent {
+        Extent::Period { .. } => Some(executor.crash_guard().begin(tenant, &["period", id], 0).await),
+        Extent::Range { .. } => None,
+    };
+    let held = (slot, room, guard.transpose().map_err(|times| problem(Failure::HostDied { times }))?);
+    let readings = reader.read(journal, wanted, most).await?;
+    let (open, (lead, earlier)) = match extent {
+        Extent::Period { open } => {
+            (Some(open), earlier_readings(concluder, id, &question.plan, &times).await?)
+        }
+        Extent::Range { instrument, .. } => {
+            narrow(&mut question, &mut log, instrument.as_deref(), &readings);
+            Default::default()
+        }
+    };
+    let edits = remarks::edits(journal.lineages()?, &span).await?;
     let (checkpoint, signer) = (journal.checkpoint().await?, journal.verifier_key());
     let work = move |stop: &AtomicBool| {
         // Held until the thread is done, also if nobody waits for it any more.
         let _held = held;
         let own = readings.filtered(|time| times.contains(&time));
-        let (steps, unread) = (steps_of(steps, &own), unread_in(unread, &span, &plan, &own));
-        let Judged { mut finding, own } = judge(&plan, &times, own, &readings, lead, &unread, stop)
+        let (steps, mut unread) = (steps_of(steps, &own), unread_in(unread, &span, &question.plan, &own));
+        if reaches_now {
+            for entry in readings.filtered(|time| time > now + CLOCK_TOLERANCE).entries() {
+                unread.clocks_ahead.insert(entry.shape.instrument.clone(), entry.time.abs_diff(now));
+            }
+        }
+        let Judged { mut finding, own } = judge(&question, &times, own, &readings, lead, &unread, stop)
             .ok_or_else(|| problem("its finding takes too long"))?;
-        let own_remarks = [remark, remarks::carried(&finding, &span), remarks::strays(&readings, &open)];
-        let remarks: Vec<String> = takeovers.into_iter().chain(own_remarks.into_iter().flatten()).collect();
+        let own_remarks = [
+            remark,
+            remarks::carried(&finding, &span),
+            open.and_then(|open| remarks::strays(&readings, &open)),
+        ];
+        let remarks: Vec<String> = edits.into_iter().chain(own_remarks.into_iter().flatten()).collect();
         finding.remarks.splice(0..0, remarks.clone());
+        mark_pauses(&mut finding, &log.pauses);
+        let plan = question.plan;
         let input = ReportInput {
-            inquiry: &span.inquiry.id,
+            inquiry: &span.revisions.newest.id,
             plan: &plan,
             finding: &finding,
-            submitted: span.inquiry.submitted,
+            submitted: span.revisions.newest.submitted,
             checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),
             signer: signer.as_deref(),
             steps: &steps,
@@ -114,13 +157,53 @@ pub(super) async fn draw(
         };
         reports::render(&input, &Numbers::new(&plan, &own, stop), &is_wanted, &rendered)?;
         if is_wanted(BASIS) {
-            let basis =
-                PeriodBasis { from: span.from, until: span.until, earlier, unread: unread.into(), remarks };
+            let edits = span
+                .revisions
+                .earlier
+                .iter()
+                .zip(replaced)
+                .map(|(one, replaced)| Edit { predecessor: one.id.clone(), at: replaced.until })
+                .collect();
+            let basis = PeriodBasis {
+                from: span.from,
+                until: span.until,
+                earlier,
+                unread: unread.into(),
+                remarks,
+                edits,
+                pauses: log.pauses.clone(),
+            };
             reports::send_basis(&basis, &rendered)?;
         }
-        Ok(DrawnPeriod { period: summary(&span, &plan, &finding, &own, &log), finding, readings })
+        Ok(DrawnPeriod {
+            period: summary(&span, &plan, &finding, &own, &log),
+            finding,
+            plan,
+            observed: own,
+            readings,
+        })
     };
     concluder.draw(work, std::future::pending()).await?
+}
+
+/// The steps of the span's inquiries, and the data that they did not read.
+async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcome>, Carryover), EngineError> {
+    let (journal, executor) = (concluder.journal.as_ref(), &concluder.executor);
+    let (mut steps, mut unread) = (Vec::<StepOutcome>::new(), Carryover::default());
+    for revision in span.revisions.iter().rev() {
+        let (inquiry, memory) = (load(journal, &revision.id).await?, &executor.host().memory);
+        let _room = memory
+            .wait(Some(&inquiry.bounds.tenant), (readings_memory(&inquiry) >> 20).min(memory.whole()))
+            .await;
+        let behind = behind(journal, executor.sources(), &inquiry, false).await?;
+        let own = read_rounds(journal, &inquiry, true).await?.unread(&inquiry.plan, &behind);
+        unread.losses.merge(&own.losses);
+        unread.lost.extend(own.lost);
+        unread.behind.extend(own.behind);
+        let known: BTreeSet<String> = steps.iter().map(|one| one.step.clone()).collect();
+        steps.extend(outcomes(&inquiry).into_iter().filter(|one| !known.contains(&one.step)));
+    }
+    Ok((steps, unread))
 }
 
 /// The lead-in from closed periods, as far as they are kept and fit into memory, and those periods.
@@ -136,7 +219,12 @@ async fn earlier_readings(
     {
         let Some(chunk) = store.period_readings(id, until).await? else { break };
         earlier.push(EarlierPeriod { until, readings: chunk.digest() });
-        lead.extend(lead_in_of(plan, span, until, &read_chunk(concluder.journal.as_ref(), chunk).await?));
+        lead.extend(lead_in_of(
+            plan,
+            span,
+            until,
+            &read_chunk(concluder.journal.as_ref(), &chunk, None).await?,
+        ));
         if lead.readings() as u64 > max_readings(concluder) / 2 {
             break;
         }
@@ -182,7 +270,7 @@ fn steps_of(steps: Vec<StepOutcome>, own: &Archive) -> Vec<StepOutcome> {
 fn summary(span: &Span, plan: &Plan, finding: &Finding, own: &[Observed], log: &AlarmLog) -> Period {
     Period {
         name: span.name.clone(),
-        inquiry: span.inquiry.id.clone(),
+        inquiry: span.revisions.newest.id.clone(),
         from: span.from,
         until: span.until,
         verdict: finding.verdict,

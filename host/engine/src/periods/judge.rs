@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::Observed;
+use inquisitor_findings::revisions::{Combined, Replaced};
 use inquisitor_findings::{Carryover, conclude_period, lead_in};
 use inquisitor_journal::archive::Archive;
 use inquisitor_manifest::plan::Plan;
@@ -18,8 +19,9 @@ pub(crate) struct Judged {
 }
 
 /// The plan whose requirements cover the span. Their `until` is inclusive, so it is a nanosecond before the next period.
-pub(crate) fn plan_of(plan: &Plan, span: &Range<i64>) -> Plan {
-    let mut plan = plan.clone();
+pub(crate) fn question(newest: &Plan, replaced: &[Replaced], span: &Range<i64>) -> Combined {
+    let mut question = Combined::of(newest, replaced);
+    let plan = &mut question.plan;
     for asked in &mut plan.requirements {
         asked.from = asked.from.max(Some(span.start));
         asked.until = Some(asked.until.unwrap_or(i64::MAX).min(span.end.saturating_sub(1)));
@@ -29,7 +31,7 @@ pub(crate) fn plan_of(plan: &Plan, span: &Range<i64>) -> Plan {
         let (kind, format) = (ArtifactKind::ComplianceReport, ArtifactFormat::Pdf);
         plan.reporting.artifacts.push(Artifact { kind, format, parameters: Default::default() });
     }
-    plan
+    question
 }
 
 /// When the lead-in of the span begins.
@@ -45,7 +47,7 @@ pub(crate) fn lead_in_of(plan: &Plan, span: &Range<i64>, until: i64, readings: &
 
 /// `own` is the part of `readings` that lies in the span. The result is `None` if `stop` was set.
 pub(crate) fn judge(
-    plan: &Plan,
+    question: &Combined,
     span: &Range<i64>,
     own: Archive,
     readings: &Archive,
@@ -53,12 +55,18 @@ pub(crate) fn judge(
     unread: &Carryover,
     stop: &AtomicBool,
 ) -> Option<Judged> {
-    lead.extend(lead_in_of(plan, span, span.end, readings));
-    let (own, longer) = (observed(own, plan), observed(lead.filtered(|_| true), plan));
-    Some(Judged { finding: conclude_period(stop, plan, &own, &longer, unread)?, own })
+    lead.extend(lead_in_of(&question.plan, span, span.end, readings));
+    let (own, longer) = (observed(own, question), observed(lead.filtered(|_| true), question));
+    Some(Judged { finding: conclude_period(stop, question, &own, &longer, unread)?, own })
 }
 
-/// A predecessor or a successor may have other instruments.
-fn observed(archive: Archive, plan: &Plan) -> Vec<Observed> {
-    archive.into_observed().into_iter().filter(|one| plan.instruments.contains_key(&one.instrument)).collect()
+/// The readings under the ids that the question has for their instruments. Late readings of other instruments are left out.
+pub fn observed(archive: Archive, question: &Combined) -> Vec<Observed> {
+    let archive =
+        question.renamed.iter().fold(archive, |archive, (id, until, name)| archive.renamed(id, *until, name));
+    archive
+        .into_observed()
+        .into_iter()
+        .filter(|one| question.plan.instruments.contains_key(&one.instrument))
+        .collect()
 }

@@ -6,26 +6,38 @@ use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, time};
 use inquisitor_journal::LineageStore;
 use inquisitor_journal::archive::Archive;
+use inquisitor_journal::lineage::Takeover;
+use inquisitor_journal::policy::Origin;
 
 use super::spans::Span;
 use crate::error::EngineError;
 
-/// Says that the span is only a part of its period, if a takeover begins or ends it.
-pub(super) async fn takeovers(store: &dyn LineageStore, span: &Span) -> Result<Vec<String>, EngineError> {
-    let (link, _) = store.lineage(&span.inquiry.id).await?;
+/// Lists the edits within the span, and says so if one begins or ends it.
+pub(super) async fn edits(store: &dyn LineageStore, span: &Span) -> Result<Vec<String>, EngineError> {
     let mut remarks = Vec::new();
-    if let Some(takeover) = link.takeover.filter(|_| span.from == span.inquiry.submitted) {
-        let changes =
-            if takeover.changes.is_empty() { "no change".to_owned() } else { takeover.changes.join("; ") };
-        remarks.push(format!(
-            "this period begins where the manifest of inquiry {} was replaced ({changes}); totals begin anew here",
-            takeover.predecessor
-        ));
-    }
-    if let Some(successor) = link.successor
-        && store.definition(&successor).await?.is_some_and(|next| next.submitted == span.until)
-    {
-        remarks.push(format!("this period ends early, because inquiry {successor} took over"));
+    for (number, inquiry) in span.revisions.iter().enumerate() {
+        let (link, _) = store.lineage(&inquiry.id).await?;
+        if let Some(Takeover { predecessor, changes }) =
+            link.takeover.filter(|_| inquiry.submitted >= span.from)
+        {
+            let changes = if changes.is_empty() { "no change".to_owned() } else { changes.join("; ") };
+            let who = match &inquiry.origin {
+                Origin::Key { key } => store
+                    .key_name(key)
+                    .map_or_else(|| format!("the key {key}"), |name| format!("{name} (key {key})")),
+                Origin::Declared { file } => format!("a change of the file {file}"),
+                Origin::Local => "a user of the host".to_owned(),
+            };
+            remarks.push(match number {
+                0 => format!("this period begins where the manifest of inquiry {predecessor} was replaced by {who} ({changes}); totals begin anew here"),
+                _ => format!("edit {number}, at {} by {who}: {changes}", time(inquiry.submitted - inquiry.submitted % 1_000_000_000)),
+            });
+        }
+        if let Some(successor) = link.successor.filter(|_| number == span.revisions.earlier.len())
+            && store.definition(&successor).await?.is_some_and(|next| next.submitted == span.until)
+        {
+            remarks.push(format!("this period ends early, because inquiry {successor} took over"));
+        }
     }
     Ok(remarks)
 }

@@ -1,10 +1,11 @@
-//! Finds where the next period begins and ends. A takeover also ends a period, so that one plan judges all of it.
+//! Finds where the next period begins and ends. An edit ends a period only if it changes the calendar.
 
 use std::sync::Arc;
 
-use inquisitor_journal::{Inquiry, LineageStore};
+use inquisitor_journal::{Inquiry, Journal};
 
 use crate::error::EngineError;
+use crate::series::Revisions;
 
 /// A period before it is closed. Times are nanoseconds since the Unix epoch.
 #[derive(Clone)]
@@ -13,8 +14,21 @@ pub(super) struct Span {
     pub(super) from: i64,
     /// Exclusive.
     pub(super) until: i64,
-    /// The inquiry that ran at the time, without its steps.
-    pub(super) inquiry: Arc<Inquiry>,
+    /// The inquiries that ran at the time.
+    pub(super) revisions: Revisions,
+}
+
+impl Span {
+    /// The span without its part from `end` on.
+    pub(super) fn ending_at(mut self, end: i64) -> Self {
+        self.until = self.until.min(end);
+        while self.revisions.newest.submitted >= self.until
+            && let Some(before) = self.revisions.earlier.pop()
+        {
+            self.revisions.newest = before;
+        }
+        self
+    }
 }
 
 /// The periods of a lineage that are not closed, without end.
@@ -23,11 +37,14 @@ pub(super) struct Spans {
     inquiries: Vec<Arc<Inquiry>>,
     /// The name and the end of the period before the next one.
     last: Option<(String, i64)>,
+    /// Before data format 9, every edit ends a period.
+    spans_edits: bool,
 }
 
 impl Spans {
     /// The spans up to this inquiry's own. It is empty if the inquiry has no periods.
-    pub(super) async fn of(store: &dyn LineageStore, id: &str) -> Result<Self, EngineError> {
+    pub(super) async fn of(journal: &dyn Journal, id: &str) -> Result<Self, EngineError> {
+        let store = journal.lineages()?;
         let last = store.lineage(id).await?.1.closed;
         let (mut inquiries, mut next) = (Vec::new(), Some(id.to_owned()));
         while let Some(id) = next.take() {
@@ -40,7 +57,7 @@ impl Spans {
             }
             inquiries.insert(0, Arc::new(inquiry));
         }
-        Ok(Self { inquiries, last })
+        Ok(Self { inquiries, last, spans_edits: journal.keeps_series() })
     }
 }
 
@@ -51,12 +68,20 @@ impl Iterator for Spans {
         let first = self.inquiries.first()?.submitted;
         let from = self.last.as_ref().map_or(first, |(_, until)| first.max(*until));
         let position = self.inquiries.iter().rposition(|inquiry| inquiry.submitted <= from)?;
-        let inquiry = self.inquiries[position].clone();
-        let (date, end) = inquiry.plan.calendar()?.period_at(from);
-        let until = self.inquiries.get(position + 1).map_or(end, |successor| end.min(successor.submitted));
+        let calendar = self.inquiries[position].plan.calendar()?;
+        let (date, end) = calendar.period_at(from);
+        let goes_on = |next: &&Arc<Inquiry>| {
+            self.spans_edits && next.submitted < end && next.plan.calendar() == Some(calendar)
+        };
+        let last = position + self.inquiries[position + 1..].iter().take_while(goes_on).count();
+        let until = self.inquiries.get(last + 1).map_or(end, |successor| end.min(successor.submitted));
+        let revisions = Revisions {
+            earlier: self.inquiries[position..last].to_vec(),
+            newest: self.inquiries[last].clone(),
+        };
         let name = numbered(date, self.last.as_ref().map(|(name, _)| name.as_str()));
         self.last = Some((name.clone(), until));
-        (from < until).then_some(Span { name, from, until, inquiry })
+        (from < until).then_some(Span { name, from, until, revisions })
     }
 }
 

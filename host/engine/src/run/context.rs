@@ -10,6 +10,7 @@ use inquisitor_journal::{Inquiry, Journal};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use super::leases::Leases;
 use super::log_lines::LogLines;
 use crate::clock::Clock;
 use crate::placement::{Home, Pool, Suspects};
@@ -31,6 +32,7 @@ pub(crate) struct Run<'a> {
     pub(crate) calls: CancellationToken,
     /// A summary of forgotten rounds, which goes into the next final record.
     pub(crate) memory: Mutex<Option<Box<Carryover>>>,
+    pub(crate) leases: Leases,
     pub(crate) suspects: Suspects,
     /// The homes of continuous steps, by position.
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,

@@ -1,6 +1,7 @@
 //! Runs the steps of one inquiry: their order, their leases, their retries and their records.
 
 mod context;
+mod leases;
 mod log_lines;
 mod losses;
 mod progress;

@@ -15,6 +15,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::keeps_listening;
 
 use super::context::Run;
+use super::leases::is_poll;
 use super::losses::RoundLosses;
 use super::progress::{Recorded, StepProgress};
 use crate::commit::commit;
@@ -61,9 +62,15 @@ impl Run<'_> {
             };
             number += 1;
             let span = self.span(step, round, number, self.executor_of(&slot));
-            let attempt = self.attempt(position, round, number, state.clone(), slot);
-            let Attempted { token, executor, outcome } =
+            let kept = self.leases.term(position).filter(|_| round > 0 && failed == 0 && lost == 0);
+            let attempt = self.attempt(position, round, (number, kept), state.clone(), slot);
+            let Attempted { mut token, executor, outcome } =
                 tracing::Instrument::instrument(attempt, span).await?;
+            // An attempt that may be followed by another one gets a lease of its own, so that the journal counts it.
+            let renews = kept.is_some() && outcome.as_ref().is_ok_and(|record| record.result.is_completed());
+            if kept.is_some() && !renews {
+                token = self.lease(position, round, number, executor.clone()).await?;
+            }
             let mut record = match outcome {
                 Ok(record) => {
                     self.suspects.recorded(position, &record);
@@ -114,14 +121,19 @@ impl Run<'_> {
             let wait = wait.filter(|wait| until.is_none_or(|until| self.begins_before(*wait, until)));
             // The round that left the state may be forgotten soon, and a blob that no record names is deleted.
             let named = record.state.clone().or_else(|| state.clone().filter(|_| round > 0));
-            self.record(
-                position,
-                round,
-                token,
-                StepRecord { state: named, ..record.clone() },
-                wait.is_none(),
-            )
-            .await?;
+            let stored = StepRecord { state: named, ..record.clone() };
+            if renews {
+                self.leases.tick(self.clock.now(), until.unwrap_or(i64::MIN)).await;
+                let (inquiry, record) = (self.inquiry.id.clone(), self.with_summary(position, stored));
+                commit(
+                    self.journal,
+                    "recording a round",
+                    Command::Round { inquiry, step: position, round, token, executor, record },
+                )
+                .await?;
+            } else {
+                self.record(position, round, token, stored, wait.is_none()).await?;
+            }
             let may_work_later =
                 matches!(&record.result, StepResult::Failed(failure) if failure.is_transient());
             if keeps_listening(&self.inquiry.plan, step) && !may_work_later {
@@ -149,17 +161,21 @@ impl Run<'_> {
         slot.elsewhere.as_ref().map_or(self.executor.name(), |(name, _)| name)
     }
 
+    /// `kept` is the term of a lease that covers the attempt.
     async fn attempt(
         &self,
         position: usize,
         round: u32,
-        number: u32,
+        (number, kept): (u32, Option<u64>),
         state: Option<String>,
         slot: Slot,
     ) -> Result<Attempted, EngineError> {
         let step = &self.inquiry.plan.steps[position];
         let executor = self.executor_of(&slot).to_owned();
-        let token = self.lease(position, round, number, executor.clone()).await?;
+        let token = match kept {
+            Some(term) => Token { term, attempt: number },
+            None => self.lease(position, round, number, executor.clone()).await?,
+        };
         self.emit(Event::StepStarted {
             step: step.name.clone(),
             instrument: step.action.instrument().map(str::to_owned),
@@ -283,7 +299,13 @@ impl Run<'_> {
         let command =
             Command::Lease { inquiry: self.inquiry.id.clone(), step, round, attempt, executor, at: now() };
         match commit(self.journal, "leasing a step", command).await? {
-            Applied::Leased(token) => Ok(token),
+            Applied::Leased(token) => {
+                if self.journal.keeps_series() && is_poll(&self.inquiry.plan, &self.inquiry.plan.steps[step])
+                {
+                    self.leases.keep(step, token.term);
+                }
+                Ok(token)
+            }
             other => Err(JournalError::Storage(format!("a lease was answered by {other:?}")).into()),
         }
     }
@@ -293,16 +315,21 @@ impl Run<'_> {
         step: usize,
         round: u32,
         token: Token,
-        mut record: StepRecord,
+        record: StepRecord,
         is_final: bool,
     ) -> Result<(), EngineError> {
-        // A history is read from the steps that count.
-        if is_final && counts(&self.inquiry.plan.steps[step]) {
+        let record = if is_final { self.with_summary(step, record) } else { Box::new(record) };
+        let command =
+            Command::Record { inquiry: self.inquiry.id.clone(), step, round, token, record, is_final };
+        commit(self.journal, "recording a step", command).await.map(|_| ())
+    }
+
+    /// A final record with the summary that waits to be stored. A history is read from the steps that count.
+    fn with_summary(&self, position: usize, mut record: StepRecord) -> Box<StepRecord> {
+        if counts(&self.inquiry.plan.steps[position]) {
             record.memory = self.memory.lock().take();
         }
-        let inquiry = self.inquiry.id.clone();
-        let command = Command::Record { inquiry, step, round, token, record: Box::new(record), is_final };
-        commit(self.journal, "recording a step", command).await.map(|_| ())
+        Box::new(record)
     }
 }
 

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use inquisitor_conductor::Conductor;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
-use inquisitor_journal::lineage::{Chunk, Lineage, Link, OpenReadings, Period, PeriodFinding};
+use inquisitor_journal::lineage::{
+    Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
+};
 use inquisitor_journal::{
     Applied, AttemptStore, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Journal,
     JournalError, LineageStore, StepRecord,
@@ -108,9 +110,18 @@ impl LineageStore for Bridge {
         on(&self.real, async move { member.rounds(&id, step, first).await }).await
     }
 
-    async fn open_readings(&self, id: &str) -> Result<OpenReadings, JournalError> {
+    async fn chunks(&self, id: &str, wanted: Chunks) -> Result<StoredReadings, JournalError> {
         let (member, id) = (self.member.clone(), id.to_owned());
-        on(&self.real, async move { member.open_readings(&id).await }).await
+        on(&self.real, async move { member.chunks(&id, wanted).await }).await
+    }
+
+    async fn unsealed(&self, id: &str) -> Result<Vec<SeriesChunk>, JournalError> {
+        let (member, id) = (self.member.clone(), id.to_owned());
+        on(&self.real, async move { member.unsealed(&id).await }).await
+    }
+
+    fn key_name(&self, id: &str) -> Option<String> {
+        self.member.key_name(id)
     }
 
     async fn periods(&self, id: &str, ends: Range<i64>, limit: usize) -> Result<Vec<Period>, JournalError> {

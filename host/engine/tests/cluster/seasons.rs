@@ -1,6 +1,7 @@
 //! Days and months of four loggers on a simulated clock, on a real cluster whose leaders stop and crash.
 //!
-//! Each logger reads once a minute, and uploads its readings every hour.
+//! Each logger reads once a minute, and uploads its readings every hour. With a seed, the cluster has data format 9, each upload
+//! holds back its latest rows, and the manifest is edited about once a day.
 
 #![allow(clippy::print_stdout, reason = "the long run prints what it measured")]
 
@@ -8,16 +9,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use inquisitor_engine::{Drive, Engine, read_chunk};
+use inquisitor_engine::{Drive, Engine, Purpose, Revisions, SeriesRange, read_chunk};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_findings::alarm::AlarmCause;
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
-use inquisitor_journal::lineage::Period;
+use inquisitor_journal::lineage::{Period, Takeover};
 use inquisitor_journal::{
-    AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
+    AttemptStore as _, Command, DataFormat, Journal as _, LineageStore as _, StepRecord, StepResult,
 };
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
@@ -95,16 +96,24 @@ fn readings(logger: usize, minutes: std::ops::RangeInclusive<i64>) -> Observatio
     }
 }
 
-struct Loggers(Plan);
+/// A number below `end` that depends only on the seed and the occasion.
+fn drawn(seed: u64, occasion: i64, end: i64) -> i64 {
+    let mixed = (seed << 32 | occasion as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    ((mixed ^ mixed >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) as i64 % end
+}
+
+/// The id of each edit is the hour of its first round.
+struct Loggers(Plan, Option<u64>);
 
 #[async_trait]
 impl Executor for Loggers {
     async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
-        let minute = 60 * i64::from(assignment.round);
+        let minute = 60 * (assignment.inquiry.parse().unwrap_or(0) + i64::from(assignment.round));
+        let sent = |minute: i64| minute - self.1.map_or(0, |seed| 1 + drawn(seed, minute, 45));
         let observation = match &self.0.steps[assignment.step].action {
             Action::Observe { instrument, .. } => readings(
                 LOGGERS.iter().position(|id| id == instrument).unwrap(),
-                (minute - 59).max(0)..=minute,
+                (sent(minute - 60) + 1).max(0)..=sent(minute),
             ),
             _ => Observation::default(),
         };
@@ -123,7 +132,7 @@ async fn leader(real: &Handle, cluster: Cluster) -> (Cluster, String) {
 }
 
 /// Drives the inquiry for these days and a few hours more. Every 29 hours its driver stops, and every other time the leader crashes.
-async fn live(real: &Handle, days: i64) -> (Cluster, Bridge) {
+async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) {
     let cache = tempfile::tempdir().unwrap();
     let runtime = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
     let (mut cluster, mut name) = leader(real, on(real, Cluster::three()).await).await;
@@ -137,19 +146,44 @@ async fn live(real: &Handle, days: i64) -> (Cluster, Bridge) {
         *at = START;
     }
     bridge(&cluster, &name).propose(submission).await.unwrap();
-    let start = Instant::now();
+    if seed.is_some() {
+        bridge(&cluster, &name).use_format(DataFormat::V9).await.unwrap();
+    }
+    let (start, mut id) = (Instant::now(), "it".to_owned());
     let end = start + Duration::from_secs(days as u64 * 86_400 + 12 * 3600);
     for is_crash in [false, true].into_iter().cycle().take_while(|_| Instant::now() < end) {
         let journal = Arc::new(bridge(&cluster, &name));
         let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new(&name) };
         let executor = LocalExecutor::new(journal.clone(), runtime.clone(), Arc::default(), config);
         let engine =
-            Engine::simulated(journal, Arc::new(executor), START + start.elapsed().as_nanos() as i64);
-        engine.pool().offer("loggers", Arc::new(Loggers(plan.clone())), Offer { slots: 100, busy: 0 });
+            Engine::simulated(journal.clone(), Arc::new(executor), START + start.elapsed().as_nanos() as i64);
+        engine.pool().offer("loggers", Arc::new(Loggers(plan.clone(), seed)), Offer { slots: 100, busy: 0 });
+        let hours = start.elapsed().as_secs() / 3600;
+        let edit = seed.map(|seed| hours + 2 + drawn(seed, hours as i64, 24) as u64);
+        if let Some(hour) = edit.filter(|hour| *hour < days as u64 * 24) {
+            // Just before the predecessor's round of that hour.
+            let (after, ending) =
+                (Duration::from_secs(hour * 3600) - Duration::from_millis(hour), Drive::continuous());
+            let mut submission = submit(&hour.to_string(), &blob, plan.clone());
+            if let Command::Submit { at, takeover, .. } = &mut submission {
+                (*at, *takeover) = (
+                    START + after.as_nanos() as i64,
+                    Some(Takeover { predecessor: id.clone(), changes: Vec::new() }),
+                );
+            }
+            let replace = async {
+                tokio::time::sleep_until(start + after).await;
+                journal.propose(submission).await.unwrap();
+                ending.end.cancel();
+            };
+            tokio::join!(engine.drive(&id, Arc::new(Silent), ending.clone()), replace).0.unwrap();
+            id = hour.to_string();
+            check_range(&engine, &id, hour as i64).await;
+        }
         let drive = Drive::continuous();
         let stop = async {
             // At the full hour, rounds are under way.
-            let hours = start.elapsed().as_secs() / 3600 + 29;
+            let hours = hours + 29;
             tokio::time::sleep_until(end.min(start + Duration::from_secs(hours * 3600))).await;
             if !is_crash {
                 drive.hand_back.cancel();
@@ -158,10 +192,10 @@ async fn live(real: &Handle, days: i64) -> (Cluster, Bridge) {
         };
         tokio::select! {
             biased;
-            driven = engine.drive("it", Arc::new(Silent), drive.clone()) => drop(driven.unwrap()),
+            driven = engine.drive(&id, Arc::new(Silent), drive.clone()) => drop(driven.unwrap()),
             () = stop => {}
         }
-        drop(engine);
+        drop((engine, journal));
         if is_crash {
             let replace = async move {
                 cluster.kill(&name);
@@ -193,6 +227,32 @@ fn as_run(record: &[Observed], period: &Period) -> Finding {
     inquisitor_findings::conclude(&plan, record, &[])
 }
 
+fn record(minutes: i64) -> Vec<Observed> {
+    let observed = |(logger, id): (usize, &str)| Observed {
+        instrument: id.to_owned(),
+        step: format!("execution/{id}"),
+        time: START + minutes * MINUTE,
+        observation: readings(logger, 0..=minutes - 1),
+    };
+    LOGGERS.into_iter().enumerate().map(observed).collect()
+}
+
+/// A range across closed periods, edits and the latest rounds is judged like the whole record.
+async fn check_range(engine: &Engine, id: &str, hour: i64) {
+    let minutes = (hour * 60 - 3333).max(0)..hour * 60 - 110;
+    let times = START + minutes.start * MINUTE..START + minutes.end * MINUTE;
+    let revisions = Revisions::of(engine.journal().lineages().unwrap(), id, &times).await.unwrap();
+    let (drawn, _) = engine
+        .range(revisions, SeriesRange { name: String::new(), times, instrument: None }, Purpose::Finding)
+        .await
+        .unwrap();
+    assert_eq!(
+        drawn.finding.requirements,
+        as_run(&record(minutes.end), &drawn.period).requirements,
+        "hour {hour}"
+    );
+}
+
 async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
     let mut periods = journal.periods("it", 0..i64::MAX, usize::MAX).await.unwrap();
     periods.reverse();
@@ -204,13 +264,7 @@ async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
     );
 
     let minutes = (periods.last().unwrap().until - START) / MINUTE;
-    let observed = |(logger, id): (usize, &str)| Observed {
-        instrument: id.to_owned(),
-        step: format!("execution/{id}"),
-        time: START + minutes * MINUTE,
-        observation: readings(logger, 0..=minutes - 1),
-    };
-    let record: Vec<Observed> = LOGGERS.into_iter().enumerate().map(observed).collect();
+    let record = record(minutes);
     let mut stored = 0;
     for period in &periods {
         let json = journal.period_finding("it", period.until).await.unwrap().unwrap().json;
@@ -223,7 +277,7 @@ async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
             period.name
         );
         let chunk = journal.period_readings("it", period.until).await.unwrap().unwrap();
-        assert_eq!(read_chunk(journal, chunk).await.unwrap().readings() as u64, period.readings);
+        assert_eq!(read_chunk(journal, &chunk, None).await.unwrap().readings() as u64, period.readings);
         stored += period.readings_bytes.unwrap();
     }
     let count: u64 = periods.iter().map(|period| period.readings).sum();
@@ -254,12 +308,12 @@ async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
     periods
 }
 
-fn simulate(days: i64) -> Vec<Period> {
+fn simulate(days: i64, seed: Option<u64>) -> Vec<Period> {
     let real = tokio::runtime::Runtime::new().unwrap();
     let paused =
         tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
     paused.block_on(async {
-        let (cluster, journal) = live(real.handle(), days).await;
+        let (cluster, journal) = live(real.handle(), days, seed).await;
         let periods = check(&journal, days).await;
         on(real.handle(), async move { cluster.agree().await }).await;
         periods
@@ -270,13 +324,13 @@ fn simulate(days: i64) -> Vec<Period> {
 #[ignore = "slow: simulates five days on a cluster"]
 fn five_days_have_five_findings_and_one_alarm_for_each_incident() {
     use Verdict::{Falsified, Verified};
-    let verdicts: Vec<Verdict> = simulate(5).iter().map(|period| period.verdict).collect();
+    let verdicts: Vec<Verdict> = simulate(5, None).iter().map(|period| period.verdict).collect();
     assert_eq!(verdicts[..4], [Verified, Falsified, Falsified, Falsified]);
 }
 
 #[test]
 #[ignore = "slow: simulates ninety days on a cluster"]
 fn ninety_days_have_ninety_findings_and_one_alarm_for_each_incident() {
-    let periods = simulate(90);
+    let periods = simulate(90, Some(1));
     assert_eq!(periods[89].name, "2026-06-24");
 }

@@ -5,8 +5,8 @@ mod scale;
 
 pub use self::rule::rule;
 pub use self::scale::Scale;
-use crate::finding::{Advice, Decision, Finding, RequirementFinding, SubjectFinding};
-use crate::format::{significant, time, with_unit};
+use crate::finding::{Advice, Decision, Excursion, Finding, RequirementFinding, SubjectFinding};
+use crate::format::{elapsed, significant, time, with_unit};
 
 /// Sentences of one kind that are given one by one; the rest are counted.
 pub(crate) const MAX_LISTED: usize = 20;
@@ -50,21 +50,59 @@ pub fn short(finding: &RequirementFinding) -> String {
         };
         return format!("{word} to {}{}{excursions}", limits(finding), range.unwrap_or_default());
     }
-    let depth = |one: &&&SubjectFinding| {
-        let above = one.greatest.zip(finding.max).map(|(greatest, max)| greatest.value - max);
-        let below = one.least.zip(finding.min).map(|(least, min)| min - least.value);
-        above.into_iter().chain(below).fold(f64::NEG_INFINITY, f64::max)
+    let rank = |one: &SubjectFinding| {
+        let extremes = one.greatest.into_iter().chain(one.least);
+        let whole = extremes.map(|extreme| depth(finding, extreme.value)).fold(f64::NEG_INFINITY, f64::max);
+        match outside_pauses(finding, one) {
+            Some(Some(excursion)) => (true, depth(finding, excursion.extreme)),
+            paused => (paused.is_none(), whole),
+        }
     };
     // Of equal ones, `max_by` takes the last.
-    let Some(worst) = deciding.iter().rev().max_by(|a, b| depth(a).total_cmp(&depth(b))) else {
+    let ranked = deciding.iter().rev().map(|one| (rank(one), one));
+    let Some((_, worst)) = ranked.max_by(|(a, _), (b, _)| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1))) else {
         return format!("{word}: no instrument measured {}", finding.quantity);
     };
     let fact = worst.summary.as_ref().or(worst.reasons.first()).map_or("", String::as_str);
+    let fact = match outside_pauses(finding, worst) {
+        None => fact.to_owned(),
+        Some(None) => format!("{fact}, during a pause"),
+        Some(Some(Excursion { from, until, extreme })) => {
+            format!(
+                "an excursion of {} to {} outside pauses; in all, {fact}",
+                elapsed(from.abs_diff(until)),
+                scale.value(extreme)
+            )
+        }
+    };
     match (finding.subjects.len(), deciding.len()) {
         (1, _) => format!("{word}: {fact}"),
         (_, 1) => format!("{word} at {}: {fact}", worst.subject),
         (all, some) => format!("{word} at {} and {} more of {all}: {fact}", worst.subject, some - 1),
     }
+}
+
+/// How far a value lies beyond the nearer limit.
+fn depth(finding: &RequirementFinding, value: f64) -> f64 {
+    let (above, below) = (finding.max.map(|max| value - max), finding.min.map(|min| min - value));
+    above.into_iter().chain(below).fold(f64::NEG_INFINITY, f64::max)
+}
+
+/// If a subject that fails has an excursion within a pause: its worst other excursion, if it has any.
+fn outside_pauses(finding: &RequirementFinding, subject: &SubjectFinding) -> Option<Option<Excursion>> {
+    // The ends of an excursion lie between two readings, so they may reach that far beyond its pause.
+    let interval = subject.assessed / subject.readings.unwrap_or(1).saturating_sub(1).max(1);
+    let is_paused = |one: &&Excursion| {
+        let (from, until) = (
+            one.from.saturating_add_unsigned(interval).min(one.until),
+            one.until.saturating_sub_unsigned(interval).max(one.from),
+        );
+        subject.paused.iter().any(|pause| pause.from <= from && until <= pause.until)
+    };
+    let (paused, others): (Vec<Excursion>, Vec<Excursion>) = subject.excursions.iter().partition(is_paused);
+    (!paused.is_empty() && subject.decision == Decision::DoesNotConform).then(|| {
+        others.into_iter().max_by(|a, b| depth(finding, a.extreme).total_cmp(&depth(finding, b.extreme)))
+    })
 }
 
 /// A line that would settle a requirement, as a sentence.

@@ -61,7 +61,7 @@ pub struct Finding {
 
 /// The version of the rules of this program. Raise it with every change after which the same manifest and the same files give another
 /// plan, other rows or another finding, even if only a word or the last digit differs.
-pub const RULES: u32 = 3;
+pub const RULES: u32 = 4;
 
 impl Finding {
     /// The present state of each requirement and subject. Empty unless the inquiry is running.
@@ -507,6 +507,9 @@ pub struct InstrumentSummary {
     /// The last number that it gave of each quantity, in the order of their first readings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub latest: Vec<LatestReading>,
+    /// In a running inquiry, the nanoseconds by which the instrument's clock is ahead of the host's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub clock_ahead: Option<u64>,
 }
 
 /// The last reading of a quantity that an instrument gave.

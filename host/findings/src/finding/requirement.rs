@@ -206,6 +206,9 @@ pub struct SubjectFinding {
     /// The last value that was seen.
     #[serde(default)]
     pub latest: Option<f64>,
+    /// In a running inquiry, the time of that value, in nanoseconds since the Unix epoch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub latest_time: Option<i64>,
     /// The least value that was seen.
     pub least: Option<Extreme>,
     /// The greatest value that was seen.
@@ -218,6 +221,9 @@ pub struct SubjectFinding {
     pub out_of_range: u64,
     /// The longest stretches without usable readings, at most [`MAX_STRETCHES`], in time order.
     pub gaps: Vec<Gap>,
+    /// The latest times in which its alarms were paused, at most [`MAX_STRETCHES`]. The answer does not depend on them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paused: Vec<Gap>,
     /// Number of all gaps, listed or not.
     pub gap_count: usize,
     /// The excursions that went farthest beyond the limits, at most [`MAX_STRETCHES`], in time order.

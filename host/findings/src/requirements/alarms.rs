@@ -3,10 +3,11 @@
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
 
+use super::episode::Episode;
 use super::limits::{Limits, SideLimits};
 use super::sample::Sample;
 use super::tally::Recent;
-use crate::alarm::{AlarmCause, Closing, Incident, Pause, Standing, Topic, Transition, Watch};
+use crate::alarm::{AlarmCause, Closing, Incident, Pause, Progress, Standing, Topic, Transition, Watch};
 use crate::finding::RequirementFinding;
 use crate::trace::INTERVALS_SEEN;
 use crate::units::Converter;
@@ -27,8 +28,8 @@ impl Alarms<'_> {
     pub(super) fn of(&self, subject: &str, recent: &Recent, limits: Option<&Limits>) -> Vec<Transition> {
         let mut transitions = self.silences(subject, recent);
         if let Some(limits) = limits {
-            for (side, since) in limits.sides.iter().zip(&recent.beyond_since) {
-                transitions.extend(self.excursions(subject, recent, limits, side, *since));
+            for (side, episode) in limits.sides.iter().zip(&recent.episodes) {
+                transitions.extend(self.excursions(subject, recent, limits, side, *episode));
             }
         }
         transitions
@@ -55,41 +56,40 @@ impl Alarms<'_> {
         topic.end()
     }
 
-    /// `since` is the start of an excursion that lasts before the first sample.
+    /// `episode` is the one that lasts before the first sample.
     fn excursions(
         &self,
         subject: &str,
         recent: &Recent,
         limits: &Limits,
         side: &SideLimits,
-        mut since: Option<i64>,
+        mut episode: Option<Episode>,
     ) -> Vec<Transition> {
         let (cause, limit) =
             if side.is_upper { (AlarmCause::Above, limits.max) } else { (AlarmCause::Below, limits.min) };
-        let depth = |sample: Sample| side.turned(sample.value) - side.limit;
         let mut topic = self.follow(subject, cause);
         let mut previous = recent.before;
         for &sample in &recent.samples {
-            let crossing =
-                || match previous.filter(|previous| previous.time.abs_diff(sample.time) <= recent.max_gap) {
-                    Some(previous) => previous.time_of_zero(depth(previous), sample, depth(sample)),
-                    None => sample.time,
-                };
-            since = (depth(sample) > 0.0).then(|| since.unwrap_or_else(crossing));
-            previous = Some(sample);
+            let near = previous
+                .replace(sample)
+                .filter(|previous| previous.time.abs_diff(sample.time) <= recent.max_gap);
+            episode = Episode::after(episode, limits, side, near, sample);
             if sample.time <= topic.standing.at {
                 continue;
             }
-            if topic.standing.is_open {
-                if depth(sample) + limits.hysteresis.unwrap_or_else(|| limits.band(&sample)) <= 0.0 {
-                    topic.close(sample);
-                }
-            } else if let Some(since) = since {
+            if topic.standing.is_open && limits.is_back(side, &sample) {
+                topic.close(sample);
+            } else if topic.standing.is_open {
+                topic.note(side, sample.value, sample.value);
+            } else if let Some(Episode { since, peak }) =
+                episode.filter(|_| side.turned(sample.value) > side.limit)
+            {
                 let delay = self.asked.alarm.and_then(|rule| rule.delay);
                 let due =
                     topic.due(since, delay.unwrap_or_else(|| limits.permitted_time(side, sample.value)));
                 if due <= sample.time && !topic.pauses.iter().any(|pause| pause.lasts_at(sample.time)) {
                     topic.open(since, sample.time, limit, Some(sample.value));
+                    topic.note(side, sample.value, peak);
                 }
             }
         }
@@ -103,7 +103,16 @@ impl Alarms<'_> {
             self.watch.pauses.iter().filter(|pause| pause.covers(subject)).collect();
         pauses.sort_by_key(|pause| pause.from);
         let standing = self.watch.standings.get(&topic).copied().unwrap_or(never);
-        Followed { finding: self.finding, topic, standing, pauses, transitions: Vec::new() }
+        let stored = self.watch.progress.get(&topic).copied();
+        Followed {
+            finding: self.finding,
+            stored,
+            seen: None,
+            topic,
+            standing,
+            pauses,
+            transitions: Vec::new(),
+        }
     }
 }
 
@@ -112,6 +121,10 @@ struct Followed<'a> {
     finding: &'a RequirementFinding,
     topic: Topic,
     standing: Standing,
+    /// The readings of the open alarm that the journal has, in the unit of the manifest.
+    stored: Option<Progress>,
+    /// Those that were replayed, in the unit of the quantity.
+    seen: Option<Progress>,
     /// In the order of their starts.
     pauses: Vec<&'a Pause>,
     transitions: Vec<Transition>,
@@ -129,10 +142,12 @@ impl Followed<'_> {
 
     fn open(&mut self, since: i64, raised: i64, limit: Option<f64>, value: Option<f64>) {
         self.standing = Standing { is_open: true, at: raised };
+        self.stored =
+            value.map(|value| self.as_written(value)).map(|first| Progress { latest: first, peak: first });
         self.transitions.push(Transition::Open(Incident {
             topic: self.topic.clone(),
             quantity: self.finding.quantity.clone(),
-            unit: self.finding.written_unit.as_ref().unwrap_or(&self.finding.unit).clone(),
+            unit: self.unit(),
             limit: limit.map(|limit| self.as_written(limit)),
             value: value.map(|value| self.as_written(value)),
             since,
@@ -140,7 +155,27 @@ impl Followed<'_> {
         }));
     }
 
+    fn unit(&self) -> String {
+        self.finding.written_unit.as_ref().unwrap_or(&self.finding.unit).clone()
+    }
+
+    fn note(&mut self, side: &SideLimits, latest: f64, peak: f64) {
+        self.seen =
+            Some(Progress { latest, peak: self.seen.map_or(peak, |seen| side.worse(seen.peak, peak)) });
+    }
+
+    /// Adds the readings of the open alarm, unless the journal has them.
+    fn go_on(&mut self) {
+        let Some(Progress { latest, peak }) = self.seen.take() else { return };
+        let seen = Progress { latest: self.as_written(latest), peak: self.as_written(peak) };
+        let next = self.stored.map_or(seen, |stored| stored.followed_by(seen, self.topic.cause));
+        if self.stored != Some(next) {
+            self.transitions.push(Transition::GoOn(self.topic.clone(), seen, self.unit()));
+        }
+    }
+
     fn close(&mut self, sample: Sample) {
+        self.go_on();
         self.standing = Standing { is_open: false, at: sample.time };
         let closing = Closing { until: sample.time, value: Some(self.as_written(sample.value)) };
         self.transitions.push(Transition::Close(self.topic.clone(), closing));
@@ -158,10 +193,22 @@ impl Followed<'_> {
     }
 
     fn end(mut self) -> Vec<Transition> {
+        self.go_on();
         let is_open = |(_, one): &(usize, &Transition)| matches!(one, Transition::Open(_));
         let last = self.transitions.iter().enumerate().filter(is_open).nth(MAX_AT_ONCE - 1);
         if let Some((last, _)) = last {
-            let closing = self.transitions.drain(last + 1..).next_back();
+            let later = self.transitions.split_off(last + 1);
+            let closing = later.last().cloned();
+            let readings = later.iter().filter_map(|one| match one {
+                Transition::Open(incident) => {
+                    incident.limit.and(incident.value).map(|value| Progress { latest: value, peak: value })
+                }
+                Transition::GoOn(_, progress, _) => Some(*progress),
+                Transition::Close(..) => None,
+            });
+            let readings = readings.reduce(|before, next| before.followed_by(next, self.topic.cause));
+            self.transitions
+                .extend(readings.map(|all| Transition::GoOn(self.topic.clone(), all, self.unit())));
             self.transitions.extend(closing.filter(|_| !self.standing.is_open));
         }
         self.transitions

@@ -2,14 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 
+use super::limits::Limits;
 use super::tally::Tally;
 use crate::alarm::{Transition, Watch};
 use crate::axioms::Judged;
 use crate::belief::Departures;
 use crate::dissent::Dissenters;
 use crate::loss::Losses;
+use crate::revisions::{Stints, Terms, is_calibrated_alike, reads_alike};
 use crate::table::Table;
 
 /// The time of a running inquiry.
@@ -62,6 +65,15 @@ pub struct Carryover {
     /// The data that will never be read.
     #[serde(default, skip_serializing_if = "Losses::is_empty")]
     pub losses: Losses,
+    /// Instrument → the nanoseconds by which its clock is ahead of the host's.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub clocks_ahead: BTreeMap<String, u64>,
+    /// While a clock is ahead, the summary in which its readings count at their arrival. Alarms and states come from this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) at_arrival: Option<Box<Self>>,
+    /// For a record with edits, the time in which each requirement held for each instrument.
+    #[serde(skip)]
+    pub(crate) stints: Stints,
     /// The data that a later round may still read. Set anew for each finding.
     #[serde(skip)]
     pub recoverable: Losses,
@@ -80,6 +92,61 @@ impl Carryover {
     /// The time up to which the carryover covers the record, nanoseconds since the Unix epoch; `None` for a new inquiry.
     pub fn settled(&self) -> Option<i64> {
         self.settled
+    }
+
+    /// Whether it has the course of any subject.
+    pub fn has_courses(&self) -> bool {
+        !self.courses.is_empty()
+    }
+
+    /// Whether the clock of an instrument is ahead of the host's.
+    pub fn has_wrong_clock(&self) -> bool {
+        self.at_arrival.is_some()
+    }
+
+    /// What a successor with the plan `after` takes over: the courses of the subjects that still read the same.
+    #[must_use]
+    pub fn handed_over(&self, before: &Plan, after: &Plan) -> Self {
+        let mut next =
+            Self { heard: self.heard.clone(), clocks_ahead: self.clocks_ahead.clone(), ..Self::default() };
+        next.heard.retain(|id, _| reads_alike(before, after, id));
+        next.clocks_ahead.retain(|id, _| reads_alike(before, after, id));
+        next.witnesses.clone_from(&self.witnesses);
+        next.witnesses.values_mut().for_each(|ids| ids.retain(|id| reads_alike(before, after, id)));
+        next.at_arrival = self.at_arrival.as_ref().map(|own| Box::new(own.handed_over(before, after)));
+        for asked in &after.requirements {
+            let courses = next.courses.entry(asked.id.clone()).or_default();
+            let old = before
+                .requirements
+                .iter()
+                .find(|old| (&old.id, &old.quantity) == (&asked.id, &asked.quantity));
+            let derived = after.derived.iter().find(|derived| derived.quantity == asked.quantity);
+            let unit = derived.map(|derived| derived.unit.as_str()).or(self.unit(&asked.quantity));
+            let Some((old, unit)) =
+                old.zip(unit).filter(|_| derived.is_none() || before.derived == after.derived)
+            else {
+                continue;
+            };
+            let [Ok(old_limits), Ok(limits)] =
+                [old, asked].map(|one| Limits::new(one, unit, derived.is_some()))
+            else {
+                continue;
+            };
+            let has_same_terms = Terms::of(before, old) == Terms::of(after, asked);
+            for (subject, tally) in self.courses.get(&asked.id).into_iter().flatten() {
+                let goes_on = match before.instruments.contains_key(subject) {
+                    true => reads_alike(before, after, subject),
+                    false => self.witnesses.values().flatten().any(|id| reads_alike(before, after, id)),
+                };
+                let is_unchanged = has_same_terms && is_calibrated_alike(before, after, subject);
+                if let Some(tally) = tally.handed_over(&old_limits, &limits, is_unchanged).filter(|_| goes_on)
+                {
+                    courses.insert(subject.clone(), tally);
+                    next.units.extend(derived.is_none().then(|| (asked.quantity.clone(), unit.to_owned())));
+                }
+            }
+        }
+        next
     }
 
     /// What it says of the data that were not read, without its summaries of readings.

@@ -143,6 +143,11 @@ impl Limits {
         covering.filter_map(|one| one.per_excursion.or(one.either)).min().unwrap_or(0)
     }
 
+    /// Whether a sample is far enough within a limit to close an alarm.
+    pub(super) fn is_back(&self, side: &SideLimits, sample: &Sample) -> bool {
+        side.turned(sample.value) - side.limit + self.hysteresis.unwrap_or_else(|| self.band(sample)) <= 0.0
+    }
+
     /// Whether a sample is inside the limits by at least its guard band.
     pub(super) fn is_inside(&self, sample: &Sample) -> bool {
         self.sides.iter().all(|side| side.turned(sample.value) + self.band(sample) <= side.limit)
@@ -185,6 +190,11 @@ pub(super) fn kinetic_temperature(activity: f64, unit: &str) -> Option<f64> {
 }
 
 impl SideLimits {
+    /// The one of two values that lies farther on this side.
+    pub(super) fn worse(&self, a: f64, b: f64) -> f64 {
+        if self.is_upper { a.max(b) } else { a.min(b) }
+    }
+
     /// Also notes in each allowance from which value on it counts time.
     fn new(is_upper: bool, limit: f64, zero: f64, allowances: &mut [Permitted]) -> Self {
         let sign = if is_upper { 1.0 } else { -1.0 };

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use inquisitor_manifest::spec::Requirement;
 
 use super::decision::{Cause, decide};
-use super::tally::{Tally, Worst};
+use super::side::Worst;
+use super::tally::Tally;
 use crate::finding::{Decision, Gap};
 use crate::loss::{Losses, Span};
 

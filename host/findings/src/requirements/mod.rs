@@ -8,9 +8,9 @@
 //! | `evidence`, `limits`, `record` | all that was observed; the requirement in figures; one instrument's readings |
 //! | `subject`, `combined` | follow the course of an instrument, a consensus or a formula |
 //! | `lost` | which losses count against a requirement |
-//! | `tally`, `sums`, `kinetic` | summarize a course in bounded memory |
+//! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
-//! | `alarms` | which alarms open and close |
+//! | `alarms`, `episode` | which alarms open and close |
 //! | `figures`, `sentences`, `advice`, `remarks` | put the result into the finding |
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
@@ -23,6 +23,7 @@ mod alarms;
 mod carryover;
 mod combined;
 mod decision;
+mod episode;
 mod evidence;
 mod figures;
 mod kinetic;
@@ -32,6 +33,7 @@ mod record;
 mod remarks;
 mod sample;
 mod sentences;
+mod side;
 mod subject;
 mod sums;
 mod tally;
@@ -254,6 +256,9 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         }
         if is_input && !asked.instruments.is_empty() {
             ids.retain(|id| asked.instruments.iter().any(|listed| listed == id));
+        }
+        if let Some(stints) = carryover.stints.get(&asked.id) {
+            ids.retain(|id| stints.contains_key(*id));
         }
         Input { ids, records: Record::all(self, asked, quantity) }
     }

@@ -18,6 +18,7 @@ use crate::course::Thinning;
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
 use crate::finding::{Combination, Decision, Spot};
+use crate::format::elapsed;
 use crate::loss::Span;
 use crate::reading::is_overload;
 
@@ -219,8 +220,16 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     }
 
     fn begin(&self, name: &str, records: &[&Record<'_, '_>]) -> Tallies<'r> {
-        let period = self.period_of(records);
+        let mut period = self.period_of(records);
+        let stint =
+            self.carryover.stints.get(&self.asked.id).and_then(|all| all.get(name).or(all.values().next()));
+        if let Some(stint) = stint {
+            period.from = period.from.max(stint.start).min(period.until);
+            period.until = period.until.min(stint.end - 1).max(period.from);
+        }
         let earlier = self.courses.get(name).cloned().unwrap_or_else(|| Tally::new(self.limits, period.from));
+        // Readings from before an edit may arrive after it.
+        period.from = earlier.origin.map_or(period.from, |origin| period.from.min(origin.saturating_add(1)));
         // Readings may be so rare that the kept rounds have none.
         let max_gap = records.iter().map(|record| record.max_gap).max().or(self.asked.max_gap).unwrap_or(0);
         let Evidence { plan, clock, .. } = *self.evidence;
@@ -229,7 +238,10 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             limits: self.limits,
             period,
             max_gap,
-            lead_from: period.from.saturating_sub_unsigned(if has_lead_in { lead_in(plan) } else { 0 }),
+            lead_from: period
+                .from
+                .saturating_sub_unsigned(if has_lead_in { lead_in(plan) } else { 0 })
+                .max(stint.map_or(i64::MIN, |stint| stint.start.min(period.from))),
             lead: None,
             holds: false,
             is_joined: plan.calendar().is_some(),
@@ -262,7 +274,12 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     ) {
         let Some(clock) = self.evidence.clock else { return };
         let Carryover { called, heard, .. } = self.carryover;
-        let judging = Judging { plan: self.evidence.plan, record, limits, period: self.period };
+        let judging = Judging {
+            plan: self.evidence.plan,
+            record,
+            limits,
+            period: Period { from: self.period.from.min(tallies.period.from), ..self.period },
+        };
         let late = judging.late(called, heard) + judging.late_excluded(excluded, called);
         let ahead = judging.ahead(self.asked.until);
         // A reading that is a little ahead is judged when its time has come. Others may be forgotten before.
@@ -290,7 +307,15 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 .then(|| "its rows have no times, so `max_gap` cannot be checked; leave it out".to_owned())
         };
         let unknown = || self.evidence.unknown_value(self.carryover, quantity, |other| other == id, 0);
-        self.carryover.unjudged(id).or_else(unknown).or_else(lacks_times).map(Cause::Unjudged)
+        // A running inquiry looks at the values of such readings instead.
+        let ahead = self.carryover.clocks_ahead.get(id).filter(|_| self.evidence.clock.is_none());
+        let ahead = ahead.map(|ahead| {
+            format!(
+                "the clock of {id} is {} ahead, so its latest readings are not judged yet",
+                elapsed(*ahead)
+            )
+        });
+        self.carryover.unjudged(id).or(ahead).or_else(unknown).or_else(lacks_times).map(Cause::Unjudged)
     }
 
     fn end(

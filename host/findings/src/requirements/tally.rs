@@ -11,12 +11,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::episode::Episode;
 use super::kinetic::Kinetic;
 use super::limits::{Limits, SideLimits};
-use super::sample::{MEASURED, SHIFTS, Sample, WORSE, part, seconds};
+use super::sample::{MEASURED, Sample, seconds};
+use super::side::{Side, Worst};
 use super::sums::Sums;
 use crate::dissent::Dissenters;
-use crate::finding::{Excursion, Gap, MAX_STRETCHES, Present, State};
+use crate::finding::{Gap, Present, State};
 
 /// The period that is judged. The old carryover covers the time up to `known_until`; the next one will cover the time up
 /// to `settled`.
@@ -54,16 +56,16 @@ pub(super) struct Tallies<'l> {
 pub(super) struct Recent {
     /// The last sample of the summary.
     pub(super) before: Option<Sample>,
-    /// For each side, the start of the excursion that lasted at that sample.
-    pub(super) beyond_since: Vec<Option<i64>>,
+    /// For each side, the episode that lasted at that sample.
+    pub(super) episodes: Vec<Option<Episode>>,
     pub(super) samples: Vec<Sample>,
     pub(super) max_gap: u64,
 }
 
 impl Recent {
     pub(super) fn after(summary: &Tally, max_gap: u64) -> Self {
-        let beyond_since = summary.sides.iter().map(|side| side.open.map(|(_, open)| open.from)).collect();
-        Self { before: summary.last, beyond_since, samples: Vec::new(), max_gap }
+        let episodes = summary.sides.iter().map(Side::episode).collect();
+        Self { before: summary.last, episodes, samples: Vec::new(), max_gap }
     }
 }
 
@@ -153,7 +155,7 @@ impl Tallies<'_> {
 
     /// Ends the course with its period.
     pub(super) fn end(&mut self) {
-        let has_begun = self.all.samples > 0 || !self.all.dissenters.is_empty();
+        let has_begun = self.all.last.is_some() || self.all.samples > 0 || !self.all.dissenters.is_empty();
         self.all.reach(self.period.until, if has_begun { self.max_gap } else { 0 });
         self.all.interrupt();
     }
@@ -165,6 +167,9 @@ pub(super) struct Tally {
     /// End of the time that is covered.
     pub(super) until: i64,
     pub(super) last: Option<Sample>,
+    /// The time of the last sample before an edit, if the course goes on from there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) origin: Option<i64>,
     /// The least and the greatest reading of that sample's moment, if it had several.
     #[serde(skip_serializing_if = "Option::is_none")]
     spread: Option<[f64; 2]>,
@@ -208,72 +213,6 @@ pub(super) struct Tally {
 #[derive(Debug, Clone, PartialEq, Default, Serialize)]
 struct Empty {}
 
-/// The worst stretches, and the number of all.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct Worst<T> {
-    pub(super) count: usize,
-    /// Badness and stretch, in time order.
-    kept: Vec<(f64, T)>,
-}
-
-impl<T> Default for Worst<T> {
-    fn default() -> Self {
-        Self { count: 0, kept: Vec::new() }
-    }
-}
-
-impl<T: Copy> Worst<T> {
-    fn add(&mut self, badness: f64, stretch: T) {
-        self.count += 1;
-        self.kept.push((badness, stretch));
-        if self.kept.len() > MAX_STRETCHES {
-            let least = self.kept.iter().enumerate().min_by(|a, b| a.1.0.total_cmp(&b.1.0)).map(|(i, _)| i);
-            self.kept.remove(least.unwrap_or(0));
-        }
-    }
-
-    /// Those that are kept, in time order.
-    pub(super) fn listed(&self) -> impl Iterator<Item = T> {
-        self.kept.iter().map(|(_, stretch)| *stretch)
-    }
-}
-
-/// What happened beyond one limit.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct Side {
-    /// The sample with the greatest [`SideLimits::excess`].
-    pub(super) worst: Option<Sample>,
-    /// The same among the samples that can fail: under a guard band, those with a stated accuracy.
-    pub(super) worst_read: Option<Sample>,
-    /// Nanoseconds beyond the limit.
-    pub(super) out: u64,
-    /// Samples beyond the limit.
-    pub(super) samples_out: u64,
-    pub(super) excursions: Worst<Excursion>,
-    /// The excursion that still lasts, after its greatest distance from the limit.
-    open: Option<(f64, Excursion)>,
-    /// For each of [`SideLimits::spells`], the three courses: better, as measured, worse.
-    pub(super) spells: Vec<[Spell; 3]>,
-}
-
-/// Time spent beyond a value, in nanoseconds.
-#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
-pub(super) struct Spell {
-    pub(super) total: u64,
-    pub(super) longest: u64,
-    current: u64,
-}
-
-impl Spell {
-    fn add(&mut self, lasted: u64, goes_on: bool) {
-        self.total = self.total.saturating_add(lasted);
-        let current = self.current.saturating_add(lasted);
-        self.longest = self.longest.max(current);
-        self.current = if goes_on { current } else { 0 };
-    }
-}
-
 impl Tally {
     pub(super) fn new(limits: &Limits, from: i64) -> Self {
         let side = |side: &SideLimits| Side {
@@ -302,6 +241,32 @@ impl Tally {
         }
     }
 
+    /// The summary with which a successor begins; `None` if there was no sample. The delay of an unchanged limit always goes on.
+    /// Excursions, totals and windows go on if the whole requirement `is_unchanged`.
+    pub(super) fn handed_over(&self, before: &Limits, after: &Limits, is_unchanged: bool) -> Option<Self> {
+        let last = self.last?;
+        // A line leads on from the last sample only if the summary ends there.
+        let mut next =
+            Self { last: Some(last), ..Self::new(after, last.time.saturating_add((!is_unchanged).into())) };
+        for (side, of) in next.sides.iter_mut().zip(&after.sides) {
+            let same =
+                before.sides.iter().position(|old| (old.is_upper, old.limit) == (of.is_upper, of.limit));
+            let Some(old) = same.and_then(|at| self.sides.get(at)) else { continue };
+            side.episode = old.episode();
+            for (spell, old) in
+                side.spells.iter_mut().flatten().zip(old.spells.iter().flatten()).filter(|_| is_unchanged)
+            {
+                spell.total = old.total;
+            }
+        }
+        if is_unchanged {
+            next.go_on_from(self.clone(), true);
+            (next.origin, next.present) = (Some(last.time), self.present);
+        }
+        next.enter(next.state_at(after, last.value), last.time);
+        Some(next)
+    }
+
     /// Goes on to `time`. Returns whether the time until then counts as seen.
     fn reach(&mut self, time: i64, max_gap: u64) -> bool {
         let length = self.until.abs_diff(time.max(self.until));
@@ -325,6 +290,9 @@ impl Tally {
         for (side, of) in self.sides.iter_mut().zip(&limits.sides) {
             let (mildest, worst) = if of.is_upper { (least, greatest) } else { (greatest, least) };
             let worst = (readings.len() > 1).then_some(worst);
+            side.episode = readings
+                .iter()
+                .fold(side.episode(), |episode, one| Episode::after(episode, limits, of, previous, *one));
             if let Some(mut from) = previous {
                 from.value = self.spread.map_or(from.value, |spread| spread[usize::from(!of.is_upper)]);
                 side.segment(limits, of, from, end_of_line(from, mildest), worst);
@@ -416,83 +384,5 @@ impl Tally {
             side.close();
             side.spells.iter_mut().flatten().for_each(|spell| spell.current = 0);
         }
-    }
-}
-
-impl Side {
-    fn sample(&mut self, of: &SideLimits, sample: Sample, can_fail: bool) {
-        let excess = of.excess(&sample);
-        let is_worst = |worst: Option<Sample>| worst.is_none_or(|worst| excess > of.excess(&worst));
-        if is_worst(self.worst) {
-            self.worst = Some(sample);
-        }
-        if can_fail && is_worst(self.worst_read) {
-            self.worst_read = Some(sample);
-        }
-        let depth = of.turned(sample.value) - of.limit;
-        if depth <= 0.0 {
-            return self.close();
-        }
-        self.samples_out += 1;
-        let alone = Excursion { from: sample.time, until: sample.time, extreme: sample.value };
-        let (deepest, open) = self.open.get_or_insert((depth, alone));
-        if depth > *deepest {
-            (*deepest, open.extreme) = (depth, sample.value);
-        }
-    }
-
-    /// Counts the time that the `worst` of several readings may have lasted, when no line leads to its moment.
-    fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: u64) {
-        for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
-            if of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond {
-                spells[WORSE].add(length, true);
-            }
-        }
-    }
-
-    /// `worst` is the worst reading at the end of the line, if that moment has several.
-    fn segment(&mut self, limits: &Limits, of: &SideLimits, from: Sample, to: Sample, worst: Option<Sample>) {
-        let length = from.time.abs_diff(to.time);
-        let beyond = |level: f64, shift: f64| {
-            [from, to].map(|sample| of.turned(sample.value) + shift * limits.band(&sample) - level)
-        };
-        let depths = beyond(of.limit, 0.0);
-        if let Some((start, end)) = above(depths) {
-            self.out += part(length, end - start);
-            let at = |share: f64| from.time.saturating_add_unsigned(part(length, share));
-            let begun = Excursion { from: at(start), until: at(end), extreme: to.value };
-            self.open.get_or_insert((depths[1], begun)).1.until = at(end);
-        }
-        for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
-            let may_have_lasted =
-                worst.is_some_and(|worst| of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond);
-            for (course, (spell, shift)) in spells.iter_mut().zip(SHIFTS).enumerate() {
-                if course == WORSE && may_have_lasted {
-                    spell.add(length, true);
-                } else {
-                    let depths = beyond(spell_limit.beyond, shift);
-                    spell.add(
-                        above(depths).map_or(0, |(start, end)| part(length, end - start)),
-                        depths[1] > 0.0,
-                    );
-                }
-            }
-        }
-    }
-
-    fn close(&mut self) {
-        if let Some((depth, open)) = self.open.take() {
-            self.excursions.add(depth, open);
-        }
-    }
-}
-
-/// The part of a straight line from `a` to `b` that lies above zero, as shares of its length.
-fn above([a, b]: [f64; 2]) -> Option<(f64, f64)> {
-    match (a > 0.0, b > 0.0) {
-        (true, true) => Some((0.0, 1.0)),
-        (false, false) => None,
-        (true, false) => Some((0.0, a / (a - b))),
-        (false, true) => Some((-a / (b - a), 1.0)),
     }
 }

@@ -1,7 +1,8 @@
 //! When alarms open and close.
 
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
-use inquisitor_findings::alarm::{Pause, Signature, Standing, Topic, Transition, Watch};
+use inquisitor_findings::alarm::{Pause, Progress, Signature, Standing, Topic, Transition, Watch};
+use inquisitor_findings::finding::{Finding, State, Verdict};
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::{Carryover, Clock, conclude_running};
@@ -21,6 +22,8 @@ struct Fridge {
     /// Cause, the minute at which the alarm was raised, and the minute at which it closed.
     alarms: Vec<(AlarmCause, i64, Option<i64>)>,
     summaries: Vec<String>,
+    since: i64,
+    finding: Option<Finding>,
 }
 
 impl Fridge {
@@ -35,6 +38,8 @@ impl Fridge {
             watch: Watch::default(),
             alarms: Vec::new(),
             summaries: Vec::new(),
+            since: START,
+            finding: None,
         }
     }
 
@@ -51,13 +56,14 @@ impl Fridge {
         }
         self.kept.retain(|round| round.time > now - HISTORY as i64 * MINUTE);
         self.memory.watch = Some(self.watch.clone());
-        let (_, next) = conclude_running(
+        let (finding, next) = conclude_running(
             &self.plan,
             &self.kept,
             &[],
-            Clock { since: START, now, has_ended: false },
+            Clock { since: self.since, now, has_ended: false },
             &self.memory,
         );
+        self.finding = Some(finding);
         next.transitions.iter().for_each(|transition| self.apply(transition));
         self.memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
     }
@@ -71,6 +77,10 @@ impl Fridge {
                 self.alarms.push((incident.topic.cause, (incident.raised - START) / MINUTE, None));
                 self.summaries.push(incident.in_words());
             }
+            Transition::GoOn(topic, seen, _) => {
+                let known = self.watch.progress.entry(topic.clone()).or_insert(*seen);
+                *known = known.followed_by(*seen, topic.cause);
+            }
             Transition::Close(topic, closing) => {
                 self.watch.standings.insert(topic.clone(), Standing { is_open: false, at: closing.until });
                 let open =
@@ -78,6 +88,21 @@ impl Fridge {
                 open.unwrap().2 = Some((closing.until - START) / MINUTE);
             }
         }
+    }
+
+    /// Replaces the requirement shortly before a minute, and goes on with one reading a minute.
+    fn edited(mut self, minute: i64, asked: Requirement, values: &[f64]) -> Self {
+        let (after, at) =
+            (Plan { requirements: vec![asked], ..self.plan.clone() }, START + minute * MINUTE - 1);
+        let clock = Clock { since: self.since, now: at + self.plan.settling() as i64, has_ended: false };
+        self.memory = conclude_running(&self.plan, &self.kept, &[], clock, &self.memory)
+            .1
+            .handed_over(&self.plan, &after);
+        (self.plan, self.since, self.kept) = (after, at, Vec::new());
+        for (minute, value) in (minute..).zip(values) {
+            self.round(minute, &Vec::from_iter((!value.is_nan()).then_some((minute, *value))));
+        }
+        self
     }
 
     /// One reading a minute. NaN is a missing one.
@@ -227,4 +252,80 @@ fn unreadable_messages_do_not_restart_a_delay() {
         fridge.alarms
     };
     assert_eq!((alarms(true).len(), alarms(true)), (1, alarms(false)));
+}
+
+#[test]
+fn a_dip_within_the_hysteresis_does_not_restart_the_delay() {
+    let dipping = |to: f64| Vec::from_iter((0..100).map(|minute| if minute % 6 == 5 { to } else { 11.0 }));
+    assert_eq!(Fridge::new(delayed(60)).reads(&dipping(7.9)).alarms, [(Above, 60, None)]);
+    assert_eq!(Fridge::new(delayed(60)).reads(&dipping(7.0)).alarms, []);
+}
+
+#[test]
+fn an_alarm_has_its_present_value_and_the_peak_of_the_whole_excursion() {
+    let fridge = Fridge::new(delayed(30)).reads(&record(100, &[(10, 2, 25.0), (12, 80, 11.0), (92, 8, 9.0)]));
+    assert_eq!(Vec::from_iter(fridge.watch.progress.into_values()), [Progress { latest: 9.0, peak: 25.0 }]);
+}
+
+#[test]
+fn a_reading_from_the_future_counts_at_its_arrival() {
+    for ahead in [5, 60, 100_000] {
+        let mut fridge = Fridge::new(delayed(30)).reads(&[5.0; 10]);
+        (10..50).for_each(|minute| fridge.round(minute, &[(minute + ahead, 15.0)]));
+        let finding = fridge.finding.take().unwrap();
+        assert_eq!(
+            Vec::from_iter(finding.states().map(|one| (one.present.state, one.value))),
+            [(State::Alarm, Some(15.0))]
+        );
+        assert!(
+            finding.remarks[0].starts_with("the clock of a is") && finding.verdict != Verdict::Verified,
+            "{:?}",
+            finding.remarks
+        );
+        (50..90).for_each(|minute| fridge.round(minute, &[(minute, 5.0)]));
+        assert_eq!(fridge.alarms, [(Above, 40, Some(50))], "{ahead}");
+        assert!(!fridge.memory.has_wrong_clock());
+    }
+}
+
+#[test]
+fn an_edit_restarts_only_the_delay_of_a_changed_limit() {
+    let after = |asked| Fridge::new(delayed(30)).reads(&[12.0; 25]).edited(25, asked, &[12.0; 40]).alarms;
+    assert_eq!(after(delayed(30)), [(Above, 30, None)]);
+    assert_eq!(after(Requirement { min: Some(1.0), ..delayed(30) }), [(Above, 30, None)]);
+    assert_eq!(after(Requirement { max: Some(7.0), ..delayed(30) }), [(Above, 55, None)]);
+    let silent = Fridge::new(delayed(30)).reads(&record(25, &[(5, 20, f64::NAN)]));
+    assert_eq!(silent.edited(25, delayed(30), &[f64::NAN; 20]).alarms, [(NoData, 34, None)]);
+}
+
+#[test]
+fn an_edit_renews_no_allowance() {
+    let allow =
+        vec![Allowance { up_to: Some(15.0), in_total: Some(30 * MINUTE as u64), ..Allowance::default() }];
+    let asked = Requirement { allow, ..fridge() };
+    let verdict = |minutes| {
+        let before = Fridge::new(asked.clone()).reads(&record(60, &[(5, 20, 11.0)]));
+        before.edited(60, asked.clone(), &record(40, &[(5, minutes, 11.0)])).finding.unwrap().verdict
+    };
+    assert_eq!([verdict(5), verdict(20)], [Verdict::Verified, Verdict::Falsified]);
+}
+
+#[test]
+fn the_headline_names_the_worst_excursion_outside_pauses() {
+    let headline = |a: &[f64], b: &[f64]| {
+        let mut finding = crate::common::checked(
+            &[crate::common::logger("a", 1, a), crate::common::logger("b", 1, b)],
+            |_| (),
+        );
+        inquisitor_findings::alarm::mark_pauses(&mut finding, &[pause(10, 13, &["a"])]);
+        inquisitor_findings::answer::short(&finding.requirements[0])
+    };
+    let (cleaning, real) = ((10, 3, 21.0), (30, 10, 11.0));
+    assert!(
+        headline(&record(60, &[cleaning]), &record(60, &[real]))
+            .starts_with("Does not conform at b and 1 more")
+    );
+    assert!(headline(&record(60, &[cleaning]), &record(60, &[])).ends_with("during a pause"));
+    let both = headline(&record(60, &[cleaning, real]), &record(60, &[]));
+    assert!(both.contains("°C outside pauses; in all") && both.contains(" to 11"), "{both}");
 }

@@ -24,5 +24,6 @@ mod nist;
 mod periods;
 mod reference;
 mod requirements;
+mod revisions;
 mod rule;
 mod state;

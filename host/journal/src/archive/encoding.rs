@@ -1,16 +1,23 @@
-//! The stored form of an archive: one Zstandard frame with a list of columns in postcard.
+//! The stored form of an archive: lists of columns in postcard, in Zstandard frames. Data format 7 has one frame. Format 9
+//! has one for each instrument, so that a reader can pass over the others.
 //!
 //! Times are stored as changes of their distance, and decimal numbers as differences of integers. For a logger, both are small
-//! numbers that repeat. This is a part of data format 7.
+//! numbers that repeat.
+
+use std::collections::BTreeMap;
 
 use inquisitor_findings::reading::Value;
 use serde::{Deserialize, Serialize};
 
-use super::{Archive, Column, MAX_EXACT, Shape};
+use super::{Archive, Column, MAX_EXACT, Provenance, Shape};
+use crate::format::DataFormat;
 use crate::recording::decompress;
 
 /// The most bytes of an archive before compression. Three million readings take some 30 MB.
 const MAX_PACKED_BYTES: usize = 1 << 30;
+
+/// How an archive of data format 9 begins. A Zstandard frame begins otherwise.
+const MAGIC: &[u8] = b"inq9";
 
 const LEVEL: i32 = 9;
 /// The most decimal places with which a number is stored as an integer.
@@ -95,44 +102,83 @@ fn sums(mut steps: Vec<i64>) -> Vec<i64> {
     steps
 }
 
+/// A column of data format 9, with the differences of each field of its provenances.
+type Traced = (Packed, [Vec<i64>; 3]);
+
+fn pack(column: &Column) -> Traced {
+    let divides = |tick: &i64| column.times.iter().all(|time| time % tick == 0);
+    let tick = [1_000_000_000, 1_000_000, 1_000].into_iter().find(divides).unwrap_or(1);
+    let packed = Packed {
+        shape: column.shape.clone(),
+        tick,
+        times: differences(differences(column.times.iter().map(|time| time / tick).collect())),
+        numbers: Numbers::pack(&column.numbers),
+        others: column.others.clone(),
+        uncertainties: Numbers::pack(&column.uncertainties),
+    };
+    let field = |of: fn(&Provenance) -> i64| differences(column.provenances.iter().map(of).collect());
+    (packed, [field(|one| one.submitted), field(|one| one.round.into()), field(|one| one.index.into())])
+}
+
+fn unpack((packed, provenances): Traced) -> Result<Column, ArchiveError> {
+    let Packed { shape, tick, times, numbers, others, uncertainties } = packed;
+    let times: Vec<i64> = sums(sums(times)).into_iter().map(|time| time.wrapping_mul(tick)).collect();
+    let (numbers, uncertainties) = (numbers.unpack(), uncertainties.unpack());
+    if numbers.len().max(others.len()) != times.len() || ![0, times.len()].contains(&uncertainties.len()) {
+        return Err(ArchiveError::Lengths);
+    }
+    let [submitted, rounds, indexes] = provenances.map(|field| sums(field).into_iter());
+    let provenance =
+        |((submitted, round), index)| Provenance { submitted, round: round as u32, index: index as u32 };
+    let mut provenances: Vec<Provenance> = submitted.zip(rounds).zip(indexes).map(provenance).collect();
+    provenances.resize(times.len(), Provenance::default());
+    Ok(Column { shape, times, provenances, numbers, others, uncertainties })
+}
+
 impl Archive {
-    /// The compressed bytes.
+    /// The compressed bytes, as the members of a cluster with this format can read them.
     ///
     /// # Errors
     /// Only if there is no memory.
-    pub fn encode(&self) -> Result<Vec<u8>, ArchiveError> {
-        let pack = |column: &Column| {
-            let divides = |tick: &i64| column.times.iter().all(|time| time % tick == 0);
-            let tick = [1_000_000_000, 1_000_000, 1_000].into_iter().find(divides).unwrap_or(1);
-            Packed {
-                shape: column.shape.clone(),
-                tick,
-                times: differences(differences(column.times.iter().map(|time| time / tick).collect())),
-                numbers: Numbers::pack(&column.numbers),
-                others: column.others.clone(),
-                uncertainties: Numbers::pack(&column.uncertainties),
-            }
-        };
-        let packed: Vec<Packed> = self.columns.iter().map(pack).collect();
-        Ok(zstd::bulk::compress(&postcard::to_stdvec(&packed)?, LEVEL)?)
+    pub fn encode(&self, format: DataFormat) -> Result<Vec<u8>, ArchiveError> {
+        let mut zstd = zstd::bulk::Compressor::new(LEVEL)?;
+        if format < DataFormat::V9 {
+            let packed: Vec<Packed> = self.columns.iter().map(|column| pack(column).0).collect();
+            return Ok(zstd.compress(&postcard::to_stdvec(&packed)?)?);
+        }
+        let mut instruments: BTreeMap<&str, Vec<&Column>> = BTreeMap::new();
+        self.columns
+            .iter()
+            .for_each(|column| instruments.entry(&column.shape.instrument).or_default().push(column));
+        let mut frames = Vec::new();
+        for (id, columns) in instruments {
+            frames.push((
+                id,
+                zstd.compress(&postcard::to_stdvec(&Vec::from_iter(columns.into_iter().map(pack)))?)?,
+            ));
+        }
+        Ok(postcard::to_extend(&frames, MAGIC.to_vec())?)
     }
 
-    /// The archive in these bytes.
+    /// The archive in these bytes, or one instrument's part of it.
     ///
     /// # Errors
     /// If the bytes are not from [`Self::encode`].
-    pub fn decode(bytes: &[u8]) -> Result<Self, ArchiveError> {
-        let mut archive = Self::default();
-        for packed in postcard::from_bytes::<Vec<Packed>>(&decompress(bytes, MAX_PACKED_BYTES)?)? {
-            let Packed { shape, tick, times, numbers, others, uncertainties } = packed;
-            let times: Vec<i64> = sums(sums(times)).into_iter().map(|time| time.wrapping_mul(tick)).collect();
-            let (numbers, uncertainties) = (numbers.unpack(), uncertainties.unpack());
-            if numbers.len().max(others.len()) != times.len()
-                || ![0, times.len()].contains(&uncertainties.len())
-            {
-                return Err(ArchiveError::Lengths);
+    pub fn decode(bytes: &[u8], instrument: Option<&str>) -> Result<Self, ArchiveError> {
+        let (mut archive, mut room) = (Self::default(), MAX_PACKED_BYTES);
+        let Some(frames) = bytes.strip_prefix(MAGIC) else {
+            for packed in postcard::from_bytes::<Vec<Packed>>(&decompress(bytes, room)?)? {
+                archive.add(unpack((packed, Default::default()))?);
             }
-            archive.add(Column { shape, times, numbers, others, uncertainties });
+            return Ok(archive.of_instrument(instrument));
+        };
+        let frames: Vec<(&str, &[u8])> = postcard::from_bytes(frames)?;
+        for (_, frame) in frames.into_iter().filter(|(id, _)| instrument.is_none_or(|wanted| wanted == *id)) {
+            let columns = decompress(frame, room)?;
+            room = room.saturating_sub(columns.len());
+            for column in postcard::from_bytes::<Vec<Traced>>(&columns)? {
+                archive.add(unpack(column)?);
+            }
         }
         Ok(archive)
     }

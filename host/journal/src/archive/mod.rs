@@ -1,4 +1,4 @@
-//! The readings of periods, sorted into columns. [`Archive::encode`] compresses them without loss.
+//! The readings of series and periods, sorted into columns. [`Archive::encode`] compresses them without loss.
 
 mod encoding;
 
@@ -25,8 +25,10 @@ pub struct Shape {
     pub quantity: String,
     /// UCUM code.
     pub unit: String,
-    confidence: f64,
-    attributes: BTreeMap<String, Value>,
+    /// 0 to 1.
+    pub confidence: f64,
+    /// Further values that describe the readings.
+    pub attributes: BTreeMap<String, Value>,
     /// Whether the source gives the same rows in many rounds. Equal entries are then one reading.
     is_read_again: bool,
     kind: Kind,
@@ -41,11 +43,23 @@ enum Kind {
     Failures,
 }
 
+/// The round that brought a reading. All fields are 0 in a chunk from before data format 9.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Provenance {
+    /// When the inquiry was submitted, which tells it from the other inquiries of its lineage.
+    pub submitted: i64,
+    /// The number of the round.
+    pub round: u32,
+    /// The position among the readings of the round.
+    pub index: u32,
+}
+
 /// Entries of one shape. Depending on its kind, either `numbers` or `others` is empty.
 #[derive(Debug, Clone, PartialEq)]
 struct Column {
     shape: Shape,
     times: Vec<i64>,
+    provenances: Vec<Provenance>,
     numbers: Vec<f64>,
     others: Vec<Value>,
     /// Empty, or one for each entry.
@@ -60,6 +74,7 @@ impl Column {
         Self {
             shape: self.shape.clone(),
             times: pick(&self.times, rows),
+            provenances: pick(&self.provenances, rows),
             numbers: pick(&self.numbers, rows),
             others: pick(&self.others, rows),
             uncertainties: pick(&self.uncertainties, rows),
@@ -96,6 +111,8 @@ pub struct Entry<'a> {
     pub shape: &'a Shape,
     /// Nanoseconds since the Unix epoch.
     pub time: i64,
+    /// The round that brought it.
+    pub provenance: Provenance,
     /// The value as the instrument gave it.
     pub value: Value,
     /// Its standard uncertainty, if the instrument stated one.
@@ -111,8 +128,10 @@ pub struct Archive {
 }
 
 impl Archive {
-    /// Adds the readings of a round. Those without a time get that of the round, cut to a millisecond.
-    pub fn add_round(&mut self, observed: Observed, is_read_again: bool) {
+    /// Adds the readings of a round. Those without a time get that of the round, cut to a millisecond. `first` is the
+    /// provenance of the first reading.
+    pub fn add_round(&mut self, observed: Observed, first: Provenance, is_read_again: bool) {
+        let mut all = (first.index..).map(|index| Provenance { index, ..first });
         let Observed { instrument, step, time, observation } = observed;
         let called = to_millisecond(time);
         let shape = |kind, quantity, unit, confidence, mut attributes: BTreeMap<String, Value>| {
@@ -130,7 +149,15 @@ impl Archive {
             };
             let (shape, times) =
                 (shape(kind, quantity, unit, confidence, attributes), vec![time.unwrap_or(called)]);
-            self.add(Column { shape, times, numbers, others, uncertainties: Vec::from_iter(uncertainty) });
+            let provenances = Vec::from_iter(all.next());
+            self.add(Column {
+                shape,
+                times,
+                provenances,
+                numbers,
+                others,
+                uncertainties: Vec::from_iter(uncertainty),
+            });
         }
         for Series { quantity, unit, mut times, values, mut uncertainties, confidence, attributes } in
             observation.series
@@ -140,7 +167,15 @@ impl Archive {
                 uncertainties.resize(values.len(), first);
             }
             let shape = shape(Kind::Numbers, quantity, unit, confidence, attributes);
-            self.add(Column { shape, times, numbers: values, others: Vec::new(), uncertainties });
+            let provenances = all.by_ref().take(values.len()).collect();
+            self.add(Column {
+                shape,
+                times,
+                provenances,
+                numbers: values,
+                others: Vec::new(),
+                uncertainties,
+            });
         }
     }
 
@@ -157,7 +192,14 @@ impl Archive {
             kind: Kind::Failures,
         };
         let (times, others) = (vec![to_millisecond(time)], vec![Value::Text(message)]);
-        self.add(Column { shape, times, numbers: Vec::new(), others, uncertainties: Vec::new() });
+        self.add(Column {
+            shape,
+            times,
+            provenances: vec![Provenance::default()],
+            numbers: Vec::new(),
+            others,
+            uncertainties: Vec::new(),
+        });
     }
 
     /// Adds all entries of another archive.
@@ -172,6 +214,7 @@ impl Archive {
         let position = *self.positions.entry(column.key()).or_insert(self.columns.len());
         let Some(known) = self.columns.get_mut(position) else { return self.columns.push(column) };
         known.times.extend(column.times);
+        known.provenances.extend(column.provenances);
         known.numbers.extend(column.numbers);
         known.others.extend(column.others);
         known.uncertainties.extend(column.uncertainties);
@@ -208,6 +251,45 @@ impl Archive {
         new
     }
 
+    /// The entries of one instrument, or all.
+    #[must_use]
+    pub fn of_instrument(self, id: Option<&str>) -> Self {
+        let mut own = Self::default();
+        self.columns
+            .into_iter()
+            .filter(|column| id.is_none_or(|id| id == column.shape.instrument))
+            .for_each(|column| own.add(column));
+        own
+    }
+
+    /// Gives the entries of an instrument before a time to another id.
+    #[must_use]
+    pub fn renamed(self, id: &str, until: i64, name: &str) -> Self {
+        let mut renamed = Self::default();
+        for mut column in self.columns {
+            if column.shape.instrument == id {
+                let (before, after): (Vec<usize>, Vec<usize>) =
+                    (0..column.times.len()).partition(|row| column.times[*row] < until);
+                renamed.add(column.select(&after));
+                column = column.select(&before);
+                name.clone_into(&mut column.shape.instrument);
+            }
+            renamed.add(column);
+        }
+        renamed
+    }
+
+    /// The times of its first and its last entry.
+    pub fn span(&self) -> Option<(i64, i64)> {
+        let times = || self.columns.iter().flat_map(|column| &column.times).copied();
+        times().min().zip(times().max())
+    }
+
+    /// The shapes of its numbers.
+    pub fn numeric(&self) -> impl Iterator<Item = &Shape> {
+        self.columns.iter().map(|column| &column.shape).filter(|shape| shape.kind == Kind::Numbers)
+    }
+
     /// Whether it has neither readings nor failed rounds.
     pub fn is_empty(&self) -> bool {
         self.columns.is_empty()
@@ -228,6 +310,7 @@ impl Archive {
             column.times.iter().enumerate().map(|(row, time)| Entry {
                 shape: &column.shape,
                 time: *time,
+                provenance: column.provenances[row],
                 value: column.value(row),
                 uncertainty: column.uncertainties.get(row).copied(),
             })
@@ -247,7 +330,7 @@ impl Archive {
     /// The readings as one observation for each step.
     pub fn into_observed(self) -> Vec<Observed> {
         let mut steps: BTreeMap<(String, String), Observed> = BTreeMap::new();
-        for Column { shape, times, numbers, others, mut uncertainties } in self.columns {
+        for Column { shape, times, numbers, others, mut uncertainties, .. } in self.columns {
             let Shape { instrument, step, quantity, unit, confidence, attributes, kind, .. } = shape;
             if kind == Kind::Failures {
                 continue;

@@ -2,6 +2,7 @@ use inquisitor_findings::reading::Observation;
 use proptest::prelude::*;
 
 use super::*;
+use crate::DataFormat;
 
 const MINUTE: i64 = 60_000_000_000;
 const START: i64 = 1_800_000_000_000_000_000;
@@ -22,7 +23,9 @@ fn round(time: i64, times: Vec<i64>, values: Vec<f64>) -> Observed {
 
 fn archive(rounds: impl IntoIterator<Item = Observed>, is_read_again: bool) -> Archive {
     let mut archive = Archive::default();
-    rounds.into_iter().for_each(|observed| archive.add_round(observed, is_read_again));
+    rounds.into_iter().for_each(|observed| {
+        archive.add_round(observed, Provenance { submitted: 7, round: 3, index: 0 }, is_read_again);
+    });
     archive
 }
 
@@ -40,7 +43,7 @@ proptest! {
     ) {
         let (times, numbers) = rows.into_iter().unzip();
         let written = archive([round(START, times, numbers)], false);
-        prop_assert_eq!(Archive::decode(&written.encode().unwrap()).unwrap().columns, written.columns);
+        prop_assert_eq!(Archive::decode(&written.encode(DataFormat::V9).unwrap(), None).unwrap().columns, written.columns);
     }
 }
 
@@ -60,7 +63,7 @@ fn texts_large_integers_and_failures_come_back() {
     let observed = Observed { observation, ..round(START, Vec::new(), Vec::new()) };
     let mut written = archive([observed.clone()], false);
     written.add_failure("shelf", "execution/shelf", START, "no answer".into());
-    let read = Archive::decode(&written.encode().unwrap()).unwrap();
+    let read = Archive::decode(&written.encode(DataFormat::V9).unwrap(), None).unwrap();
     assert_eq!(read.failures().collect::<Vec<_>>(), [("execution/shelf", 1, "no answer")]);
     assert_eq!(read.into_observed(), [observed]);
 }
@@ -76,7 +79,7 @@ fn a_day_of_a_polled_logger_takes_less_than_four_bytes_a_reading() {
             vec![(40 + noise(minute, 2).rem_euclid(20)) as f64 / 10.0],
         )
     });
-    let bytes = archive(rounds, false).encode().unwrap().len();
+    let bytes = archive(rounds, false).encode(DataFormat::V9).unwrap().len();
     assert!(bytes < 4 * 1440, "{bytes}");
 }
 
@@ -93,6 +96,16 @@ fn a_row_that_is_read_again_counts_once_and_a_repeated_sample_twice() {
 
 #[test]
 fn bytes_that_are_cut_are_refused() {
-    let bytes = archive([round(0, vec![1, 2], vec![5.0, 6.0])], false).encode().unwrap();
-    assert!((0..bytes.len()).all(|length| Archive::decode(&bytes[..length]).is_err()));
+    let bytes = archive([round(0, vec![1, 2], vec![5.0, 6.0])], false).encode(DataFormat::V9).unwrap();
+    assert!((0..bytes.len()).all(|length| Archive::decode(&bytes[..length], None).is_err()));
+}
+
+#[test]
+fn one_instrument_is_read_alone_in_both_formats() {
+    let other = Observed { instrument: "other".into(), ..round(0, vec![3], vec![7.0]) };
+    let written = archive([round(0, vec![1, 2], vec![5.0, 6.0]), other], false);
+    for (format, round) in [(DataFormat::V7, 0), (DataFormat::V9, 3)] {
+        let read = Archive::decode(&written.encode(format).unwrap(), Some("other")).unwrap();
+        assert_eq!(Vec::from_iter(read.entries().map(|one| (one.time, one.provenance.round))), [(3, round)]);
+    }
 }

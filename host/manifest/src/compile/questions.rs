@@ -31,6 +31,42 @@ impl<'a> Compiler<'a> {
             let at = listed.and_then(|list| list.item(index));
             self.requirement(at, &format!("requirements[{index}]"), requirement, &plugins);
         }
+        self.unwatched(&plugins);
+    }
+
+    /// Warns of a continuous instrument that has no limits, although others have.
+    fn unwatched(&mut self, plugins: &[&PluginInfo]) {
+        let manifest = self.manifest;
+        for (index, (instrument, plugin)) in manifest.instruments.iter().zip(plugins).enumerate() {
+            let may_give = |quantity: &str| {
+                declares(plugin, quantity)
+                    || declares(plugin, ANY_QUANTITY)
+                    || manifest.derived.iter().any(|one| one.quantity == quantity)
+            };
+            let covers = |asked: &Requirement| {
+                may_give(&asked.quantity)
+                    && (asked.instruments.is_empty() || asked.instruments.contains(&instrument.id))
+            };
+            if instrument.probe_interval.is_some()
+                && !manifest.requirements.is_empty()
+                && !manifest.requirements.iter().any(covers)
+            {
+                let at = self.field(&["instruments"]).and_then(|list| list.item(index));
+                let message = format!(
+                    "no requirement covers {}, so it has no limits and raises no alarm",
+                    quote(&instrument.id)
+                );
+                let help =
+                    "add it to the `instruments` of a requirement, or write a requirement for it".to_owned();
+                self.complain(
+                    at,
+                    &format!("instruments[{index}]"),
+                    Code::UnwatchedInstrument,
+                    message,
+                    Some(help),
+                );
+            }
+        }
     }
 
     fn requirement(&mut self, at: Option<At<'a>>, path: &str, asked: &Requirement, plugins: &[&PluginInfo]) {

@@ -64,6 +64,19 @@ pub enum Axiom {
     },
 }
 
+impl Axiom {
+    /// The quantity that it speaks of. An expression may speak of any.
+    pub fn quantity(&self) -> Option<&str> {
+        match self {
+            Self::Bounds { quantity, .. }
+            | Self::Rate { quantity, .. }
+            | Self::Frozen { quantity, .. }
+            | Self::Agreement { quantity, .. } => Some(quantity),
+            Self::Expression { .. } => None,
+        }
+    }
+}
+
 /// The centre from which disagreement is measured.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

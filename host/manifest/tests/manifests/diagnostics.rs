@@ -126,6 +126,15 @@ fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
         (Code::TooLarge, "#".repeat(MAX_MANIFEST_BYTES + 1), "", "", "4194304"),
         (Code::TooLarge, bomb(), "", "*e", "aliases counted"),
         (Code::TooDeep, "[".repeat(70), "", "[", "64 levels"),
+        (
+            Code::UnwatchedInstrument,
+            good_but("channel: 1 } }", "channel: 1 }, probeInterval: 1s }").replace("instrument: t }", "instrument: t }\n        - { name: v, type: measurement, instrument: u }")
+                + "  - { type: thermal, id: u, parameters: { channel: 2 } }\n\
+                   requirements: [{ quantity: temperature, unit: Cel, max: 8, instruments: [u] }]",
+            "instruments[0]",
+            "{ type: thermal, id: t, parameters: { channel: 1 }, probeInterval: 1s }",
+            "raises no alarm",
+        ),
         (Code::YamlSyntax, "a: [1\nb: }".into(), "", ":", "not valid YAML"),
         (Code::YamlSyntax, "a: &x [*x]".into(), "", "*x", "holds it"),
         (Code::Empty, "# nothing\n".into(), "", "", "no manifest"),

@@ -10,11 +10,10 @@ use std::io::Write;
 
 use futures::future::BoxFuture;
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::redraw::PeriodBasis;
-use inquisitor_journal::lineage::{ChunkData, Period};
+use inquisitor_engine::redraw::{Edit, PeriodBasis};
+use inquisitor_journal::lineage::Period;
 use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording, decompress};
 use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, LineageStore as _, StepRecord};
-use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_sources::without_tenant;
@@ -23,7 +22,7 @@ pub use self::error::ExportError;
 use self::error::Result;
 use self::ledger::{Found, Ledger};
 use self::members::Members;
-use crate::entries::Said;
+use crate::entries::{Said, time};
 use crate::layout::{self, Attempt};
 
 /// Writes the bundle of an inquiry that has concluded, or of one of its closed periods.
@@ -50,19 +49,19 @@ pub fn export<'a>(
         export.members.add(layout::README, include_str!("README.txt")).await?;
         export.members.add(layout::SIGNERS, keys).await?;
         export.members.add(layout::CHECKPOINT, ledger.signed.to_string()).await?;
-        export.finding(&closing, period).await?;
+        for Edit { predecessor, .. } in export.finding(&closing, period).await? {
+            ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
+            // Retention may have removed it, and the verifier says so.
+            if let Some(plan) = conductor.stored_plan(&predecessor).await? {
+                export.members.add(layout::earlier_plan(&predecessor), plan).await?;
+            }
+        }
         let plan = export.question().await?;
         let attempts = export.steps(&plan, period.map(|_| closed)).await?;
         ledger.add(&mut export.members, closing).await?;
         ledger.add_steps(&mut export.members, id, attempts).await?;
         export.members.finish(conductor.signer()).await
     })
-}
-
-/// When an entry was made, in nanoseconds since the Unix epoch.
-fn time(entry: &Entry) -> i64 {
-    let time = entry.time.parse::<jiff::Timestamp>().ok();
-    time.and_then(|time| time.as_nanosecond().try_into().ok()).unwrap_or(i64::MAX)
 }
 
 struct Export<'a> {
@@ -73,8 +72,9 @@ struct Export<'a> {
 }
 
 impl Export<'_> {
-    /// Adds the finding and its artifacts, and for a period the readings that it was drawn from.
-    async fn finding(&mut self, closing: &Found, period: Option<&Period>) -> Result<()> {
+    /// Adds the finding and its artifacts, and for a period the readings that it was drawn from. Returns the edits in the period.
+    async fn finding(&mut self, closing: &Found, period: Option<&Period>) -> Result<Vec<Edit>> {
+        let mut edits = Vec::new();
         let (json, inline) = match period {
             None => (self.conductor.finding(self.id).await?.map(|stored| stored.json), InlineReports::new()),
             Some(period) => match self.conductor.period_finding(self.id, period.until).await? {
@@ -97,6 +97,7 @@ impl Export<'_> {
             if artifact.name == BASIS && period.is_some() {
                 let basis: PeriodBasis = serde_json::from_slice(&bytes)?;
                 ends.extend(basis.earlier.iter().map(|earlier| earlier.until));
+                edits = basis.edits;
             }
             self.members.add(layout::artifact(&artifact.name), bytes).await?;
         }
@@ -104,12 +105,12 @@ impl Export<'_> {
             // Retention may have removed them, and the verifier says so.
             let Some(chunk) = self.conductor.period_readings(self.id, until).await? else { continue };
             let path = layout::readings(&chunk.digest());
-            match chunk.data {
-                ChunkData::Inline(bytes) => self.members.add(path, bytes).await?,
-                ChunkData::Blob(digest) => self.blob(path, &digest).await?,
+            match chunk.inline() {
+                Ok(bytes) => self.members.add(path, bytes.to_vec()).await?,
+                Err(digest) => self.blob(path, digest).await?,
             }
         }
-        Ok(())
+        Ok(edits)
     }
 
     /// Adds the manifest, the plan, the plugins, and the files that came with the submission.

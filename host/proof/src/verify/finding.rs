@@ -1,8 +1,10 @@
 //! Draws the finding again, and compares it with the recorded one.
 
 use inquisitor_engine::redraw::{self, PeriodBasis, RedrawError, RoundsBasis};
-use inquisitor_findings::finding::{Finding, RULES, Verdict};
+use inquisitor_findings::answer;
+use inquisitor_findings::finding::{Decision, Finding, RULES, RequirementFinding, Verdict};
 use inquisitor_findings::format::counted;
+use inquisitor_findings::revisions::Replaced;
 use inquisitor_journal::BASIS;
 use inquisitor_journal::archive::Archive;
 use inquisitor_manifest::plan::Plan;
@@ -27,8 +29,22 @@ pub(super) struct Recorded {
 #[derive(Deserialize)]
 pub(super) struct Head {
     pub(super) verdict: Verdict,
-    pub(super) reasons: Vec<String>,
+    reasons: Vec<String>,
+    #[serde(default)]
+    requirements: Vec<serde_json::Value>,
     rules: Option<u32>,
+}
+
+impl Head {
+    /// The reason about the first requirement that failed, or else the first reason.
+    pub(super) fn reason(&self) -> Option<String> {
+        let requirements =
+            self.requirements.iter().filter_map(|one| RequirementFinding::deserialize(one).ok());
+        let mut failed = requirements
+            .filter(|one| one.decision == Decision::DoesNotConform)
+            .map(|one| answer::sentence(&one));
+        failed.find(|reason| self.reasons.contains(reason)).or_else(|| self.reasons.first().cloned())
+    }
 }
 
 impl Recorded {
@@ -121,6 +137,7 @@ async fn period(
     let earlier =
         basis.iter().flat_map(|basis| &basis.earlier).map(|earlier| archive(audit, &earlier.readings, BASIS));
     let earlier: Option<Vec<Archive>> = earlier.collect::<Result<Vec<_>>>()?.into_iter().collect();
+    let replaced = replaced(audit, entries, basis.as_ref())?;
     let (own, earlier, basis) = match (own, earlier, basis) {
         (Some(own), Some(earlier), Some(basis)) => (own, earlier, basis),
         (_, _, None) => {
@@ -128,21 +145,25 @@ async fn period(
         }
         _ => return Ok(Err("retention has removed readings that it needs".to_owned())),
     };
+    let Some(replaced) = replaced else {
+        return Ok(Err("retention has removed a plan from before an edit".to_owned()));
+    };
     let why = "What the host says in basis.json: the data that it could not read, and its remarks on the bounds of the period.";
     audit.found.not_proved.push(why.to_owned());
+    let edited = if replaced.is_empty() { "" } else { " A bundle has no recordings from before an edit." };
     steps.finals.retain(|round, _| steps.replayed.contains(round));
     let (finding, all, unseen, left_out) = compute(FINDING, move || {
         let span = basis.from..basis.until;
         let within = |archive: &Archive| archive.filtered(|time| span.contains(&time));
         let (judged, replayed) = (within(&own), within(&redraw::archive(&plan, steps.finals)));
         let (unseen, left_out) = (judged.without(&replayed).readings(), replayed.without(&judged).readings());
-        (redraw::period(&plan, &own, &earlier, basis), judged.readings(), unseen, left_out)
+        (redraw::period(&plan, &replaced, &own, &earlier, basis), judged.readings(), unseen, left_out)
     })
     .await?;
     if unseen > 0 {
         audit.found.gaps.push(format!(
-            "No replay gave {unseen} of the period's {}. A host keeps the recordings of its last rounds only (execution.history).",
-            counted(all as u64, "reading")
+            "No replay gave {unseen} of the period's {}. A host keeps the recordings of its last rounds only (execution.history).{edited}",
+ counted(all as u64, "reading")
         ));
     }
     if left_out > 0 {
@@ -152,13 +173,35 @@ async fn period(
     Ok(Ok(finding))
 }
 
+/// The plans that were replaced during a period, as the ledger has them. `None` if retention had removed one before the export.
+fn replaced(
+    audit: &mut Audit,
+    entries: &Entries,
+    basis: Option<&PeriodBasis>,
+) -> Result<Option<Vec<Replaced>>> {
+    let (mut plans, mut edits, mut until) = (Vec::new(), Vec::new(), entries.began);
+    for (began, id, submitted) in &entries.earlier {
+        let path = layout::earlier_plan(id);
+        let plan = audit
+            .has(&path)
+            .then(|| parse(&path, &audit.pinned(&path, &submitted.said.plan, &submitted.member)?));
+        plans.insert(0, plan.transpose()?.map(|plan| Replaced { plan, until }));
+        edits.insert(0, redraw::Edit { predecessor: id.clone(), at: until });
+        until = *began;
+    }
+    if basis.is_some_and(|basis| basis.edits != edits || basis.from < until) {
+        audit.differs(BASIS, "its edits are not those that the ledger has for the period");
+    }
+    Ok(plans.into_iter().collect())
+}
+
 /// The readings of a period; `None` if retention had removed them before the export.
 fn archive(audit: &mut Audit, digest: &str, named_by: &str) -> Result<Option<Archive>> {
     let path = layout::readings(digest);
     if !audit.has(&path) {
         return Ok(None);
     }
-    Archive::decode(&audit.pinned(&path, digest, named_by)?)
+    Archive::decode(&audit.pinned(&path, digest, named_by)?, None)
         .map(Some)
         .map_err(|error| unreadable(&path, error))
 }

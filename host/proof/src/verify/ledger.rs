@@ -6,7 +6,7 @@ use inquisitor_ledger::{Entry, Frontier, SignedCheckpoint, TlogProof, leaf_hash,
 
 use super::audit::{Audit, Result, unreadable};
 use super::verification::Difference;
-use crate::entries::{Concluded, Recorded, Said, Submitted};
+use crate::entries::{Concluded, Recorded, Said, Submitted, time};
 use crate::layout::{self, Attempt, CHECKPOINT};
 
 /// What an entry says, and the member that it is in.
@@ -20,6 +20,10 @@ pub(super) struct Entries {
     /// The inquiry whose plan the finding has.
     pub(super) inquiry: String,
     pub(super) submitted: Stated<Submitted>,
+    /// When that was, in nanoseconds since the Unix epoch.
+    pub(super) began: i64,
+    /// The submissions of its predecessors with their times, newest first.
+    pub(super) earlier: Vec<(i64, String, Stated<Submitted>)>,
     pub(super) concluded: Stated<Concluded>,
     /// When the finding was recorded (RFC 3339).
     pub(super) time: String,
@@ -47,14 +51,17 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
         Said::InquiryConcluded(concluded) => (entry.inquiry, concluded, None),
         _ => return Err(lacks("a finding")),
     };
-    let (concluded, mut submitted, mut attempts) =
-        (Stated { said: concluded, member }, None, BTreeMap::new());
+    let (concluded, mut submissions, mut attempts) =
+        (Stated { said: concluded, member }, BTreeMap::new(), BTreeMap::new());
     for Stated { said: (entry, said), member } in entries {
         match said {
+            Said::InquirySubmitted(said) if !submissions.contains_key(&entry.inquiry) => {
+                submissions.insert(entry.inquiry.clone(), (time(&entry), Stated { said, member }));
+            }
             _ if entry.inquiry != inquiry => {
                 audit.differs(&member, "it is about another inquiry than the finding");
             }
-            Said::InquirySubmitted(said) if submitted.is_none() => submitted = Some(Stated { said, member }),
+
             Said::StepRecorded(said) if !attempts.contains_key(&said.attempt) => {
                 attempts.insert(said.attempt, Stated { said, member });
             }
@@ -62,8 +69,18 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
             _ => audit.differs(&member, "another entry of the bundle records the same event"),
         }
     }
-    let submitted = submitted.ok_or_else(|| lacks("the submission"))?;
-    Ok(Entries { inquiry, submitted, concluded, time: entry.time, period, attempts })
+    let own = submissions.remove(&inquiry);
+    let (mut earlier, mut next) =
+        (Vec::new(), own.as_ref().and_then(|(_, own)| own.said.predecessor.clone()));
+    while let Some((id, (at, before))) = next.and_then(|id| submissions.remove_entry(&id)) {
+        next = before.said.predecessor.clone();
+        earlier.push((at, id, before));
+    }
+    for (_, other) in submissions.values() {
+        audit.differs(&other.member, "it is about another inquiry than the finding");
+    }
+    let (began, submitted) = own.ok_or_else(|| lacks("the submission"))?;
+    Ok(Entries { inquiry, submitted, began, earlier, concluded, time: entry.time, period, attempts })
 }
 
 /// The entry at an index, and the records of rounds that it stands for.

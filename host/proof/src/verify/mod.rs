@@ -62,7 +62,7 @@ async fn check(audit: &mut Audit, signer: Option<&VerifierKey>, runtime: &Runtim
         name: question.plan.name.clone(),
         period: entries.period.as_ref().map(|(name, _)| name.clone()),
         verdict: recorded.head.verdict,
-        reason: recorded.head.reasons.first().cloned(),
+        reason: recorded.head.reason(),
         recorded: entries.time.clone(),
     });
     match (question.mismatch.take(), recorded.has_same_rules()) {

@@ -14,6 +14,9 @@ const MIN_WIDTH: f64 = 1.5;
 const SHADE: f64 = 0.12;
 const DEEP_SHADE: f64 = 0.3;
 const GUARD_SHADE: f64 = 0.13;
+/// A pause is a bar along the top, so that it hides no excursion.
+const PAUSE_HEIGHT: f64 = 6.0;
+const PAUSE_SHADE: f64 = 0.8;
 
 /// A requirement with its figures in the chart's unit.
 pub(super) struct Limits<'a> {
@@ -90,6 +93,12 @@ impl<'a> Limits<'a> {
             }
             let areas = spans.into_iter().map(|(left, right)| rectangle((left, top), (right, bottom)));
             frame.drawing.areas(areas.collect(), ink_of(decision), SHADE);
+        }
+        let paused =
+            self.subjects.iter().flat_map(|subject| &subject.paused).map(|pause| (pause.from, pause.until));
+        for (left, right) in merged(x, paused) {
+            frame.drawing.area((left, top), (right, top + PAUSE_HEIGHT), Ink::Muted, PAUSE_SHADE);
+            frame.explain(Key::Area(Ink::Muted, PAUSE_SHADE), "alarms paused");
         }
         let gaps = self.subjects.iter().flat_map(|subject| &subject.gaps).map(|gap| (gap.from, gap.until));
         for (left, right) in merged(x, gaps) {

@@ -45,6 +45,8 @@ pub struct Plot {
     pub excursions: Vec<(f64, f64, bool)>,
     /// The listed stretches of time that were not seen.
     pub gaps: Vec<(f64, f64)>,
+    /// The stretches of time in which alarms were paused.
+    pub paused: Vec<(f64, f64)>,
     /// The number of readings that the lines stand for.
     pub readings: usize,
     /// Whether the lines have only the least and the greatest reading of each short stretch.
@@ -109,6 +111,7 @@ impl Plot {
             guard_bands: Vec::new(),
             excursions: Vec::new(),
             gaps: Vec::new(),
+            paused: Vec::new(),
             readings: records.series.iter().map(|series| series.usable.count + series.excluded.count).sum(),
             is_reduced: records.series.iter().any(|series| series.usable.is_reduced()),
             left_out: records.left_out,
@@ -140,6 +143,9 @@ impl Plot {
             .iter()
             .filter(|one| asked.subjects.len() == 1 && self.has_times || is_drawn(&one.subject))
         {
+            self.paused.extend(
+                subject.paused.iter().map(|pause| (milliseconds(pause.from), milliseconds(pause.until))),
+            );
             let is_permitted = subject.decision == Decision::Conforms;
             let excursions = subject.excursions.iter();
             self.excursions.extend(

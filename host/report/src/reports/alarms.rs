@@ -58,7 +58,7 @@ impl Report<'_, '_> {
             },
         );
         let subject = incident.topic.subject.clone();
-        vec![alarm.id.to_string(), subject, incident.in_words(), self.second(incident.since), until]
+        vec![alarm.id.to_string(), subject, alarm.in_words(), self.second(incident.since), until]
     }
 
     fn pause(&self, pause: &Pause) -> String {

@@ -18,7 +18,7 @@ fn report(format: ArtifactFormat) -> Vec<u8> {
         let (quantity, unit) = ("temperature".into(), "Cel".into());
         let incident =
             Incident { topic, quantity, unit, limit, value: Some(9.4), since: at(1), raised: at(2) };
-        Alarm { id, inquiry: "q".into(), opened: at(2), incident, closing, acknowledgement }
+        Alarm { id, inquiry: "q".into(), opened: at(2), incident, closing, acknowledgement, progress: None }
     };
     let back = Some(Closing { until: at(3), value: Some(5.0) });
     let log = AlarmLog {

@@ -9,7 +9,7 @@ use inquisitor_report::media_type;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
+use super::auth::{Caller, Named};
 use super::binary::Binary;
 use super::download;
 use super::extract::{NoQuery, Path, has_already};
@@ -29,10 +29,10 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     get,
     path = "/v1/inquiries/{id}/artifacts",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses((status = 200, description = "The reports.", body = Artifacts), OfSomething)
 )]
-async fn list(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Json<Artifacts>> {
+async fn list(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Json<Artifacts>> {
     inquiries::artifacts(&app, &principal, &id).await.map(Json)
 }
 
@@ -42,7 +42,7 @@ async fn list(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery
     path = "/v1/inquiries/{id}/artifacts/{name}",
     tag = "inquiries",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
         ("name" = String, Path, description = "Name of the report.", example = "detailed_report.html"),
         ("If-None-Match" = Option<String>, Header, description = "`ETag` of an earlier answer."),
     ),
@@ -56,7 +56,8 @@ async fn list(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery
 )]
 async fn artifact(
     Caller(app, principal): Caller,
-    Path((id, name)): Path<(String, String)>,
+    Named(id): Named,
+    Path((_id, name)): Path<(String, String)>,
     _: NoQuery,
     headers: HeaderMap,
 ) -> Result<Response> {

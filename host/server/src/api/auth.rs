@@ -8,10 +8,12 @@ use axum::response::{IntoResponse as _, Response};
 use http::request::Parts;
 use http::{HeaderValue, StatusCode, header};
 
+use super::extract::Path;
 use crate::app::App;
 use crate::gate::{Cookies, NO_GOOD_KEY, Principal, SESSION_COOKIE, basic_challenge, cookie};
 use crate::listen::{OpenConnection, RequestId};
 use crate::problem::{Kind, Problem, Result};
+use crate::queries::inquiries;
 
 /// Middleware before every route that takes a key: lets a request in if its key is good and its tenant is within its rate.
 ///
@@ -59,5 +61,22 @@ impl FromRequestParts<Arc<App>> for Caller {
         let principal = parts.extensions.get().cloned();
         let nobody = || Problem::new(Kind::Unauthorized, NO_GOOD_KEY);
         Ok(Self(app.clone(), principal.ok_or_else(nobody)?))
+    }
+}
+
+/// Extracts the id of the inquiry that the path's `{id}` names, which may be the id of its manifest.
+pub(crate) struct Named(pub(crate) String);
+
+impl FromRequestParts<Arc<App>> for Named {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
+        #[derive(serde::Deserialize)]
+        struct Id {
+            id: String,
+        }
+        let Caller(_, principal) = Caller::from_request_parts(parts, app).await?;
+        let Path(Id { id }) = Path::from_request_parts(parts, app).await?;
+        Box::pin(inquiries::resolve(app, &principal, id)).await.map(Self)
     }
 }

@@ -9,7 +9,7 @@ use tokio_util::io::ReaderStream;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
+use super::auth::{Caller, Named};
 use super::binary::Binary;
 use super::download;
 use super::extract::{NoQuery, Path};
@@ -31,14 +31,14 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 /// A tar file with the finding and all that it rests on. `inquisitor verify` checks it without this host.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/bundle", tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses(
         (status = 200, description = "The bundle.", body = inline(Binary), content_type = "application/x-tar"),
         (status = 409, description = "The inquiry has no final finding.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
     )
 )]
-async fn of_inquiry(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Response> {
+async fn of_inquiry(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
     send(&app, &principal, &id, None).await
 }
 
@@ -46,14 +46,15 @@ async fn of_inquiry(Caller(app, principal): Caller, Path(id): Path<String>, _: N
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}/bundle", tag = "monitoring",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
         ("period" = String, Path, description = "Name of a closed period.", example = "2026-03-29"),
     ),
     responses((status = 200, description = "The bundle.", body = inline(Binary), content_type = "application/x-tar"), OfSomething)
 )]
 async fn of_period(
     Caller(app, principal): Caller,
-    Path((id, period)): Path<(String, String)>,
+    Named(id): Named,
+    Path((_id, period)): Path<(String, String)>,
     _: NoQuery,
 ) -> Result<Response> {
     send(&app, &principal, &id, Some(&period)).await

@@ -9,6 +9,7 @@ use http::{HeaderValue, header};
 use inquisitor_resources::shares::Share;
 
 use super::large;
+use crate::queries::readings::Lines;
 
 /// Browsers may only show an artifact, with its inline styles and `data:` images.
 const POLICY: &str =
@@ -27,6 +28,12 @@ pub(super) fn streamed(name: &str, media_type: &'static str, length: u64, body: 
         (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     ];
     (headers, body).into_response()
+}
+
+pub(super) fn csv(name: &str, lines: Lines) -> Response {
+    let mut response = streamed(name, "text/csv; charset=utf-8; header=present", 0, Body::from_stream(lines));
+    response.headers_mut().remove(header::CONTENT_LENGTH);
+    response
 }
 
 /// Tells browsers to save the report under its name. All but plain characters become `_`.

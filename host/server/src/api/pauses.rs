@@ -6,7 +6,7 @@ use http::StatusCode;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
+use super::auth::{Caller, Named};
 use super::extract::{NoQuery, Path};
 use super::json::Json;
 use super::problems::OfSomething;
@@ -25,14 +25,10 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 /// List the pauses of an inquiry.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/pauses", tag = "monitoring",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses((status = 200, description = "The pauses.", body = Pauses), OfSomething)
 )]
-async fn list(
-    Caller(app, principal): Caller,
-    Path(id): Path<String>,
-    _: NoQuery,
-) -> Result<axum::Json<Pauses>> {
+async fn list(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<axum::Json<Pauses>> {
     pauses::list(&app, &principal, &id).await.map(axum::Json)
 }
 
@@ -41,7 +37,7 @@ async fn list(
 /// No alarm opens during a pause, and no reminder is sent. Its readings are judged like all others, and the reports show it.
 #[utoipa::path(
     post, path = "/v1/inquiries/{id}/pauses", tag = "monitoring", request_body = NewPause,
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses(
         (status = 201, description = "It is planned.", body = Pause),
         (status = 409, description = "The inquiry has ended, or has no alarms.", body = Problem, content_type = "application/problem+json"),
@@ -52,7 +48,7 @@ async fn list(
 )]
 async fn plan(
     Caller(app, principal): Caller,
-    Path(id): Path<String>,
+    Named(id): Named,
     _: NoQuery,
     Json(new): Json<NewPause>,
 ) -> Result<(StatusCode, axum::Json<Pause>)> {
@@ -64,7 +60,7 @@ async fn plan(
 #[utoipa::path(
     post, path = "/v1/inquiries/{id}/pauses/{pause}/end", tag = "monitoring",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
         ("pause" = u64, Path, description = "Id of the pause."),
     ),
     responses(
@@ -75,7 +71,8 @@ async fn plan(
 )]
 async fn end(
     Caller(app, principal): Caller,
-    Path((id, pause)): Path<(String, u64)>,
+    Named(id): Named,
+    Path((_id, pause)): Path<(String, u64)>,
     _: NoQuery,
 ) -> Result<StatusCode> {
     admission::alarms::end_pause(&app, &principal, &id, pause).await.map(|()| StatusCode::NO_CONTENT)

@@ -7,7 +7,7 @@ use axum::response::Response;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
+use super::auth::{Caller, Named};
 use super::binary::Binary;
 use super::download;
 use super::extract::{NoQuery, Path, Query};
@@ -18,6 +18,7 @@ use crate::queries::page::Page;
 use crate::queries::periods::{self, ListQuery};
 
 pub use crate::queries::periods::{Period, PeriodDetails};
+pub use crate::queries::range::range_name;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
@@ -32,12 +33,12 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 /// The list includes the periods of the inquiry's predecessors and successors.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods", tag = "monitoring",
-    params(("id" = String, Path, description = "Id of the inquiry."), ListQuery),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), ListQuery),
     responses((status = 200, description = "A page of periods.", body = Page<Period>), OfSomething)
 )]
 async fn list(
     Caller(app, principal): Caller,
-    Path(id): Path<String>,
+    Named(id): Named,
     Query(query): Query<ListQuery>,
 ) -> Result<Json<Page<Period>>> {
     periods::list(&app, &principal, &id, query).await.map(Json)
@@ -47,14 +48,15 @@ async fn list(
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}", tag = "monitoring",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
-        ("period" = String, Path, description = "Name of a closed period, or `current` for the one that runs.", example = "2026-03-29"),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
+        ("period" = String, Path, description = "Name of a closed period, `current` for the one that runs, or a range: `FROM..UNTIL` or `FROM..UNTIL@INSTRUMENT`.", example = "2026-03-29"),
     ),
     responses((status = 200, description = "The period.", body = PeriodDetails), OfSomething)
 )]
 async fn details(
     Caller(app, principal): Caller,
-    Path((id, period)): Path<(String, String)>,
+    Named(id): Named,
+    Path((_id, period)): Path<(String, String)>,
     _: NoQuery,
 ) -> Result<Json<PeriodDetails>> {
     periods::details(&app, &principal, &id, &period).await.map(Json)
@@ -64,8 +66,8 @@ async fn details(
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}/artifacts/{name}", tag = "monitoring",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
-        ("period" = String, Path, description = "Name of a closed period, or `current` for the one that runs.", example = "2026-03-29"),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
+        ("period" = String, Path, description = "Name of a closed period, `current` for the one that runs, or a range: `FROM..UNTIL` or `FROM..UNTIL@INSTRUMENT`.", example = "2026-03-29"),
         ("name" = String, Path, description = "Name of the report.", example = "compliance_report.pdf"),
     ),
     responses(
@@ -77,7 +79,8 @@ async fn details(
 )]
 async fn report(
     Caller(app, principal): Caller,
-    Path((id, period, name)): Path<(String, String, String)>,
+    Named(id): Named,
+    Path((_id, period, name)): Path<(String, String, String)>,
     _: NoQuery,
 ) -> Result<Response> {
     let turn = app.budgets.large_response(principal.sees()).await?;
@@ -87,26 +90,23 @@ async fn report(
 
 /// All readings of a period as CSV.
 ///
-/// The values are as the instruments gave them, before any calibration. They are sorted by instrument and quantity, then by time.
+/// `value` is as the instrument gave it, and `corrected_value` is after its calibration. The readings of a period are sorted by
+/// instrument and quantity, then by time. A long range has several such blocks.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/periods/{period}/readings", tag = "monitoring",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
-        ("period" = String, Path, description = "Name of a closed period, or `current` for the one that runs.", example = "2026-03-29"),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
+        ("period" = String, Path, description = "Name of a closed period, `current` for the one that runs, or a range: `FROM..UNTIL` or `FROM..UNTIL@INSTRUMENT`.", example = "2026-03-29"),
     ),
     responses((status = 200, description = "The readings.", content((String = "text/csv"))), OfSomething)
 )]
 async fn readings(
     Caller(app, principal): Caller,
-    Path((id, period)): Path<(String, String)>,
+    Named(id): Named,
+    Path((_id, period)): Path<(String, String)>,
     _: NoQuery,
 ) -> Result<Response> {
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let (period, bytes) = periods::readings(&app, &principal, &id, &period).await?;
-    Ok(download::response(
-        turn,
-        &format!("{period}_readings.csv"),
-        "text/csv; charset=utf-8; header=present",
-        bytes,
-    ))
+    let (period, stored) = periods::readings(&app, &principal, &id, &period).await?;
+    Ok(download::csv(&format!("{period}_readings.csv"), stored.csv(app, principal, turn)?))
 }

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use axum::Json;
-use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use http::{HeaderMap, header};
+use http::HeaderMap;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
-use super::extract::{Path, Query, prefers};
+use super::auth::{Caller, Named};
+use super::download;
+use super::extract::{Query, prefers};
 use super::problems::OfSomething;
 use crate::app::App;
 use crate::problem::Result;
@@ -26,13 +26,14 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 /// The readings of an inquiry.
 ///
 /// Sorted by step of the plan, then by round, then as the instrument gave them. JSON comes in pages. CSV (RFC 4180, with a
-/// header) has all readings. In CSV everything but numbers is quoted, and a text that spreadsheets would take for a formula
+/// header) has all readings, also the archived ones of a continuous inquiry and its predecessors.
+/// In CSV everything but numbers is quoted, and a text that spreadsheets would take for a formula
 /// has an apostrophe before it.
 #[utoipa::path(
     get,
     path = "/v1/inquiries/{id}/readings",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry."), ReadingsQuery),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), ReadingsQuery),
     responses(
         (status = 200, description = "The readings.", content(
             (Page<ReadingItem> = "application/json"),
@@ -43,7 +44,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 )]
 async fn list(
     Caller(app, principal): Caller,
-    Path(id): Path<String>,
+    Named(id): Named,
     Query(query): Query<ReadingsQuery>,
     headers: HeaderMap,
 ) -> Result<Response> {
@@ -55,11 +56,5 @@ async fn list(
         return Ok(Json(readings::list(&app, &principal, &id, query).await?).into_response());
     }
     let lines = readings::csv(app, principal, &id, query).await?;
-    let name = id.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-    let headers = [
-        (header::CONTENT_TYPE, "text/csv; charset=utf-8; header=present".to_owned()),
-        (header::CONTENT_DISPOSITION, format!("attachment; filename=\"readings-{name}.csv\"")),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
-    ];
-    Ok((headers, Body::from_stream(lines)).into_response())
+    Ok(download::csv(&format!("readings-{id}.csv"), lines))
 }

@@ -28,6 +28,9 @@ const SET_BY: u64 = 60_000_000_000;
 /// After a larger step, nothing is removed for its age for this long. What a wrong clock removes does not come back.
 const DISTRUST: Duration = Duration::from_secs(3600);
 
+/// How long readings outside periods are kept if no policy says, in nanoseconds: a year, and the time to audit it.
+const SERIES: u64 = 400 * 86_400_000_000_000;
+
 /// Notices when the system's clock is set.
 #[derive(Default)]
 struct ClockWatch(Option<Clock>);
@@ -95,6 +98,11 @@ impl Run {
 }
 
 async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
+    let began = Instant::now();
+    if is_trusted && let Err(problem) = remove_series(app).await {
+        tracing::warn!(problem = problem.detail, "old readings could not be removed");
+    }
+    run.searched += began.elapsed();
     let registry = app.conductor.registry();
     let tenants = registry.tenants().map(|tenant| (&tenant.name, tenant.policy.retention));
     for (tenant, own) in tenants {
@@ -106,6 +114,25 @@ async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
             tracing::warn!(tenant, problem = problem.detail, "old inquiries could not be removed");
         }
     }
+}
+
+/// Removes the old readings that belong to no period.
+async fn remove_series(app: &App) -> Result<u64> {
+    let registry = app.conductor.registry();
+    let expired = |(inquiry, tenant, oldest): (String, String, i64)| {
+        let retention = registry
+            .tenant(&tenant)
+            .map(|own| own.policy.retention)
+            .unwrap_or_default()
+            .and(app.config.retention);
+        let period = retention.readings.unwrap_or(SERIES).min(retention.inquiries.unwrap_or(u64::MAX));
+        let before = now().saturating_sub_unsigned(period);
+        let change =
+            LineageChange::ExpireSeries { before, rule: format!("retention: readings {}", duration(period)) };
+        (oldest < before).then(|| Command::Lineage { inquiry, change, at: now() })
+    };
+    let commands = Vec::from_iter(app.conductor.oldest_series().await?.into_iter().filter_map(expired));
+    propose_all(app, commands.into_iter()).await
 }
 
 async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run) -> Result<()> {

@@ -7,8 +7,8 @@ use inquisitor_report::Plot;
 use serde::Deserialize;
 
 use super::frame::Frame;
-use crate::api::auth::Caller;
-use crate::api::extract::{Path, Query};
+use crate::api::auth::{Caller, Named};
+use crate::api::extract::Query;
 use crate::problem::Result;
 use crate::queries::{chart, inquiries};
 
@@ -26,7 +26,7 @@ pub(super) struct ChartQuery {
 
 pub(super) async fn json(
     Caller(app, principal): Caller,
-    Path(id): Path<String>,
+    Named(id): Named,
     Query(query): Query<ChartQuery>,
 ) -> Result<Json<Plot>> {
     let ChartQuery { quantity, period, from, until } = query;
@@ -42,7 +42,7 @@ pub(super) async fn json(
 pub(super) async fn svg(
     Caller(app, principal): Caller,
     frame: Frame,
-    Path(id): Path<String>,
+    Named(id): Named,
     Query(ChartQuery { quantity, period, .. }): Query<ChartQuery>,
 ) -> Result<Response> {
     let summary = inquiries::readable(&app, &principal, &id).await?;

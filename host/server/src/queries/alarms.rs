@@ -45,6 +45,12 @@ pub struct Alarm {
     pub limit: Option<f64>,
     /// The reading that raised the alarm, or the last one before a silence.
     pub value: Option<f64>,
+    /// The present value; `null` for a silence, and once the alarm has closed.
+    #[serde(default)]
+    pub latest: Option<f64>,
+    /// The reading that was farthest beyond the limit; `null` for a silence.
+    #[serde(default)]
+    pub peak: Option<f64>,
     /// When the excursion or the silence began.
     pub since: String,
     /// When its delay was over.
@@ -80,13 +86,15 @@ impl From<alarm::Signature> for Signature {
 
 impl From<StoredAlarm> for Alarm {
     fn from(StoredAlarm { tenant, manifest_id, alarm, .. }: StoredAlarm) -> Self {
-        let incident = alarm.incident;
+        let (summary, readings, incident) = (alarm.in_words(), alarm.readings(), alarm.incident);
         Self {
             id: alarm.id,
             tenant,
             manifest_id,
             inquiry: alarm.inquiry,
-            summary: incident.in_words(),
+            summary,
+            latest: readings.filter(|_| alarm.closing.is_none()).map(|own| own.latest),
+            peak: readings.map(|own| own.peak),
             requirement: incident.topic.requirement,
             subject: incident.topic.subject,
             cause: incident.topic.cause,
@@ -123,11 +131,12 @@ pub(crate) struct ListQuery {
 }
 
 /// A page of alarms, newest first.
-pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<Page<Alarm>> {
+pub(crate) async fn list(app: &App, principal: &Principal, mut query: ListQuery) -> Result<Page<Alarm>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let limit = page::limit(query.limit)?;
     let before = query.cursor.map_or(Ok(u64::MAX), |text| text.parse().map_err(|_| page::bad_cursor()))?;
-    if let Some(inquiry) = &query.inquiry {
+    if let Some(inquiry) = &mut query.inquiry {
+        *inquiry = inquiries::resolve(app, principal, inquiry.clone()).await?;
         inquiries::readable(app, principal, inquiry).await?;
     }
     if query.tenant.as_deref().is_some_and(|asked| !principal.sees_tenant(asked)) {

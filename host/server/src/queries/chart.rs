@@ -22,7 +22,7 @@ pub(crate) async fn draw<T: Send + 'static>(
 ) -> Result<T> {
     let Some(name) = period else {
         inquiries::check_has_readings(app, principal, id).await?;
-        let stored = app.conductor.finding(id).await?;
+        let stored = inquiries::latest_finding(app, id).await?;
         let stored =
             stored.ok_or_else(|| Problem::not_found("the inquiry has no finding, so it has no chart"))?;
         let finding = off_thread(move || serde_json::from_slice(&stored.json)).await?;
@@ -30,12 +30,7 @@ pub(crate) async fn draw<T: Send + 'static>(
         return recent::latest(app, principal, id, |_| true, DEPTH, move |numbers| draw(&finding, numbers))
             .await;
     };
-    let details = periods::details(app, principal, id, name).await?;
-    let plan = recent::plan(app, &details.period.inquiry).await?;
-    let room =
-        recent::room(app, principal, usize::try_from(details.period.readings).unwrap_or(usize::MAX)).await;
-    let mut observed = periods::archive(app, principal, id, name).await?.1.into_observed();
-    // Late readings of a predecessor may come from other instruments.
-    observed.retain(|one| plan.instruments.contains_key(&one.instrument));
-    recent::judged(app, principal, plan, observed, room, move |numbers| draw(&details.finding, numbers)).await
+    let (finding, plan, observed) = periods::charted(app, principal, id, name).await?;
+    let room = recent::room(app, principal, observed.iter().map(|one| one.observation.len()).sum()).await;
+    recent::judged(app, principal, plan, observed, room, move |numbers| draw(&finding, numbers)).await
 }

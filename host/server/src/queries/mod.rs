@@ -19,6 +19,7 @@ pub(crate) mod periods;
 pub(crate) mod plan;
 pub(crate) mod plugin_use;
 pub(crate) mod plugins;
+pub(crate) mod range;
 pub(crate) mod readings;
 mod recent;
 pub(crate) mod status;

@@ -1,18 +1,22 @@
-//! Reads the periods of an inquiry: their findings, reports and readings.
+//! Reads the periods and ranges of an inquiry: their findings, reports and readings.
 
 use std::fmt::Write as _;
 
-use inquisitor_engine::{RunningPeriod, read_chunk};
+use inquisitor_engine::{Answer, DrawnPeriod, Purpose, Revisions, SeriesReader, observed_for, read_chunk};
 use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_journal::archive::{Archive, Entry};
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::revisions::Combined;
+use inquisitor_journal::lineage::{Chunk, Chunks};
 use inquisitor_journal::{AttemptStore as _, LineageStore as _, lineage};
 use inquisitor_ledger::rfc3339;
+use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::inquiries;
 use super::page::{self, Page};
-use super::readings::{csv_writer, json, no_formula};
+use super::range::{self, is_range};
+use super::readings::Stored;
 use crate::app::{App, off_thread};
 use crate::gate::Principal;
 use crate::problem::{Problem, Result, shortened};
@@ -99,7 +103,8 @@ pub(crate) async fn list(
 
 enum Found {
     Closed(lineage::Period),
-    Running(Box<RunningPeriod>),
+    /// The running period, or a range.
+    Drawn(Box<Answer>),
 }
 
 pub(super) async fn closed(app: &App, id: &str, name: &str) -> Result<Option<lineage::Period>> {
@@ -118,9 +123,13 @@ pub(super) fn not_closed(id: &str, name: &str) -> Problem {
     ))
 }
 
-/// Finds a closed period by its name. The name `current` draws the running period, and renders `report` for it.
-async fn find(app: &App, principal: &Principal, id: &str, name: &str, report: Option<&str>) -> Result<Found> {
+/// Finds a closed period by its name. The name `current` draws the running period, and the name of a range draws that.
+async fn find(app: &App, principal: &Principal, id: &str, name: &str, purpose: Purpose) -> Result<Found> {
     inquiries::readable(app, principal, id).await?;
+    if is_range(name) {
+        let (revisions, range) = range::find(app, id, name).await?;
+        return Ok(Found::Drawn(Box::new(app.execution.engine.range(revisions, range, purpose).await?)));
+    }
     if let Some(period) = closed(app, id, name).await? {
         return Ok(Found::Closed(period));
     }
@@ -129,10 +138,10 @@ async fn find(app: &App, principal: &Principal, id: &str, name: &str, report: Op
         return Err(Problem::not_found(format!("{}, and `{RUNNING}` is the one that runs", problem.detail)));
     }
     let newest = app.conductor.lineage(id).await?.1.newest;
-    let running = app.execution.engine.running_period(&newest, report.map(str::to_owned)).await?;
+    let running = app.execution.engine.running_period(&newest, purpose).await?;
     let none =
         || Problem::not_found("no period is running: the inquiry has ended, or its manifest has no `period`");
-    running.map(|running| Found::Running(Box::new(running))).ok_or_else(none)
+    running.map(|running| Found::Drawn(Box::new(running))).ok_or_else(none)
 }
 
 fn removed(period: &lineage::Period, what: &str) -> Problem {
@@ -143,16 +152,26 @@ fn removed(period: &lineage::Period, what: &str) -> Problem {
 }
 
 pub(crate) async fn details(app: &App, principal: &Principal, id: &str, name: &str) -> Result<PeriodDetails> {
-    let period = match find(app, principal, id, name, None).await? {
-        Found::Running(running) => {
-            return Ok(PeriodDetails { period: running.period.into(), finding: running.finding });
+    match find(app, principal, id, name, Purpose::Finding).await? {
+        Found::Drawn(drawn) => Ok(PeriodDetails { period: drawn.0.period.into(), finding: drawn.0.finding }),
+        Found::Closed(period) => {
+            Ok(PeriodDetails { finding: finding(app, id, &period).await?, period: period.into() })
         }
-        Found::Closed(period) => period,
-    };
+    }
+}
+
+async fn finding(app: &App, id: &str, period: &lineage::Period) -> Result<Finding> {
     let stored =
-        app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(&period, "finding"))?;
-    let finding = off_thread(move || serde_json::from_str(&stored.json)).await?;
-    Ok(PeriodDetails { period: period.into(), finding: finding.map_err(|error| Problem::internal(&error))? })
+        app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(period, "finding"))?;
+    off_thread(move || serde_json::from_str(&stored.json)).await?.map_err(|error| Problem::internal(&error))
+}
+
+async fn chunk(app: &App, id: &str, period: &lineage::Period) -> Result<Chunk> {
+    app.conductor.period_readings(id, period.until).await?.ok_or_else(|| removed(period, "readings"))
+}
+
+async fn revisions(app: &App, period: &lineage::Period) -> Result<Revisions> {
+    Ok(Revisions::of(app.conductor.as_ref(), &period.inquiry, &(period.from..period.until)).await?)
 }
 
 /// The bytes of a report, and the name of its period.
@@ -170,10 +189,10 @@ pub(crate) async fn report(
         }
         Problem::not_found(detail)
     };
-    let period = match find(app, principal, id, name, Some(report)).await? {
-        Found::Running(running) => {
-            let bytes = running.report.ok_or_else(|| missing(&running.period))?;
-            return Ok((running.period.name, bytes));
+    let period = match find(app, principal, id, name, Purpose::Report(report.to_owned())).await? {
+        Found::Drawn(drawn) => {
+            let (DrawnPeriod { period, .. }, bytes) = *drawn;
+            return bytes.ok_or_else(|| missing(&period)).map(|bytes| (period.name, bytes));
         }
         Found::Closed(period) => period,
     };
@@ -188,58 +207,50 @@ pub(crate) async fn report(
     Ok((period.name, bytes))
 }
 
-/// All readings of a period, and the name of the period.
-pub(super) async fn archive(
+/// The finding of a period, with the plan and the readings that it was drawn from.
+pub(super) async fn charted(
     app: &App,
     principal: &Principal,
     id: &str,
     name: &str,
-) -> Result<(String, Archive)> {
-    Ok(match find(app, principal, id, name, None).await? {
-        Found::Running(running) => (running.period.name, running.readings),
-        Found::Closed(period) => {
-            let chunk = app
-                .conductor
-                .period_readings(id, period.until)
-                .await?
-                .ok_or_else(|| removed(&period, "readings"))?;
-            (period.name, read_chunk(app.conductor.as_ref(), chunk).await?)
-        }
-    })
+) -> Result<(Finding, Plan, Vec<Observed>)> {
+    let period = match find(app, principal, id, name, Purpose::Chart).await? {
+        Found::Drawn(drawn) => return Ok((drawn.0.finding, drawn.0.plan, drawn.0.observed)),
+        Found::Closed(period) => period,
+    };
+    let _room =
+        super::recent::room(app, principal, usize::try_from(period.readings).unwrap_or(usize::MAX)).await;
+    let revisions = revisions(app, &period).await?;
+    let question = Combined::of(&revisions.newest.plan, &revisions.replaced());
+    let observed = observed_for(
+        read_chunk(app.conductor.as_ref(), &chunk(app, id, &period).await?, None).await?,
+        &question,
+    );
+    Ok((finding(app, id, &period).await?, question.plan, observed))
 }
 
-/// All readings of a period as CSV, and the name of the period.
+/// All readings of a period or a range, and its name.
 pub(crate) async fn readings(
     app: &App,
     principal: &Principal,
     id: &str,
     name: &str,
-) -> Result<(String, Vec<u8>)> {
-    let (name, archive) = archive(app, principal, id, name).await?;
-    // A line takes about 80 bytes, and its buffer grows by doubling.
-    let _memory = app.budgets.reading.wait(principal.sees(), (archive.readings() * 160) >> 20).await;
-    let text = app.in_turn(principal, move || csv(&archive)).await?;
-    Ok((name, text.map_err(|error| Problem::internal(&error))?))
-}
-
-fn csv(archive: &Archive) -> std::io::Result<Vec<u8>> {
-    let mut out = csv_writer();
-    out.write_record(["time", "instrument", "quantity", "value", "unit", "uncertainty"])?;
-    for Entry { shape, time, value, uncertainty } in archive.entries() {
-        let value = match json(&value).0 {
-            serde_json::Value::String(text) => text,
-            other => other.to_string(),
-        };
-        let uncertainty = uncertainty.map(|number| number.to_string()).unwrap_or_default();
-        let cells = [
-            rfc3339(time),
-            shape.instrument.clone(),
-            shape.quantity.clone(),
-            value,
-            shape.unit.clone(),
-            uncertainty,
-        ];
-        out.write_record(cells.map(no_formula))?;
+) -> Result<(String, Stored)> {
+    inquiries::readable(app, principal, id).await?;
+    if is_range(name) {
+        let (revisions, range) = range::find(app, id, name).await?;
+        let wanted = Chunks::Touching(range.times.clone());
+        let reader =
+            SeriesReader::open(app.conductor.as_ref(), &revisions, wanted, range.instrument.as_deref())
+                .await?;
+        return Ok((range.name, Stored { reader, revisions, times: range.times }));
     }
-    out.into_inner().map_err(csv::IntoInnerError::into_error)
+    let (reader, period) = match find(app, principal, id, name, Purpose::Finding).await? {
+        Found::Drawn(drawn) => (SeriesReader::of_archive(drawn.0.readings), drawn.0.period),
+        Found::Closed(period) => {
+            (SeriesReader::of_chunks(vec![chunk(app, id, &period).await?], None), period)
+        }
+    };
+    let revisions = revisions(app, &period).await?;
+    Ok((period.name, Stored { reader, revisions, times: i64::MIN..i64::MAX }))
 }

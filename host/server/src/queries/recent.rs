@@ -2,15 +2,19 @@
 
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_engine::observed_in;
+use inquisitor_engine::{Revisions, observed_in};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
+use inquisitor_findings::revisions::{is_calibrated_alike, reads_alike};
+use inquisitor_journal::LineageStore as _;
+use inquisitor_journal::lineage::Link;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_resources::shares::Share;
 
 use super::inquiries::missing;
 use super::plan::from_plan;
 use crate::app::{App, off_thread};
+use crate::clock::now;
 use crate::gate::Principal;
 use crate::problem::Result;
 
@@ -40,10 +44,19 @@ pub(super) async fn latest<T: Send + 'static>(
         matches!(&step.action, Action::Observe { counts: true, instrument, .. } if is_wanted(instrument))
     });
     let steps: Vec<_> = steps.collect();
-    let mut records = Vec::new();
+    let (mut records, earlier) = (Vec::new(), predecessors(app, id, &plan).await?);
     for (position, step) in &steps {
         let rounds = depth.rounds.div_ceil(steps.len());
-        let attempts = app.conductor.attempts(id, *position, 0..=u32::MAX, rounds, true).await?;
+        let mut attempts = app.conductor.attempts(id, *position, 0..=u32::MAX, rounds, true).await?;
+        for (id, before) in &earlier {
+            let is_alike = |id| reads_alike(before, &plan, id) && is_calibrated_alike(before, &plan, id);
+            let same = before.steps.iter().position(|old| old.name == step.name && old.action == step.action);
+            let Some(position) = same.filter(|_| step.action.instrument().is_some_and(is_alike)) else {
+                break;
+            };
+            let lacking = rounds.min(plan.execution.history as usize).saturating_sub(attempts.len());
+            attempts.extend(app.conductor.attempts(id, position, 0..=u32::MAX, lacking, true).await?);
+        }
         let (first, mut readings) = (records.len(), 0);
         for attempt in attempts.into_iter().filter(|attempt| attempt.record.result.is_completed()) {
             readings += attempt.record.result.readings();
@@ -61,6 +74,17 @@ pub(super) async fn latest<T: Send + 'static>(
         observed.extend(observed_in(app.conductor.as_ref(), step, &record).await?);
     }
     judged(app, principal, plan, observed, room, take).await
+}
+
+/// The predecessors that ran within the time of a running inquiry's history, newest first. Their rounds fill that history up.
+async fn predecessors(app: &App, id: &str, plan: &Plan) -> Result<Vec<(String, Plan)>> {
+    if !matches!(app.conductor.lineage(id).await?.0, Link { takeover: Some(_), successor: None, .. }) {
+        return Ok(Vec::new());
+    }
+    let from =
+        now().saturating_sub_unsigned(plan.longest_interval().saturating_mul(plan.execution.history.into()));
+    let earlier = Revisions::of(app.conductor.as_ref(), id, &(from..i64::MAX)).await?.earlier;
+    Ok(earlier.iter().rev().map(|one| (one.id.clone(), one.plan.clone())).collect())
 }
 
 pub(super) async fn plan(app: &App, id: &str) -> Result<Plan> {

@@ -218,12 +218,24 @@ fn periods_are_drawn_again_with_their_lead_in_and_their_remarks() {
     let manifest = format!("{FRIDGE}{}execution: {{ history: 5000 }}", daily());
     let old = submit(&server, &manifest, &[]);
     read(&server, &old, 12.0);
-    let new = submit(&server, &manifest.replace("max: 8", "max: 7"), &["--replace"]);
+    let manifest = manifest.replace("max: 8", "max: 7");
+    read(&server, &submit(&server, &manifest, &["--replace"]), 6.0);
+    let new = submit(&server, &manifest.replace("period: day", "period: month"), &["--replace"]);
     read(&server, &new, 5.0);
     succeeded(server.run(["inquiry", "cancel", &new]));
     for period in periods(&server, &new, 2) {
         let name = period["name"].as_str().unwrap();
-        let subject = assert_agrees(&export(&server, &new, &["--period", name]))["subject"].clone();
+        let bundle = export(&server, &new, &["--period", name]);
+        let subject = verify(&bundle, &[])["subject"].clone();
+        if period["inquiry"] == new.as_str() {
+            assert_agrees(&bundle);
+        } else {
+            assert_gap(&bundle, "no recordings from before an edit");
+            assert!(
+                subject["reason"].as_str().unwrap().contains("does not conform to 2 to 8 °C"),
+                "{subject}"
+            );
+        }
         assert_eq!(
             json!([subject["period"], subject["inquiry"], subject["verdict"]]),
             json!([name, period["inquiry"], period["verdict"]])

@@ -73,6 +73,23 @@ pub(super) fn lease(rows: &mut RowWriter, inquiry: &str, asked: &Lease, executor
     Ok(Applied::Leased(Token { term: asked.term, attempt: asked.attempt }).into())
 }
 
+/// Leases the attempt of a record whose token is from the `current` term. If no lease results, [`record`] refuses the record or
+/// finds that it has it already.
+pub(super) fn renew(
+    rows: &mut RowWriter,
+    record: &Change,
+    executor: &str,
+    current: u64,
+    at: i64,
+) -> Result<()> {
+    if let Change::Record { ref inquiry, step, round: round @ 1.., term, attempt, .. } = *record
+        && term == current
+    {
+        lease(rows, inquiry, &Lease { step, round, attempt, term, at }, executor)?;
+    }
+    Ok(())
+}
+
 pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Result<Outcome> {
     let Change::Record { inquiry, step, round, term, attempt, record, facts, is_final } = change else {
         return Err(ConductorError::damaged("a command in the log", "it is no record"));

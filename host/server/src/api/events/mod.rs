@@ -29,8 +29,8 @@ use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
-use super::extract::{Path, Query};
+use super::auth::{Caller, Named};
+use super::extract::Query;
 use super::problems::OfSomething;
 use crate::app::App;
 use crate::app::caches::Names;
@@ -82,7 +82,7 @@ struct EventsQuery {
     path = "/v1/inquiries/{id}/events",
     tag = "inquiries",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
         ("Last-Event-ID" = Option<u64>, Header, description = "Id of the last event that the client has."),
         EventsQuery,
     ),
@@ -90,7 +90,7 @@ struct EventsQuery {
 )]
 async fn events(
     Caller(app, principal): Caller,
-    Path(id): Path<String>,
+    Named(id): Named,
     Query(query): Query<EventsQuery>,
     headers: HeaderMap,
 ) -> Result<Response> {

@@ -16,7 +16,7 @@ use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
+use super::auth::{Caller, Named};
 use super::extract::{NoQuery, Path, Query};
 use super::problems::{OfSomething, Usual};
 use crate::admission;
@@ -70,10 +70,10 @@ async fn list(
     get,
     path = "/v1/inquiries/{id}",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses((status = 200, description = "The inquiry.", body = InquiryDetails), OfSomething)
 )]
-async fn details(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Response> {
+async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
     let summary = inquiries::readable(&app, &principal, &id).await?;
     let removed = app.conductor.removed_readings(&id).await?;
     // A cached answer is out of date once the readings were removed.
@@ -97,14 +97,14 @@ async fn details(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQu
     post,
     path = "/v1/inquiries/{id}/cancel",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses(
         (status = 202, description = "It will end. `status` and `Location` say when it has.", body = InquirySummary, headers(("Location" = String, description = "Path of the inquiry."))),
         (status = 409, description = "It has ended.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
     )
 )]
-async fn cancel(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Response> {
+async fn cancel(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
     let (_, permit) = inquiries::look_up(&app, &principal, Action::InquiryCancel, &id).await?;
     admission::cancel(&app, permit, &id).await?;
     let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
@@ -120,14 +120,14 @@ async fn cancel(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQue
     delete,
     path = "/v1/inquiries/{id}",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses(
         (status = 204, description = "It is removed."),
         (status = 409, description = "It has not ended.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
     )
 )]
-async fn remove(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<StatusCode> {
+async fn remove(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<StatusCode> {
     let (found, permit) = inquiries::look_up(&app, &principal, Action::InquiryRemove, &id).await?;
     let command = Command::RemoveInquiry { inquiry: id, rule: "by request".to_owned(), at: now() };
     if app.gate.commit(permit, command).await? == Applied::Done {
@@ -143,10 +143,10 @@ async fn remove(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQue
     get,
     path = "/v1/inquiries/{id}/findings",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses((status = 200, description = "The finding.", body = FindingDocument), OfSomething)
 )]
-async fn findings(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Response> {
+async fn findings(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
     Ok(Json(inquiries::finding(&app, &principal, id).await?).into_response())
 }
 
@@ -155,10 +155,10 @@ async fn findings(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQ
     get,
     path = "/v1/inquiries/{id}/manifest",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
     responses((status = 200, description = "The text.", body = serde_json::Value, content_type = "application/yaml"), OfSomething)
 )]
-async fn manifest(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Response> {
+async fn manifest(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
     let text = inquiries::manifest(&app, &principal, &id).await?;
     let headers = [
         (header::CONTENT_TYPE, "application/yaml; charset=utf-8"),
@@ -174,7 +174,7 @@ async fn manifest(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQ
     path = "/v1/inquiries/{id}/steps/{position}/logs",
     tag = "inquiries",
     params(
-        ("id" = String, Path, description = "Id of the inquiry."),
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
         ("position" = usize, Path, description = "Position of the step in the plan, from 0."),
         LogsQuery,
     ),
@@ -182,7 +182,8 @@ async fn manifest(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQ
 )]
 async fn logs(
     Caller(app, principal): Caller,
-    Path((id, position)): Path<(String, usize)>,
+    Named(id): Named,
+    Path((_id, position)): Path<(String, usize)>,
     Query(query): Query<LogsQuery>,
 ) -> Result<Json<StepLogs>> {
     inquiries::logs(&app, &principal, &id, position, query.round).await.map(Json)

@@ -18,7 +18,7 @@ use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::auth::Caller;
+use super::auth::{Caller, Named};
 use super::extract::{Path, Query, content_type, expect_type};
 use super::problems::OfSomething;
 use crate::app::App;
@@ -88,7 +88,7 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
     post,
     path = "/v1/inquiries/{id}/rows",
     tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry."), PushQuery),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), PushQuery),
     request_body(
         description = "JSON, CSV or InfluxDB's line protocol, gzip or not; 1 MiB at most, unpacked.",
         content(
@@ -109,7 +109,7 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
 )]
 async fn push(
     Caller(app, principal): Caller,
-    Path(id): Path<String>,
+    Named(id): Named,
     Query(query): Query<PushQuery>,
     headers: HeaderMap,
     body: Body,

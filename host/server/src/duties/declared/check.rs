@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use inquisitor_journal::Journal as _;
 use inquisitor_journal::policy::{DEFAULT_TENANT, Role};
 use inquisitor_manifest::{
     Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
@@ -89,18 +90,24 @@ pub(super) async fn validate(
 }
 
 pub(super) async fn check(app: &Arc<App>, file: &str, text: Bytes) -> Result<Checked> {
-    let registry = app.conductor.registry().version;
+    let (registry, keeps_series) = (app.conductor.registry().version, app.conductor.keeps_series());
     let (validation, file) = (validate(app, &principal(), file, text.clone()).await, file.to_owned());
-    off_thread(move || summarize(&file, &text, registry, validation)).await
+    off_thread(move || summarize(&file, &text, registry, keeps_series, validation)).await
 }
 
-fn summarize(file: &str, text: &[u8], registry: u64, validation: Result<Validation>) -> Checked {
+fn summarize(
+    file: &str,
+    text: &[u8],
+    registry: u64,
+    keeps_series: bool,
+    validation: Result<Validation>,
+) -> Checked {
     let (parsed, diagnostics, wanted, progress) = match validation {
         Ok(Validation { tenant, validated: Validated { parsed, plan, diagnostics }, .. }) => {
             let wanted = plan.map(|plan| Wanted {
                 tenant,
                 continuous: plan.is_continuous(),
-                takes_over: plan.monitoring.is_some(),
+                takes_over: plan.monitoring.is_some() || (keeps_series && plan.is_continuous()),
                 manifest_id: plan.manifest_id,
                 digest: plan.manifest_digest,
             });

@@ -104,7 +104,15 @@ mod tests {
             raised: 1,
         };
         let closing = is_closed.then_some(Closing { until: 5, value: Some(4.0) });
-        let alarm = Alarm { id: 7, inquiry: "q".into(), opened: 1, incident, closing, acknowledgement: None };
+        let alarm = Alarm {
+            progress: None,
+            id: 7,
+            inquiry: "q".into(),
+            opened: 1,
+            incident,
+            closing,
+            acknowledgement: None,
+        };
         let key = receiver_key(&monitoring(ReceiverKind::Webhook).receivers[0]);
         Unsettled {
             stored: StoredAlarm { tenant: "t".into(), lineage: "q".into(), manifest_id: "m".into(), alarm },

@@ -17,8 +17,8 @@ use self::steps::Timeline;
 use super::badge::Badge;
 use super::check;
 use super::frame::{Frame, cut, nanoseconds, render};
-use crate::api::auth::Caller;
-use crate::api::extract::{Path, Query};
+use crate::api::auth::{Caller, Named};
+use crate::api::extract::Query;
 use crate::app::App;
 use crate::gate::{Action, Principal};
 use crate::problem::Result;
@@ -27,6 +27,7 @@ use crate::queries::inquiries::{self, InquiryDetails, InquiryOrigin, InquiryStat
 use crate::queries::page::Page;
 use crate::queries::pauses::{self, Pause};
 use crate::queries::periods::{self, Period, PeriodDetails};
+use crate::queries::range::{is_range, range_name};
 
 /// The most rows of a table, and the most sentences of one kind.
 const MAX_ROWS: usize = 50;
@@ -73,6 +74,10 @@ struct Answer {
 pub(in crate::pages) struct Choices {
     quantity: Option<String>,
     period: Option<String>,
+    /// The fields of the form for a range.
+    from: Option<String>,
+    until: String,
+    instrument: String,
     /// The cursor of the list of periods.
     before: Option<String>,
     /// The position of the only step whose log is shown.
@@ -82,9 +87,12 @@ pub(in crate::pages) struct Choices {
 pub(super) async fn page(
     Caller(app, principal): Caller,
     frame: Frame,
-    Path(id): Path<String>,
-    Query(choices): Query<Choices>,
+    Named(id): Named,
+    Query(mut choices): Query<Choices>,
 ) -> Result<Response> {
+    choices.period = choices
+        .period
+        .or(choices.from.as_ref().map(|from| range_name(from, &choices.until, &choices.instrument)));
     let last_entry = app.conductor.subscribe().borrow().saturating_sub(1);
     let summary = inquiries::readable(&app, &principal, &id).await?;
     let removed = app.conductor.removed_readings(&id).await?;
@@ -99,7 +107,7 @@ pub(super) async fn page(
                 &details,
                 &finding,
                 &choices,
-                period.readings_bytes.is_some() || name == periods::RUNNING,
+                period.readings_bytes.is_some() || name == periods::RUNNING || is_range(name),
             );
             // The running period is found only as `current`.
             (Some(Period { name: name.clone(), ..period }), Some(answer))
@@ -176,8 +184,17 @@ impl Inquiry {
 
     fn has_final_finding(&self) -> bool {
         match &self.period {
-            Some(period) => period.name != periods::RUNNING,
+            Some(period) => period.name != periods::RUNNING && !is_range(&period.name),
             None => self.details.inquiry.status == InquiryStatus::Concluded,
+        }
+    }
+
+    /// What follows the inquiry's name in the heading.
+    fn title<'p>(&self, period: &'p Period) -> &'p str {
+        match period.name.as_str() {
+            periods::RUNNING => "the running period",
+            name if is_range(name) => name.split_once('@').map_or("all instruments", |(_, id)| id),
+            name => name,
         }
     }
 
@@ -203,7 +220,14 @@ impl Inquiry {
     fn reports(&self) -> (String, Vec<&String>) {
         let inquiry = format!("/v1/inquiries/{}", self.details.inquiry.id);
         let (folder, names) = match &self.period {
-            Some(period) => (format!("{inquiry}/periods/{}", period.name), &period.artifacts),
+            Some(period) => (
+                format!(
+                    "{inquiry}/periods/{}",
+                    String::from_iter(url::form_urlencoded::byte_serialize(period.name.as_bytes()))
+                        .replace('+', "%20")
+                ),
+                &period.artifacts,
+            ),
             None => (inquiry, &self.details.artifacts),
         };
         let mut names: Vec<&String> = names.iter().collect();

@@ -30,6 +30,8 @@ pub(crate) struct Gauge {
     pub(crate) state: Option<State>,
     /// Whether the finding is too old to say anything about the present.
     pub(super) is_outdated: bool,
+    /// What a reader must know to understand the state.
+    pub(crate) notes: Vec<String>,
     /// The last value and its unit, as people write them.
     pub(crate) value: Option<(String, String)>,
     /// The time of the last value, in nanoseconds since the Unix epoch.
@@ -60,6 +62,8 @@ pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64
         records.map(|record| (&record.instrument, &record.quantity)).collect();
     for instrument in &finding.instruments {
         let is_silent = finding.silent.iter().any(|silence| silence.instrument == instrument.instrument);
+        let is_unwatched =
+            !finding.requirements.is_empty() && watched.iter().all(|(id, _)| **id != instrument.instrument);
         let others = instrument
             .latest
             .iter()
@@ -69,6 +73,7 @@ pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64
             subject: instrument.instrument.clone(),
             quantity: latest.quantity.clone(),
             state: is_silent.then_some(State::NoData),
+            notes: Vec::from_iter(is_unwatched.then(|| "No requirement covers it".to_owned())),
             is_outdated: false,
             is_one_of_several: false,
             value: latest.usable.map(|spot| {
@@ -104,6 +109,12 @@ fn watched(
     });
     let estimate =
         finding.estimates.iter().find(|one| one.quantity == asked.quantity && subject.subject == "consensus");
+    let is_paused = subject.paused.iter().any(|paused| asked.until < paused.until);
+    let own = finding
+        .instruments
+        .iter()
+        .filter(|one| records.iter().any(|record| record.instrument == one.instrument));
+    let ahead = own.filter_map(|one| one.clock_ahead).max();
     let combined = estimate.map(|estimate| {
         let moments = estimate.course.iter().map(|moment| Spot { time: moment.time, value: moment.value });
         last_in(&asked.unit, &estimate.unit, moments)
@@ -113,10 +124,15 @@ fn watched(
         subject: subject.subject.clone(),
         quantity: asked.quantity.clone(),
         state: subject.present.map(|present| present.state),
+        notes: is_paused
+            .then(|| "Alarms are paused".to_owned())
+            .into_iter()
+            .chain(ahead.map(|ahead| format!("Clock is {} ahead", format::elapsed(ahead))))
+            .collect(),
         is_outdated: false,
         is_one_of_several: false,
         value: subject.latest.map(|value| (scale.number(value), format::unit(scale.unit()))),
-        read: read.max(),
+        read: subject.latest_time.or(read.max()),
         limits: Some(answer::limits(asked)),
         unit: asked.unit.clone(),
         min: asked.min,

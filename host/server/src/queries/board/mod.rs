@@ -58,7 +58,7 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
     let mut board = Board { running: running.len(), is_cut, ..Board::default() };
     let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
     for inquiry in begun.into_iter().rev().map(Arc::new) {
-        let Some(stored) = app.conductor.finding(&inquiry.id).await? else {
+        let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else {
             board.others.push(inquiry);
             continue;
         };

@@ -1,10 +1,11 @@
 //! Finds and lists inquiries, and reads their details, findings, logs and reports.
 
+mod named;
 mod state;
 mod types;
 mod view;
 
-use inquisitor_conductor::{Attempted, InquiryFilter, Removed, Summary, SummaryStage};
+use inquisitor_conductor::{Attempted, InquiryFilter, Removed, StoredFinding, Summary, SummaryStage};
 use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _, LogLine};
 use inquisitor_ledger::{Hash, rfc3339};
@@ -19,6 +20,7 @@ use crate::app::App;
 use crate::gate::{Action, Permit, Principal};
 use crate::problem::{Problem, Result, shortened};
 
+pub(crate) use named::resolve;
 pub use state::RequirementState;
 pub use types::*;
 pub(crate) use view::{new_inquiry, outcome, plan_summary, summary};
@@ -171,10 +173,21 @@ pub(crate) async fn details<T: Send + 'static>(
         false => None,
     };
     let (id, engine) = (summary.id.clone(), app.execution.engine.clone());
+    let present = if summary.continuous && summary.stage == SummaryStage::Running {
+        latest_finding(app, &id).await?
+    } else {
+        None
+    };
     let room = room_for_plan(app, &id, summary.steps as usize / STEPS_IN_A_MIB).await?;
     let leads = app.conductor.leads_in().is_some();
     let (link, _) = app.conductor.lineage(&id).await?;
-    let show = move |inquiry| {
+    let show = move |mut inquiry: inquisitor_journal::Inquiry| {
+        if let Some((interim, present)) =
+            inquiry.interim.as_mut().zip(present).filter(|(interim, present)| interim.at < present.at)
+            && let Ok(finding) = serde_json::from_slice(&present.json)
+        {
+            (interim.finding, interim.at) = (finding, present.at);
+        }
         let _held = room;
         let details =
             view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queued_before, leads);
@@ -187,10 +200,18 @@ pub(crate) async fn details<T: Send + 'static>(
     app.conductor.inquiry_into(&id, show).await?.ok_or_else(|| missing(&id))
 }
 
+/// The final finding of an inquiry, or the present one while it runs.
+pub(crate) async fn latest_finding(app: &App, id: &str) -> Result<Option<StoredFinding>> {
+    let stored = app.conductor.finding(id).await?;
+    let Some(StoredFinding { interim: true, at, .. }) = stored else { return Ok(stored) };
+    let present = app.execution.engine.present(id, at).await?;
+    Ok(present.map(|present| StoredFinding { json: present.json, interim: true, at: present.at }).or(stored))
+}
+
 /// The latest finding of an inquiry, and its place in the ledger.
 pub(crate) async fn finding(app: &App, principal: &Principal, id: String) -> Result<StoredFindingDocument> {
     let summary = readable(app, principal, &id).await?;
-    let Some(stored) = app.conductor.finding(&id).await? else {
+    let Some(stored) = latest_finding(app, &id).await? else {
         return Err(Problem::not_found(match summary.stage {
             SummaryStage::Aborted { .. } => format!("the inquiry {id} was aborted and has no finding"),
             _ => format!("the inquiry {id} is running and has no finding yet"),

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use inquisitor_conductor::{AlarmFilter, Summary, SummaryStage};
 use inquisitor_manifest::plan::Plan;
 
+use super::inquiries::latest_finding;
 use super::plan::from_plan;
 use crate::app::{App, off_thread};
 use crate::gate::{Action, Principal};
@@ -44,7 +45,7 @@ async fn write(app: &App, tenant: &str) -> Result<Bytes> {
         next = page.next;
     }
     for shown in choose(app.conductor.recent(tenant, LOOKED_AT).await?) {
-        let finding = app.conductor.finding(&shown.inquiry.id).await?;
+        let finding = latest_finding(app, &shown.inquiry.id).await?;
         let of_plan = |plan: Plan| (plan.monitoring.is_some(), series::intervals(plan));
         let (has_alarms, intervals) = match shown.is_observed() {
             true => from_plan(app, &shown.inquiry.id, of_plan).await?.unwrap_or_default(),

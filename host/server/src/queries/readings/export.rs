@@ -1,20 +1,25 @@
-//! All readings of an inquiry as CSV (RFC 4180), some lines at a time.
+//! The readings of an inquiry, of a period or of a range as CSV.
 
+use std::ops::Range;
 use std::sync::Arc;
 
-use bytes::Bytes;
-use futures::{Stream, stream};
+use futures::FutureExt as _;
+use inquisitor_engine::{Revisions, SeriesReader};
+use inquisitor_journal::LineageStore as _;
+use inquisitor_journal::archive::{Entry, Provenance};
+use inquisitor_journal::lineage::Chunks;
+use inquisitor_ledger::rfc3339;
 use inquisitor_resources::shares::Share;
 
-use super::reader::{Exclusions, Parts, Reader, Selection};
-use super::types::ReadingItem;
+use super::reader::{Exclusions, Parts, Reader, Selection, json};
+use super::sheet::{Lines, Sheet};
+use super::types::{ReadingItem, ReadingUse};
 use crate::app::App;
 use crate::gate::Principal;
-use crate::problem::{BodyProblem, Problem, Result};
+use crate::problem::Result;
+use crate::queries::recent::room;
 
-/// Lines of CSV that are made at once.
-const LINES: usize = 1000;
-
+const OF_SERIES: [&str; 6] = ["time", "instrument", "quantity", "value", "unit", "uncertainty"];
 const COLUMNS: [&str; 16] = [
     "step",
     "instrument",
@@ -34,76 +39,134 @@ const COLUMNS: [&str; 16] = [
     "attributes",
 ];
 
-/// All readings that are wanted, as CSV.
-pub(super) struct Export {
-    pub(super) app: Arc<App>,
-    pub(super) principal: Principal,
-    /// Held until all is sent.
-    pub(super) _turn: Share,
-    pub(super) parts: Parts,
-    pub(super) current: Option<Reader>,
-    pub(super) exclusions: Exclusions,
-    pub(super) selection: Selection,
-    pub(super) head: bool,
+/// Archived readings, and the inquiries whose calibrations apply to them.
+pub(crate) struct Stored {
+    pub(crate) reader: SeriesReader,
+    pub(crate) revisions: Revisions,
+    pub(crate) times: Range<i64>,
 }
 
-impl Export {
-    pub(super) fn stream(self) -> impl Stream<Item = Result<Bytes, BodyProblem>> + Send {
-        stream::try_unfold(self, |mut export| async move {
-            // The headers are already sent, so an error can only cut the answer off.
-            let lines = export.lines().await.map_err(BodyProblem)?;
-            Ok(lines.map(|lines| (lines, export)))
+impl Stored {
+    /// `turn` is held until all is sent.
+    pub(crate) fn csv(self, app: Arc<App>, principal: Principal, turn: Share) -> Result<Lines> {
+        Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &OF_SERIES, |mut sheet| {
+            async move {
+                let _turn = turn;
+                let line = |_: Provenance, item: &ReadingItem| {
+                    let [_, instrument, _, _, quantity, value, _, unit, uncertainty, _, time, ..] =
+                        cells(item);
+                    Some([time, instrument, quantity, value, unit, uncertainty])
+                };
+                self.write(&mut sheet, line).await?;
+                sheet.send().await
+            }
+            .boxed()
         })
     }
 
-    async fn lines(&mut self) -> Result<Option<Bytes>> {
-        self.app.gate.check_holds(&self.principal)?;
-        let mut out = csv_writer();
-        let mut written = 0;
-        let failed = |error: csv::Error| Problem::internal(&error);
-        if std::mem::take(&mut self.head) {
-            out.write_record(COLUMNS).map_err(failed)?;
-            written += 1;
-        }
-        while written < LINES {
-            let Some(reader) = &mut self.current else {
-                let Some(part) = self.parts.next(&self.app).await? else { break };
-                self.current = Some(Reader::open(&self.app, part, self.principal.sees()).await?);
-                continue;
-            };
-            let Some(item) = reader.next_in_turn(&self.exclusions).await else {
-                self.current = None;
-                continue;
-            };
-            if self.selection.takes(&item) {
-                out.write_record(cells(&item)).map_err(failed)?;
-                written += 1;
+    /// Adds the readings for which `line` gives cells.
+    async fn write<const N: usize>(
+        &self,
+        sheet: &mut Sheet,
+        line: impl Fn(Provenance, &ReadingItem) -> Option<[String; N]>,
+    ) -> Result<()> {
+        for window in self.reader.windows(&self.times) {
+            let _room = room(
+                &sheet.app,
+                &sheet.principal,
+                usize::try_from(self.reader.at_most(&window)).unwrap_or(usize::MAX),
+            )
+            .await;
+            let readings = self.reader.read(sheet.app.conductor.as_ref(), window, u64::MAX).await?;
+            readings.numeric().for_each(|shape| sheet.note(&shape.instrument, &shape.quantity));
+            let entries: Box<dyn Iterator<Item = Entry<'_>> + Send> = Box::new(readings.entries());
+            for entry in entries {
+                let item = item_of(&entry);
+                if let Some(cells) = line(entry.provenance, &item) {
+                    sheet.add(cells, &item, &self.revisions.at(entry.time).plan).await?;
+                }
             }
         }
-        if written == 0 {
-            return Ok(None);
-        }
-        let bytes = out.into_inner().map_err(|error| Problem::internal(&error))?;
-        Ok(Some(bytes.into()))
+        Ok(())
     }
 }
 
-/// Spreadsheets read a text that begins with one of these characters as a formula, even if it is quoted, and a formula can
-/// send the rest of the table elsewhere. A leading apostrophe marks it as text.
-pub(crate) fn no_formula(cell: String) -> String {
-    let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r']) && cell.parse::<f64>().is_err();
-    if is_formula { format!("'{cell}") } else { cell }
+/// The readings of an inquiry. Each step begins with the archived readings that are older than its history.
+pub(super) struct Export {
+    /// Held until all is sent.
+    pub(super) _turn: Share,
+    pub(super) revisions: Revisions,
+    pub(super) parts: Parts,
+    pub(super) exclusions: Exclusions,
+    pub(super) selection: Selection,
+    pub(super) since: i64,
 }
 
-/// Everything but numbers is quoted, so that a text stays a text.
-pub(crate) fn csv_writer() -> csv::Writer<Vec<u8>> {
-    csv::WriterBuilder::new()
-        .quote_style(csv::QuoteStyle::NonNumeric)
-        .terminator(csv::Terminator::CRLF)
-        .from_writer(Vec::new())
+impl Export {
+    pub(super) fn csv(self, app: Arc<App>, principal: Principal) -> Result<Lines> {
+        Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &COLUMNS, |sheet| {
+            self.write(sheet).boxed()
+        })
+    }
+
+    async fn write(mut self, mut sheet: Sheet) -> Result<()> {
+        let inquiry = self.revisions.newest.clone();
+        // All rounds of a step are read first, because its history moves on while the older readings are sent.
+        while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
+            let step = &inquiry.plan.steps[position];
+            if inquiry.plan.probe_interval(step).is_some() {
+                let (times, kept) = (
+                    self.since..i64::MAX,
+                    (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round)),
+                );
+                let chunks =
+                    sheet.app.conductor.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?.chunks;
+                // Chunks from before data format 9 lack the rounds of their readings.
+                let chunks = chunks.into_iter().filter(|chunk| chunk.span().is_some()).collect();
+                let reader = SeriesReader::of_chunks(chunks, step.action.instrument());
+                let line = |from: Provenance, item: &ReadingItem| {
+                    let is_older = from != Provenance::default() && (from.submitted, from.round) < kept;
+                    (is_older && item.step == step.name && self.selection.takes(item)).then(|| cells(item))
+                };
+                Stored { reader, revisions: self.revisions.clone(), times }.write(&mut sheet, line).await?;
+            }
+            for part in parts {
+                let mut reader = Reader::open(&sheet.app, part, sheet.principal.sees()).await?;
+                reader
+                    .quantities()
+                    .for_each(|quantity| sheet.note(step.action.instrument().unwrap_or_default(), quantity));
+                while let Some(item) = reader.next_in_turn(&self.exclusions).await {
+                    if self.selection.takes(&item) {
+                        sheet.add(cells(&item), &item, &inquiry.plan).await?;
+                    }
+                }
+            }
+        }
+        sheet.send().await
+    }
 }
 
-fn cells(item: &ReadingItem) -> [String; 16] {
+fn item_of(Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>) -> ReadingItem {
+    let (value, value_type) = json(value);
+    ReadingItem {
+        step: shape.step.clone(),
+        instrument: shape.instrument.clone(),
+        round: provenance.round,
+        index: provenance.index as usize,
+        quantity: shape.quantity.clone(),
+        value,
+        value_type,
+        unit: shape.unit.clone(),
+        uncertainty: *uncertainty,
+        confidence: shape.confidence,
+        time: rfc3339(*time),
+        attributes: shape.attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
+        used: ReadingUse::Unlisted,
+        exclusion: None,
+    }
+}
+
+pub(super) fn cells(item: &ReadingItem) -> [String; 16] {
     let number = |number: Option<f64>| number.map_or_else(String::new, |number| number.to_string());
     let exclusion = item.exclusion.as_ref();
     let value = match &item.value {
@@ -133,28 +196,4 @@ fn cells(item: &ReadingItem) -> [String; 16] {
         number(exclusion.and_then(|exclusion| exclusion.margin)),
         attributes,
     ]
-    .map(no_formula)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::super::reader::tests::{exclusions, observation, reader};
-    use super::*;
-
-    #[test]
-    fn what_is_no_number_is_quoted_in_csv() {
-        let mut reader = reader(observation());
-        let mut out = csv_writer();
-        while let Some(item) = reader.next(&exclusions()) {
-            out.write_record(cells(&item)).unwrap();
-        }
-        let text = String::from_utf8(out.into_inner().unwrap()).unwrap().replace("\r\n", "\n");
-        insta::assert_snapshot!(text, @r#"
-        "measure","probe",0,0,"tag","'=1+1,""x""","text",1,"",1,"1970-01-01T00:00:00.000000010Z","used","","","",""
-        "measure","probe",0,1,"n",3,"integer",1,"",1,"1970-01-01T00:00:00.000000005Z","used","","","",""
-        "measure","probe",0,2,"t",1.5,"number","Cel",0.5,0.9,"1970-01-01T00:00:00.000000007Z","used","","","",""
-        "measure","probe",0,3,"t",-2.0,"number","Cel",0.5,0.9,"1970-01-01T00:00:00.000000008Z","excluded",1,"t ≥ 0",2,""
-        "measure","probe",0,4,"t",4.0,"number","Cel",0.5,0.9,"1970-01-01T00:00:00.000000010Z","used","","","",""
-        "#);
-    }
 }

@@ -2,12 +2,12 @@
 
 mod export;
 mod reader;
+mod sheet;
 mod types;
 
 use std::sync::Arc;
 
-use bytes::Bytes;
-use futures::Stream;
+use inquisitor_engine::Revisions;
 use inquisitor_ledger::rfc3339;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
@@ -17,12 +17,13 @@ use super::plan::from_plan;
 use super::{inquiries, page};
 use crate::app::App;
 use crate::gate::Principal;
-use crate::problem::{BodyProblem, Problem, Result};
+use crate::problem::{Problem, Result};
 use export::Export;
 use reader::{Content, Exclusions, Parts, Reader, Selection};
 
-pub(crate) use export::{csv_writer, no_formula};
+pub(crate) use export::Stored;
 pub(crate) use reader::json;
+pub(crate) use sheet::Lines;
 
 pub use types::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
 
@@ -98,7 +99,7 @@ pub(crate) async fn csv(
     principal: Principal,
     id: &str,
     query: ReadingsQuery,
-) -> Result<impl Stream<Item = Result<Bytes, BodyProblem>> + use<>> {
+) -> Result<Lines> {
     let (_, from) = paging(&query)?;
     if query.limit.is_some() || from.is_some() {
         return Err(Problem::bad_request("`limit` and `cursor` are for JSON; CSV has all readings"));
@@ -107,8 +108,9 @@ pub(crate) async fn csv(
     // An export waits for its turn before anything large is read.
     let turn = app.budgets.large_response(principal.sees()).await?;
     let (parts, selection, exclusions) = open(&app, id, selection, None).await?;
-    Ok(Export { app, principal, _turn: turn, parts, current: None, exclusions, selection, head: true }
-        .stream())
+    let since = selection.since.as_deref().map_or(Ok(i64::MIN), since)?;
+    let revisions = Revisions::of(app.conductor.as_ref(), id, &(since..i64::MAX)).await?;
+    Export { _turn: turn, revisions, parts, exclusions, selection, since }.csv(app, principal)
 }
 
 fn paging(query: &ReadingsQuery) -> Result<(usize, Option<Cursor>)> {
@@ -117,7 +119,7 @@ fn paging(query: &ReadingsQuery) -> Result<(usize, Option<Cursor>)> {
 
 /// The readings that the query asks for, if the principal may read them.
 async fn select(app: &App, principal: &Principal, id: &str, query: ReadingsQuery) -> Result<Selection> {
-    let since = query.since.as_deref().map(since).transpose()?;
+    let since = query.since.as_deref().map(since).transpose()?.map(rfc3339);
     inquiries::check_has_readings(app, principal, id).await?;
     Ok(Selection { step: query.step, instrument: query.instrument, quantity: query.quantity, since })
 }
@@ -131,13 +133,12 @@ async fn open(
     let (start, inquiry) = (from.map_or((0, 0), |from| (from.position, from.round)), id.to_owned());
     let parts = from_plan(app, id, move |plan| (Parts::new(&inquiry, &plan, &selection, start), selection));
     let (parts, selection) = parts.await?.ok_or_else(|| inquiries::missing(id))?;
-    Ok((parts, selection, Exclusions::of(app.conductor.finding(id).await?).await?))
+    Ok((parts, selection, Exclusions::of(inquiries::latest_finding(app, id).await?).await?))
 }
 
-/// Parse a time and write it as in readings, to compare the two as text.
-fn since(text: &str) -> Result<String> {
+fn since(text: &str) -> Result<i64> {
     let time = text.parse::<jiff::Timestamp>().ok().and_then(|time| i64::try_from(time.as_nanosecond()).ok());
-    time.map(rfc3339).ok_or_else(|| {
+    time.ok_or_else(|| {
         Problem::bad_request("`since` is no time as in RFC 3339; write it as `2026-12-18T06:00:00Z`")
     })
 }
@@ -179,7 +180,10 @@ mod tests {
 
     #[test]
     fn a_time_in_any_zone_is_one_that_sorts_among_those_of_readings() {
-        assert_eq!(since("2026-12-18T07:00:00+01:00").unwrap(), rfc3339(1_797_573_600_000_000_000));
+        assert_eq!(
+            since("2026-12-18T07:00:00+01:00").map(rfc3339).unwrap(),
+            rfc3339(1_797_573_600_000_000_000)
+        );
         for wrong in ["", "yesterday", "2026-12-18", "9000-01-01T00:00:00Z"] {
             assert_eq!(since(wrong).unwrap_err().status, 400, "{wrong}");
         }

@@ -92,20 +92,34 @@ impl Parts {
     }
 
     pub(super) async fn next(&mut self, app: &App) -> Result<Option<Part>> {
-        while self.ready.is_empty() {
-            let Some(step) = self.steps.front() else { return Ok(None) };
-            let rounds = self.round..=u32::MAX;
-            let attempts = app.conductor.attempts(&self.inquiry, step.position, rounds, SLICE, false).await?;
-            let is_cut = attempts.len() == SLICE;
-            // Only final attempts have readings, so reading a cut round again gives none of them twice.
-            self.round = attempts.last().map_or(0, |last| last.round.saturating_add(last.is_final.into()));
-            self.ready.extend(attempts.into_iter().filter_map(|attempt| part(step, attempt)));
-            if !is_cut {
-                self.steps.pop_front();
-                self.round = 0;
-            }
+        while self.ready.is_empty() && !self.steps.is_empty() {
+            self.read_slice(app).await?;
         }
         Ok(self.ready.pop_front())
+    }
+
+    /// The position of the next step, and all its parts.
+    pub(super) async fn next_step(&mut self, app: &App) -> Result<Option<(usize, Vec<Part>)>> {
+        let Some(position) = self.steps.front().map(|step| step.position) else { return Ok(None) };
+        while self.steps.front().is_some_and(|step| step.position == position) {
+            self.read_slice(app).await?;
+        }
+        Ok(Some((position, self.ready.drain(..).collect())))
+    }
+
+    async fn read_slice(&mut self, app: &App) -> Result<()> {
+        let Some(step) = self.steps.front() else { return Ok(()) };
+        let rounds = self.round..=u32::MAX;
+        let attempts = app.conductor.attempts(&self.inquiry, step.position, rounds, SLICE, false).await?;
+        let is_cut = attempts.len() == SLICE;
+        // Only final attempts have readings, so reading a cut round again gives none of them twice.
+        self.round = attempts.last().map_or(0, |last| last.round.saturating_add(last.is_final.into()));
+        self.ready.extend(attempts.into_iter().filter_map(|attempt| part(step, attempt)));
+        if !is_cut {
+            self.steps.pop_front();
+            self.round = 0;
+        }
+        Ok(())
     }
 }
 
@@ -162,6 +176,16 @@ impl Reader {
             }
         };
         Ok(Self { part, observation, index: 0, series: 0, row: 0, _memory: memory })
+    }
+
+    /// The quantities of its numbers.
+    pub(super) fn quantities(&self) -> impl Iterator<Item = &String> {
+        let Observation { readings, series } = &self.observation;
+        readings
+            .iter()
+            .filter(|one| one.value.as_f64().is_some())
+            .map(|one| &one.quantity)
+            .chain(series.iter().map(|one| &one.quantity))
     }
 
     /// The next reading. Every [`AT_ONCE`] readings, other tasks of the thread get a turn first.

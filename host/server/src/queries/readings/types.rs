@@ -74,7 +74,7 @@ pub enum ReadingUse {
     /// There is no finding that it could have entered.
     Undecided,
     /// Unknown. The finding lists only the first 1000 exclusions and counts the rest, and this reading may be among the
-    /// rest.
+    /// rest. Readings that are older than the history are unlisted too.
     Unlisted,
 }
 

@@ -1,6 +1,6 @@
 //! Opens, closes and acknowledges alarms, and plans pauses.
 
-use inquisitor_findings::alarm::{Alarm, Closing, Incident, Pause, Signature, Standing, Transition};
+use inquisitor_findings::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
 use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, StoredAlarm};
 use inquisitor_journal::{Applied, Refusal};
 
@@ -22,7 +22,7 @@ pub(super) fn transition(
     entry: u64,
     at: i64,
 ) -> Result<Outcome> {
-    let (Transition::Close(topic, _) | Transition::Open(Incident { topic, .. })) = transition;
+    let topic = transition.topic();
     let key = topic_key(&link.lineage, topic);
     let latest: Option<TopicRow> = rows.row(Table::Topics, &key)?;
     // If the successor has ended first, nothing would close an alarm that its predecessor opens.
@@ -44,6 +44,7 @@ pub(super) fn transition(
                 incident: incident.clone(),
                 closing: None,
                 acknowledgement: None,
+                progress: None,
             };
             let (tenant, lineage, manifest_id) =
                 (row.tenant.clone(), link.lineage.clone(), row.manifest_id.clone());
@@ -63,12 +64,27 @@ pub(super) fn transition(
             stored.alarm.closing = Some(Closing { until, ..*closing });
             (stored, Standing { is_open: false, at: until })
         }
+        (Transition::GoOn(_, seen, unit), Some(latest)) if latest.standing.is_open => {
+            return go_on(rows, latest.alarm, *seen, unit);
+        }
         _ => return already_done(),
     };
     let alarm = stored.alarm.id;
     rows.put_row(Table::Topics, &key, &TopicRow { topic: topic.clone(), standing, alarm })?;
     put(rows, &stored)?;
     Ok(Outcome { applied: Applied::Done, changed: true, note: Note::Alarm(alarm) })
+}
+
+/// An edit may have changed the unit of the limits. Converting here could differ between releases, so such readings are left out.
+fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Outcome> {
+    let Some(mut stored) = lineages::alarm(rows, id)?.filter(|stored| stored.alarm.incident.unit == unit)
+    else {
+        return already_done();
+    };
+    stored.alarm.progress =
+        stored.alarm.readings().map(|known| known.followed_by(seen, stored.alarm.incident.topic.cause));
+    put(rows, &stored)?;
+    done_without_entry()
 }
 
 /// The closings of the alarms that nobody watches once this inquiry has ended.

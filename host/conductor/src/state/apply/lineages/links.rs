@@ -65,7 +65,7 @@ pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &str) -> Re
     if !is_last {
         return rows.put_row(Table::Lineages, id.as_bytes(), &lineage);
     }
-    for table in [Table::Topics, Table::Pauses, Table::Chunks] {
+    for table in [Table::Topics, Table::Pauses, Table::Chunks, Table::Series] {
         rows.delete_starting_with(table, &text_key(&[&id]))?;
     }
     rows.delete(Table::Lineages, id.as_bytes())

@@ -1,9 +1,10 @@
-//! Changes of lineages: `alarms` has alarms and pauses, `periods` the archive and closed periods, and `links` takeovers and
-//! removals.
+//! Changes of lineages: `alarms` has alarms and pauses, `periods` the archive and closed periods, `series` the readings
+//! outside periods, and `links` takeovers and removals.
 
 mod alarms;
 mod links;
 mod periods;
+mod series;
 
 use inquisitor_journal::Refusal;
 use inquisitor_journal::lineage::LineageChange;
@@ -34,6 +35,7 @@ pub(super) fn change(
             return alarms::notified(rows, *alarm, receiver, *delivery);
         }
         LineageChange::Settled { alarm } => return alarms::settle(rows, *alarm),
+        LineageChange::ExpireSeries { before, .. } => return series::expire(rows, inquiry, *before),
         _ => {}
     }
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
@@ -50,6 +52,13 @@ pub(super) fn change(
         LineageChange::Archive { batch, archived, chunk } => {
             periods::archive(rows, inquiry, link, *batch, archived, chunk.as_ref())
         }
+        LineageChange::Append { batch, archived, chunk } => {
+            if link.batches == *batch {
+                series::append(rows, &link.lineage, &row.tenant, chunk, at)?;
+            }
+            periods::archive(rows, inquiry, link, *batch, archived, None)
+        }
+        LineageChange::Seal { numbers, chunk } => series::seal(rows, &link.lineage, numbers, chunk),
         LineageChange::ClosePeriod(closed) => periods::close(rows, &link.lineage, closed),
         LineageChange::Delivered { until } => periods::delivered(rows, &link.lineage, *until),
         LineageChange::Expire { before, only_readings, .. } => {
@@ -57,6 +66,7 @@ pub(super) fn change(
         }
         LineageChange::Acknowledge { .. }
         | LineageChange::Notified { .. }
+        | LineageChange::ExpireSeries { .. }
         | LineageChange::Settled { .. } => already_done(),
     }
 }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_journal::archive::Archive;
+use inquisitor_journal::archive::{Archive, Provenance};
 use inquisitor_journal::lineage::{Chunk, ChunkData};
 use inquisitor_journal::text::bounded;
-use inquisitor_journal::{AttemptStore, Inquiry, Journal};
+use inquisitor_journal::{AttemptStore, DataFormat, Inquiry, Journal};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 
@@ -25,18 +25,23 @@ pub(super) struct Collected {
     pub(super) is_complete: bool,
 }
 
-/// Collects the rounds after those in `archived`, and moves `archived` on.
+/// Collects the rounds of one instrument or of all, after those in `archived`, and moves `archived` on.
 ///
 /// A file or a database gives the same rows in each round, so only rows that the round before lacked are taken. If that round is
 /// unknown, the rows from `open_from` on are taken. Closing a period removes the repetitions among those.
 pub(super) async fn collect(
     journal: &dyn Journal,
     inquiry: &Inquiry,
+    instrument: Option<&str>,
     archived: &mut BTreeMap<usize, u32>,
     open_from: i64,
 ) -> Result<Collected, EngineError> {
     let (mut archive, mut readings) = (Archive::default(), 0);
-    for (position, step) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
+    for (position, step) in
+        inquiry.plan.steps.iter().enumerate().filter(|(_, step)| {
+            counts(step) && instrument.is_none_or(|id| step.action.instrument() == Some(id))
+        })
+    {
         let is_read_again = inquiry.plan.source_of_step(step).is_some_and(Substrate::is_read_again);
         let done = archived.get(&position).copied();
         let mut first = done.map_or(0, |done| done.saturating_add((!is_read_again).into()));
@@ -47,9 +52,10 @@ pub(super) async fn collect(
             first = last.saturating_add(1);
             for (number, record) in rounds {
                 let mut round = Archive::default();
+                let provenance = Provenance { submitted: inquiry.submitted, round: number, index: 0 };
                 match outcome(journal, step, &record).await? {
                     Ok(observed) if is_read_again => {
-                        round.add_round(observed, true);
+                        round.add_round(observed, provenance, true);
                         let all = round.filtered(|_| true);
                         round = match &previous {
                             Some(previous) => all.without(previous),
@@ -57,7 +63,7 @@ pub(super) async fn collect(
                         };
                         previous = Some(all).filter(|all| !all.is_empty());
                     }
-                    Ok(observed) => round.add_round(observed, false),
+                    Ok(observed) => round.add_round(observed, provenance, false),
                     Err(message) => {
                         let instrument = step.action.instrument().unwrap_or_default();
                         round.add_failure(instrument, &step.name, record.started, bounded(message));
@@ -78,39 +84,52 @@ pub(super) async fn collect(
 }
 
 /// An archive that is compressed and not stored yet.
-pub(super) struct Encoded {
+pub(crate) struct Encoded {
     readings: usize,
     bytes: Vec<u8>,
+    /// `None` before data format 9.
+    span: Option<(i64, i64)>,
 }
 
 impl Encoded {
     /// This blocks for up to a second.
-    pub(super) fn of(archive: &Archive) -> Result<Self, EngineError> {
-        Ok(Self { readings: archive.readings(), bytes: archive.encode().map_err(problem)? })
+    pub(crate) fn of(archive: &Archive, format: DataFormat) -> Result<Self, EngineError> {
+        let span = (format >= DataFormat::V9).then(|| archive.span().unwrap_or_default());
+        Ok(Self { readings: archive.readings(), bytes: archive.encode(format).map_err(problem)?, span })
     }
 
-    pub(super) async fn store(self, journal: &dyn Journal) -> Result<Chunk, EngineError> {
+    pub(crate) async fn store(self, journal: &dyn Journal) -> Result<Chunk, EngineError> {
         let (readings, bytes) = (self.readings as u64, self.bytes.len() as u64);
-        let data = match self.bytes.len() {
-            ..=MAX_INLINE_BYTES => ChunkData::Inline(self.bytes),
-            _ => ChunkData::Blob(journal.put_blob(self.bytes).await?),
+        let data = match (self.bytes.len(), self.span) {
+            (..=MAX_INLINE_BYTES, None) => ChunkData::Inline(self.bytes),
+            (..=MAX_INLINE_BYTES, Some(span)) => ChunkData::DatedInline(self.bytes, span),
+            (_, None) => ChunkData::Blob(journal.put_blob(self.bytes).await?),
+            (_, Some(span)) => ChunkData::DatedBlob(journal.put_blob(self.bytes).await?, span),
         };
         Ok(Chunk { readings, bytes, data })
     }
 }
 
-/// The readings of a chunk.
+/// The readings of a chunk, or one instrument's part of them.
 ///
 /// # Errors
 /// If its blob is missing, or its bytes are damaged.
-pub async fn read_chunk(store: &dyn AttemptStore, chunk: Chunk) -> Result<Archive, EngineError> {
-    let bytes = match chunk.data {
-        ChunkData::Inline(bytes) => bytes,
-        ChunkData::Blob(digest) => store.blob(&digest).await?,
+pub async fn read_chunk(
+    store: &dyn AttemptStore,
+    chunk: &Chunk,
+    instrument: Option<&str>,
+) -> Result<Archive, EngineError> {
+    let bytes = match chunk.inline() {
+        Ok(bytes) => bytes.to_vec(),
+        Err(digest) => store.blob(digest).await?,
     };
-    spawn_blocking(move || Archive::decode(&bytes)).await.map_err(problem)?.map_err(problem)
+    let instrument = instrument.map(str::to_owned);
+    spawn_blocking(move || Archive::decode(&bytes, instrument.as_deref()))
+        .await
+        .map_err(problem)?
+        .map_err(problem)
 }
 
-pub(super) fn problem(error: impl std::fmt::Display) -> EngineError {
+pub(crate) fn problem(error: impl std::fmt::Display) -> EngineError {
     EngineError::Period { message: error.to_string() }
 }

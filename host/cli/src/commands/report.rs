@@ -1,0 +1,49 @@
+//! `inquisitor report`.
+
+use std::process::ExitCode;
+
+use anyhow::bail;
+use inquisitor_check::is_report;
+use inquisitor_server::api::periods::range_name;
+
+use super::{download, period};
+use crate::args::Global;
+use crate::args::monitoring::{Report, WhichPeriod};
+use crate::args::remote::Remote;
+use crate::client::Client;
+use crate::settings::Settings;
+
+pub(crate) async fn run(
+    global: &Global,
+    settings: &Settings,
+    remote: &Remote,
+    args: &Report,
+) -> anyhow::Result<ExitCode> {
+    let client = Client::new(remote, settings)?;
+    let [from, until, instrument] =
+        [&args.from, &args.until, &args.instrument].map(|part| part.as_deref().unwrap_or_default());
+    let which = WhichPeriod { id: args.id.clone(), period: range_name(from, until, instrument) };
+    if let Some(file) = &args.file {
+        let ending = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        let (range, report) =
+            (["v1", "inquiries", &which.id, "periods", &which.period], format!("compliance_report.{ending}"));
+        match ending.as_str() {
+            "csv" => {
+                return download::to_file(&client, &[&range[..], &["readings"]].concat(), file)
+                    .await
+                    .map(|()| ExitCode::SUCCESS);
+            }
+            "pdf" | "html" if file.metadata().is_ok_and(|there| there.len() > 0) && !is_report(file) => {
+                bail!(
+                    "-o would overwrite {}, which is no report of Inquisitor; choose another name",
+                    file.display()
+                )
+            }
+            "pdf" | "html" => {
+                download::to_file(&client, &[&range[..], &["artifacts", &report]].concat(), file).await?;
+            }
+            _ => bail!("-o {}: the name must end in .pdf, .html or .csv", file.display()),
+        }
+    }
+    period::show(global, &client, &which).await
+}

@@ -1,0 +1,65 @@
+//! Reads the chunks of a lineage, whether they belong to periods or not.
+
+use std::collections::BTreeMap;
+
+use inquisitor_journal::InquiryId;
+use inquisitor_journal::lineage::{Chunk, Chunks, SeriesChunk, StoredReadings};
+
+use crate::error::Result;
+use crate::state::keys::{prefix_end, text_key};
+use crate::state::lineages::{all, link, link_and_lineage};
+use crate::state::list::text;
+use crate::state::rows::{ReadRows as _, View};
+use crate::state::table::Table;
+use crate::storage::encoding::decode;
+
+pub(crate) fn chunks(view: &View, inquiry: &str, wanted: &Chunks) -> Result<StoredReadings> {
+    let (own, lineage) = link_and_lineage(view, inquiry)?;
+    let (mut chunks, mut links, mut next) = (Vec::new(), BTreeMap::new(), Some(inquiry.to_owned()));
+    while let Some(id) = next {
+        let link = link(view, &id)?;
+        next = link.takeover.as_ref().map(|takeover| takeover.predecessor.clone());
+        links.insert(id, link);
+    }
+    let Chunks::Touching(times) = wanted else {
+        return Ok(StoredReadings { chunks: all(view, Table::Chunks, &own.lineage)?, links, lineage });
+    };
+    // Late readings lie in later chunks, so no key tells where a range ends.
+    for table in [Table::PeriodReadings, Table::Series, Table::Chunks] {
+        for row in view.iter(table, &text_key(&[&own.lineage]))? {
+            let chunk: Chunk = match table {
+                Table::Series => decode::<SeriesChunk>("a chunk", &row?.1)?.chunk,
+                _ => decode("a chunk", &row?.1)?,
+            };
+            chunks.extend(chunk.touches(times).then_some(chunk));
+        }
+    }
+    Ok(StoredReadings { lineage, links, chunks })
+}
+
+pub(crate) fn unsealed(view: &View, inquiry: &str) -> Result<Vec<SeriesChunk>> {
+    let first = text_key(&[&link(view, inquiry)?.lineage]);
+    let (mut end, mut found) = (prefix_end(&first), Vec::new());
+    while let Some((key, row)) = view.range(Table::Series, &first, &end, 1, true)?.pop()
+        && let row @ SeriesChunk { is_sealed: false, .. } = decode("a chunk", &row)?
+    {
+        found.push(row);
+        end = key;
+    }
+    found.reverse();
+    Ok(found)
+}
+
+/// Each lineage with chunks outside periods, its tenant, and the time at which its oldest chunk was archived.
+pub(crate) fn oldest(view: &View) -> Result<Vec<(InquiryId, String, i64)>> {
+    let (mut from, mut found) = (Vec::new(), Vec::new());
+    while let Some((key, row)) = view.range(Table::Series, &from, &prefix_end(&[]), 1, false)?.pop() {
+        let (id, row) = (
+            text(key.into_iter().take_while(|byte| *byte != 0).collect())?,
+            decode::<SeriesChunk>("a chunk", &row)?,
+        );
+        from = prefix_end(&text_key(&[&id]));
+        found.push((id, row.tenant, row.archived));
+    }
+    Ok(found)
+}

@@ -1,0 +1,137 @@
+//! Draws the finding of a running inquiry when somebody asks for it. A member keeps the history that it read for that, so the next
+//! request reads only the new rounds.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use bytes::Bytes;
+use inquisitor_journal::{Inquiry, Status};
+use inquisitor_resources::shares::Shares;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use super::concluder::Concluder;
+use crate::commit::load;
+use crate::error::EngineError;
+use crate::history::load::{behind, catch_up, keep_history, read_history, readings_memory};
+use crate::history::{History, HistoryLocation, Occasion};
+
+/// A finding is reused for this many nanoseconds, or for [`REUSE`] times as long as drawing it took.
+const FRESH: i64 = 1_000_000_000;
+const REUSE: i64 = 10;
+/// What nobody has asked for during this time is dropped. Prometheus asks once a minute by default.
+const IDLE: Duration = Duration::from_secs(90);
+
+/// The finding of a running inquiry.
+#[derive(Clone)]
+pub struct Present {
+    /// The finding as JSON.
+    pub json: Bytes,
+    /// When it was drawn, in nanoseconds since the Unix epoch.
+    pub at: i64,
+}
+
+/// Locked while its finding is drawn, so that other requests wait for that one.
+type Entry = Arc<tokio::sync::Mutex<Followed>>;
+
+#[derive(Default)]
+struct Followed {
+    /// With the time until which it is reused.
+    drawn: Option<(Present, i64)>,
+    kept: Option<(Arc<Inquiry>, Box<History>)>,
+}
+
+pub(crate) struct Presents {
+    /// By inquiry, with the time of the last request.
+    entries: Arc<Mutex<HashMap<String, (Instant, Entry)>>>,
+    /// KiB for the histories.
+    memory: Shares,
+}
+
+impl Presents {
+    pub(crate) fn new(concluder: &Concluder) -> Self {
+        Self {
+            entries: Arc::default(),
+            memory: Shares::new(concluder.executor.retained_memory().whole() / 2),
+        }
+    }
+
+    pub(crate) async fn get(
+        &self,
+        concluder: &Concluder,
+        id: &str,
+        stored: i64,
+    ) -> Result<Option<Present>, EngineError> {
+        let journal = concluder.journal.as_ref();
+        if !journal.keeps_series() || concluder.clock.now() < stored + FRESH {
+            return Ok(None);
+        }
+        let mut followed = self.entry(id).lock_owned().await;
+        if let Some((drawn, until)) = &followed.drawn
+            && (drawn.at..*until).contains(&concluder.clock.now())
+        {
+            return Ok((drawn.at > stored).then(|| drawn.clone()));
+        }
+        let Some(tenant) = journal.outline(id).await?.map(|outline| outline.tenant) else { return Ok(None) };
+        let (slot, memory) =
+            (concluder.slots.wait(Some(&tenant), 1).await, &concluder.executor.host().memory);
+        let (room, inquiry, mut history) = match followed.kept.take() {
+            Some((inquiry, history)) => {
+                (memory.wait(Some(&tenant), history.weight()).await, inquiry, history)
+            }
+            None => {
+                let mut inquiry = load(journal, id).await?;
+                let room = memory.wait(Some(&tenant), readings_memory(&inquiry) >> 20).await;
+                let history = read_history(journal, &inquiry, true).await?;
+                (inquiry.steps, inquiry.interim) = Default::default();
+                (room, Arc::new(inquiry), Box::new(history))
+            }
+        };
+        if inquiry.status != Status::Running {
+            return Ok(None);
+        }
+        // Before the rounds are read, because a step may catch up with its rows meanwhile.
+        let occasion = concluder
+            .occasion(&inquiry, behind(journal, concluder.executor.sources(), &inquiry, false).await?)
+            .await?;
+        catch_up(journal, &inquiry, &mut history).await?;
+        let (at, own) = (concluder.clock.now(), inquiry.clone());
+        let draw = move |stop: &AtomicBool| {
+            let _held = (slot, room);
+            let finding = history.conclude(&own.plan, Occasion { now: at, ..occasion }, stop);
+            (history, finding.and_then(|finding| serde_json::to_vec(&finding).ok()))
+        };
+        let (history, json) = concluder.draw(draw, std::future::pending()).await?;
+        if let HistoryLocation::Here(history) = keep_history(&self.memory, &tenant, history) {
+            followed.kept = Some((inquiry, history));
+        }
+        let drawn = json.map(|json| Present { json: json.into(), at });
+        followed.drawn =
+            drawn.clone().map(|drawn| (drawn, at + FRESH.max(REUSE * (concluder.clock.now() - at))));
+        Ok(drawn)
+    }
+
+    fn entry(&self, id: &str) -> Entry {
+        let mut entries = self.entries.lock();
+        if entries.is_empty() {
+            let entries = Arc::downgrade(&self.entries);
+            tokio::spawn(async move {
+                let has_any = || {
+                    let entries = entries.upgrade()?;
+                    let mut entries = entries.lock();
+                    entries.retain(|_, (asked, _)| asked.elapsed() < IDLE);
+                    Some(!entries.is_empty())
+                };
+                while has_any() == Some(true) {
+                    tokio::time::sleep(IDLE / 3).await;
+                }
+            });
+        }
+        let (asked, entry) =
+            entries.entry(id.to_owned()).or_insert_with(|| (Instant::now(), Entry::default()));
+        *asked = Instant::now();
+        entry.clone()
+    }
+}

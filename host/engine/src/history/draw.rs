@@ -1,0 +1,126 @@
+//! Draws findings from a history, and moves its summary on. A finding may take seconds, so it does not belong on an async thread.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_findings::alarm::{Pause, Watch, mark_pauses};
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::{Carryover, Clock, conclude_running, conclude_unless};
+use inquisitor_manifest::plan::Plan;
+
+use super::History;
+use super::lookout::Lookout;
+use crate::basis::{JudgedRound, RoundsBasis};
+
+/// The moment for which a finding is drawn.
+#[derive(Default)]
+pub(crate) struct Occasion {
+    /// Nanoseconds since the Unix epoch.
+    pub(crate) now: i64,
+    /// Whether it is the last finding.
+    pub(crate) has_ended: bool,
+    /// From [`super::load::behind`].
+    pub(crate) behind: Vec<usize>,
+    /// The state of the alarms, if this finding opens and closes any.
+    pub(crate) watch: Option<Watch>,
+    /// The pauses that the finding shows.
+    pub(crate) pauses: Vec<Pause>,
+}
+
+impl History {
+    /// The finding; `None` if `stop` was set.
+    pub(crate) fn conclude(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
+        Some(self.draw(plan, occasion, stop)?.0)
+    }
+
+    /// The finding, and the summary that would follow the present one.
+    fn draw(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<(Finding, Carryover)> {
+        let Occasion { now, has_ended, behind, watch, pauses } = occasion;
+        self.note_unjudged(plan, &behind);
+        let failures = self.failures(plan);
+        self.memory.recoverable = self.recoverable();
+        self.memory.watch = watch;
+        let clock = self.since.map(|since| Clock { since, now, has_ended });
+        let (mut finding, next) =
+            conclude_unless(stop, plan, self.observed.make_contiguous(), &failures, clock, &self.memory)?;
+        mark_pauses(&mut finding, &pauses);
+        self.basis = clock.filter(|_| has_ended).map(|clock| {
+            let judged = self.rounds.iter().zip(&self.observed);
+            let rounds =
+                judged.map(|(&(step, round), one)| JudgedRound { step, round, time: one.time }).collect();
+            RoundsBasis { rounds, failures, clock, summary: self.memory.clone().into(), pauses }
+        });
+        Some((finding, next))
+    }
+
+    /// Like [`Self::conclude`], for the driver of a continuous inquiry. It also notes the alarms, and replaces the summary when that is due.
+    pub(crate) fn update(&mut self, plan: &Plan, occasion: Occasion, stop: &AtomicBool) -> Option<Finding> {
+        let (now, since) = (occasion.now, self.since?);
+        let (finding, mut next) = self.draw(plan, occasion, stop)?;
+        self.transitions = std::mem::take(&mut next.transitions);
+        // Replace the summary when the next one covers a third more of the time that the kept rounds span. That is seldom enough
+        // for the journal, and early enough that no round is forgotten first. More than a third may never settle in a short
+        // history. Of steps with different intervals, the one that forgets first decides.
+        let mut oldest: BTreeMap<usize, i64> = BTreeMap::new();
+        for ((step, _), observed) in self.rounds.iter().zip(&self.observed) {
+            oldest.entry(*step).and_modify(|time| *time = observed.time.min(*time)).or_insert(observed.time);
+        }
+        let third = now.saturating_sub(oldest.into_values().max().unwrap_or(since)) / 3;
+        // Counted from the summary, not from the oldest round: that jumps to now when a silent instrument comes back.
+        let more = next.settled().unwrap_or(since).saturating_sub(self.memory.settled().unwrap_or(since));
+        let is_judged = !plan.requirements.is_empty() || plan.belief.is_some();
+        if is_judged && more > third {
+            self.memory = next.clone();
+            self.is_news = true;
+        }
+        let due = now.saturating_add(if more > third { third } else { third - more });
+        self.lookout = Lookout::new(plan, &finding, next, self.observed.make_contiguous(), due);
+        Some(finding)
+    }
+
+    /// Whether [`Self::is_unchanged`] can tell anything at this time.
+    pub(crate) fn has_lookout(&self, now: i64) -> bool {
+        self.lookout.as_ref().is_some_and(|lookout| now < lookout.until)
+    }
+
+    /// Whether [`Self::is_unchanged`] takes less time than handing it to another thread would.
+    pub(crate) fn is_quick_to_look_at(&self, plan: &Plan) -> bool {
+        const FEW: usize = 64;
+        let has_formulas = !plan.derived.is_empty()
+            || plan.falsification.axioms.iter().any(|axiom| axiom.quantity().is_none());
+        let work = |lookout: &Lookout| {
+            (lookout.readings() + plan.steps.len())
+                * (plan.requirements.len() + plan.falsification.axioms.len()).max(1)
+        };
+        !has_formulas && self.lookout.as_ref().is_some_and(|lookout| work(lookout) <= FEW)
+    }
+
+    /// Whether the rounds since the last finding leave all answers, states and alarms as they are. This looks only at the latest rounds.
+    pub(crate) fn is_unchanged(
+        &mut self,
+        plan: &Plan,
+        now: i64,
+        watch: Option<Watch>,
+        stop: &AtomicBool,
+    ) -> bool {
+        let clock = Clock { since: self.since.unwrap_or(now), now, has_ended: false };
+        match self.lookout.as_mut().and_then(|lookout| lookout.advance(plan, clock, watch, stop)) {
+            Some(transitions) => self.transitions = transitions,
+            None => self.lookout = None,
+        }
+        self.lookout.is_some()
+    }
+
+    /// The summary with which a successor begins that took over at the time `at`.
+    pub(super) fn hand_over(mut self, before: &Plan, after: &Plan, at: i64) -> Carryover {
+        // At this time, all readings up to the takeover have settled.
+        let clock = Clock {
+            since: self.since.unwrap_or(at),
+            now: at.saturating_add_unsigned(before.settling()),
+            has_ended: false,
+        };
+        conclude_running(before, self.observed.make_contiguous(), &[], clock, &self.memory)
+            .1
+            .handed_over(before, after)
+    }
+}

@@ -1,0 +1,110 @@
+//! Advances the requirements from the latest rounds alone, to tell whether a whole finding must be drawn.
+//!
+//! A lookout decides nothing. When it sees a change, or a round that it cannot place, the driver draws the finding from the whole
+//! history. So alarms and summaries are the same with and without it.
+
+use std::borrow::Borrow;
+use std::collections::HashSet;
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_findings::alarm::{Transition, Watch};
+use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, Silence, State, Verdict};
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::{Advanced, Carryover, Clock, advance};
+use inquisitor_manifest::plan::Plan;
+
+/// The most memory of the rounds that a lookout copies, in bytes. More could also push unsettled rounds out of the history.
+const MAX_MEMORY: usize = 16 << 20;
+
+/// The answer and the state of each subject, and the silent instruments.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Outlook(Vec<(Decision, Option<State>)>, Vec<String>);
+
+impl Outlook {
+    pub(crate) fn of(requirements: &[RequirementFinding], silent: &[Silence]) -> Self {
+        let subjects = requirements.iter().flat_map(|asked| &asked.subjects);
+        let subjects = subjects.map(|one| (one.decision, one.present.map(|present| present.state)));
+        Self(subjects.collect(), silent.iter().map(|one| one.instrument.clone()).collect())
+    }
+}
+
+pub(super) struct Lookout {
+    /// When the history's own summary must move on, in nanoseconds since the Unix epoch.
+    pub(super) until: i64,
+    outlook: Outlook,
+    /// Unlike that summary, this one moves on at each look.
+    summary: Carryover,
+    rounds: Vec<Observed>,
+    /// Of all rounds that it has taken.
+    memory: usize,
+}
+
+impl Lookout {
+    /// `summary` is the one that came with the finding. `None` if only a whole finding can tell what changes.
+    pub(super) fn new(
+        plan: &Plan,
+        finding: &Finding,
+        summary: Carryover,
+        history: &[Observed],
+        until: i64,
+    ) -> Option<Self> {
+        let rounds = needed(plan, &summary, history.iter().collect());
+        let memory = rounds.iter().map(|one| one.observation.memory()).sum();
+        let is_complete =
+            summary.behind.is_empty() && summary.recoverable.is_empty() && !summary.has_wrong_clock();
+        let has_answer = !plan.requirements.is_empty() || finding.verdict == Verdict::Measured;
+        (plan.belief.is_none() && is_complete && has_answer && memory <= MAX_MEMORY).then(|| Self {
+            until,
+            outlook: Outlook::of(&finding.requirements, &finding.silent),
+            rounds: rounds.into_iter().cloned().collect(),
+            summary,
+            memory,
+        })
+    }
+
+    pub(super) fn readings(&self) -> usize {
+        self.rounds.iter().map(|round| round.observation.len()).sum()
+    }
+
+    /// Adds a round, unless it is too large or has a reading of settled time.
+    pub(super) fn takes(&mut self, round: &Observed) -> bool {
+        self.memory += round.observation.memory();
+        let fits = self.memory <= MAX_MEMORY && round.times().all(|time| Some(time) > self.summary.settled());
+        self.rounds.extend(fits.then(|| round.clone()));
+        fits
+    }
+
+    /// The new readings of open alarms; `None` if anything else has changed.
+    pub(super) fn advance(
+        &mut self,
+        plan: &Plan,
+        clock: Clock,
+        watch: Option<Watch>,
+        stop: &AtomicBool,
+    ) -> Option<Vec<Transition>> {
+        if self.rounds.iter().flat_map(Observed::times).any(|time| time > clock.now) {
+            return None;
+        }
+        self.summary.watch = watch;
+        let Advanced { requirements, silent, mut next } =
+            advance(stop, plan, &self.rounds, Some(clock), &self.summary);
+        let transitions = std::mem::take(&mut next.transitions);
+        self.rounds = needed(plan, &next, std::mem::take(&mut self.rounds));
+        self.summary = next;
+        let is_same = Outlook::of(&requirements, &silent) == self.outlook;
+        (is_same && transitions.iter().all(|one| matches!(one, Transition::GoOn(..)))).then_some(transitions)
+    }
+}
+
+/// The rounds that the summary lacks, those that axioms compare them with, and the last one of each step before those.
+fn needed<R: Borrow<Observed>>(plan: &Plan, summary: &Carryover, mut rounds: Vec<R>) -> Vec<R> {
+    let lead = if plan.falsification.axioms.is_empty() { 0 } else { plan.settling() };
+    let from = summary.settled().map(|settled| settled.saturating_sub_unsigned(lead));
+    let mut steps = HashSet::new();
+    let all = rounds.iter().rev().map(Borrow::borrow);
+    let mut keeps = Vec::from_iter(all.map(|one: &Observed| {
+        one.times().max().is_some_and(|last| Some(last) > from || steps.insert(&one.step))
+    }));
+    rounds.retain(|_| keeps.pop().unwrap_or(true));
+    rounds
+}

@@ -1,0 +1,119 @@
+//! Draws the period that has not ended, or any range of time, when somebody asks. Nothing is stored.
+
+use std::ops::Range;
+
+use inquisitor_findings::format::time;
+use inquisitor_findings::{CLOCK_TOLERANCE, lead_in};
+use inquisitor_journal::Status;
+use inquisitor_journal::lineage::Chunks;
+use tokio::sync::mpsc;
+
+use super::draw::{Drawing, DrawnPeriod, Extent, draw};
+use super::spans::{Span, Spans};
+use crate::conclude::Concluder;
+use crate::error::EngineError;
+use crate::series::{Revisions, SeriesReader};
+
+/// A part of a lineage's series.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SeriesRange {
+    /// The name that reports give it.
+    pub name: String,
+    /// Nanoseconds since the Unix epoch.
+    pub times: Range<i64>,
+    /// `None` stands for all instruments.
+    pub instrument: Option<String>,
+}
+
+/// What a finding is drawn for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Purpose {
+    /// For itself.
+    Finding,
+    /// For a chart. The finding of a range then lacks the losses.
+    Chart,
+    /// For the report with this file name.
+    Report(String),
+}
+
+/// A finding, and the report that was asked for if the plan has one of that name.
+pub type Answer = (DrawnPeriod, Option<Vec<u8>>);
+
+pub(crate) async fn running_period(
+    concluder: &Concluder,
+    id: &str,
+    purpose: Purpose,
+) -> Result<Option<Answer>, EngineError> {
+    let (journal, now) = (concluder.journal.as_ref(), concluder.clock.now());
+    let mut spans = Spans::of(journal, id).await?.peekable();
+    let Some(open_from) = spans.peek().map(|first| first.from) else { return Ok(None) };
+    let Some(span) =
+        spans.find(|span| span.until > now).filter(|span| span.revisions.newest.status == Status::Running)
+    else {
+        return Ok(None);
+    };
+    let reader = SeriesReader::open(journal, &span.revisions, Chunks::Open, None).await?;
+    let times = span.from..now.max(span.from + 1);
+    let remark = Some("this period has not ended, so the finding covers only the time until now".to_owned());
+    let drawing = Drawing {
+        span: span.ending_at(times.end),
+        reader,
+        extent: Extent::Period { open: open_from..i64::MAX },
+        reaches_now: true,
+        remark,
+    };
+    let (mut drawn, report) = answer(concluder, id, drawing, purpose).await?;
+    drawn.readings = drawn.readings.filtered(|time| time < open_from || times.contains(&time));
+    Ok(Some((drawn, report)))
+}
+
+pub(crate) async fn range(
+    concluder: &Concluder,
+    revisions: Revisions,
+    range: SeriesRange,
+    purpose: Purpose,
+) -> Result<Answer, EngineError> {
+    let SeriesRange { name, times, instrument } = range;
+    let (id, began) = (revisions.newest.id.clone(), revisions.at(i64::MIN).submitted);
+    let ended = match revisions.newest.status {
+        Status::Running => concluder.clock.now(),
+        Status::Concluded { at, .. } | Status::Aborted { at, .. } => at,
+    };
+    let (from, until) = (times.start.max(began), times.end.min(ended));
+    if from >= until {
+        let (verb, at) = if times.end <= began { ("begins", began) } else { ("ends", ended) };
+        return Err(EngineError::Range {
+            message: format!("the range lies outside the record, which {verb} at {}", time(at)),
+        });
+    }
+    let is_cut = ![i64::MIN, from].contains(&times.start) || ![i64::MAX, until].contains(&times.end);
+    let remark = is_cut.then(|| {
+        format!("the record covers only a part of this range, from {} to {}", time(from), time(until))
+    });
+    let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(0);
+    let reaches_now = revisions.newest.status == Status::Running && until > ended - CLOCK_TOLERANCE;
+    let wanted =
+        Chunks::Touching(from.saturating_sub_unsigned(lead)..if reaches_now { i64::MAX } else { until });
+    let reader =
+        SeriesReader::open(concluder.journal.as_ref(), &revisions, wanted, instrument.as_deref()).await?;
+    let extent = Extent::Range { instrument, is_chart: purpose == Purpose::Chart };
+    answer(
+        concluder,
+        &id,
+        Drawing { span: Span { name, from, until, revisions }, reader, extent, reaches_now, remark },
+        purpose,
+    )
+    .await
+}
+
+async fn answer(
+    concluder: &Concluder,
+    id: &str,
+    drawing: Drawing,
+    purpose: Purpose,
+) -> Result<Answer, EngineError> {
+    let (rendered, mut reports) = mpsc::channel(1);
+    let is_wanted = move |name: &str| matches!(&purpose, Purpose::Report(wanted) if wanted == name);
+    let drawn = Box::pin(draw(concluder, id, drawing, is_wanted, rendered)).await?;
+    Ok((drawn, reports.recv().await.map(|(_, bytes)| bytes)))
+}

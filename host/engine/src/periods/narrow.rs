@@ -1,0 +1,47 @@
+//! Turns the question of an inquiry into that of a range, which may be about one instrument. Pure.
+
+use inquisitor_findings::revisions::Combined;
+use inquisitor_journal::archive::Archive;
+use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Subject};
+use inquisitor_report::AlarmLog;
+
+pub(super) fn narrow(
+    question: &mut Combined,
+    log: &mut AlarmLog,
+    instrument: Option<&str>,
+    readings: &Archive,
+) {
+    let (plan, kind) = (&mut question.plan, ArtifactKind::ComplianceReport);
+    let own = plan
+        .reporting
+        .artifacts
+        .iter()
+        .find(|one| one.kind == kind)
+        .map(|one| one.parameters.clone())
+        .unwrap_or_default();
+    let formats = [ArtifactFormat::Pdf, ArtifactFormat::Html];
+    plan.reporting.artifacts =
+        formats.map(|format| Artifact { kind, format, parameters: own.clone() }).into();
+    (plan.belief, plan.analysis) = Default::default();
+    let Some(id) = instrument else { return };
+
+    let is_it = |name: &str| {
+        name == id || question.renamed.iter().any(|(of, _, earlier)| of == id && earlier == name)
+    };
+    plan.instruments.retain(|name, _| is_it(name));
+    plan.steps.retain(|step| step.action.instrument().is_some_and(is_it));
+    plan.requirements.retain_mut(|asked| {
+        let is_derived = plan.derived.iter().any(|one| one.quantity == asked.quantity);
+        let is_own = asked.of.map_or(!is_derived, |of| of == Subject::EachInstrument);
+        let gives_it = is_derived
+            || readings.readings() == 0
+            || readings.numeric().any(|shape| shape.quantity == asked.quantity);
+        let is_for_all = asked.instruments.is_empty();
+        asked.instruments.retain(|name| is_it(name));
+        let held = question.stints.get(&asked.id).is_none_or(|stints| stints.keys().any(|name| is_it(name)));
+        is_own && held && if is_for_all { gives_it } else { !asked.instruments.is_empty() }
+    });
+    plan.arbitration.max_faulty = 0;
+    log.alarms.retain(|alarm| alarm.incident.topic.subject == id);
+    log.pauses.retain(|pause| pause.covers(id));
+}

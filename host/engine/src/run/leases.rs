@@ -1,0 +1,61 @@
+//! The leases that a driver keeps from round to round. The record of each round renews its lease, so a poll costs one command.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_manifest::plan::{Plan, PlannedStep};
+use inquisitor_manifest::spec::Substrate;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+
+/// The rounds of all inquiries are proposed at multiples of this many nanoseconds, so that they share a commit.
+const TICK: i64 = 250_000_000;
+
+#[derive(Default)]
+pub(crate) struct Leases {
+    /// The term of each step's lease, by position.
+    terms: Mutex<BTreeMap<usize, u64>>,
+    /// Each round that waits for its tick has a clone.
+    waiting: Arc<()>,
+    freed: Notify,
+}
+
+/// Whether a round may run before the journal knows of it. Losing such a round must cost no more than a missed poll. The lease of a
+/// round also fixes which pushed rows it reads, and proves that its host may use a broker's session or an exclusive device.
+pub(super) fn is_poll(plan: &Plan, step: &PlannedStep) -> bool {
+    plan.probe_interval(step).is_some()
+        && !step.at_most_once
+        && !plan.source_of_step(step).is_some_and(Substrate::is_read_once)
+        && plan.capabilities_of_step(step).exclusive.is_empty()
+}
+
+impl Leases {
+    pub(super) fn term(&self, position: usize) -> Option<u64> {
+        self.terms.lock().get(&position).copied()
+    }
+
+    pub(super) fn keep(&self, position: usize, term: u64) {
+        self.terms.lock().insert(position, term);
+    }
+
+    /// Waits for the next tick, unless the step's next round is due soon after it.
+    pub(super) async fn tick(&self, now: i64, next_round: i64) {
+        let wait = TICK - now.rem_euclid(TICK);
+        if now + wait + TICK <= next_round {
+            let _waits = self.waiting.clone();
+            self.freed.notify_one();
+            tokio::time::sleep(Duration::from_nanos(wait.unsigned_abs())).await;
+        }
+    }
+
+    /// How many rounds only wait for their tick. They occupy no worker.
+    pub(crate) fn awaiting_commit(&self) -> usize {
+        Arc::strong_count(&self.waiting) - 1
+    }
+
+    /// Returns when that number has grown.
+    pub(crate) async fn freed_worker(&self) {
+        self.freed.notified().await;
+    }
+}

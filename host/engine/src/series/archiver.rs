@@ -1,0 +1,188 @@
+//! Copies the rounds of an inquiry into chunks before its history drops them, and merges the chunks that no period will merge.
+
+use std::collections::BTreeMap;
+
+use inquisitor_journal::Inquiry;
+use inquisitor_journal::archive::Archive;
+use inquisitor_journal::lineage::{Chunk, LineageChange};
+use inquisitor_manifest::spec::MIN_PERIOD_HISTORY;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+
+use super::chunks::{Collected, Encoded, collect, problem, read_chunk};
+use crate::conclude::Concluder;
+use crate::error::EngineError;
+use crate::history::counts;
+
+/// Rounds of the history that stay free for those that end an inquiry.
+const RESERVE: u32 = MIN_PERIOD_HISTORY / 2;
+/// Chunks are merged when the first is a day old, in nanoseconds, or when there are so many chunks or readings.
+const SEAL_AFTER: i64 = 86_400_000_000_000;
+const SEAL_CHUNKS: usize = 256;
+const SEAL_READINGS: u64 = 250_000;
+
+/// Archives the rounds of one inquiry while it is driven.
+pub(crate) struct Archiver<'a> {
+    concluder: &'a Concluder,
+    inquiry: &'a Inquiry,
+    /// For each step that is archived, by position.
+    backlogs: Mutex<BTreeMap<usize, Backlog>>,
+    /// Notified when a backlog is half of the history.
+    is_due: Notify,
+    /// Notified when rounds were archived: one for the loop that starts rounds, and one for the loop that closes periods.
+    pub(crate) has_room: Notify,
+    pub(crate) has_grown: Notify,
+    /// Locked while rounds are archived.
+    turn: tokio::sync::Mutex<()>,
+}
+
+/// The number of the first round that is not archived, and of the first one that is not recorded.
+#[derive(Clone, Copy, Default)]
+struct Backlog {
+    first: u32,
+    end: u32,
+}
+
+impl Backlog {
+    fn rounds(self) -> u32 {
+        self.end.saturating_sub(self.first)
+    }
+}
+
+impl<'a> Archiver<'a> {
+    pub(crate) async fn new(concluder: &'a Concluder, inquiry: &'a Inquiry) -> Result<Self, EngineError> {
+        let steps = inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step));
+        let archiver = Self {
+            concluder,
+            inquiry,
+            backlogs: Mutex::new(steps.map(|(position, _)| (position, Backlog::default())).collect()),
+            is_due: Notify::new(),
+            has_room: Notify::new(),
+            has_grown: Notify::new(),
+            turn: tokio::sync::Mutex::default(),
+        };
+        if archiver.is_active() {
+            archiver.read_backlogs().await?;
+        }
+        Ok(archiver)
+    }
+
+    /// The cluster may switch its format while the inquiry runs.
+    fn is_active(&self) -> bool {
+        self.inquiry.plan.calendar().is_some() || self.concluder.journal.keeps_series()
+    }
+
+    fn half(&self) -> u32 {
+        self.inquiry.plan.execution.history.div_ceil(2)
+    }
+
+    /// Whether the next round of a step must wait, because it could push a round out of the history that is not archived.
+    pub(crate) fn holds_back(&self, position: usize, last_round: u32) -> bool {
+        let mut backlogs = self.backlogs.lock();
+        let Some(backlog) = backlogs.get_mut(&position).filter(|_| self.is_active()) else { return false };
+        backlog.end = last_round.saturating_add(1);
+        if backlog.rounds() >= self.half() {
+            self.is_due.notify_one();
+        }
+        backlog.rounds() > self.inquiry.plan.execution.history - RESERVE.min(self.half())
+    }
+
+    /// Archives rounds whenever that is due, until it fails.
+    pub(crate) async fn keep(&self) -> EngineError {
+        loop {
+            self.is_due.notified().await;
+            if self.backlogs.lock().values().any(|backlog| backlog.rounds() >= self.half())
+                && let Err(error) = self.archive().await
+            {
+                return error;
+            }
+        }
+    }
+
+    /// Copies all recorded rounds into chunks.
+    pub(crate) async fn archive(&self) -> Result<(), EngineError> {
+        let _turn = self.turn.lock().await;
+        let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
+        while self.is_active() {
+            let (link, lineage) = journal.lineages()?.lineage(id).await?;
+            let open_from = lineage.closed.map_or(i64::MIN, |(_, until)| until).max(self.inquiry.submitted);
+            let (batch, mut archived) = (link.batches, link.archived.clone());
+            let Collected { archive, is_complete } =
+                collect(journal, self.inquiry, None, &mut archived, open_from).await?;
+            if archived != link.archived {
+                let change = match (self.store(archive).await?, self.inquiry.plan.calendar()) {
+                    (Some(chunk), None) => LineageChange::Append { batch, archived, chunk },
+                    (chunk, _) => LineageChange::Archive { batch, archived, chunk },
+                };
+                self.concluder.change(id, "archiving rounds", change).await?;
+            }
+            self.read_backlogs().await?;
+            self.has_room.notify_one();
+            self.has_grown.notify_one();
+            self.seal(false).await?;
+            if is_complete {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Archives the last rounds of an inquiry that ends.
+    pub(crate) async fn finish(&self) -> Result<(), EngineError> {
+        self.archive().await?;
+        if self.is_active() { self.seal(true).await } else { Ok(()) }
+    }
+
+    /// Merges the appended chunks if that is due, or `at_once`.
+    async fn seal(&self, at_once: bool) -> Result<(), EngineError> {
+        let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
+        let unsealed = journal.lineages()?.unsealed(id).await?;
+        let is_old = unsealed
+            .first()
+            .is_some_and(|first| at_once || first.archived < self.concluder.clock.now() - SEAL_AFTER);
+        if !is_old
+            && unsealed.len() < SEAL_CHUNKS
+            && unsealed.iter().map(|one| one.chunk.readings).sum::<u64>() < SEAL_READINGS
+        {
+            return Ok(());
+        }
+        let merged = match unsealed.as_slice() {
+            [only] => Some(only.chunk.clone()),
+            several => {
+                let mut all = Archive::default();
+                for one in several {
+                    all.extend(read_chunk(journal, &one.chunk, None).await?);
+                }
+                self.store(all).await?
+            }
+        };
+        let Some(chunk) = merged else { return Ok(()) };
+        let numbers = unsealed.iter().map(|one| one.number).collect();
+        self.concluder.change(id, "merging chunks", LineageChange::Seal { numbers, chunk }).await
+    }
+
+    /// `None` if the archive is empty.
+    async fn store(&self, archive: Archive) -> Result<Option<Chunk>, EngineError> {
+        if archive.is_empty() {
+            return Ok(None);
+        }
+        let (journal, threads) = (self.concluder.journal.as_ref(), &self.concluder.executor.host().threads);
+        let format = journal.format();
+        threads
+            .spawn_blocking(move || Encoded::of(&archive, format))
+            .await
+            .map_err(problem)??
+            .store(journal)
+            .await
+            .map(Some)
+    }
+
+    /// From the journal, where a batch of the driver before may have won.
+    async fn read_backlogs(&self) -> Result<(), EngineError> {
+        let archived = self.concluder.journal.lineages()?.lineage(&self.inquiry.id).await?.0.archived;
+        for (position, backlog) in self.backlogs.lock().iter_mut() {
+            backlog.first = archived.get(position).map_or(0, |round| round.saturating_add(1));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,129 @@
+//! Reads the readings of a range of time, from chunks and from the rounds that are not archived yet.
+
+use std::ops::Range;
+
+use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
+use inquisitor_journal::Journal;
+use inquisitor_journal::archive::Archive;
+use inquisitor_journal::lineage::{Chunk, Chunks, StoredReadings};
+use inquisitor_resources::blocking::spawn_blocking;
+
+use super::chunks::{Collected, collect, problem, read_chunk};
+use super::revisions::Revisions;
+use crate::error::EngineError;
+
+/// About so many readings are in a window, unless one chunk has more.
+const WINDOW: u64 = 250_000;
+/// Chunks that are read and unpacked at once.
+const CHUNKS_AT_ONCE: usize = 2;
+
+/// The readings of a lineage as they were at one moment.
+#[derive(Default)]
+pub struct SeriesReader {
+    chunks: Vec<Chunk>,
+    unarchived: Archive,
+    instrument: Option<String>,
+}
+
+impl SeriesReader {
+    /// A reader of these chunks alone.
+    pub fn of_chunks(chunks: Vec<Chunk>, instrument: Option<&str>) -> Self {
+        Self { chunks, unarchived: Archive::default(), instrument: instrument.map(str::to_owned) }
+    }
+
+    /// A reader of readings that are in memory.
+    pub fn of_archive(unarchived: Archive) -> Self {
+        Self { unarchived, ..Self::default() }
+    }
+
+    /// A reader of the wanted chunks and the later rounds of these inquiries, for one instrument or for all.
+    ///
+    /// # Errors
+    /// If the journal cannot be read.
+    pub async fn open(
+        journal: &dyn Journal,
+        revisions: &Revisions,
+        wanted: Chunks,
+        instrument: Option<&str>,
+    ) -> Result<Self, EngineError> {
+        let StoredReadings { mut links, chunks, lineage } =
+            journal.lineages()?.chunks(&revisions.newest.id, wanted).await?;
+        let mut reader = Self::of_chunks(chunks, instrument);
+        for inquiry in revisions.iter() {
+            let mut archived = links.remove(&inquiry.id).map(|link| link.archived).unwrap_or_default();
+            let open_from =
+                lineage.closed.as_ref().map_or(i64::MIN, |(_, until)| *until).max(inquiry.submitted);
+            loop {
+                let Collected { archive, is_complete } =
+                    collect(journal, inquiry, instrument, &mut archived, open_from).boxed().await?;
+                reader.unarchived.extend(archive);
+                if is_complete {
+                    break;
+                }
+            }
+        }
+        Ok(reader)
+    }
+
+    /// No range has more readings than this.
+    pub fn at_most(&self, times: &Range<i64>) -> u64 {
+        self.chunks.iter().filter(|chunk| chunk.touches(times)).map(|chunk| chunk.readings).sum::<u64>()
+            + self.unarchived.readings() as u64
+    }
+
+    /// Divides a range into parts that fit into memory, oldest first.
+    pub fn windows(&self, times: &Range<i64>) -> Vec<Range<i64>> {
+        let mut ends: Vec<(i64, u64)> = self
+            .chunks
+            .iter()
+            .filter_map(|chunk| Some((chunk.span()?.1.saturating_add(1), chunk.readings)))
+            .collect();
+        ends.sort_unstable();
+        let (mut windows, mut from, mut readings) = (Vec::new(), times.start, 0);
+        for (end, more) in ends.into_iter().filter(|(end, _)| times.contains(end)) {
+            readings += more;
+            if readings >= WINDOW {
+                windows.push(from..end);
+                (from, readings) = (end, 0);
+            }
+        }
+        windows.push(from..times.end);
+        windows
+    }
+
+    /// The readings of a range, in the order of time.
+    ///
+    /// # Errors
+    /// If there are more than `most`, or a chunk cannot be read.
+    pub async fn read(
+        &self,
+        journal: &dyn Journal,
+        times: Range<i64>,
+        most: u64,
+    ) -> Result<Archive, EngineError> {
+        let within = |archive: Archive| {
+            let times = times.clone();
+            spawn_blocking(move || archive.filtered(|time| times.contains(&time)))
+                .map(|done| done.map_err(problem))
+        };
+        let touched = self.chunks.iter().filter(|chunk| chunk.touches(&times));
+        let parts = Vec::from_iter(
+            touched.map(|chunk| read_chunk(journal, chunk, self.instrument.as_deref()).boxed()),
+        );
+        let (mut parts, mut all) =
+            (futures::stream::iter(parts).buffered(CHUNKS_AT_ONCE).boxed(), Archive::default());
+        while let Some(part) = parts.try_next().await? {
+            let is_inside =
+                part.span().is_none_or(|(first, last)| times.contains(&first) && times.contains(&last));
+            all.extend(if is_inside { part } else { within(part).await? });
+            if all.readings() as u64 > most {
+                let message = format!(
+                    "the range has more than {most} readings; choose a shorter range or one instrument, or export the readings as CSV"
+                );
+                return Err(EngineError::Range { message });
+            }
+        }
+        all.extend(self.unarchived.clone());
+        within(all).await
+    }
+}

@@ -1,0 +1,58 @@
+//! The inquiries of a lineage that cover a range of time. Each edit of a manifest makes one.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use inquisitor_findings::revisions::Replaced;
+use inquisitor_journal::{Inquiry, LineageStore};
+
+use crate::error::EngineError;
+
+/// Inquiries that took over from each other, without their steps.
+#[derive(Clone)]
+pub struct Revisions {
+    /// Oldest first.
+    pub earlier: Vec<Arc<Inquiry>>,
+    /// The last one.
+    pub newest: Arc<Inquiry>,
+}
+
+impl Revisions {
+    /// The inquiry `id` and its predecessors, as far as they are stored and ran within `times`. If none did, the oldest one.
+    ///
+    /// # Errors
+    /// If the journal cannot be read, or has no such inquiry.
+    pub async fn of(store: &dyn LineageStore, id: &str, times: &Range<i64>) -> Result<Self, EngineError> {
+        let (mut all, mut next) = (Vec::<Arc<Inquiry>>::new(), Some(id.to_owned()));
+        while let Some(id) = next
+            && let Some(inquiry) = store.definition(&id).await?
+        {
+            next = store
+                .lineage(&id)
+                .await?
+                .0
+                .takeover
+                .map(|takeover| takeover.predecessor)
+                .filter(|_| inquiry.submitted > times.start);
+            all.retain(|later| later.submitted < times.end);
+            all.insert(0, Arc::new(inquiry));
+        }
+        Ok(Self { newest: all.pop().ok_or_else(|| EngineError::NoSuchInquiry(id.to_owned()))?, earlier: all })
+    }
+
+    /// All of them, oldest first.
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Arc<Inquiry>> {
+        self.earlier.iter().chain([&self.newest])
+    }
+
+    /// The one that ran at a time, or else the oldest.
+    pub fn at(&self, time: i64) -> &Inquiry {
+        self.iter().rfind(|one| one.submitted <= time).or(self.earlier.first()).unwrap_or(&self.newest)
+    }
+
+    /// The plans of the earlier ones.
+    pub fn replaced(&self) -> Vec<Replaced> {
+        let edits = self.earlier.iter().zip(self.iter().skip(1));
+        edits.map(|(before, after)| Replaced { plan: before.plan.clone(), until: after.submitted }).collect()
+    }
+}

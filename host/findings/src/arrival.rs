@@ -1,0 +1,67 @@
+//! Readings from a clock that is ahead. The verdict keeps their own times, but alarms and states must not wait for those.
+
+use std::collections::BTreeMap;
+
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
+
+use crate::format::elapsed;
+use crate::reading::Observed;
+
+/// A clock may be ahead by this many nanoseconds and still count as right.
+pub const CLOCK_TOLERANCE: i64 = 5_000_000_000;
+
+/// The rounds of a running inquiry, with the readings from the future dated at their arrival. `None` if there are no such readings.
+/// `clocks` gets the instruments whose latest reading is one of them, and loses those whose clock is right again.
+pub(crate) fn redated(
+    plan: &Plan,
+    observed: &[Observed],
+    now: i64,
+    clocks: &mut BTreeMap<String, u64>,
+) -> Option<Vec<Observed>> {
+    let is_ahead =
+        |one: &Observed, ended: i64| one.times().any(|time| time > ended.saturating_add(CLOCK_TOLERANCE));
+    if clocks.is_empty() && !observed.iter().any(|one| is_ahead(one, one.time)) {
+        return None;
+    }
+    let mut order: Vec<usize> = (0..observed.len()).collect();
+    order.sort_by_key(|at| (&observed[*at].step, observed[*at].time));
+    let mut redated = None;
+    for (rank, &at) in order.iter().enumerate() {
+        let one = &observed[at];
+        let Some(latest) = one.times().max() else { continue };
+        // A call may take long, but it has ended when the next one begins.
+        let next = order.get(rank + 1).map(|next| &observed[*next]).filter(|next| next.step == one.step);
+        let ended = next.map_or(now, |next| next.time);
+        if is_ahead(one, ended) {
+            clocks.insert(one.instrument.clone(), latest.abs_diff(one.time));
+            let is_read_again = plan.source_of_id(&one.instrument).is_some_and(Substrate::is_read_again);
+            redate(&mut redated.get_or_insert_with(|| observed.to_vec())[at], ended, is_read_again);
+        } else {
+            clocks.remove(&one.instrument);
+        }
+    }
+    redated
+}
+
+/// The readings keep their order, a nanosecond apart. Of a source that gives its old rows again, only the last one has just arrived.
+fn redate(one: &mut Observed, ended: i64, is_read_again: bool) {
+    let mut ahead: Vec<i64> = one.times().filter(|time| *time > ended).collect();
+    ahead.sort_unstable();
+    let arrival = one.time;
+    let moved = |time: &mut i64| {
+        let later = ahead.len() - ahead.partition_point(|other| other <= time);
+        if *time > ended && !(is_read_again && later > 0) {
+            *time = arrival.saturating_sub_unsigned(later as u64);
+        }
+    };
+    one.observation.readings.iter_mut().flat_map(|reading| &mut reading.time).for_each(moved);
+    one.observation.series.iter_mut().flat_map(|series| &mut series.times).for_each(moved);
+}
+
+pub(crate) fn remark(instrument: &str, ahead: u64) -> String {
+    format!(
+        "the clock of {instrument} is {} ahead; its readings count at their arrival for alarms, and at their own times for the verdict",
+        elapsed(ahead)
+    )
+}

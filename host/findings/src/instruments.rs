@@ -1,0 +1,81 @@
+//! What a finding says about each instrument: its latest readings, and whether it is silent.
+
+use std::collections::BTreeMap;
+
+use inquisitor_manifest::plan::Plan;
+
+use crate::axioms::Judged;
+use crate::finding::{InstrumentSummary, LatestReading, Silence, Spot};
+use crate::requirements::{Carryover, Clock};
+use crate::table::Table;
+use crate::trace::INTERVALS_SEEN;
+
+/// Instruments that are observed at an interval, and gave no reading for more than [`INTERVALS_SEEN`] intervals.
+pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &Carryover) -> Vec<Silence> {
+    let latest = table.latest();
+    let mut silent = Vec::new();
+    for (id, planned) in &plan.instruments {
+        let Some(interval) = planned.probe_interval else { continue };
+        let heard = table.instruments.iter().position(|known| known == id).and_then(|rank| latest[rank]);
+        // The readings of a copy are left out of the table.
+        if heard.is_none() && table.duplicates.keys().any(|(_, copy)| copy == id) {
+            continue;
+        }
+        let heard = heard.max(carryover.heard(id));
+        let since = heard.unwrap_or(clock.since);
+        if since < clock.now && since.abs_diff(clock.now) > interval.saturating_mul(INTERVALS_SEEN) {
+            silent.push(Silence { instrument: id.clone(), since: heard });
+        }
+    }
+    silent
+}
+
+pub(crate) fn summaries(
+    table: &Table<'_>,
+    judged: &Judged,
+    units: &[Option<&str>],
+) -> Vec<InstrumentSummary> {
+    let mut summaries: Vec<InstrumentSummary> = table
+        .instruments
+        .iter()
+        .map(|instrument| InstrumentSummary {
+            instrument: (*instrument).to_owned(),
+            readings: 0,
+            excluded: 0,
+            clock_ahead: None,
+            latest: Vec::new(),
+        })
+        .collect();
+    let mut latest: BTreeMap<(u32, u32), (Spot, Option<Spot>)> = BTreeMap::new();
+    for run in table.runs() {
+        let (instrument, quantity) = (table.instrument(run.start), table.quantity[run.start as usize]);
+        let summary = &mut summaries[instrument as usize];
+        summary.readings += run.len();
+        summary.excluded += run.len() - judged.survivors(run.clone());
+        let called = table.observed(run.start).time;
+        let spot = |at: usize| Spot { time: table.time[at].min(called), value: table.value[at] };
+        // Skip readings that have no value in the quantity's unit.
+        let mut spots =
+            run.map(|row| (row, spot(row as usize))).filter(|(_, spot)| spot.value.is_finite()).peekable();
+        let Some((_, first)) = spots.peek() else { continue };
+        let (last, usable) = latest.entry((instrument, quantity)).or_insert((*first, None));
+        for (row, spot) in spots {
+            if spot.time >= last.time {
+                *last = spot;
+            }
+            if judged.survives(row) && usable.is_none_or(|usable| spot.time >= usable.time) {
+                *usable = Some(spot);
+            }
+        }
+    }
+    for ((instrument, quantity), (last, usable)) in latest {
+        let quantity = quantity as usize;
+        summaries[instrument as usize].latest.push(LatestReading {
+            quantity: table.quantities[quantity].to_owned(),
+            unit: units[quantity].unwrap_or("1").to_owned(),
+            last,
+            usable,
+        });
+    }
+    summaries
+}

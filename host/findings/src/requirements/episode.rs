@@ -1,0 +1,37 @@
+//! An excursion as alarms see it. It ends only where an open alarm would close, so neither a dip nor a gap restarts a delay.
+
+use serde::{Deserialize, Serialize};
+
+use super::limits::{Limits, SideLimits};
+use super::sample::Sample;
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(super) struct Episode {
+    /// When the course first crossed the limit.
+    pub(super) since: i64,
+    /// The value that was farthest beyond it.
+    pub(super) peak: f64,
+}
+
+impl Episode {
+    /// The episode that lasts after a sample. `previous` is the sample before, if a straight line leads from it to this one.
+    pub(super) fn after(
+        before: Option<Self>,
+        limits: &Limits,
+        side: &SideLimits,
+        previous: Option<Sample>,
+        sample: Sample,
+    ) -> Option<Self> {
+        let depth = |sample: Sample| side.turned(sample.value) - side.limit;
+        match before {
+            Some(_) if limits.is_back(side, &sample) => None,
+            Some(before) => Some(Self { peak: side.worse(before.peak, sample.value), ..before }),
+            None => (depth(sample) > 0.0).then(|| {
+                let inside = previous.filter(|previous| depth(*previous) <= 0.0);
+                let since = inside
+                    .map_or(sample.time, |inside| inside.time_of_zero(depth(inside), sample, depth(sample)));
+                Self { since, peak: sample.value }
+            }),
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! The part of a course's summary that is about one limit. These types are stored, like those of `tally`.
+
+use serde::{Deserialize, Serialize};
+
+use super::episode::Episode;
+use super::limits::{Limits, SideLimits};
+use super::sample::{SHIFTS, Sample, WORSE, part};
+use crate::finding::{Excursion, MAX_STRETCHES};
+
+/// The worst stretches, and the number of all.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Worst<T> {
+    pub(super) count: usize,
+    /// Badness and stretch, in time order.
+    pub(super) kept: Vec<(f64, T)>,
+}
+
+impl<T> Default for Worst<T> {
+    fn default() -> Self {
+        Self { count: 0, kept: Vec::new() }
+    }
+}
+
+impl<T: Copy> Worst<T> {
+    pub(super) fn add(&mut self, badness: f64, stretch: T) {
+        self.count += 1;
+        self.kept.push((badness, stretch));
+        if self.kept.len() > MAX_STRETCHES {
+            let least = self.kept.iter().enumerate().min_by(|a, b| a.1.0.total_cmp(&b.1.0)).map(|(i, _)| i);
+            self.kept.remove(least.unwrap_or(0));
+        }
+    }
+
+    /// Those that are kept, in time order.
+    pub(super) fn listed(&self) -> impl Iterator<Item = T> {
+        self.kept.iter().map(|(_, stretch)| *stretch)
+    }
+}
+
+/// What happened beyond one limit.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Side {
+    /// The sample with the greatest [`SideLimits::excess`].
+    pub(super) worst: Option<Sample>,
+    /// The same among the samples that can fail: under a guard band, those with a stated accuracy.
+    pub(super) worst_read: Option<Sample>,
+    /// Nanoseconds beyond the limit.
+    pub(super) out: u64,
+    /// Samples beyond the limit.
+    pub(super) samples_out: u64,
+    pub(super) excursions: Worst<Excursion>,
+    /// The excursion that still lasts, after its greatest distance from the limit.
+    pub(super) open: Option<(f64, Excursion)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) episode: Option<Episode>,
+    /// For each of [`SideLimits::spells`], the three courses: better, as measured, worse.
+    pub(super) spells: Vec<[Spell; 3]>,
+}
+
+/// Time spent beyond a value, in nanoseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
+pub(super) struct Spell {
+    pub(super) total: u64,
+    pub(super) longest: u64,
+    pub(super) current: u64,
+}
+
+impl Spell {
+    pub(super) fn add(&mut self, lasted: u64, goes_on: bool) {
+        self.total = self.total.saturating_add(lasted);
+        let current = self.current.saturating_add(lasted);
+        self.longest = self.longest.max(current);
+        self.current = if goes_on { current } else { 0 };
+    }
+}
+
+impl Side {
+    /// The summaries of older releases have only the open excursion.
+    pub(super) fn episode(&self) -> Option<Episode> {
+        self.episode.or(self.open.map(|(_, open)| Episode { since: open.from, peak: open.extreme }))
+    }
+
+    pub(super) fn sample(&mut self, of: &SideLimits, sample: Sample, can_fail: bool) {
+        let excess = of.excess(&sample);
+        let is_worst = |worst: Option<Sample>| worst.is_none_or(|worst| excess > of.excess(&worst));
+        if is_worst(self.worst) {
+            self.worst = Some(sample);
+        }
+        if can_fail && is_worst(self.worst_read) {
+            self.worst_read = Some(sample);
+        }
+        let depth = of.turned(sample.value) - of.limit;
+        if depth <= 0.0 {
+            return self.close();
+        }
+        self.samples_out += 1;
+        let alone = Excursion { from: sample.time, until: sample.time, extreme: sample.value };
+        let (deepest, open) = self.open.get_or_insert((depth, alone));
+        if depth > *deepest {
+            (*deepest, open.extreme) = (depth, sample.value);
+        }
+    }
+
+    /// Counts the time that the `worst` of several readings may have lasted, when no line leads to its moment.
+    pub(super) fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: u64) {
+        for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
+            if of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond {
+                spells[WORSE].add(length, true);
+            }
+        }
+    }
+
+    /// `worst` is the worst reading at the end of the line, if that moment has several.
+    pub(super) fn segment(
+        &mut self,
+        limits: &Limits,
+        of: &SideLimits,
+        from: Sample,
+        to: Sample,
+        worst: Option<Sample>,
+    ) {
+        let length = from.time.abs_diff(to.time);
+        let beyond = |level: f64, shift: f64| {
+            [from, to].map(|sample| of.turned(sample.value) + shift * limits.band(&sample) - level)
+        };
+        let depths = beyond(of.limit, 0.0);
+        if let Some((start, end)) = above(depths) {
+            self.out += part(length, end - start);
+            let at = |share: f64| from.time.saturating_add_unsigned(part(length, share));
+            let begun = Excursion { from: at(start), until: at(end), extreme: to.value };
+            self.open.get_or_insert((depths[1], begun)).1.until = at(end);
+        }
+        for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
+            let may_have_lasted =
+                worst.is_some_and(|worst| of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond);
+            for (course, (spell, shift)) in spells.iter_mut().zip(SHIFTS).enumerate() {
+                if course == WORSE && may_have_lasted {
+                    spell.add(length, true);
+                } else {
+                    let depths = beyond(spell_limit.beyond, shift);
+                    spell.add(
+                        above(depths).map_or(0, |(start, end)| part(length, end - start)),
+                        depths[1] > 0.0,
+                    );
+                }
+            }
+        }
+    }
+
+    pub(super) fn close(&mut self) {
+        if let Some((depth, open)) = self.open.take() {
+            self.excursions.add(depth, open);
+        }
+    }
+}
+
+/// The part of a straight line from `a` to `b` that lies above zero, as shares of its length.
+fn above([a, b]: [f64; 2]) -> Option<(f64, f64)> {
+    match (a > 0.0, b > 0.0) {
+        (true, true) => Some((0.0, 1.0)),
+        (false, false) => None,
+        (true, false) => Some((0.0, a / (a - b))),
+        (false, true) => Some((-a / (b - a), 1.0)),
+    }
+}

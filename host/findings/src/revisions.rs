@@ -1,0 +1,198 @@
+//! One question for a record during which the manifest was edited. An edit changes only what it names, and only from its moment on.
+//!
+//! A requirement whose terms changed becomes two, each with its own part of the time. An instrument whose calibration or interval
+//! changed becomes two as well. Everything else goes on across the edit.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
+use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
+
+/// Requirement → instrument → the time in which the one held for the other.
+pub type Stints = BTreeMap<String, BTreeMap<String, Range<i64>>>;
+
+/// A plan that an edit replaced.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Replaced {
+    /// The plan.
+    pub plan: Plan,
+    /// The time of the edit, in nanoseconds since the Unix epoch.
+    pub until: i64,
+}
+
+/// The revisions of a manifest as one plan.
+#[derive(Debug, Clone)]
+pub struct Combined {
+    /// The newest plan, with the instruments and requirements of the earlier ones.
+    pub plan: Plan,
+    /// The id of an instrument, the time until which its readings belong to another id, and that id. Oldest first.
+    pub renamed: Vec<(String, i64, String)>,
+    /// Empty if there was no edit.
+    pub stints: Stints,
+    /// Requirement → the replaced plan whose axioms, arbitration and formulas apply to it, if they differ from the newest.
+    pub(crate) rules: BTreeMap<String, Plan>,
+}
+
+/// All that the decision of a requirement depends on, apart from the readings and calibration of a single subject.
+#[derive(PartialEq)]
+pub(crate) struct Terms<'p> {
+    asked: Requirement,
+    axioms: Vec<&'p Axiom>,
+    /// For a value that is made of several.
+    combination: Option<(&'p Arbitration, &'p [Derived])>,
+    members: Vec<(&'p String, Setup<'p>)>,
+}
+
+/// What the rule needs to know of an instrument.
+type Setup<'p> = (&'p [Calibration], Option<u64>);
+
+fn setup(instrument: &PlannedInstrument) -> Setup<'_> {
+    (&instrument.calibrations, instrument.probe_interval)
+}
+
+impl<'p> Terms<'p> {
+    pub(crate) fn of(plan: &'p Plan, asked: &'p Requirement) -> Self {
+        let is_derived = plan.derived.iter().any(|derived| derived.quantity == asked.quantity);
+        let is_joint = asked.of == Some(Subject::Consensus) || (is_derived && asked.of.is_none());
+        let applies =
+            |axiom: &&Axiom| is_derived || axiom.quantity().is_none_or(|quantity| quantity == asked.quantity);
+        Self {
+            asked: Requirement {
+                instruments: Vec::new(),
+                of: None,
+                alarm: None,
+                warning: None,
+                ..asked.clone()
+            },
+            axioms: plan.falsification.axioms.iter().filter(applies).collect(),
+            combination: (is_joint || is_derived).then_some((&plan.arbitration, &plan.derived)),
+            members: covered(plan, asked).filter(|_| is_joint).map(|(id, one)| (id, setup(one))).collect(),
+        }
+    }
+}
+
+fn covered<'p>(
+    plan: &'p Plan,
+    asked: &'p Requirement,
+) -> impl Iterator<Item = (&'p String, &'p PlannedInstrument)> {
+    plan.instruments.iter().filter(|(id, _)| asked.instruments.is_empty() || asked.instruments.contains(id))
+}
+
+/// Whether an instrument has the same calibration and interval in two plans.
+pub fn is_calibrated_alike(before: &Plan, after: &Plan, id: &str) -> bool {
+    before.instruments.get(id).map(setup) == after.instruments.get(id).map(setup)
+}
+
+/// Whether an instrument reads the same values, in the same units, in two plans.
+pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
+    let [before, after] = [before, after].map(|plan| {
+        let units = plan.source_of_id(id).and_then(|source| source.parameters().get("units"));
+        plan.instruments.get(id).map(|one| (&one.plugin, &one.parameters, units))
+    });
+    before.is_some() && before == after
+}
+
+impl Combined {
+    /// `replaced` has the earlier plans, oldest first.
+    pub fn of(newest: &Plan, replaced: &[Replaced]) -> Self {
+        let mut all =
+            Self { plan: newest.clone(), renamed: Vec::new(), stints: Stints::new(), rules: BTreeMap::new() };
+        if replaced.is_empty() {
+            return all;
+        }
+        all.plan.requirements.clear();
+        // Backwards, so that the newest instrument or requirement of each id keeps that id.
+        let (mut names, mut positions) = (BTreeMap::<&str, String>::new(), BTreeMap::<&str, usize>::new());
+        let plan_at = |at: usize| replaced.get(at).map_or(newest, |one| &one.plan);
+        for at in (0..=replaced.len()).rev() {
+            let (plan, next) = (plan_at(at), plan_at(at + 1));
+            let end = |at: usize| replaced.get(at).map_or(i64::MAX, |one| one.until);
+            let time = at.checked_sub(1).map_or(i64::MIN, end)..end(at);
+            let label = |id: &str, is_taken: bool| {
+                if is_taken { format!("{id} (before edit {})", at + 1) } else { id.to_owned() }
+            };
+            for id in plan
+                .instruments
+                .keys()
+                .filter(|id| at == replaced.len() || !is_calibrated_alike(plan, next, id))
+            {
+                let name = label(id, names.contains_key(id.as_str()));
+                if at < replaced.len() {
+                    all.add_instrument(plan, id, &name, time.end);
+                }
+                names.insert(id, name);
+            }
+            for asked in &plan.requirements {
+                let goes_on = next
+                    .requirements
+                    .iter()
+                    .any(|own| own.id == asked.id && Terms::of(next, own) == Terms::of(plan, asked));
+                let known = positions.get(asked.id.as_str()).copied();
+                let position = known.filter(|_| goes_on).unwrap_or_else(|| {
+                    all.add_requirement(plan, asked, label(&asked.id, known.is_some()), time.end)
+                });
+                positions.insert(&asked.id, position);
+                all.cover(position, asked, covered(plan, asked).map(|(id, _)| &names[id.as_str()]), &time);
+            }
+        }
+        all
+    }
+
+    fn add_instrument(&mut self, plan: &Plan, id: &str, name: &str, until: i64) {
+        let mut instrument =
+            PlannedInstrument { source: plan.source_of_id(id).cloned(), ..plan.instruments[id].clone() };
+        // With equal parameters, it would count as a copy of the instrument that replaced it.
+        instrument.parameters.insert("until".to_owned(), crate::format::time(until).into());
+        self.plan.instruments.insert(name.to_owned(), instrument);
+        for mut step in plan.steps.iter().filter(|step| step.action.instrument() == Some(id)).cloned() {
+            if let Action::Observe { instrument, .. } = &mut step.action {
+                name.clone_into(instrument);
+                (step.after, step.needs) = Default::default();
+                self.plan.steps.push(step);
+            }
+        }
+        if name != id {
+            self.renamed.insert(0, (id.to_owned(), until, name.to_owned()));
+        }
+    }
+
+    /// Returns the position of the new requirement.
+    fn add_requirement(&mut self, plan: &Plan, asked: &Requirement, id: String, until: i64) -> usize {
+        let [own, newest] =
+            [plan, &self.plan].map(|plan| (&plan.falsification, &plan.arbitration, &plan.derived));
+        if own != newest {
+            self.rules.insert(id.clone(), plan.clone());
+        }
+        let until = Some(asked.until.unwrap_or(i64::MAX).min(until - 1));
+        self.plan.requirements.push(Requirement { id, until, ..asked.clone() });
+        self.plan.requirements.len() - 1
+    }
+
+    /// Extends a requirement back over the time of one revision, in which it held for these instruments.
+    fn cover<'n>(
+        &mut self,
+        position: usize,
+        asked: &Requirement,
+        names: impl Iterator<Item = &'n String>,
+        time: &Range<i64>,
+    ) {
+        let whole = &mut self.plan.requirements[position];
+        let stints = self.stints.entry(whole.id.clone()).or_default();
+        names.for_each(|name| stints.entry(name.clone()).or_insert(time.clone()).start = time.start);
+        let is_listed = !(whole.instruments.is_empty() || asked.instruments.is_empty());
+        whole.instruments = stints.keys().filter(|_| is_listed).cloned().collect();
+        whole.from = asked.from.max(Some(time.start));
+    }
+
+    /// Plans that answer each requirement once, under the rules of its time.
+    pub(crate) fn parts(&self) -> impl Iterator<Item = Plan> {
+        let (earlier, present): (Vec<_>, _) =
+            self.plan.requirements.iter().cloned().partition(|asked| self.rules.contains_key(&asked.id));
+        let earlier = earlier.into_iter().map(|asked| {
+            let Plan { falsification, arbitration, derived, .. } = self.rules[&asked.id].clone();
+            Plan { requirements: vec![asked], falsification, arbitration, derived, ..self.plan.clone() }
+        });
+        [Plan { requirements: present, ..self.plan.clone() }].into_iter().chain(earlier)
+    }
+}

@@ -1,0 +1,89 @@
+//! A record during which the manifest was edited.
+
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_findings::finding::Decision::{self, Conforms, DoesNotConform};
+use inquisitor_findings::revisions::{Combined, Replaced};
+use inquisitor_findings::{Carryover, conclude_period};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{Allowance, Axiom, Requirement, Subject};
+
+use crate::common::{MINUTE, START, fridge, logger, plan, record};
+
+fn watching(ids: &[&str], asked: &Requirement) -> Plan {
+    let (from, until) = (Some(START), Some(START + 99 * MINUTE));
+    Plan {
+        requirements: vec![Requirement {
+            id: "r".into(),
+            of: Some(Subject::EachInstrument),
+            from,
+            until,
+            ..asked.clone()
+        }],
+        ..plan(ids)
+    }
+}
+
+/// The answers for 100 minutes with an edit at minute 50.
+fn assert_answers(
+    before: Plan,
+    after: &Plan,
+    readings: &[(&str, &[f64])],
+    expected: &[(&str, &str, Decision)],
+) {
+    let question = Combined::of(after, &[Replaced { plan: before, until: START + 50 * MINUTE }]);
+    let observed = Vec::from_iter(readings.iter().map(|(id, values)| logger(id, 1, values)));
+    let finding =
+        conclude_period(&AtomicBool::new(false), &question, &observed, &observed, &Carryover::default())
+            .unwrap();
+    let answers = finding.requirements.iter().flat_map(|asked| {
+        asked.subjects.iter().map(|one| (asked.id.as_str(), one.subject.as_str(), one.decision))
+    });
+    assert_eq!(Vec::from_iter(answers), expected);
+}
+
+#[test]
+fn added_and_removed_instruments_answer_for_their_own_time_and_the_others_keep_their_totals() {
+    let allow =
+        vec![Allowance { up_to: Some(15.0), in_total: Some(30 * MINUTE as u64), ..Allowance::default() }];
+    let asked = Requirement { allow, ..fridge() };
+    let (twice, late) = (record(100, &[(5, 20, 11.0), (70, 20, 11.0)]), record(100, &[(0, 50, f64::NAN)]));
+    assert_answers(
+        watching(&["a", "old"], &asked),
+        &watching(&["a", "new"], &asked),
+        &[("a", &twice), ("new", &late), ("old", &[5.0; 50])],
+        &[("r", "a", DoesNotConform), ("r", "new", Conforms), ("r", "old", Conforms)],
+    );
+}
+
+#[test]
+fn a_changed_limit_applies_from_its_moment() {
+    let wider = watching(&["a"], &Requirement { max: Some(10.0), ..fridge() });
+    for (minute, before) in [(49, DoesNotConform), (50, Conforms)] {
+        let values = record(100, &[(minute, 1, 9.0)]);
+        assert_answers(
+            watching(&["a"], &fridge()),
+            &wider,
+            &[("a", &values)],
+            &[("r", "a", Conforms), ("r (before edit 1)", "a", before)],
+        );
+    }
+}
+
+#[test]
+fn a_new_axiom_excludes_no_earlier_reading() {
+    let mut after = watching(&["a"], &fridge());
+    after.falsification.axioms.push(Axiom::Bounds {
+        quantity: "temperature".into(),
+        unit: None,
+        min: None,
+        max: Some(20.0),
+    });
+    let values = record(100, &[(20, 1, 30.0), (70, 1, 30.0)]);
+    assert_answers(
+        watching(&["a"], &fridge()),
+        &after,
+        &[("a", &values)],
+        &[("r", "a", Conforms), ("r (before edit 1)", "a", DoesNotConform)],
+    );
+}

@@ -1,0 +1,16 @@
+//! What a process has used, for benchmarks.
+#![allow(clippy::unwrap_used)]
+
+/// CPU time that a process has used, in seconds.
+pub fn processor_time(process: u32) -> f64 {
+    let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap();
+    let fields: Vec<&str> = stat.rsplit(')').next().unwrap().split_whitespace().collect();
+    let ticks = |at: usize| fields[at].parse::<f64>().unwrap();
+    (ticks(11) + ticks(12)) / 100.0
+}
+
+/// The bytes that a process has sent to the disk.
+pub fn bytes_written(process: u32) -> f64 {
+    let counts = std::fs::read_to_string(format!("/proc/{process}/io")).unwrap();
+    counts.lines().find_map(|line| line.strip_prefix("write_bytes: ")).unwrap().parse().unwrap()
+}
