@@ -64,6 +64,11 @@ impl Server {
     pub fn release(below: &Path, options: &[&str]) -> Self {
         let folder =
             tempfile::tempdir_in(below).unwrap_or_else(|error| panic!("no temporary folder: {error}"));
+        Self::release_on(folder, options)
+    }
+
+    /// The same on the data of an earlier host.
+    pub fn release_on(folder: tempfile::TempDir, options: &[&str]) -> Self {
         let echo = plugin("echo");
         let mut server = Self::spawn(released(), folder, echo.parent().unwrap_or(Path::new(".")), options);
         server.binary = released;

@@ -237,12 +237,11 @@ fn a_step_that_ends_the_host_again_and_again_is_named_and_not_tried_for_ever() {
     let host = Host::start(&[]);
     let id = host.attack(&manifest("hostile", SLEEP, &format!("limits: {{ wall: {LONG_WALL} }}")));
     let Host { mut server, attacker, neighbour } = host;
-    for note in ["", "2 alone"] {
-        // The host's note counts how often the step was started but did not end. The first note is empty.
-        let running = server.folder().join("data/running");
+    for note in [" 1 false ", " 2 true "] {
+        // The host's note counts how often the step was started but did not end, and says whether it ran alone.
+        let running = server.folder().join("data/running/markers");
         server.until("the step's start", || {
-            let file = std::fs::read_dir(&running).ok()?.next()?.ok()?.path();
-            (std::fs::read_to_string(file).ok()? == note).then_some(())
+            std::fs::read_to_string(&running).ok()?.contains(note).then_some(())
         });
         server.signal("KILL");
         let (_, folder) = server.ended();

@@ -42,7 +42,7 @@ enum Part {
     Watch,
     /// Rows of files, of PostgreSQL and in line protocol through the binary into a finding, against the bare reader of each.
     Sources,
-    /// Time and peak memory of the binary for a CSV file of one million and of ten million rows, beside pandas.
+    /// Time and peak memory of the binary for a CSV file of one million and of ten million rows, beside pandas, Polars and DuckDB.
     Files,
     /// The weight and the time of each page, a chart of a million readings, and the cost of 200 open pages.
     Pages,

@@ -477,6 +477,10 @@ impl Journal for Conductor {
         Ok(Checkpoint { size: checkpoint.size, root: checkpoint.root.to_string() })
     }
 
+    fn has_one_tenant(&self) -> bool {
+        self.registry().tenants().len() == 1
+    }
+
     fn verifier_key(&self) -> Option<String> {
         self.signer.verifier_keys().next().map(ToString::to_string)
     }

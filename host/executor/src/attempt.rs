@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_journal::events::Observer;
-use inquisitor_journal::{BlobDigest, Inquiry, JournalError};
+use inquisitor_journal::{Inquiry, JournalError, KeptState};
 use inquisitor_manifest::plan::PlannedStep;
 use tokio_util::sync::CancellationToken;
 
@@ -20,7 +20,9 @@ pub struct Attempt<'a> {
     /// How many other hosts crashed while they ran the step.
     pub crashes: u32,
     /// The state that the instrument stored in an earlier step.
-    pub state: Option<BlobDigest>,
+    pub state: Option<KeptState>,
+    /// Whether the leader has already counted the attempt against its tenant's share of the slots.
+    pub is_counted: bool,
     /// Ends the call early.
     pub cancel: CancellationToken,
     /// Gets the instrument's log lines and progress.

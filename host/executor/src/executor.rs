@@ -11,11 +11,12 @@ use inquisitor_folder::confine::{FolderGrant, Refusal};
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::Propagation;
 use inquisitor_journal::policy::Origin;
-use inquisitor_journal::{AttemptStore, Failure, Inquiry, StepRecord, StepResult, now};
+use inquisitor_journal::{AttemptStore, Failure, Inquiry, KeptState, StepRecord, StepResult, now};
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{FileGrant, Substrate};
 use inquisitor_net::Egress;
+use inquisitor_net::http::KeepAlive;
 use inquisitor_net::serial::Ports;
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::Threads;
@@ -66,6 +67,8 @@ struct Progress {
     files: Vec<FileRead>,
     losses: Vec<Loss>,
     recording: Option<Captured>,
+    /// Whether the instrument's state may lie in the record, and so in a bundle.
+    is_state_public: bool,
 }
 
 impl Progress {
@@ -108,6 +111,8 @@ impl LocalExecutor {
                 limits,
                 grantable_folders: config.grantable_folders,
                 serial_ports: config.serial_ports,
+                // These come on top of the descriptors for calls, so that no call waits for an idle connection.
+                keep_alive: KeepAlive::new(Shares::new(runtime.files().whole() / 4)),
             },
             sandbox: Sandbox::new(
                 runtime,
@@ -210,6 +215,16 @@ impl LocalExecutor {
         self.sources.forget(inquiry);
     }
 
+    /// Gives the open session of a step, if this host has one, to the same step of a successor.
+    pub fn pass_session(&self, predecessor: &str, successor: &str, step: &str) {
+        self.sandbox.pass_on(predecessor, successor, step);
+    }
+
+    /// Closes the open session of a step, if this host has one.
+    pub fn close_session(&self, inquiry: &str, step: &str) {
+        self.sandbox.close(inquiry, step);
+    }
+
     /// Checks that a source can be opened, without reading its rows.
     ///
     /// # Errors
@@ -251,7 +266,8 @@ impl LocalExecutor {
             let store = self.host().store.as_ref();
             let state = match &attempt.state {
                 None => None,
-                Some(digest) => Some(store.blob(digest).await?),
+                Some(KeptState::Inline(state)) => Some(state.clone()),
+                Some(KeptState::Blob(digest)) => Some(store.blob(digest).await?),
             };
             let started = now();
             let (id, parameters) = match &attempt.step.action {
@@ -281,8 +297,16 @@ impl LocalExecutor {
                 }
             };
             let data_written = progress.data_written.filter(|_| report.usage.rows > 0);
-            let record =
-                record(store, &self.disk, attempt.inquiry, report, progress.recording, started).await?;
+            let record = record(
+                store,
+                &self.disk,
+                attempt.inquiry,
+                report,
+                progress.recording,
+                progress.is_state_public,
+                started,
+            )
+            .await?;
             Ok(StepRecord {
                 data_written,
                 files: progress.files,
@@ -322,7 +346,12 @@ impl LocalExecutor {
                 Some(self.fetch(request, attempt.crashes).await.map_err(|error| progress.failed(error))?);
         }
         let _turn = self.sandbox.turn(attempt, timeout).await?;
-        let _slot = self.call_slots.wait(Some(&of.tenant), 1).await;
+        // The leader does not count attempts that take turns.
+        let is_counted = attempt.is_counted && {
+            let granted = inquiry.plan.capabilities_of_step(attempt.step);
+            granted.serial.is_empty() && granted.exclusive.is_empty()
+        };
+        let _slot = self.call_slots.wait((!is_counted).then_some(&of.tenant), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
         let prepared = prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error))?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
@@ -347,6 +376,8 @@ impl LocalExecutor {
         if let Some(taped) = progress.running.taped.take() {
             progress.recording = Some(Captured::of(self.host(), inquiry, &prepared, taped).await);
         }
+        progress.is_state_public = matches!(progress.recording, Some(Captured::Whole { .. }))
+            && report.state.as_ref().is_some_and(|state| !prepared.redactor.is_in(state));
         if let (Err(failure), Some(first)) = (&mut report.result, instrument.script_line) {
             in_manifest(failure, first);
         }

@@ -3,9 +3,9 @@
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::text::bounded;
 use inquisitor_journal::{
-    Attached, AttemptStore, DataFormat, Encoding, Failure, Inquiry, JournalError, MAX_ATTACHED_BYTES,
-    MAX_BLOB_BYTES, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult, encode_readings,
-    now,
+    Attached, AttemptStore, DataFormat, Encoding, Failure, Inquiry, JournalError, KeptState,
+    MAX_ATTACHED_BYTES, MAX_BLOB_BYTES, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult,
+    encode_readings, now,
 };
 use inquisitor_runtime::request::Report;
 
@@ -21,6 +21,7 @@ pub(crate) async fn record(
     inquiry: &Inquiry,
     report: Report,
     captured: Option<Captured>,
+    is_state_public: bool,
     started: i64,
 ) -> Result<StepRecord, AttemptError> {
     let Report { result, usage, logs, transcript, state, denials, .. } = report;
@@ -67,7 +68,7 @@ pub(crate) async fn record(
         Ok(observation) => {
             // A finding from JSON may be drawn by an earlier version, which needs more memory.
             let memory = match encoding {
-                Encoding::Columns => observation.memory_under(&inquiry.plan),
+                Encoding::Columns | Encoding::Packed => observation.memory_under(&inquiry.plan),
                 Encoding::Json => observation.memory(),
             };
             drop(observation);
@@ -85,8 +86,16 @@ pub(crate) async fn record(
         },
         state: match state {
             None => None,
-            Some(state) => Some(store.put_blob(state).await?),
+            Some(state)
+                if is_state_public
+                    && state.len() <= MAX_ATTACHED_BYTES
+                    && store.format() >= DataFormat::V9 =>
+            {
+                Some(KeptState::Inline(state))
+            }
+            Some(state) => Some(KeptState::Blob(store.put_blob(state).await?)),
         },
+        subscription: None,
         memory: None,
         data_written: None,
         files: Vec::new(),
@@ -127,14 +136,15 @@ mod tests {
         let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
 
         *journal.old_member.lock().unwrap() = Some("east".to_owned());
-        let refused = record(&journal, &Disk(None), &inquiry, report.clone(), None, 0).await.unwrap().result;
+        let refused =
+            record(&journal, &Disk(None), &inquiry, report.clone(), None, false, 0).await.unwrap().result;
         assert!(
             matches!(&refused, StepResult::Failed(why) if why.to_string().contains("`east`")),
             "{refused:?}"
         );
 
         *journal.old_member.lock().unwrap() = None;
-        let kept = record(&journal, &Disk(None), &inquiry, report, None, 0).await.unwrap().result;
+        let kept = record(&journal, &Disk(None), &inquiry, report, None, false, 0).await.unwrap().result;
         let StepResult::Blob { digest, .. } = kept else { panic!("{kept:?}") };
         assert!(decode_readings(&journal.blob(&digest).await.unwrap()).unwrap() == observation);
     }

@@ -9,11 +9,16 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::Limits;
 use inquisitor_sources::{FileCopy, Host};
+use std::cell::RefCell;
+use zstd::bulk::Compressor;
 
 use crate::request::Prepared;
 
 /// A larger tape is compressed on a thread that may block. This size takes about 0.2 ms.
 const SMALL_TAPE: usize = 64 << 10;
+
+/// A tape of up to this size is hardly compressed. It then resembles the tapes of other rounds, which are stored together with it.
+const SHORT_TAPE: usize = 1 << 10;
 
 /// The tape of a call, and how the call used its session.
 pub(crate) struct Taped {
@@ -24,6 +29,19 @@ pub(crate) struct Taped {
 /// A tape for a call. It lies in the host's memory, so it is no larger than a result may be.
 pub(crate) fn new_tape(limits: &Limits) -> Tape {
     Tape::recording(usize::try_from(limits.result_bytes).unwrap_or(usize::MAX).min(MAX_TAPE_BYTES))
+}
+
+fn compress(tape: &[u8]) -> std::io::Result<Vec<u8>> {
+    thread_local! {
+        /// Making a context takes longer than compressing a short tape.
+        static SHORT: RefCell<Compressor<'static>> = RefCell::default();
+    }
+    if tape.len() > SHORT_TAPE {
+        return zstd::bulk::compress(tape, COMPRESSION_LEVEL);
+    }
+    SHORT.with_borrow_mut(|zstd| {
+        zstd.set_compression_level(zstd::zstd_safe::min_c_level()).and_then(|()| zstd.compress(tape))
+    })
 }
 
 /// A recording whose blobs are not stored yet.
@@ -64,8 +82,11 @@ impl Captured {
                 why: "the tenant's policy keeps only digests".to_owned(),
                 digest: Some(inquisitor_manifest::digest(tape)),
             },
-            Recordings::Whole => zstd::bulk::compress(tape, COMPRESSION_LEVEL)
-                .map_or_else(Self::missing, |compressed| Self::Whole { compressed, session, files: None }),
+            Recordings::Whole => compress(tape).map_or_else(Self::missing, |compressed| Self::Whole {
+                compressed,
+                session,
+                files: None,
+            }),
         }
     }
 

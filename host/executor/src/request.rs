@@ -10,6 +10,7 @@ use inquisitor_journal::{Failure, LogLine};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{self, FileGrant, Parameters};
 use inquisitor_net::Grants;
+use inquisitor_net::http::{KEEP_ALIVE, KeepAlive};
 use inquisitor_net::networks::named;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::ResolveError;
@@ -50,6 +51,7 @@ pub(crate) struct RequestBuilder {
     pub(crate) limits: HostLimits,
     pub(crate) grantable_folders: Vec<FileGrant>,
     pub(crate) serial_ports: Ports,
+    pub(crate) keep_alive: KeepAlive,
 }
 
 impl RequestBuilder {
@@ -99,6 +101,11 @@ impl RequestBuilder {
             })
         });
         let serial = serial.collect::<Result<Vec<_>, _>>()?;
+        let keeps_alive = plan
+            .probe_interval(attempt.step)
+            .is_some_and(|interval| u128::from(interval) <= KEEP_ALIVE.as_nanos())
+            && !attempt.step.at_most_once
+            && capabilities.exclusive.is_empty();
         let seed = seed(&plan.manifest_digest, call.id, &attempt.step.name, attempt.round);
         Ok(Prepared {
             request: SessionRequest {
@@ -117,6 +124,7 @@ impl RequestBuilder {
                         None => named(capabilities.http.iter().chain(&capabilities.tcp)),
                     },
                     http: capabilities.http,
+                    keep_alive: keeps_alive.then(|| self.keep_alive.of(&inquiry.bounds.tenant)),
                     headers,
                     trust,
                     tcp: capabilities.tcp,

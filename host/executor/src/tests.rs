@@ -50,6 +50,7 @@ async fn an_attempt_needs_nothing_but_a_store() {
         round: 0,
         crashes: 0,
         state: None,
+        is_counted: false,
         cancel: CancellationToken::new(),
         observer: Arc::new(Silent),
     };

@@ -111,6 +111,9 @@ impl LeaseWorker {
         if let Some(parent) = &assignment.trace {
             self.executor.traces().adopt(&span, parent);
         }
+        if let Some(predecessor) = &assignment.predecessor {
+            self.executor.pass_session(predecessor, &inquiry.id, &step.name);
+        }
         // Cancels the call when this future ends or is dropped.
         let cancel = CancellationToken::new();
         let _ends_call = cancel.clone().drop_guard();
@@ -121,6 +124,7 @@ impl LeaseWorker {
             round: assignment.round,
             crashes: assignment.crashes,
             state: assignment.state.clone(),
+            is_counted: true,
             cancel,
             observer,
         };
@@ -230,6 +234,7 @@ mod tests {
             crashes: 0,
             state: None,
             trace: None,
+            predecessor: None,
             scope: Default::default(),
         };
         let lost =

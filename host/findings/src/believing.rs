@@ -138,11 +138,11 @@ fn believed_course(one: &Estimated, rounding: f64) -> Vec<Moment> {
 fn silent_witnesses(
     table: &Table<'_>,
     ids: &BTreeSet<&str>,
-    seen: &[Trace],
+    seen: &[Trace<'_>],
     quorum: Quorum,
 ) -> Option<String> {
     let has_readings = |id: &&&str| {
-        seen.iter().any(|one| table.instruments[one.instrument as usize] == **id && !one.points.is_empty())
+        seen.iter().any(|one| table.instruments[one.instrument as usize] == **id && !one.points().is_empty())
     };
     let silent: Vec<String> = ids.iter().filter(|id| !has_readings(id)).map(|id| (*id).to_owned()).collect();
     (silent.len() > quorum.max_faulty as usize).then(|| dissent::silent_in_words(&silent))
@@ -154,12 +154,12 @@ fn possibly_true(
     plan: &Plan,
     table: &Table<'_>,
     judged: &Judged,
-    seen: &[Trace],
+    seen: &[Trace<'_>],
     quantity: u32,
     (least, greatest): (f64, f64),
     unit: &str,
 ) -> Option<String> {
-    let values = || seen.iter().flat_map(|trace| trace.points.iter().map(|point| point.value));
+    let values = || seen.iter().flat_map(|trace| trace.points().iter().map(|point| point.value));
     let accepted = (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max));
     // The belief already rests on other instruments that were read near that time.
     let is_alone = |row: u32| {
@@ -167,7 +167,7 @@ fn possibly_true(
         !seen.iter().any(|trace| {
             let reach = trace.sampling_interval.map_or(u64::MAX, |between| between / 2);
             trace.instrument != table.instrument(row)
-                && dissent::has_near(&trace.points, |point| point.time, time, reach)
+                && dissent::is_near(trace.points().around(time), time, reach)
         })
     };
     let may_be_true = |(row, axiom): &(u32, Option<usize>)| {
@@ -191,7 +191,7 @@ fn dissent(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,
     quantity: u32,
-    seen: &[Trace],
+    seen: &[Trace<'_>],
     range: (f64, f64),
     unit: &str,
     dissenters: &mut Dissenters,
@@ -212,7 +212,7 @@ fn dissent(
 fn unassessed(
     table: &Table<'_>,
     moments: &[(i64, Option<Moment>)],
-    seen: &[Trace],
+    seen: &[Trace<'_>],
     clock: Option<Clock>,
     carryover: &Carryover,
 ) -> (u64, u64) {

@@ -5,13 +5,13 @@
 //! last stored cell stands for all cells after it. Looking up a cell takes constant time.
 
 use std::borrow::Cow;
-use std::ops::Index;
+use std::ops::{Index, Range};
 
 /// Cells of a block. Changing one cell copies at most this many.
 const BLOCK: usize = 4096;
 
 /// A value that a column can hold.
-pub(crate) trait Cell: Copy + PartialEq + 'static {
+pub(crate) trait Cell: Copy + Default + PartialEq + 'static {
     /// Whether one of the two can stand for the other.
     fn is(self, other: Self) -> bool {
         self == other
@@ -54,6 +54,32 @@ impl<'a, T: Cell> Column<'a, T> {
 
     pub(crate) fn get(&self, at: usize) -> Option<&T> {
         (at < self.len).then(|| &self[at])
+    }
+
+    /// The cell at a position, which must exist. Unlike indexing this cannot panic, so the compiler drops a lookup that nobody uses.
+    #[inline(always)]
+    pub(crate) fn cell(&self, at: usize) -> T {
+        self.blocks
+            .get(at / BLOCK)
+            .and_then(|block| block.get(at % BLOCK).or_else(|| block.last()))
+            .copied()
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = T> + Clone {
+        (0..self.len).map(|at| self.cell(at))
+    }
+
+    /// Some of the cells. They are borrowed if they begin with a block.
+    pub(crate) fn slice(&self, cells: Range<usize>) -> Column<'_, T> {
+        if !cells.start.is_multiple_of(BLOCK) {
+            return cells.map(|at| self.cell(at)).collect();
+        }
+        let blocks = cells.clone().step_by(BLOCK).map(|at| {
+            let block = &self.blocks[at / BLOCK];
+            Cow::Borrowed(&block[..block.len().min(cells.end - at)])
+        });
+        Column { blocks: blocks.collect(), len: cells.len() }
     }
 
     /// The value of all cells, if the column stores only that one. `None` does not mean that they differ.
@@ -106,6 +132,14 @@ impl<'a, T: Cell> Column<'a, T> {
         let cells = self.blocks[block].to_mut();
         cells.resize((self.len - block * BLOCK).min(BLOCK), cells[cells.len() - 1]);
         cells[offset] = cell;
+    }
+}
+
+impl<T: Cell> FromIterator<T> for Column<'_, T> {
+    fn from_iter<I: IntoIterator<Item = T>>(cells: I) -> Self {
+        let mut column = Self::default();
+        cells.into_iter().for_each(|cell| column.push(cell));
+        column
     }
 }
 

@@ -222,7 +222,11 @@ fn whole(
     let is_grouped = !plan.analysis.statistical.is_empty() || !plan.derived.is_empty();
     let is_usable = |row| table.numeric[row as usize] && judged.survives(row);
     let groups = if is_grouped { group(table, is_usable) } else { Vec::new() };
-    let (mut estimated, mut undetermined) = estimate_all(plan, estimator, units, judged, Meaning::Record);
+    let (((mut estimated, mut undetermined), instruments), (requirements, remarks, mut next)) = both(
+        table.len() >= MANY_READINGS,
+        || (estimate_all(plan, estimator, units, judged, Meaning::Record), summaries(table, judged, units)),
+        || requirements::judge(evidence, carryover),
+    );
     undetermined.extend(missing(plan, table, failures));
     // Tests, formulas and the belief take the whole record of every quantity.
     let whole = (!plan.requirements.is_empty() && (is_grouped || plan.belief.is_some()))
@@ -233,7 +237,6 @@ fn whole(
     let whole = whole.as_deref().unwrap_or(&estimated);
     let tests = analysis::run_all(plan, table, units, &groups, whole);
     let derived = derived::calculate(plan, table, &groups, whole, stop);
-    let (requirements, remarks, mut next) = requirements::judge(evidence, carryover);
     let (mut believed, belief_note) = believe(evidence, whole, carryover, &mut next);
     if let Some((belief, believed)) = plan.belief.as_ref().zip(believed.as_mut()) {
         let unit = next.unit(&belief.quantity).unwrap_or("1");
@@ -266,7 +269,7 @@ fn whole(
         losses: losses.listed(),
         belief: believed.as_ref().map(|believed| believed.finding.clone()),
         tests,
-        instruments: summaries(table, judged, units),
+        instruments,
         observations: categorical::summarize(table, |row| judged.survives(row)),
     };
     finding.verdict = verdict(&finding, !estimated.is_empty(), belief_note.is_some());
@@ -283,6 +286,24 @@ fn whole(
     });
     finding.estimates = estimated.into_iter().map(|one| one.estimate).collect();
     (finding, next)
+}
+
+/// From this many readings on, a second thread saves more time than it costs.
+const MANY_READINGS: usize = 500_000;
+
+/// Runs two computations, on two threads if asked to and if the system starts one.
+fn both<A: Send, B>(in_parallel: bool, first: impl Fn() -> A + Sync, second: impl FnOnce() -> B) -> (A, B) {
+    std::thread::scope(|scope| {
+        let thread =
+            in_parallel.then(|| std::thread::Builder::new().spawn_scoped(scope, &first).ok()).flatten();
+        let second = second();
+        (
+            thread.map_or_else(&first, |thread| {
+                thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+            }),
+            second,
+        )
+    })
 }
 
 /// `Falsified` if one answer is against, else `Inconclusive` if one is missing. If nothing was asked, any result is
@@ -361,9 +382,7 @@ fn estimate_all(
             let asked = || plan.requirements.iter().filter(|asked| asked.quantity == *name);
             let from = asked().map(|asked| asked.from.unwrap_or(i64::MIN)).min().unwrap_or(i64::MIN);
             let until = asked().map(|asked| asked.until.unwrap_or(i64::MAX)).max().unwrap_or(i64::MAX);
-            traces
-                .iter_mut()
-                .for_each(|trace| trace.points.retain(|point| (from..=until).contains(&point.time)));
+            traces.iter_mut().for_each(|trace| trace.list.retain(from..=until));
         }
         let unit = units[at].unwrap_or("1");
         match estimator.estimate(quantity, traces, unit, listed(plan, table, name).len(), meaning) {

@@ -7,7 +7,7 @@ use crate::finding::{Moment, Spot};
 #[derive(Debug, Default)]
 pub(crate) struct Course<'t> {
     /// The times of all moments, arbitrated or not.
-    times: &'t [i64],
+    times: Column<'t, i64>,
     /// How many moments could not be arbitrated.
     without: usize,
     /// How many of those lie before each moment.
@@ -20,14 +20,14 @@ pub(crate) struct Course<'t> {
 
 impl<'t> Course<'t> {
     /// An empty course. [`Self::push`] adds a moment for each of these times.
-    pub(crate) fn at(times: &'t [i64]) -> Self {
-        Self { times, ..Self::default() }
+    pub(crate) fn at(times: &'t Column<'_, i64>) -> Self {
+        Self { times: times.slice(0..times.len()), ..Self::default() }
     }
 
     /// The course with these values, whose moments are otherwise all like `first`.
-    pub(crate) fn like(first: Moment, times: &'t [i64], values: &'t [f64]) -> Self {
+    pub(crate) fn like(first: Moment, times: &'t Column<'_, i64>, values: &'t Column<'_, f64>) -> Self {
         let mut course = Self::at(times);
-        course.value.borrow(values);
+        course.value = values.slice(0..values.len());
         course.skipped.repeat(0, values.len());
         course.standard_uncertainty.repeat(first.standard_uncertainty, values.len());
         course.degrees_of_freedom.repeat(first.uncertainty().degrees_of_freedom, values.len());
@@ -162,14 +162,16 @@ mod tests {
 
     #[test]
     fn a_course_of_like_moments_has_each_time_and_value() {
-        let course = Course::like(moment(10, 1.0), &[10, 20], &[1.0, 2.0]);
+        let (times, values) = (Column::from_iter([10, 20]), Column::from_iter([1.0, 2.0]));
+        let course = Course::like(moment(10, 1.0), &times, &values);
         assert_eq!(course.thin(10), [moment(10, 1.0), moment(20, 2.0)]);
     }
 
     #[test]
     fn moments_keep_their_times_when_others_are_missing() {
         let last = Moment { degrees_of_freedom: Some(3.0), instruments: 2, ..moment(40, 2.0) };
-        let mut course = Course::at(&[10, 20, 30, 40]);
+        let times = Column::from_iter([10, 20, 30, 40]);
+        let mut course = Course::at(&times);
         for moment in [None, Some(moment(20, 1.0)), None, Some(last)] {
             course.push(moment);
         }

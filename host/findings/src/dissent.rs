@@ -10,7 +10,8 @@ use crate::arbitration::Quorum;
 use crate::coverage;
 use crate::estimate::Estimator;
 use crate::format;
-use crate::trace::{Point, SAME_MOMENT, Trace};
+use crate::points::Point;
+use crate::trace::{SAME_MOMENT, Trace};
 use crate::units::Converter;
 
 /// Largest probability that an instrument's error makes a reading look like dissent.
@@ -31,21 +32,21 @@ pub(crate) struct Dissent {
 pub(crate) fn find(
     estimator: &Estimator<'_, '_>,
     quantity: u32,
-    traces: &[Trace],
+    traces: &[Trace<'_>],
     quorum: Quorum,
     (least, greatest): (f64, f64),
 ) -> Vec<Dissent> {
     let guard = coverage::quantile(1.0 - RISK, f64::INFINITY);
-    let beyond: Vec<Vec<(usize, &Point)>> = traces
+    let beyond: Vec<Vec<(usize, Point)>> = traces
         .iter()
         .map(|trace| {
             let errors = estimator.errors(quantity, trace);
-            let is_beyond = |(_, point): &(usize, &Point)| {
+            let is_beyond = |(_, point): &(usize, Point)| {
                 let (own, shared) = estimator.uncertainties(point.row, &errors);
                 let margin = guard * libm::hypot(own, shared);
                 !(least - margin..=greatest + margin).contains(&point.value)
             };
-            trace.points.iter().enumerate().filter(is_beyond).collect()
+            trace.points().iter().enumerate().filter(is_beyond).collect()
         })
         .collect();
     // If no instrument was read twice, all readings are of one moment.
@@ -60,16 +61,14 @@ pub(crate) fn find(
             let (from, until) = ends.unwrap_or_default();
             // An instrument that was read only before and after a spell, however short, cannot contradict it.
             let (from, until) = (from.saturating_sub(same_moment), until.saturating_add(same_moment));
-            let looked = |points: &[Point]| {
-                points
-                    .get(points.partition_point(|point| point.time < from))
-                    .is_some_and(|next| next.time <= until)
-            };
             for (_, point) in spell {
                 let witnesses = traces.iter().zip(&beyond).filter(|(other, beyond)| {
-                    looked(&other.points)
-                        && has_near(&other.points, |point| point.time, point.time, reach)
-                        && !has_near(beyond, |(_, point)| point.time, point.time, reach)
+                    let next = beyond.partition_point(|(_, own)| own.time < point.time);
+                    let around =
+                        (next.checked_sub(1).map(|at| beyond[at].1), beyond.get(next).map(|(_, own)| *own));
+                    !other.points().within(from..=until).is_empty()
+                        && is_near(other.points().around(point.time), point.time, reach)
+                        && !is_near(around, point.time, reach)
                 });
                 found.push(Dissent {
                     instrument: trace.instrument,
@@ -109,11 +108,9 @@ pub(crate) fn may_be_true(
     (value - nearest).abs() <= ONE_SCALE * scale
 }
 
-/// Whether one of the items, which are in time order, is at the time `to`, or nearer than `reach`.
-pub(crate) fn has_near<T>(items: &[T], time: impl Fn(&T) -> i64, to: i64, reach: u64) -> bool {
-    let at = items.partition_point(|item| time(item) < to);
-    let is_near = |item: &T| time(item) == to || time(item).abs_diff(to) < reach;
-    items.get(at).is_some_and(is_near) || at.checked_sub(1).is_some_and(|before| is_near(&items[before]))
+/// Whether one of the points around a time is less than `reach` away from it.
+pub(crate) fn is_near((before, after): (Option<Point>, Option<Point>), to: i64, reach: u64) -> bool {
+    before.into_iter().chain(after).any(|point| point.time == to || point.time.abs_diff(to) < reach)
 }
 
 /// An instrument's readings outside of the asserted range.

@@ -95,8 +95,15 @@ pub(crate) fn find<'a>(plan: &'a Plan, observed: &'a [Observed]) -> StandIns<'a>
     if plan.instruments.values().filter(|instrument| plan.reads_something(instrument)).count() < 2 {
         return duplicates;
     }
-    let given = given(observed);
     let declared = plan.duplicates();
+    let is_required = |Observed { observation, .. }: &Observed| {
+        observation.readings.iter().all(|one| plan.is_required(&one.quantity))
+            && observation.series.iter().all(|one| plan.is_required(&one.quantity))
+    };
+    if declared.is_empty() && observed.iter().all(is_required) {
+        return duplicates;
+    }
+    let given = given(observed);
     let original = |id: &'a str| declared.get(id).copied().unwrap_or(id);
     let mut groups: BTreeMap<&str, Vec<Vec<&'a str>>> = BTreeMap::new();
     // Copies share most of their smallest hashes, so one of the first few leads to the group of a copy.

@@ -53,7 +53,7 @@ pub(crate) fn summaries(
         summary.readings += run.len();
         summary.excluded += run.len() - judged.survivors(run.clone());
         let called = table.observed(run.start).time;
-        let spot = |at: usize| Spot { time: table.time[at].min(called), value: table.value[at] };
+        let spot = |at: usize| Spot { time: table.time.cell(at).min(called), value: table.value.cell(at) };
         // Skip readings that have no value in the quantity's unit.
         let mut spots =
             run.map(|row| (row, spot(row as usize))).filter(|(_, spot)| spot.value.is_finite()).peekable();

@@ -69,6 +69,7 @@ pub mod loss;
 pub mod numbers;
 pub mod numeric;
 mod over_time;
+mod points;
 mod quantity_units;
 pub mod reading;
 mod reasons;

@@ -3,13 +3,18 @@
 use crate::numeric::{Squared, Sum, count};
 use crate::trace::LONGEST_GAP;
 
+/// The course that has these values at these times.
+pub(crate) fn timed(times: &[i64], values: &[f64]) -> impl Iterator<Item = (i64, f64)> + Clone {
+    times.iter().copied().zip(values.iter().copied())
+}
+
 /// The mean of a course, each value weighed by the time around it. On each side this is at most half of `max_gap`, or
 /// half an hour if that is longer: a logger may read less often while little happens. See [`weights_over_time`].
-pub(crate) fn mean_over_time(times: &[i64], values: &[f64], max_gap: u64) -> f64 {
-    let seen = values.iter().filter(|value| !value.is_nan());
+pub(crate) fn mean_over_time(course: impl Iterator<Item = (i64, f64)> + Clone, max_gap: u64) -> f64 {
+    let seen = course.clone().map(|(_, value)| value).filter(|value| !value.is_nan());
     let Some(origin) = seen.clone().next() else { return f64::NAN };
     let (mut weighed, mut total) = (Sum::new(), Sum::new());
-    for (value, weight) in seen.zip(weights_over_time(times, values, max_gap)) {
+    for (value, weight) in seen.zip(weights_over_time(course, max_gap)) {
         weighed.add(weight * (value - origin));
         total.add(weight);
     }
@@ -18,9 +23,9 @@ pub(crate) fn mean_over_time(times: &[i64], values: &[f64], max_gap: u64) -> f64
 
 /// How many times larger the uncertainty of [`mean_over_time`] is than that of a mean with equal weights (GUM 5.1.2 for
 /// wᵢ / Σ w).
-pub(crate) fn widening(times: &[i64], values: &[f64], max_gap: u64) -> f64 {
+pub(crate) fn widening(course: impl Iterator<Item = (i64, f64)> + Clone, max_gap: u64) -> f64 {
     let (mut n, mut squares, mut total) = (0, Sum::new(), Sum::new());
-    for weight in weights_over_time(times, values, max_gap) {
+    for weight in weights_over_time(course, max_gap) {
         n += 1;
         squares.add(weight.squared());
         total.add(weight);
@@ -31,15 +36,17 @@ pub(crate) fn widening(times: &[i64], values: &[f64], max_gap: u64) -> f64 {
 
 /// The time that each value stands for. Time that nobody saw belongs to no value: beside a longer gap, a value stands for the
 /// usual interval, so that a single reading with a wrong date weighs no more than another.
-pub(crate) fn weights_over_time(times: &[i64], values: &[f64], max_gap: u64) -> impl Iterator<Item = f64> {
-    let mut seen = times.iter().zip(values).filter(|(_, value)| !value.is_nan()).map(|(time, _)| *time);
+pub(crate) fn weights_over_time(
+    course: impl Iterator<Item = (i64, f64)> + Clone,
+    max_gap: u64,
+) -> impl Iterator<Item = f64> {
+    let mut seen = course.filter(|(_, value)| !value.is_nan()).map(|(time, _)| time);
     let first = seen.next();
     let gaps = seen.scan(first.unwrap_or(0), |last, time| Some(std::mem::replace(last, time).abs_diff(time)));
     let longest = max_gap.max(LONGEST_GAP);
     let mut usual = longest;
     if gaps.clone().any(|gap| gap > longest) {
-        let mut sorted = Vec::with_capacity(times.len());
-        sorted.extend(gaps.clone());
+        let mut sorted = Vec::from_iter(gaps.clone());
         let middle = sorted.len() / 2;
         usual = longest.min(*sorted.select_nth_unstable(middle).1);
     }
@@ -67,9 +74,10 @@ mod tests {
         let times: Vec<i64> =
             std::iter::once(0).chain((0..40).map(|i| (1_000_000 + 5 * i) * MINUTE)).collect();
         let values: Vec<f64> = std::iter::once(1.9).chain((0..40).map(|_| 1.5)).collect();
-        let mean = mean_over_time(&times, &values, 15 * MINUTE as u64);
+        let mean = mean_over_time(timed(&times, &values), 15 * MINUTE as u64);
         assert!((mean - 1.5 - 0.4 / 41.0).abs() < 1e-9, "{mean}");
-        let halves: Vec<f64> = weights_over_time(&[0, 10 * MINUTE, 40 * MINUTE], &[1.0; 3], 0).collect();
+        let halves: Vec<f64> =
+            weights_over_time([0, 10 * MINUTE, 40 * MINUTE].into_iter().zip([1.0; 3]), 0).collect();
         assert_eq!(halves, [10.0, 20.0, 30.0].map(|minutes| minutes * MINUTE as f64), "seen less often");
     }
 }

@@ -10,11 +10,14 @@
 //! [`Aligned`] puts several traces on common moments, to compare and combine instruments that sample at different
 //! times.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use crate::axioms::Judged;
+use crate::column::Column;
 use crate::display;
 use crate::numeric::{Spread, Squared, count, mean};
+use crate::points::{Point, PointList, Points};
 use crate::table::{Row, Table};
 
 /// The longest gap that counts as seen by default, in nanoseconds: one hour.
@@ -30,23 +33,14 @@ const SPIKES: usize = 100;
 /// Most moments times instruments that are kept apart. With more, readings within half an interval become one moment.
 const MAX_CELLS: usize = 20_000_000;
 
-/// A usable reading.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct Point {
-    pub(crate) time: i64,
-    pub(crate) row: Row,
-    pub(crate) value: f64,
-    /// Whether the time since the previous point must not be bridged, however short it is.
-    pub(crate) is_cut_off: bool,
-}
-
 /// What one instrument saw of one quantity.
 #[derive(Debug, Clone)]
-pub(crate) struct Trace {
+pub(crate) struct Trace<'t> {
     /// Rank of the instrument.
     pub(crate) instrument: u32,
-    /// In time order.
-    pub(crate) points: Vec<Point>,
+    pub(crate) list: PointList<'t>,
+    /// The rows for which the time since the previous point must not be bridged, however short it is.
+    cut_off: BTreeSet<Row>,
     /// Times of excluded readings, in order.
     pub(crate) lost: Vec<i64>,
     /// Longest time between two points that counts as seen.
@@ -60,18 +54,17 @@ pub(crate) struct Trace {
 }
 
 /// The traces of a quantity, one for each instrument that gave a reading of it, in order of the instruments.
-pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<Trace> {
-    let time = |row: &Row| table.time[*row as usize];
-    let mut of_instruments: BTreeMap<u32, Vec<Row>> = BTreeMap::new();
+pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -> Vec<Trace<'t>> {
+    let mut of_instruments: BTreeMap<u32, Vec<Range<Row>>> = BTreeMap::new();
     for run in table.runs() {
         if table.numeric[run.start as usize] && table.quantity[run.start as usize] == quantity {
-            of_instruments.entry(table.instrument(run.start)).or_default().extend(run);
+            of_instruments.entry(table.instrument(run.start)).or_default().push(run);
         }
     }
-    for rows in of_instruments.values_mut().filter(|rows| !rows.is_sorted_by_key(time)) {
-        rows.sort_by_key(time);
-    }
-    let by_instrument = || of_instruments.values();
+    let lists =
+        Vec::from_iter(of_instruments.values().map(|runs| PointList::new(&table.time, &table.value, runs)));
+    let (by_instrument, has_excluded) =
+        (|| lists.iter().map(PointList::all), judged.excluded().next().is_some());
     let spacings: Vec<Option<u64>> = by_instrument().map(|rows| sampling_interval(table, rows)).collect();
     let densest = spacings.iter().flatten().min().copied();
     // Clocks are not exact: an hourly logger may be a little late.
@@ -80,63 +73,57 @@ pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<T
         densest.map_or(LONGEST_GAP, |interval| INTERVALS_SEEN.saturating_mul(interval).min(longest));
     // Time and instrument of each first reading that was lost.
     let mut lost: Vec<(i64, u32)> = by_instrument()
-        .filter(|_| judged.excluded().next().is_some())
-        .flat_map(|rows| rows.chunk_by(|a, b| judged.survives(*a) == judged.survives(*b)))
-        .filter_map(|run| run.first().filter(|row| !judged.survives(**row)))
-        .map(|row| (time(row), table.instrument(*row)))
+        .filter(|_| has_excluded)
+        .flat_map(|rows| rows.chunk_by(|a, b| judged.survives(a.row) == judged.survives(b.row)))
+        .filter_map(|run| run.first().filter(|point| !judged.survives(point.row)))
+        .map(|point| (point.time, table.instrument(point.row)))
         .collect();
     lost.sort_unstable();
-    by_instrument()
+    lists
+        .into_iter()
         .zip(&spacings)
-        .filter_map(|(rows, spacing)| {
-            let instrument = table.instrument(*rows.first()?);
+        .filter_map(|(list, spacing)| {
+            let rows = list.all();
+            let instrument = table.instrument(rows.first()?.row);
             let of_record = spacing.filter(|_| table.reads_record[instrument as usize]);
-            let between_readings = of_record.or_else(|| interval(rows.iter().map(time)));
+            let between_readings = of_record.or_else(|| interval(rows.iter().map(|point| point.time)));
             let of_record = of_record.map(|interval| INTERVALS_SEEN.saturating_mul(interval));
             let max_gap = of_record.unwrap_or(by_default);
             let mut excluded: Vec<i64> = Vec::new();
-            let mut points = Vec::with_capacity(rows.len());
+            let (mut usable, mut cut_off) = (Vec::new(), BTreeSet::new());
             // Excluded readings since the last point, and the time of the last of them.
             let mut between: Option<(usize, i64)> = None;
             let mut lost_before: Option<i64> = None;
             let mut bridged = Vec::new();
-            for row in rows {
-                if !judged.survives(*row) {
-                    between = Some((between.map_or(1, |(lost, _)| lost + 1), time(row)));
-                    excluded.push(time(row));
+            for Point { time, row, .. } in rows.iter().take_while(|_| has_excluded) {
+                if !judged.survives(row) {
+                    between = Some((between.map_or(1, |(lost, _)| lost + 1), time));
+                    excluded.push(time);
                     continue;
                 }
-                let is_cut_off = match between.take() {
-                    None => false,
-                    Some((lost_now, at)) => {
-                        let comes_again =
-                            lost_before.replace(at).is_some_and(|last| last.abs_diff(at) <= max_gap);
-                        let is_cut_off =
-                            lost_now > 1 || comes_again || another_lost(&lost, at, instrument, max_gap);
-                        if !is_cut_off {
-                            bridged.push(points.len());
-                        }
-                        is_cut_off
+                if let Some((lost_now, at)) = between.take() {
+                    let comes_again =
+                        lost_before.replace(at).is_some_and(|last| last.abs_diff(at) <= max_gap);
+                    if lost_now > 1 || comes_again || another_lost(&lost, at, instrument, max_gap) {
+                        cut_off.insert(row);
+                    } else {
+                        bridged.push(row);
                     }
-                };
-                points.push(Point {
-                    time: time(row),
-                    row: *row,
-                    value: table.value[*row as usize],
-                    is_cut_off,
-                });
+                }
+                usable.push(row);
             }
             if bridged.len() > (rows.len() / SPIKES).max(1) {
-                bridged.into_iter().for_each(|after: usize| points[after].is_cut_off = true);
+                cut_off.extend(bridged);
             }
-            let (mut first, mut last) = (time(rows.first()?), time(rows.last()?));
+            let (mut first, mut last) = (rows.first()?.time, rows.last()?.time);
             if let Some((from, until)) = table.records.get(&(instrument, quantity)) {
                 // Rows without a value belong to the record, and `max_gap` judges the time that they span.
                 (first, last) = (first.min(*from), last.max(*until));
             }
             Some(Trace {
                 instrument,
-                points,
+                list: if excluded.is_empty() { list } else { list.with_rows(usable) },
+                cut_off,
                 lost: excluded,
                 max_gap,
                 span: (first, last),
@@ -148,17 +135,16 @@ pub(crate) fn traces(table: &Table<'_>, judged: &Judged, quantity: u32) -> Vec<T
 }
 
 /// The interval of one instrument's rows. Of a call that measured for at most [`LONGEST_SAMPLE`], only the first row counts.
-fn sampling_interval(table: &Table<'_>, rows: &[Row]) -> Option<u64> {
-    let time = |row: &Row| table.time[*row as usize];
-    if table.reads_record[table.instrument(*rows.first()?) as usize] {
-        return interval(rows.iter().map(time));
+fn sampling_interval(table: &Table<'_>, rows: Points<'_>) -> Option<u64> {
+    if table.reads_record[table.instrument(rows.first()?.row) as usize] {
+        return interval(rows.iter().map(|point| point.time));
     }
-    let calls = rows.chunk_by(|a, b| table.source[*a as usize] == table.source[*b as usize]);
-    let sampled = calls.flat_map(|call| match call {
-        [first, .., last] if time(first).abs_diff(time(last)) <= LONGEST_SAMPLE => &call[..1],
-        _ => call,
+    let calls = rows.chunk_by(|a, b| table.source[a.row as usize] == table.source[b.row as usize]);
+    let sampled = calls.flat_map(|call| {
+        let is_short = call.at(0).time.abs_diff(call.at(call.len() - 1).time) <= LONGEST_SAMPLE;
+        call.iter().take(if is_short { 1 } else { call.len() })
     });
-    interval(sampled.map(time))
+    interval(sampled.map(|point| point.time))
 }
 
 /// Whether another instrument began to lose readings within `together` nanoseconds.
@@ -191,27 +177,27 @@ pub(crate) fn interval(times: impl Iterator<Item = i64> + Clone) -> Option<u64> 
 
 /// Several traces on common moments.
 #[derive(Debug)]
-pub(crate) struct Aligned {
+pub(crate) struct Aligned<'t> {
     /// In order.
-    pub(crate) times: Vec<i64>,
+    pub(crate) times: Column<'t, i64>,
     /// Trace → its value at each moment; NaN if it saw nothing.
-    pub(crate) values: Vec<Vec<f64>>,
+    pub(crate) values: Vec<Column<'t, f64>>,
 }
 
-impl Aligned {
-    pub(crate) fn of(traces: &[Trace]) -> Self {
+impl<'t> Aligned<'t> {
+    pub(crate) fn of(traces: &[Trace<'t>]) -> Self {
         // The moments of one trace with distinct times are its points.
-        if let [Trace { points, .. }] = traces
-            && points.is_sorted_by(|a, b| a.time < b.time)
+        if let [only] = traces
+            && (only.points().is_strict() || only.points().pairs().all(|[a, b]| a.time < b.time))
         {
-            let times = points.iter().map(|point| point.time).collect();
-            return Self { times, values: vec![points.iter().map(|point| point.value).collect()] };
+            let (times, values) = only.list.columns();
+            return Self { times, values: vec![values] };
         }
         Self::at(traces, moments(traces, false))
     }
 
     /// Also has the moments of excluded readings: if all instruments lost a moment, its value is unknown.
-    pub(crate) fn with_lost(traces: &[Trace]) -> Self {
+    pub(crate) fn with_lost(traces: &[Trace<'_>]) -> Self {
         Self::at(traces, moments(traces, true))
     }
 
@@ -223,7 +209,7 @@ impl Aligned {
         for _ in 1..self.values.len() {
             let before = reached.clone();
             for i in 0..self.times.len() {
-                let sees = |values: &Vec<f64>| !values[i].is_nan();
+                let sees = |values: &Column<'_, f64>| !values[i].is_nan();
                 let is_reached = self.values.iter().zip(&reached).any(|(values, is)| *is && sees(values));
                 if is_reached {
                     self.values.iter().zip(&mut reached).for_each(|(values, is)| *is |= sees(values));
@@ -236,20 +222,21 @@ impl Aligned {
         reached.into_iter().all(|is| is)
     }
 
-    fn at(traces: &[Trace], times: Vec<i64>) -> Self {
+    fn at(traces: &[Trace<'_>], times: Vec<i64>) -> Self {
+        let times = Column::from_iter(times);
         let values = traces.iter().map(|trace| trace.at(&times, |point| point.value)).collect();
         Self { times, values }
     }
 }
 
 /// The moments of several traces. Times of different instruments that nearly coincide are one moment.
-fn moments(traces: &[Trace], with_lost: bool) -> Vec<i64> {
+fn moments(traces: &[Trace<'_>], with_lost: bool) -> Vec<i64> {
     let all = traces.iter().flat_map(|trace| {
         let lost = trace.lost.iter().copied().filter(|_| with_lost);
-        let read = trace.points.iter().map(|point| point.time);
+        let read = trace.points().iter().map(|point| point.time);
         read.chain(lost).map(|time| (time, trace.instrument))
     });
-    let most = traces.iter().map(|trace| trace.points.len() + trace.lost.len()).sum();
+    let most = traces.iter().map(|trace| trace.points().len() + trace.lost.len()).sum();
     if traces.len() < 2 {
         return distinct(all.map(|(time, _)| time), most);
     }
@@ -283,31 +270,36 @@ fn distinct<T: Ord>(items: impl Iterator<Item = T>, most: usize) -> Vec<T> {
     all
 }
 
-impl Trace {
+impl Trace<'_> {
+    pub(crate) fn points(&self) -> Points<'_> {
+        self.list.all()
+    }
+
     /// The `figure` of the course at each of `times`, which must be in order; NaN if nothing was seen. Up to `max_gap`
     /// before the first point and after the last one, it is that of the nearest point.
-    pub(crate) fn at(&self, times: &[i64], figure: impl Fn(&Point) -> f64) -> Vec<f64> {
+    pub(crate) fn at(&self, times: &Column<'_, i64>, figure: impl Fn(Point) -> f64) -> Column<'static, f64> {
         let near = self.between_readings.unwrap_or(0) / SAME_MOMENT;
         let mut next = 0;
         times
             .iter()
             .map(|time| {
-                while self.points.get(next).is_some_and(|point| point.time < *time) {
+                while self.points().get(next).is_some_and(|point| point.time < time) {
                     next += 1;
                 }
-                let before = next.checked_sub(1).map(|i| &self.points[i]);
-                let after = self.points.get(next);
-                if let Some(exact) = after.filter(|point| point.time.abs_diff(*time) <= near) {
-                    let same = self.points[next..].iter().take_while(|point| point.time == exact.time);
+                let before = next.checked_sub(1).map(|i| self.points().at(i));
+                let after = self.points().get(next);
+                if let Some(exact) = after.filter(|point| point.time.abs_diff(time) <= near) {
+                    let same =
+                        self.points().split_at(next).1.iter().take_while(|point| point.time == exact.time);
                     return average(same.map(&figure));
                 }
                 match (before, after) {
                     (Some(a), Some(b)) if self.bridges(a, b) => {
-                        let share = count_of(a.time.abs_diff(*time)) / count_of(a.time.abs_diff(b.time));
+                        let share = count_of(a.time.abs_diff(time)) / count_of(a.time.abs_diff(b.time));
                         figure(a) + share * (figure(b) - figure(a))
                     }
                     (None, Some(only)) | (Some(only), None)
-                        if only.time.abs_diff(*time) <= self.max_gap && !self.lost_beyond(only) =>
+                        if only.time.abs_diff(time) <= self.max_gap && !self.lost_beyond(only) =>
                     {
                         figure(only)
                     }
@@ -318,9 +310,9 @@ impl Trace {
     }
 
     /// Whether readings were lost beyond `end`, the first or the last point.
-    fn lost_beyond(&self, end: &Point) -> bool {
-        let is_first = self.points.first().is_some_and(|first| first.time == end.time);
-        let is_last = self.points.last().is_some_and(|last| last.time == end.time);
+    fn lost_beyond(&self, end: Point) -> bool {
+        let is_first = self.points().first().is_some_and(|first| first.time == end.time);
+        let is_last = self.points().last().is_some_and(|last| last.time == end.time);
         (is_first && self.lost.first().is_some_and(|lost| *lost < end.time))
             || (is_last && self.lost.last().is_some_and(|lost| *lost > end.time))
     }
@@ -329,9 +321,9 @@ impl Trace {
     /// may be anything up to half a step (GUM F.2.2.1).
     pub(crate) fn rounding(&self, table: &Table<'_>) -> f64 {
         // A display rounds in its own unit, and before any correction.
-        let shown: Vec<f64> = self.points.iter().map(|point| table.raw[point.row as usize]).collect();
+        let shown: Vec<f64> = self.points().iter().map(|point| table.raw[point.row as usize]).collect();
         let by_shown = |a: &(f64, f64), b: &(f64, f64)| a.0.total_cmp(&b.0);
-        let both = || shown.iter().copied().zip(self.points.iter().map(|point| point.value));
+        let both = || shown.iter().copied().zip(self.points().iter().map(|point| point.value));
         let (Some(least), Some(greatest)) = (both().min_by(by_shown), both().max_by(by_shown)) else {
             return 0.0;
         };
@@ -351,7 +343,7 @@ impl Trace {
             return 0.0;
         }
         // The outer tenths are winsorized: a few spikes do not make the other readings scatter.
-        let mut values: Vec<f64> = self.points.iter().map(|point| point.value).collect();
+        let mut values: Vec<f64> = self.points().iter().map(|point| point.value).collect();
         values.sort_unstable_by(f64::total_cmp);
         let (low, high) = (values[values.len() / 10], values[values.len() - 1 - values.len() / 10]);
         values.iter_mut().for_each(|value| *value = value.clamp(low, high));
@@ -363,22 +355,22 @@ impl Trace {
     }
 
     /// Whether the time from one point to the next counts as seen.
-    pub(crate) fn bridges(&self, from: &Point, to: &Point) -> bool {
-        !to.is_cut_off && from.time.abs_diff(to.time) <= self.max_gap
+    pub(crate) fn bridges(&self, from: Point, to: Point) -> bool {
+        !self.cut_off.contains(&to.row) && from.time.abs_diff(to.time) <= self.max_gap
     }
 }
 
 /// The rounding of the mean of several displays. If all of them round, so does the mean: by at least the finest step.
-pub(crate) fn rounding_of_all(table: &Table<'_>, traces: &[Trace]) -> f64 {
+pub(crate) fn rounding_of_all(table: &Table<'_>, traces: &[Trace<'_>]) -> f64 {
     traces.iter().map(|trace| trace.rounding(table)).reduce(f64::min).unwrap_or(0.0)
 }
 
 /// The part of [`rounding_of_all`] that a mean over the record keeps. An instrument whose value never changes shows no step of its own;
 /// its display may be as coarse as that of another if its value fits there.
-pub(crate) fn rounding_of_means(table: &Table<'_>, traces: &[Trace]) -> f64 {
-    let (steady, changing): (Vec<&Trace>, Vec<&Trace>) = traces.iter().partition(|trace| {
-        let first = trace.points.first().map(|point| point.value);
-        trace.points.iter().all(|point| Some(point.value) == first)
+pub(crate) fn rounding_of_means(table: &Table<'_>, traces: &[Trace<'_>]) -> f64 {
+    let (steady, changing): (Vec<&Trace<'_>>, Vec<&Trace<'_>>) = traces.iter().partition(|trace| {
+        let first = trace.points().first().map(|point| point.value);
+        trace.points().iter().all(|point| Some(point.value) == first)
     });
     let roundings = changing.iter().map(|trace| {
         let rounding = trace.rounding(table);
@@ -388,9 +380,9 @@ pub(crate) fn rounding_of_means(table: &Table<'_>, traces: &[Trace]) -> f64 {
         return 0.0;
     };
     let step = rounding * 12.0_f64.sqrt();
-    let fits = |trace: &&Trace| {
+    let fits = |trace: &&Trace<'_>| {
         trace
-            .points
+            .points()
             .first()
             .is_none_or(|point| (point.value / step - (point.value / step).round()).abs() < 1e-3)
     };
@@ -419,21 +411,15 @@ fn count_of(nanoseconds: u64) -> f64 {
 mod tests {
     use super::*;
 
-    fn trace(points: &[(i64, f64, bool)], max_gap: u64) -> Trace {
-        let points: Vec<Point> = points
-            .iter()
-            .map(|(time, value, is_cut_off)| Point {
-                time: *time,
-                row: 0,
-                value: *value,
-                is_cut_off: *is_cut_off,
-            })
-            .collect();
-        let interval = interval(points.iter().map(|point| point.time));
+    fn trace(points: &[(i64, f64, bool)], max_gap: u64) -> Trace<'static> {
+        let times = Box::leak(Box::new(points.iter().map(|point| point.0).collect()));
+        let values = Box::leak(Box::new(points.iter().map(|point| point.1).collect()));
+        let (rows, interval) = (0..points.len() as Row, interval(points.iter().map(|point| point.0)));
         Trace {
             instrument: 0,
             span: (0, 0),
-            points,
+            list: PointList::new(times, values, std::slice::from_ref(&rows)),
+            cut_off: rows.filter(|row| points[*row as usize].2).collect(),
             lost: Vec::new(),
             max_gap,
             between_readings: interval,
@@ -444,8 +430,9 @@ mod tests {
     #[test]
     fn a_course_is_straight_between_readings_and_unknown_in_gaps() {
         let trace = trace(&[(0, 1.0, false), (10, 2.0, false), (40, 5.0, false), (50, 6.0, true)], 15);
-        let values = trace.at(&[-20, -10, 0, 5, 10, 20, 40, 45, 50, 60, 70], |point| point.value);
-        let seen: Vec<Option<f64>> = values.into_iter().map(|v| Some(v).filter(|v| !v.is_nan())).collect();
+        let values =
+            trace.at(&Column::from_iter([-20, -10, 0, 5, 10, 20, 40, 45, 50, 60, 70]), |point| point.value);
+        let seen: Vec<Option<f64>> = values.iter().map(|v| Some(v).filter(|v| !v.is_nan())).collect();
         let expected = [
             None,
             Some(1.0),
@@ -468,8 +455,11 @@ mod tests {
             trace(&[(0, 0.0, false), (300, 3.0, false)], 900),
             trace(&[(100, 1.0, false), (400, 4.0, false)], 900),
         ]);
-        assert_eq!(aligned.times, [0, 100, 300, 400]);
-        assert_eq!(aligned.values, [vec![0.0, 1.0, 3.0, 3.0], vec![1.0, 1.0, 3.0, 4.0]]);
+        assert_eq!(Vec::from_iter(aligned.times.iter()), [0, 100, 300, 400]);
+        assert_eq!(
+            [0, 1].map(|at| Vec::from_iter(aligned.values[at].iter())),
+            [vec![0.0, 1.0, 3.0, 3.0], vec![1.0, 1.0, 3.0, 4.0]]
+        );
     }
 
     #[test]
@@ -479,7 +469,7 @@ mod tests {
             trace(&[(0, 0.0, false), (300, 3.0, false)], 900),
             Trace { instrument: 1, ..late },
         ]);
-        assert_eq!(aligned.times, [0, 300]);
-        assert_eq!(aligned.values[1], [1.0, 4.0]);
+        assert_eq!(Vec::from_iter(aligned.times.iter()), [0, 300]);
+        assert_eq!(Vec::from_iter(aligned.values[1].iter()), [1.0, 4.0]);
     }
 }

@@ -12,7 +12,7 @@ use crate::call::LogLine;
 use crate::events::Event;
 use crate::ids::{BlobDigest, InquiryId};
 use crate::inquiry::Token;
-use crate::record::StepRecord;
+use crate::record::{KeptState, StepRecord};
 
 /// An attempt that is leased to an executor. The executor knows the plan, and what the tenant allows, from the journal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,7 +29,11 @@ pub struct Assignment {
     #[serde(rename = "deaths")]
     pub crashes: u32,
     /// State that the instrument kept in an earlier step.
-    pub state: Option<BlobDigest>,
+    pub state: Option<KeptState>,
+    /// The replaced inquiry whose open session the attempt may continue. It is sent after the assignment, where older members
+    /// do not look.
+    #[serde(skip)]
+    pub predecessor: Option<InquiryId>,
     /// The span that the attempt belongs to, as [`Propagation`] writes it down.
     pub trace: Option<String>,
     /// What the attempt may use. Only the driver's host needs this, so it is not sent.

@@ -46,6 +46,19 @@ pub struct Inquiry {
     pub steps: BTreeMap<usize, StepState>,
 }
 
+impl Inquiry {
+    /// The name of a step's session at its broker. It is the same on every member.
+    pub fn subscription(&self, step: usize) -> String {
+        self.inherited_subscription(step).unwrap_or_else(|| format!("{} {step}", self.id))
+    }
+
+    /// The same name, if the records show that an earlier inquiry began the session.
+    pub fn inherited_subscription(&self, step: usize) -> Option<String> {
+        let state = self.steps.get(&step)?;
+        state.record.iter().chain(state.history.iter().map(|(_, record)| record)).next()?.subscription.clone()
+    }
+}
+
 /// What a dispatcher must know of an inquiry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outline {

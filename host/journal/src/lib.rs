@@ -16,6 +16,7 @@ mod format;
 mod ids;
 mod inquiry;
 pub mod lineage;
+pub mod packed;
 pub mod policy;
 mod readings;
 pub mod recent;
@@ -32,7 +33,9 @@ pub use self::format::DataFormat;
 pub use self::ids::{BASIS, BlobDigest, InlineReports, InquiryId, MAX_BLOB_BYTES};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::readings::{DecodeError, Encoding, MAX_JSON_READINGS, decode_readings, encode_readings};
-pub use self::record::{Attached, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult};
+pub use self::record::{
+    Attached, KeptState, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult,
+};
 pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, LineageStore};
 
 /// The current time as commands and records have it: nanoseconds since the Unix epoch. It saturates in the year 2262.

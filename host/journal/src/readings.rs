@@ -9,6 +9,8 @@
 //! | 8 | length of the JSON |
 //! | any | JSON of the observation, with empty lists for the times, values and uncertainties of its series |
 //! | any | for each series its times (i64), values (f64) and uncertainties (f64), each list after its length (u64) |
+//!
+//! From data format 9 on, a blob begins with `INQCOLS2`, and each list of times or values is a list of bytes: see [`crate::packed`].
 
 use std::io::{self, Write};
 
@@ -16,12 +18,14 @@ use inquisitor_findings::reading::{Observation, Series};
 
 use crate::format::DataFormat;
 use crate::ids::MAX_BLOB_BYTES;
+use crate::packed;
 use crate::record::MAX_INLINE_READINGS_BYTES;
 
 /// Most readings that are stored as JSON. Versions that read no columns never recorded more.
 pub const MAX_JSON_READINGS: usize = 1_000_000;
 
 const MAGIC: &[u8; 8] = b"INQCOLS1";
+const PACKED_MAGIC: &[u8; 8] = b"INQCOLS2";
 
 /// How readings are stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,6 +34,8 @@ pub enum Encoding {
     Json,
     /// In columns. This needs [`DataFormat::V3`].
     Columns,
+    /// In columns with packed times and values. This needs [`DataFormat::V9`].
+    Packed,
 }
 
 impl Encoding {
@@ -38,7 +44,11 @@ impl Encoding {
     pub fn of(readings: usize, format: DataFormat) -> Self {
         // Readings that may fit into their record stay JSON. Each takes more than a byte.
         let most = if format >= DataFormat::V3 { MAX_INLINE_READINGS_BYTES } else { MAX_JSON_READINGS };
-        if readings <= most { Self::Json } else { Self::Columns }
+        match readings {
+            _ if readings <= most => Self::Json,
+            _ if format >= DataFormat::V9 => Self::Packed,
+            _ => Self::Columns,
+        }
     }
 }
 
@@ -46,7 +56,7 @@ impl Encoding {
 pub fn encode_readings(observation: &Observation, encoding: Encoding) -> Option<Vec<u8>> {
     match encoding {
         Encoding::Json => json(observation),
-        Encoding::Columns => columns(observation),
+        Encoding::Columns | Encoding::Packed => columns(observation, encoding == Encoding::Packed),
     }
 }
 
@@ -62,19 +72,34 @@ pub enum DecodeError {
     /// The blob is too long.
     #[error("there are bytes after the last column")]
     Trailing,
+    /// The blob would unpack into more than a blob can hold.
+    #[error("its columns are too long")]
+    TooLarge,
 }
 
-/// The observation in a blob of either encoding.
+/// The observation in a blob of any encoding.
 ///
 /// # Errors
 /// What is wrong with the bytes.
 pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
     let parse = |json| serde_json::from_slice::<Observation>(json).map_err(DecodeError::Json);
-    let Some(mut rest) = blob.strip_prefix(MAGIC) else { return parse(blob) };
+    let Some(mut rest) = blob.strip_prefix(MAGIC).or(blob.strip_prefix(PACKED_MAGIC)) else {
+        return parse(blob);
+    };
     let mut observation = parse(take::<1>(&mut rest)?.as_flattened())?;
+    let mut room = MAX_BLOB_BYTES / 8;
     for series in &mut observation.series {
-        series.times = take(&mut rest)?.iter().copied().map(i64::from_le_bytes).collect();
-        series.values = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
+        if blob.starts_with(MAGIC) {
+            series.times = take(&mut rest)?.iter().copied().map(i64::from_le_bytes).collect();
+            series.values = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
+        } else {
+            let (times, values) =
+                (take::<1>(&mut rest)?.as_flattened(), take::<1>(&mut rest)?.as_flattened());
+            room = room
+                .checked_sub(packed::count_times(times) + packed::count_values(values))
+                .ok_or(DecodeError::TooLarge)?;
+            (series.times, series.values) = (packed::unpack_times(times), packed::unpack_values(values));
+        }
         series.uncertainties = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
     }
     if rest.is_empty() { Ok(observation) } else { Err(DecodeError::Trailing) }
@@ -86,7 +111,7 @@ fn json(observation: &Observation) -> Option<Vec<u8>> {
     Some(blob.0)
 }
 
-fn columns(observation: &Observation) -> Option<Vec<u8>> {
+fn columns(observation: &Observation, is_packed: bool) -> Option<Vec<u8>> {
     let without_numbers = |series: &Series| Series {
         quantity: series.quantity.clone(),
         unit: series.unit.clone(),
@@ -103,15 +128,20 @@ fn columns(observation: &Observation) -> Option<Vec<u8>> {
     if size > MAX_BLOB_BYTES {
         return None;
     }
-    let mut blob = Vec::with_capacity(size);
-    blob.extend(MAGIC);
+    let mut blob = Vec::with_capacity(if is_packed { size / 7 } else { size });
+    blob.extend(if is_packed { PACKED_MAGIC } else { MAGIC });
     put(&mut blob, &head, u8::to_le_bytes);
     for series in &observation.series {
-        put(&mut blob, &series.times, i64::to_le_bytes);
-        put(&mut blob, &series.values, f64::to_le_bytes);
+        if is_packed {
+            put(&mut blob, &packed::pack_times(&series.times), u8::to_le_bytes);
+            put(&mut blob, &packed::pack_values(&series.values), u8::to_le_bytes);
+        } else {
+            put(&mut blob, &series.times, i64::to_le_bytes);
+            put(&mut blob, &series.values, f64::to_le_bytes);
+        }
         put(&mut blob, &series.uncertainties, f64::to_le_bytes);
     }
-    Some(blob)
+    Some(blob).filter(|blob| blob.len() <= MAX_BLOB_BYTES)
 }
 
 /// Appends a list after its length.
@@ -164,6 +194,10 @@ mod tests {
         let observation = decode_readings(JSON.as_bytes()).unwrap();
         assert_eq!(encode_readings(&observation, Encoding::Json).unwrap(), JSON.as_bytes());
         assert_eq!(encode_readings(&observation, Encoding::Columns).unwrap(), stored_columns());
+        assert_eq!(
+            decode_readings(&encode_readings(&observation, Encoding::Packed).unwrap()).unwrap(),
+            observation
+        );
         assert_eq!(decode_readings(&stored_columns()).unwrap(), observation);
     }
 

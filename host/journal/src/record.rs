@@ -1,5 +1,7 @@
 //! The record of one attempt at a step.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use inquisitor_findings::Carryover;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::{Loss, Part};
@@ -26,8 +28,11 @@ pub struct StepRecord {
     pub recording: Option<Recording>,
     /// Log lines; `None` if there are none.
     pub logs: Option<Attached<Vec<LogLine>>>,
-    /// State that the instrument wants kept for its next step, as a blob.
-    pub state: Option<BlobDigest>,
+    /// State that the instrument wants kept for its next step.
+    pub state: Option<KeptState>,
+    /// The name of the broker's session, if the step has inherited it at an edit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subscription: Option<String>,
     /// What the instrument asked for and was refused.
     pub denials: Vec<String>,
     /// A summary of the rounds that a continuous inquiry will forget. The driver puts it into some records, so that those
@@ -60,6 +65,7 @@ impl StepRecord {
             recording: None,
             logs: None,
             state: None,
+            subscription: None,
             denials: Vec::new(),
             memory: None,
             data_written: None,
@@ -79,7 +85,10 @@ impl StepRecord {
         let transcript = self.transcript.as_ref().and_then(Attached::blob);
         let logs = self.logs.as_ref().and_then(Attached::blob);
         let recording = self.recording.iter().flat_map(Recording::blobs);
-        [readings, transcript, logs, self.state.as_ref()].into_iter().flatten().chain(recording)
+        [readings, transcript, logs, self.state.as_ref().and_then(KeptState::blob)]
+            .into_iter()
+            .flatten()
+            .chain(recording)
     }
 
     /// Whether the attempt failed because the host could not parse a row that had arrived.
@@ -88,6 +97,46 @@ impl StepRecord {
         const WITHOUT_LOSSES: &str = "substrate: a row cannot be read: ";
         self.losses.iter().any(|loss| loss.what == Part::Round)
             || matches!(&self.result, StepResult::Failed(Failure::Failed { message }) if message.starts_with(WITHOUT_LOSSES))
+    }
+}
+
+/// The state of an instrument between two steps. It is stored and sent as a string, because earlier formats have a digest there.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub enum KeptState {
+    /// In a blob.
+    Blob(BlobDigest),
+    /// In the record, from data format 9 on. It has at most [`MAX_ATTACHED_BYTES`].
+    Inline(Vec<u8>),
+}
+
+/// What stands before the Base64 of an inline state.
+const INLINE: &str = "base64:";
+
+impl From<KeptState> for String {
+    fn from(state: KeptState) -> Self {
+        match state {
+            KeptState::Blob(digest) => digest,
+            KeptState::Inline(bytes) => format!("{INLINE}{}", BASE64.encode(bytes)),
+        }
+    }
+}
+
+impl TryFrom<String> for KeptState {
+    type Error = base64::DecodeError;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        Ok(match text.strip_prefix(INLINE) {
+            Some(bytes) => Self::Inline(BASE64.decode(bytes)?),
+            None => Self::Blob(text),
+        })
+    }
+}
+
+impl KeptState {
+    /// The blob's digest; `None` if the state is inline.
+    pub fn blob(&self) -> Option<&BlobDigest> {
+        if let Self::Blob(digest) = self { Some(digest) } else { None }
     }
 }
 

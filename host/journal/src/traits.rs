@@ -100,6 +100,11 @@ pub trait Journal: AttemptStore {
     /// Position and root of the ledger.
     async fn checkpoint(&self) -> Result<Checkpoint, JournalError>;
 
+    /// Whether the cluster is known to have only one tenant.
+    fn has_one_tenant(&self) -> bool {
+        false
+    }
+
     /// The verifier key of the key that signs the ledger's checkpoints, if there is one.
     fn verifier_key(&self) -> Option<String> {
         None

@@ -80,6 +80,9 @@ pub(crate) struct Poll {
 pub(crate) struct Order {
     pub(crate) ticket: u64,
     pub(crate) assignment: Assignment,
+    /// See [`Assignment::predecessor`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) predecessor: Option<String>,
     /// The cluster's format.
     pub(crate) format: DataFormat,
 }

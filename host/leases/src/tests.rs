@@ -173,6 +173,7 @@ impl Setup {
             crashes: 0,
             state: None,
             trace: None,
+            predecessor: None,
             scope: Scope { tenant: "acme".into(), blobs },
         };
         self.executor.run(&assignment, Arc::new(|_| {})).await
@@ -180,6 +181,7 @@ impl Setup {
 }
 
 fn with_state(state: Option<String>) -> StepRecord {
+    let state = state.map(inquisitor_journal::KeptState::Blob);
     StepRecord { state, ..StepRecord::without_call(StepResult::Inline(Default::default()), 1, 2) }
 }
 
@@ -207,7 +209,7 @@ async fn a_worker_reads_the_inputs_of_its_lease_and_nothing_else() {
         with_state(Some(store.put_blob(b"state".into()).await.unwrap()))
     };
     let record = setup.lease(vec![own.clone()], work).await.unwrap();
-    assert_eq!(journal.blob(&record.state.unwrap()).await.unwrap(), b"state");
+    assert_eq!(journal.blob(record.state.unwrap().blob().unwrap()).await.unwrap(), b"state");
 
     let afterwards = &setup.worker.store;
     assert!(afterwards.inquiry("mine").await.is_err() && afterwards.blob(&own).await.is_err());

@@ -1,10 +1,10 @@
 //! The plan: what a manifest becomes once its instruments are resolved. It is complete in itself: a host can run it
 //! without the manifest and without looking up names.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::spec::{
     Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
@@ -243,13 +243,13 @@ impl Plan {
     /// mapped to the id of the first. They have the same plugin, parameters and steps, apart from parameters about
     /// accuracy. Reading the same twice confirms nothing.
     pub fn duplicates(&self) -> BTreeMap<&str, &str> {
-        let mut observed: BTreeMap<&str, Vec<Value>> = BTreeMap::new();
+        let mut observed: BTreeMap<&str, Vec<_>> = BTreeMap::new();
         for step in &self.steps {
             if let Action::Observe { instrument, parameters, counts: true } = &step.action {
                 observed.entry(instrument).or_default().push(without_accuracy(parameters));
             }
         }
-        let mut seen = BTreeMap::new();
+        let mut seen: HashMap<_, Vec<(&str, _)>> = HashMap::new();
         let mut duplicates = BTreeMap::new();
         for (id, steps) in observed {
             let Some(instrument) = self.instruments.get(id) else { continue };
@@ -258,12 +258,13 @@ impl Plan {
             }
             let parameters = without_accuracy(&instrument.parameters);
             let source = instrument.source.as_ref().filter(|own| Some(*own) != self.substrate.as_ref());
-            let what =
-                json!([instrument.digest, parameters, steps, instrument.capabilities, source]).to_string();
-            if let Some(first) = seen.get(&what) {
-                duplicates.insert(id, *first);
-            } else {
-                seen.insert(what, id);
+            let (alike, access) = (
+                seen.entry((&instrument.digest, parameters, steps)).or_default(),
+                (&instrument.capabilities, source),
+            );
+            match alike.iter().find(|(_, other)| *other == access) {
+                Some((first, _)) => drop(duplicates.insert(id, *first)),
+                None => alike.push((id, access)),
             }
         }
         duplicates
@@ -391,10 +392,8 @@ impl Action {
 }
 
 /// Parameters without those that only say how good the readings are.
-fn without_accuracy(parameters: &Parameters) -> Value {
+fn without_accuracy(parameters: &Parameters) -> Vec<(&String, &Value)> {
     let says_what =
         |(name, _): &(&String, &Value)| !["accuracy", "uncertainty", "confidence"].contains(&name.as_str());
-    Value::Object(
-        parameters.iter().filter(says_what).map(|(name, value)| (name.clone(), value.clone())).collect(),
-    )
+    parameters.iter().filter(says_what).collect()
 }

@@ -14,6 +14,9 @@ use crate::gate::Gate;
 use crate::grants::Grants;
 use crate::trust::public;
 
+/// The time that a device gets to notice that its last client has gone. Until then it may refuse the next one.
+pub const HANDOVER: Duration = Duration::from_millis(20);
+
 /// A connection, encrypted or not.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use http::{HeaderName, HeaderValue};
 use inquisitor_folder::confine::FolderGrant;
 
+use crate::http::KeepAlive;
 use crate::networks::Networks;
 use crate::redact::Redactor;
 use crate::serial::Port;
@@ -19,6 +20,8 @@ pub struct Grants {
     pub headers: Vec<HostHeaders>,
     /// Which certificates to trust at some of these authorities.
     pub trust: Vec<Trust>,
+    /// Where HTTP connections wait for the next round. Without it, each request has a connection of its own.
+    pub keep_alive: Option<KeepAlive>,
     /// Addresses (`host:port`) for outgoing TCP.
     pub tcp: Vec<String>,
     /// Those of `tcp` at which the host speaks TLS for the guest, and which certificates to trust there.

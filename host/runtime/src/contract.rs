@@ -28,6 +28,14 @@ const MAX_CAPABILITIES: usize = 64;
 /// Bytes of what a capability names.
 const MAX_TARGET: usize = 1 << 10;
 
+/// Refuses a result that has more of something than its limit allows.
+pub(crate) fn check_limit(what: &str, asked: u64, limit: u64) -> Result<(), Failure> {
+    if asked > limit {
+        return Err(Failure::ResultLimit { what: what.to_owned(), limit, asked });
+    }
+    Ok(())
+}
+
 /// Check every reading.
 ///
 /// # Errors

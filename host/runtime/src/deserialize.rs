@@ -1,4 +1,4 @@
-//! The one place that turns bytes on disk into machine code. Nothing else in the crate is `unsafe`.
+//! The one place that turns bytes on disk into machine code.
 
 #![allow(unsafe_code)]
 

@@ -53,6 +53,8 @@ pub(crate) struct Guest {
     pub(crate) stored: bool,
     /// The checkpoint that is kept beside `state`.
     pub(crate) checkpoint: Option<Vec<u8>>,
+    /// If this is set, an observation leaves the times and the values of each series here.
+    pub(crate) packed: Option<Vec<[Vec<u8>; 2]>>,
 }
 
 #[derive(Debug)]
@@ -93,6 +95,7 @@ impl Guest {
             state: request.state,
             stored: false,
             checkpoint: None,
+            packed: None,
         }
     }
 

@@ -64,7 +64,10 @@ impl Plugin {
     ) -> BoxFuture<'a, Report> {
         Box::pin(async move {
             match self.observe(None, request, step_parameters, false).await {
-                Ok((result, session)) => report(result, session.finish().await),
+                Ok((result, session)) => {
+                    let (result, end) = session.finish_with(result).await;
+                    report(result, end)
+                }
                 Err(report) => report,
             }
         })
@@ -122,6 +125,9 @@ impl Plugin {
         };
         if let Err(failure) = ready {
             return Ok((Err(failure), session));
+        }
+        if !is_again {
+            session.pack_result();
         }
         let result = session.observe(&step, step_parameters).await;
         Ok((result, session))

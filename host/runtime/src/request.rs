@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use crate::ended::Ended;
-use crate::handles::{FEW_SOCKETS, MAX_RESOURCES};
+use crate::handles::{FEW_SOCKETS, MAX_RESOURCES, MAX_SOCKETS};
 use crate::tape::Tape;
 
 /// Everything that a session may use. It has nothing else.
@@ -45,7 +45,11 @@ pub struct SessionRequest {
 impl SessionRequest {
     /// The most files and connections of the host that the session may have open at once.
     pub fn files_at_most(&self) -> usize {
-        if self.grants.is_empty() { FEW_SOCKETS } else { MAX_RESOURCES }
+        match (self.grants.http.is_empty() && self.grants.files.is_empty(), self.grants.may_connect()) {
+            (true, false) => FEW_SOCKETS,
+            (true, true) => MAX_SOCKETS,
+            (false, _) => MAX_RESOURCES,
+        }
     }
 
     pub(crate) fn rows_tape(&self) -> Tape {

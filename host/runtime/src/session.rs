@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_findings::reading::{Observation, Value};
+use inquisitor_journal::packed::{unpack_times, unpack_values};
 use inquisitor_journal::{Failure, LogLevel, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use tokio::sync::OwnedSemaphorePermit;
@@ -11,12 +12,13 @@ use wasmtime::component::ResourceAny;
 use wasmtime_wasi::p2::TcpSocket;
 
 use crate::call::{self, Call, Outcome};
+use crate::contract::{check_limit, check_observation};
 use crate::description::Calibration;
 use crate::guest::Guest;
 use crate::kept::Kept;
 use crate::loaded::Loaded;
 use crate::logs::attribute;
-use crate::request::SessionRequest;
+use crate::request::{Limits, SessionRequest};
 use crate::world_v1;
 
 /// What a session gives back beside its results.
@@ -157,6 +159,30 @@ impl Session {
         }
     }
 
+    /// Saves memory if the next observation may be very large. Its series are then empty until [`Self::finish_with`].
+    pub(crate) fn pack_result(&mut self) {
+        let guest = self.store.data_mut();
+        guest.packed = (guest.limits.readings > Limits::default().readings).then(Vec::new);
+    }
+
+    /// Closes the instrument, and completes its last observation.
+    pub(crate) async fn finish_with(
+        mut self,
+        mut result: Result<Observation, Failure>,
+    ) -> (Result<Observation, Failure>, SessionEnd) {
+        let (packed, plugin) = (self.store.data_mut().packed.take(), self.plugin.clone());
+        let (limit, end) = (self.store.data().limits.readings, self.finish().await);
+        if let (Ok(observation), Some(packed)) = (&mut result, packed) {
+            for (series, [times, values]) in observation.series.iter_mut().zip(packed) {
+                (series.times, series.values) = (unpack_times(&times), unpack_values(&values));
+            }
+            result = check_limit("readings", observation.len() as u64, limit)
+                .and_then(|()| check_observation(observation, &plugin.description))
+                .and(result);
+        }
+        (result, end)
+    }
+
     /// Whether more calls can be made.
     pub(crate) fn is_alive(&self) -> bool {
         self.dead.is_none()
@@ -192,6 +218,11 @@ impl Session {
     /// The number of the attempt that used the session last.
     pub fn attempt(&self) -> u32 {
         self.store.data().facts.attempt
+    }
+
+    /// Lets the first attempt of another inquiry continue the session.
+    pub fn forget_attempts(&mut self) {
+        self.store.data_mut().facts.attempt = 0;
     }
 
     /// Take what the session gives back, and leave it open. It goes on with [`Session::resume`].

@@ -13,7 +13,7 @@ use wasmtime::{Engine, EngineWeak};
 pub(crate) const TICK: Duration = Duration::from_millis(2);
 
 /// After this long without a call the thread sleeps until the next one, so that an idle host wakes no core.
-const IDLE: Duration = Duration::from_secs(2);
+const IDLE: Duration = TICK;
 
 /// Counts running calls. The thread holds only a weak handle of the engine and ends with it.
 #[derive(Clone)]

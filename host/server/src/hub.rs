@@ -4,7 +4,7 @@
 //! that inquiry, the entry costs one lookup in a map. While nobody watches any inquiry, the ledger is not read at all.
 //!
 //! Live events are log lines and progress, which the engine tells the hub as an [`Observer`] and which are stored nowhere,
-//! and the results of later rounds of a continuous inquiry, for which the ledger has one entry a minute.
+//! and the results of later rounds of a continuous inquiry, which share entries of the ledger.
 //!
 //! A slow watcher never holds up the hub. For each watched inquiry the hub keeps at most [`KEPT_ENTRIES`] entries and
 //! [`KEPT_LIVE`] live events. A watcher that falls behind reads the missed entries from the ledger, and loses the missed

@@ -22,6 +22,8 @@ pub(crate) const EVERY: Duration = Duration::from_secs(60);
 const FRESH: Duration = Duration::from_secs(5);
 
 const MIB: u64 = 1 << 20;
+/// A disk with this many free bytes cannot fill up in this time, so the system need not be asked for each reading.
+const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
 
 /// What each tenant had stored when it was measured last, and what this host took in since.
 pub(crate) struct Quotas {
@@ -29,11 +31,19 @@ pub(crate) struct Quotas {
     data_dir: PathBuf,
     usage: RwLock<BTreeMap<String, Usage>>,
     measured: Mutex<Option<Instant>>,
+    /// When the disk last had [`PLENTY`] of room.
+    had_plenty: RwLock<Option<Instant>>,
 }
 
 impl Quotas {
     pub(crate) fn new(conductor: Arc<Conductor>, data_dir: PathBuf) -> Self {
-        Self { conductor, data_dir, usage: RwLock::default(), measured: Mutex::default() }
+        Self {
+            conductor,
+            data_dir,
+            usage: RwLock::default(),
+            measured: Mutex::default(),
+            had_plenty: RwLock::default(),
+        }
     }
 
     pub(crate) fn of(&self, tenant: &str) -> Usage {
@@ -92,7 +102,12 @@ impl Quotas {
 
     /// Whether the disk has room for `bytes` more. If the system does not tell, it has.
     fn is_on_disk(&self, bytes: u64) -> bool {
-        Volume::of(&self.data_dir).map_or(true, |volume| volume.has_room_for_accepted(bytes))
+        if self.had_plenty.read().is_some_and(|at| at.elapsed() < PLENTY.1) {
+            return true;
+        }
+        let Ok(volume) = Volume::of(&self.data_dir) else { return true };
+        *self.had_plenty.write() = volume.has_room_for_accepted(PLENTY.0).then(Instant::now);
+        volume.has_room_for_accepted(bytes)
     }
 }
 

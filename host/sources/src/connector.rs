@@ -45,6 +45,9 @@ pub(crate) trait Connector: Send + Sync {
     /// Announces that the next round of each step is the last one on this host.
     fn leave(&self, _inquiry: &str, _leaving: Leaving) {}
 
+    /// Gives the subscription of a step to a step of the inquiry's successor. Each is named by its inquiry and its position.
+    fn pass_on(&self, _from: (&str, usize), _to: (&str, usize)) {}
+
     /// Drops everything that is kept for an inquiry.
     fn forget(&self, _inquiry: &str) {}
 }

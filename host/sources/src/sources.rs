@@ -108,6 +108,11 @@ impl Sources {
         self.connectors.iter().for_each(|(_, connector)| connector.leave(inquiry, leaving));
     }
 
+    /// Gives the subscription of a step to a step of the inquiry's successor. Each is named by its inquiry and its position.
+    pub fn pass_on(&self, from: (&str, usize), to: (&str, usize)) {
+        self.connectors.iter().for_each(|(_, connector)| connector.pass_on(from, to));
+    }
+
     /// Drops everything that is kept for the next rounds of an inquiry.
     pub fn forget(&self, inquiry: &str) {
         self.connectors.iter().for_each(|(_, connector)| connector.forget(inquiry));

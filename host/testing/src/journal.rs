@@ -23,6 +23,8 @@ pub struct MemoryJournal {
     pub log: Mutex<Vec<String>>,
     /// How many of the next proposals fail with "no leader".
     pub unavailable: AtomicUsize,
+    /// A round whose records are applied, and never answered.
+    pub unanswered_round: Mutex<Option<u32>>,
     /// The name of a member that reads only format 2, if there is one.
     pub old_member: Mutex<Option<String>>,
 }
@@ -201,7 +203,9 @@ impl Journal for MemoryJournal {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }
         self.use_format(command.format()).await?;
-        Ok(self.apply(command).unwrap_or_else(Applied::Refused))
+        let is_unanswered = matches!(command, Command::Record { round, .. } if Some(round) == *self.unanswered_round.lock().unwrap());
+        let applied = self.apply(command).unwrap_or_else(Applied::Refused);
+        if is_unanswered { std::future::pending().await } else { Ok(applied) }
     }
 
     async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {

@@ -109,6 +109,7 @@ impl Instrument for Document {
     fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
         let url = &self.parameters.url;
         let kept = context.load_state().and_then(|state| serde_json::from_slice::<Last>(&state).ok());
+        let has_state = kept.is_some();
         let mut last = kept
             .filter(|last| last.url_fingerprint.is_none_or(|kept| kept == fingerprint(url)))
             .unwrap_or_default();
@@ -154,6 +155,13 @@ impl Instrument for Document {
                 self.parameters.values.iter().any(|field| value(field).is_some_and(Json::is_null));
             let message = format!("{url}: {why}");
             return Err(if is_absent { Error::unavailable(message) } else { Error::failed(message) });
+        }
+        // Without a validator, the server sends the whole document every time.
+        if last.etag.is_none() && last.modified.is_none() {
+            last.document = Json::Null;
+            if !has_state && last.seen == LastMeasured::default() {
+                return Ok(observation);
+            }
         }
         // A document that is too large to store is requested again.
         if let Err(error) = context.store_state(&serde_json::to_vec(&last)?) {

@@ -120,6 +120,13 @@ fn a_document_that_is_cut_anywhere_is_retried_and_not_stored() {
 fn the_state_does_not_hold_the_url_which_may_have_a_secret() {
     let tank = bench(|_| Some(http::Response::new(200, TANK)));
     tank.observe(json!({})).unwrap();
+    assert_eq!(tank.kept_state(), None, "there is nothing to remember");
+    let tank = bench(|_| {
+        let mut response = http::Response::new(200, TANK);
+        response.headers.push(("etag".into(), "1".into()));
+        Some(response)
+    });
+    tank.observe(json!({})).unwrap();
     let state = String::from_utf8(tank.kept_state().unwrap()).unwrap();
     assert!(state.contains("document") && !state.contains("http"), "{state}");
 }

@@ -1,7 +1,7 @@
 //! Measures whole processes that judge a CSV file with a time and a temperature in each row: `inquisitor check` beside
-//! pandas, and `inquisitor run` with the instrument `thermal`.
+//! pandas, Polars and DuckDB, and `inquisitor run` with the instrument `thermal`.
 //!
-//! Needs the release binary and pandas; `cargo xtask bench files` provides them.
+//! Needs the release binary and those libraries; `cargo xtask bench files` provides them.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 use std::fs::File;
@@ -52,9 +52,9 @@ fn measure(command: &mut Command) -> Measured {
     Measured { seconds, memory: most / 1024, output }
 }
 
-fn pandas(file: &Path) -> Command {
+fn with(library: &str, file: &Path) -> Command {
     let mut command = Command::new(target().join("python/pandas/bin/python"));
-    command.arg(repository().join("tests/benches/files/with_pandas.py")).arg(file);
+    command.arg(repository().join(format!("tests/benches/files/with_{library}.py"))).arg(file);
     command
 }
 
@@ -90,17 +90,18 @@ fn median(values: impl Iterator<Item = f64>) -> f64 {
 /// Runs the jobs in turn, so that a change in the machine's speed affects all of them. The first job is pandas.
 fn compare(file: &Path, rows: usize, rounds: usize) {
     let mut jobs = [
-        ("pandas", pandas(file)),
+        ("pandas", with("pandas", file)),
+        ("Polars", with("polars", file)),
+        ("DuckDB", with("duckdb", file)),
         ("check", check(file, None)),
         ("check with a report", check(file, Some(&file.with_extension("html")))),
         ("run with thermal", run_thermal(file)),
     ];
     let rounds: Vec<_> = (0..rounds).map(|_| jobs.each_mut().map(|(_, job)| measure(job))).collect();
-    for [pandas, ours @ ..] in &rounds {
-        assert_eq!(
-            (&pandas.output["rows"], &pandas.output["seconds_outside"]),
-            (&json!(rows), &json!(600.0))
-        );
+    for [pandas, polars, duckdb, ours @ ..] in &rounds {
+        for Measured { output, .. } in [pandas, polars, duckdb] {
+            assert_eq!((&output["rows"], output["seconds_outside"].as_f64()), (&json!(rows), Some(600.0)));
+        }
         for finding in ours.iter().map(|one| &one.output["finding"]) {
             assert_eq!(finding["instruments"][0]["readings"], rows, "{}", finding["reasons"]);
             assert_eq!(finding["requirements"][0]["decision"], "does not conform", "{}", finding["reasons"]);
@@ -120,7 +121,7 @@ fn main() {
     let file = &folder.path().join("logger.csv");
     // The first run on a machine compiles the plugins.
     write(file, 2_000, TIME_FORMATS[0]);
-    for mut job in [pandas(file), check(file, None), run_thermal(file)] {
+    for mut job in [with("pandas", file), check(file, None), run_thermal(file)] {
         measure(&mut job);
     }
     for (rows, rounds) in if is_smoke { [(2_000, 1), (20_000, 1)] } else { [(1_000_000, 9), (10_000_000, 3)] }

@@ -1,12 +1,14 @@
 //! What it costs one host to watch sensors, each with a requirement, alarms and a daily period:
 //! - `polled`: 300 HTTP sensors every second, beside Prometheus with an alert rule on the same sensors, and the time to an alarm;
 //! - `many`: 1,500 such sensors;
-//! - `pushed`: 50,000 rows a second.
+//! - `pushed`: 50,000 rows a second;
+//! - `year`: the chart of one sensor's year.
 //!
 //! Arguments choose among these, and `WATCH_SECONDS` shortens the run. `cargo xtask bench watch` provides Prometheus and the binary.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 mod sensors;
+mod year;
 
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::Ordering;
@@ -41,6 +43,9 @@ fn main() {
     if wants("pushed") {
         pushed(50_000, seconds / 5);
     }
+    if wants("year") {
+        chart_of_a_year();
+    }
 }
 
 fn get(server: &Server, path: &str) -> Value {
@@ -65,24 +70,22 @@ fn missed(server: &Server) -> u64 {
         .sum()
 }
 
+fn watch(sensors: &Sensors, first: usize, interval: &str) -> Value {
+    let instrument = |number| {
+        let values = json!([{ "value": "/t", "quantity": "temperature", "unit": "Cel", "accuracy": 0.3 }]);
+        let parameters =
+            json!({ "url": format!("http://{}/json/{number}", sensors.address), "values": values });
+        json!({ "id": format!("s{number}"), "type": "json", "probeInterval": interval, "parameters": parameters })
+    };
+    let instruments = Vec::from_iter((first..first + SENSORS).map(instrument));
+    json!({ "id": format!("w{first}"), "instruments": instruments, "capabilities": { "http": [sensors.address] } })
+}
+
 fn polled(count: usize, seconds: u64, compares: bool) {
     println!("{count} sensors over HTTP, each polled every second, for {seconds} s");
     let (sensors, server) = (Sensors::start(), Server::release(&inquisitor_tests::target(), &[]));
     assert_eq!(server.run(["tenant", "set", "default", "--allow-http", &sensors.address]).code, 0);
-    for first in (0..count).step_by(SENSORS) {
-        let instrument = |number| {
-            let values =
-                json!([{ "value": "/t", "quantity": "temperature", "unit": "Cel", "accuracy": 0.3 }]);
-            let parameters =
-                json!({ "url": format!("http://{}/json/{number}", sensors.address), "values": values });
-            json!({ "id": format!("s{number}"), "type": "json", "probeInterval": "1s", "parameters": parameters })
-        };
-        let instruments = Vec::from_iter((first..first + SENSORS).map(instrument));
-        submit(
-            &server,
-            json!({ "id": format!("w{first}"), "instruments": instruments, "capabilities": { "http": [sensors.address] } }),
-        );
-    }
+    (0..count).step_by(SENSORS).for_each(|first| submit(&server, watch(&sensors, first, "1s")));
     let peer = compares.then(|| prometheus(&server, &sensors, count));
     sleep(SETTLING);
     let processes = Vec::from_iter([server.process()].into_iter().chain(peer.as_ref().map(Child::id)));
@@ -199,7 +202,29 @@ fn pushed(rate: i64, seconds: u64) {
         time / sent as f64 * 1e6,
         server.resident_mib()
     );
-    let began = Instant::now();
-    let chart = get(&server, "/inquiries/w0/chart.json?quantity=temperature&period=1h..");
-    println!("  a chart of {} readings: {} ms", chart["readings"], began.elapsed().as_millis());
+}
+
+fn chart_of_a_year() {
+    let (sensors, server) =
+        (Sensors::start(), Server::release(&inquisitor_tests::target(), &["--raft-node-id=local"]));
+    assert_eq!(server.run(["tenant", "set", "default", "--allow-http", &sensors.address]).code, 0);
+    submit(&server, watch(&sensors, 0, "1min"));
+    let like = get(&server, "/v1/inquiries/w0");
+    server.signal("TERM");
+    let (_, folder) = server.ended();
+    tokio::runtime::Runtime::new()
+        .unwrap()
+        .block_on(year::fill(&folder.path().join("data"), like["id"].as_str().unwrap()));
+    let server = Server::release_on(folder, &["--raft-node-id=local"]);
+    let mut charts = Vec::from_iter((0..SENSORS).map(|number| {
+        let began = Instant::now();
+        let chart = get(
+            &server,
+            &format!("/inquiries/{}/chart.json?quantity=temperature&period=365d..@s{number}", year::ID),
+        );
+        (began.elapsed().as_millis(), chart["readings"].as_u64().unwrap())
+    }));
+    charts.sort_unstable();
+    let (median, readings) = charts[SENSORS / 2];
+    println!("a chart of one sensor's year, with {readings} readings: {median} ms");
 }

@@ -10,6 +10,7 @@ mod cli;
 mod client;
 mod cluster;
 mod cold_room;
+mod connections;
 mod crash;
 mod devices;
 mod engine;

@@ -9,7 +9,7 @@ fn text(server: &Server, path: &str) -> String {
     String::from_utf8(server.ask("GET", path, b"").unwrap_or_else(|| panic!("{path}"))).unwrap()
 }
 
-fn column(table: &str, name: &str) -> Vec<String> {
+pub(crate) fn column(table: &str, name: &str) -> Vec<String> {
     let mut reader = csv::Reader::from_reader(table.as_bytes());
     let at = reader.headers().unwrap().iter().position(|own| own == name).unwrap();
     reader.records().map(|row| row.unwrap()[at].to_owned()).collect()

@@ -21,7 +21,8 @@ const MAX_BATCH: usize = 512;
 /// send quickly.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// Drivers propose the rounds of all inquiries at the same moments. A batch that begins with a round waits this long for the others.
+/// Drivers propose the rounds of all inquiries at the same moments. A batch that begins with a round waits until no command has
+/// arrived for this long, and at most five times as long.
 const LINGER: std::time::Duration = std::time::Duration::from_millis(2);
 
 /// What became of a committed command.
@@ -96,7 +97,12 @@ impl Proposer {
 
 async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<()>>) {
     while let Some(first) = waiting.recv().await {
-        if is_round(&first.change) {
+        let (mut seen, began) = (None, tokio::time::Instant::now());
+        while is_round(&first.change)
+            && waiting.len() < MAX_BATCH
+            && seen.replace(waiting.len()) != Some(waiting.len())
+            && began.elapsed() < 5 * LINGER
+        {
             tokio::time::sleep(LINGER).await;
         }
         let _turn = gate.lock().await;

@@ -17,7 +17,9 @@ use inquisitor_ledger::Hash;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::command::facts::{PlanFacts, RecordFacts, TenantFacts, idempotency, number, rounds, to_json};
+use crate::command::facts::{
+    PlanFacts, RecordFacts, TenantFacts, idempotency, number, record_json, rounds, to_json,
+};
 use crate::command::key::{KeyFacts, KeyRow};
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
@@ -276,7 +278,7 @@ impl Change {
                 round,
                 term: token.term,
                 attempt: token.attempt,
-                record: to_json("the record", &*record)?,
+                record: record_json(&record)?,
                 facts: RecordFacts::of(&record)?,
                 is_final,
             },

@@ -114,6 +114,17 @@ impl TenantFacts {
     }
 }
 
+/// The JSON of a record. [`RecordFacts::of`] checks its readings, and only a summary or a file has other fractions.
+pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
+    if record.memory.is_none()
+        && record.files.is_empty()
+        && let Ok(json) = serde_json::to_vec(record)
+    {
+        return Ok(json.into());
+    }
+    to_json("the record", record)
+}
+
 /// JSON that reads back as the same value.
 pub(crate) fn to_json<T: Serialize + DeserializeOwned>(what: &str, value: &T) -> Result<Bytes> {
     let cannot = |error: serde_json::Error| {

@@ -7,6 +7,7 @@
 //! ([`crate::log::leading`]); code that needs an entry on disk waits for its index.
 
 pub(crate) mod compact;
+mod entries;
 mod leading;
 mod tables;
 #[cfg(test)]
@@ -27,6 +28,7 @@ use redb::ReadableTable;
 use tokio::sync::{oneshot, watch};
 
 use crate::error::{ConductorError, Result};
+use crate::log::entries::{decode_entry, encode_entry};
 use crate::log::leading::Leading;
 use crate::log::tables::{COMMITTED, ENTRIES, FACTS, PURGED, VOTE};
 use crate::log::writer::{Op, Owner, Writer};
@@ -95,7 +97,7 @@ impl Tail {
         let Some(mut recent) = recent else { return Ok(None) };
         let last = store.read(ENTRIES, |entries| {
             let last = entries.last().map_err(store.error())?;
-            last.map(|(_, value)| decode::<Entry>("an entry of the log", value.value())).transpose()
+            last.map(|(_, value)| decode_entry(value.value()).map(|(entry, _)| entry)).transpose()
         })?;
         recent.last = last.flatten().map_or(recent.purged, |entry| Some(entry.log_id));
         recent.flushed_next = recent.last.map_or(0, |id| id.index + 1);
@@ -186,12 +188,12 @@ impl Shared {
             let (mut entries, mut bytes) = (Vec::new(), 0_usize);
             for row in table.range(from..to).map_err(self.store.error())? {
                 let (_, value) = row.map_err(self.store.error())?;
-                let size = value.value().len();
+                let (entry, size) = decode_entry(value.value())?;
                 bytes = bytes.saturating_add(size);
                 if bytes > max_bytes && !entries.is_empty() {
                     break;
                 }
-                entries.push((decode("an entry of the log", value.value())?, size));
+                entries.push((entry, size));
             }
             Ok(entries)
         })?;
@@ -444,12 +446,12 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
                     recent.leading.learn(Some(entry.log_id.index), membership);
                 }
                 at_once &= recent.leading.counts_at_once(recent.vote.as_ref(), &entry.log_id);
-                let bytes = encode(&entry)?;
+                let (bytes, size) = encode_entry(&entry)?;
                 let index = entry.log_id.index;
                 recent.remove(index);
                 recent.last = Some(entry.log_id);
-                recent.bytes += bytes.len();
-                recent.entries.insert(index, (entry, bytes.len()));
+                recent.bytes += size;
+                recent.entries.insert(index, (entry, size));
                 rows.push((index, bytes));
             }
         }

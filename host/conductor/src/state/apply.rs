@@ -2,7 +2,7 @@
 //!
 //! - here: what happens in which order, and the ledger.
 //! - `submission`: taking an inquiry in; `steps`: leases and records; `ending`: findings and ends.
-//! - `gathered`: one ledger entry a minute for a continuous inquiry; `removal`: what retention removes.
+//! - `gathered`: one ledger entry for many rounds; `removal`: what retention removes.
 //! - `gating`: tenants, keys and uploaded plugins; `once`: commands that may arrive twice; `pushed`: rows that wait for
 //!   instruments; `lineages`: alarms, pauses, periods and takeovers.
 

@@ -5,9 +5,12 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
+use inquisitor_journal::DataFormat;
+use itertools::Itertools as _;
 use redb::{
     ReadOnlyTable, ReadTransaction, ReadableDatabase as _, ReadableTable as _, ReadableTableMetadata as _,
     TableDefinition, TableError, WriteTransaction,
@@ -15,10 +18,13 @@ use redb::{
 
 use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result};
+use crate::state::keys::FORMAT;
+use crate::state::packs::{PackWriter, Stored, WriteTable};
 use crate::state::references::named_by;
 use crate::state::table::{Counts, Row, Table};
 use crate::storage::compression::Compressor;
 use crate::storage::database::Store;
+use crate::storage::encoding::decode;
 
 /// How many rows name a blob; by its digest. A blob that nothing names has no row.
 const REFERENCES: TableDefinition<'static, Digest, u64> = TableDefinition::new("references");
@@ -34,7 +40,6 @@ pub(crate) struct RowBytes {
 }
 
 type ReadTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
-type WriteTable<'txn> = redb::Table<'txn, &'static [u8], &'static [u8]>;
 
 /// The file at one moment. While this exists, redb reuses no page that it sees.
 pub(crate) struct FileReader {
@@ -76,6 +81,16 @@ impl FileReader {
 
     pub(crate) fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         let Some(open) = self.table(table)? else { return Ok(None) };
+        if table.is_packed() {
+            let Some(entry) = open.range(key..).map_err(self.error())?.next() else { return Ok(None) };
+            let (last, value) = entry.map_err(self.error())?;
+            let stored = Stored::new(table, last.value(), value.value())?;
+            return Ok(if stored.first <= key {
+                stored.rows(|own| own == key)?.pop().map(|(_, value)| value)
+            } else {
+                None
+            });
+        }
         let stored = open.get(key).map_err(self.error())?;
         stored.map(|stored| table.value_of(stored.value()).map(Cow::into_owned)).transpose()
     }
@@ -87,20 +102,43 @@ impl FileReader {
         from: &[u8],
         to: &[u8],
     ) -> Result<impl DoubleEndedIterator<Item = Result<Row>> + use<'_>> {
-        let range = self.table(table)?.map(|open| open.range(from..to)).transpose().map_err(self.error())?;
-        Ok(range.into_iter().flatten().map(move |row| {
-            let (key, stored) = row.map_err(self.error())?;
-            Ok((key.value().to_vec(), table.value_of(stored.value())?.into_owned()))
-        }))
+        let range = |open: &ReadTable| {
+            let mut end = Bound::Excluded(to.to_vec());
+            // A pack under a later key may begin within the range.
+            if table.is_packed()
+                && let Some(entry) = open.range(to..).map_err(self.error())?.next()
+            {
+                let (last, value) = entry.map_err(self.error())?;
+                if Stored::new(table, last.value(), value.value())?.first < to {
+                    end = Bound::Included(last.value().to_vec());
+                }
+            }
+            open.range::<&[u8]>((Bound::Included(from), end.as_ref().map(Vec::as_slice)))
+                .map_err(self.error())
+        };
+        let (range, from, to) = (self.table(table)?.map(range).transpose()?, from.to_vec(), to.to_vec());
+        let rows = range.into_iter().flatten().map(move |entry| {
+            let (last, value) = entry.map_err(self.error())?;
+            Stored::new(table, last.value(), value.value())?.rows(|key| (&from[..]..&to[..]).contains(&key))
+        });
+        Ok(rows.flatten_ok())
     }
 
-    /// Walks all rows of all tables. Values are as they are stored ([`Table::value_of`]).
+    /// Walks all rows of all tables. Values are as a snapshot has them ([`Table::value_of`]).
     pub(crate) fn for_each(&self, mut work: impl FnMut(Table, &[u8], &[u8]) -> Result<()>) -> Result<()> {
+        let mut compressor = Compressor::default();
         for &table in Table::ALL {
             let Some(open) = self.table(table)? else { continue };
-            for row in open.iter().map_err(self.error())? {
-                let (key, stored) = row.map_err(self.error())?;
-                work(table, key.value(), stored.value())?;
+            for entry in open.iter().map_err(self.error())? {
+                let (key, value) = entry.map_err(self.error())?;
+                let stored = Stored::new(table, key.value(), value.value())?;
+                if !stored.is_pack {
+                    work(table, key.value(), value.value())?;
+                    continue;
+                }
+                for (key, value) in stored.rows(|_| true)? {
+                    work(table, &key, &table.stored(&value, &mut compressor)?)?;
+                }
             }
         }
         Ok(())
@@ -147,6 +185,8 @@ pub(crate) struct FileWriter<'txn> {
     transaction: &'txn WriteTransaction,
     // Opened when first used: each open table costs time at the commit.
     tables: [Option<WriteTable<'txn>>; Table::ALL.len()],
+    /// `None` for a table that could be packed, while the data format does not allow that.
+    packed: BTreeMap<Table, Option<PackWriter<'txn>>>,
     compressor: Compressor,
     /// By how much the references to each blob have changed.
     references: BTreeMap<Digest, i64>,
@@ -157,7 +197,15 @@ pub(crate) struct FileWriter<'txn> {
 impl<'txn> FileWriter<'txn> {
     pub(crate) fn new(store: &'txn Store, transaction: &'txn WriteTransaction) -> Self {
         let (tables, compressor) = ([const { None }; Table::ALL.len()], Compressor::default());
-        Self { store, transaction, tables, compressor, references: BTreeMap::new(), grown: (0, 0) }
+        Self {
+            store,
+            transaction,
+            tables,
+            packed: BTreeMap::new(),
+            compressor,
+            references: BTreeMap::new(),
+            grown: (0, 0),
+        }
     }
 
     /// Like [`Self::new`], and removes all rows first.
@@ -174,39 +222,65 @@ impl<'txn> FileWriter<'txn> {
         self.write(table, key, Some(value))
     }
 
-    /// Writes a row; `None` removes it.
+    /// Writes or removes a row. The rows of [`Table::Meta`] must come first, because they state the data format.
     pub(crate) fn write(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<()> {
-        let open = match &mut self.tables[table as usize] {
-            Some(open) => open,
-            none => none.insert(self.transaction.open_table(table.definition()).map_err(self.store.error())?),
+        let before = match self.packs(table)? {
+            Some(packs) => packs.write(key, value)?,
+            None => self.write_single(table, key, value)?,
         };
-        let mut count = |sign: i64, value: &[u8], stored: &[u8]| {
-            let bytes = sign * (key.len() + stored.len()) as i64;
-            self.grown.0 += bytes;
-            self.grown.1 += if table.is_of_ledger() { bytes } else { 0 };
-            for blob in named_by(table, value)? {
+        for (sign, value) in [(1, value), (-1, before.as_deref())] {
+            for blob in value.map_or(Ok(Vec::new()), |value| named_by(table, value))? {
                 *self.references.entry(blob).or_default() += sign;
             }
-            Ok(())
-        };
-        let before = match value {
-            Some(value) => {
-                let compressed =
-                    table.is_compressed().then(|| self.compressor.compress(value)).transpose()?;
-                let stored = compressed.as_deref().unwrap_or(value);
-                count(1, value, stored)?;
-                open.insert(key, stored)
-            }
-            None => open.remove(key),
-        };
-        match before.map_err(self.store.error())? {
-            Some(before) => count(-1, &table.value_of(before.value())?, before.value()),
-            None => Ok(()),
         }
+        Ok(())
+    }
+
+    /// Returns the row's value before.
+    fn write_single(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<Option<Vec<u8>>> {
+        let (store, size) = (self.store, |stored: &[u8]| (key.len() + stored.len()) as i64);
+        let stored = value.map(|value| table.stored(value, &mut self.compressor)).transpose()?;
+        let before = match stored.as_deref() {
+            Some(stored) => self.table(table)?.insert(key, stored),
+            None => self.table(table)?.remove(key),
+        };
+        let before = before.map_err(store.error())?.map(|before| before.value().to_vec());
+        let grown = stored.as_deref().map_or(0, size) - before.as_deref().map_or(0, size);
+        self.grown.0 += grown;
+        self.grown.1 += if table.is_of_ledger() { grown } else { 0 };
+        before.map(|before| table.value_of(&before).map(Cow::into_owned)).transpose()
+    }
+
+    fn table(&mut self, table: Table) -> Result<&mut WriteTable<'txn>> {
+        Ok(match &mut self.tables[table as usize] {
+            Some(open) => open,
+            none => none.insert(self.transaction.open_table(table.definition()).map_err(self.store.error())?),
+        })
+    }
+
+    fn packs(&mut self, table: Table) -> Result<Option<&mut PackWriter<'txn>>> {
+        if table.is_packed() && !self.packed.contains_key(&table) {
+            let store = self.store;
+            let format = self
+                .table(Table::Meta)?
+                .get(FORMAT)
+                .map_err(store.error())?
+                .map(|row| decode("the format", row.value()));
+            let open = (format.transpose()? >= Some(DataFormat::V9))
+                .then(|| self.transaction.open_table(table.definition()));
+            self.packed.insert(
+                table,
+                open.transpose().map_err(store.error())?.map(|open| PackWriter::new(store, table, open)),
+            );
+        }
+        Ok(self.packed.get_mut(&table).and_then(Option::as_mut))
     }
 
     /// Writes what follows from the rows. Returns the blobs that lost their last reference.
-    pub(crate) fn finish(self) -> Result<Vec<Digest>> {
+    pub(crate) fn finish(mut self) -> Result<Vec<Digest>> {
+        for packs in self.packed.into_values().flatten() {
+            self.grown.0 += packs.finish()?;
+        }
         let failed = self.store.error();
         let mut bytes = self.transaction.open_table(ROW_BYTES).map_err(self.store.error())?;
         let (all, ledger) = bytes.get(()).map_err(&failed)?.map_or((0, 0), |row| row.value());

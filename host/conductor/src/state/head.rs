@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use crate::error::{ConductorError, Result};
 use crate::raft::{LogId, StoredMembership};
+use crate::state::keys::FORMAT;
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
 use crate::state::table::Table;
@@ -17,8 +18,6 @@ pub(crate) const HEAD: &[u8] = b"head";
 /// The row of the cluster's id, as 16 bytes.
 pub(crate) const CLUSTER: &[u8] = b"cluster";
 pub(crate) const MEMBERSHIP: &[u8] = b"membership";
-/// The row of the data format. There is none in format 2.
-pub(crate) const FORMAT: &[u8] = b"format";
 
 /// The position of the state in the log and in the ledger. Written with every transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]

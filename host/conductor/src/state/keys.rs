@@ -7,6 +7,9 @@ use inquisitor_ledger::Hash;
 use crate::command::parts::Digest;
 use crate::error::{ConductorError, Result};
 
+/// The key of the cluster's data format in the table `Meta`. Without this row, the format is 2.
+pub(crate) const FORMAT: &[u8] = b"format";
+
 /// Prefix of all keys of one inquiry, in the tables that have several rows for it.
 pub(crate) fn inquiry_prefix(inquiry: &str) -> Vec<u8> {
     text_key(&[inquiry])

@@ -24,7 +24,8 @@ use crate::raft::{
 use crate::state::apply::apply;
 use crate::state::apply::progress::{Gathered, Progress};
 use crate::state::file::FileReader;
-use crate::state::head::{FORMAT, HEAD, Head, MEMBERSHIP, read_cluster, read_format, read_membership};
+use crate::state::head::{HEAD, Head, MEMBERSHIP, read_cluster, read_format, read_membership};
+use crate::state::keys::FORMAT;
 use crate::state::registry::Registry;
 use crate::state::rows::{RowWriter, View};
 use crate::state::snapshot::{self, Builder};

@@ -2,7 +2,7 @@
 //!
 //! - `apply`: what each command changes, and which are refused; `machine` applies what the log commits.
 //! - `table`, `keys`, `record`: which rows there are; `head`: how far the state is.
-//! - `rows`: reading and writing them; `store`, `memtable`, `file`: where they are stored, and when they are durable.
+//! - `rows`: reading and writing them; `store`, `memtable`, `file`, `packs`: where they are stored, and when they are durable.
 //! - `snapshot`: the state as a stream, for other members and for backups.
 //! - `read`, `list`: one inquiry, the ledger, and lists; `registry`: tenants, keys and plugins in memory.
 //! - `lineages`: reading alarms, pauses and periods.
@@ -18,6 +18,7 @@ pub(crate) mod lineages;
 pub(crate) mod list;
 pub(crate) mod machine;
 pub(crate) mod memtable;
+mod packs;
 pub(crate) mod read;
 pub(crate) mod record;
 pub(crate) mod references;

@@ -147,6 +147,9 @@ pub(crate) struct StepRow {
     /// When it was leased, in nanoseconds since the Unix epoch.
     #[serde(deserialize_with = "last_if_there")]
     pub(crate) leased: Option<i64>,
+    /// The last round whose records were removed, from data format 9 on. The search for the oldest round begins after it.
+    #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+    pub(crate) pruned: Option<u32>,
 }
 
 /// How far the rows that were pushed to an inquiry are read. Each push has a number.
@@ -253,6 +256,7 @@ mod tests {
         };
         let unfinished = UnfinishedRow { inquiry: "q".into(), declared: true, plugins: vec![] };
         let step = StepRow {
+            pruned: None,
             term: 1,
             attempt: 2,
             executor: "e".into(),

@@ -28,7 +28,7 @@ use crate::storage::format::mark;
 
 /// From this size on, rows in memory are written to the file. A larger value means fewer transactions, which write the pages
 /// of rows that change often less often; but a start after an unclean stop has to apply as much again.
-pub(crate) const FLUSH_BYTES: usize = 4 << 20;
+pub(crate) const FLUSH_BYTES: usize = 32 << 20;
 /// redb's cache for the file. The hot rows are few and small; the operating system caches the file as well.
 const CACHE_BYTES: usize = 6 << 20;
 

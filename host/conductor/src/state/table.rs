@@ -8,7 +8,7 @@ use redb::TableDefinition;
 use strum::VariantArray as _;
 
 use crate::error::Result;
-use crate::storage::compression::decompress;
+use crate::storage::compression::{Compressor, decompress};
 
 /// A table of the applied state, the same on every member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray)]
@@ -78,7 +78,7 @@ pub(crate) enum Table {
     ManifestInquiries = 28,
     /// Why the readings of an inquiry were removed; by id.
     RemovedReadings = 29,
-    /// Entries about later rounds of continuous inquiries, for which the ledger has one entry a minute; by id and number.
+    /// Entries about later rounds of continuous inquiries, which share entries of the ledger; by id and number.
     Gathered = 30,
     /// How far the ledger has these entries; by id.
     GatheredUntil = 31,
@@ -135,9 +135,19 @@ impl Table {
         )
     }
 
+    /// Whether the file holds the rows in [packs](crate::state::packs), from data format 9 on.
+    pub(crate) fn is_packed(self) -> bool {
+        matches!(self, Self::Records | Self::Gathered)
+    }
+
     /// The value of a row as the file or a snapshot has it.
     pub(crate) fn value_of(self, stored: &[u8]) -> Result<Cow<'_, [u8]>> {
         if self.is_compressed() { decompress(stored) } else { Ok(stored.into()) }
+    }
+
+    /// The reverse of [`Self::value_of`].
+    pub(crate) fn stored<'a>(self, value: &'a [u8], compressor: &mut Compressor) -> Result<Cow<'a, [u8]>> {
+        if self.is_compressed() { compressor.compress(value).map(Cow::from) } else { Ok(value.into()) }
     }
 
     /// Whether the rows stay for ever: the ledger, and what is needed to find and prove its entries.

@@ -20,7 +20,7 @@ use super::reports::{self, KeptReports, Report, render, send_basis};
 use crate::clock::Clock;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
-use crate::history::load::{behind, read_history, readings_memory};
+use crate::history::load::{add_rounds, behind, read_history, readings_memory};
 use crate::history::{HistoryLocation, Occasion};
 use crate::signals::{Signals, Stop};
 
@@ -95,7 +95,11 @@ impl Concluder {
             Err(stop) => return Ok(Some(stop)),
         };
         let mut history = match history {
-            HistoryLocation::Here(history) => history,
+            HistoryLocation::Here(mut history) => {
+                // A round may have been committed after its driver stopped waiting for it.
+                add_rounds(self.journal.as_ref(), &inquiry, &mut history).await?;
+                history
+            }
             HistoryLocation::Drawing(_) | HistoryLocation::Stored => {
                 Box::new(read_history(self.journal.as_ref(), &inquiry, is_continuous).await?)
             }
@@ -196,6 +200,17 @@ impl Concluder {
     ) -> Result<(), EngineError> {
         let command = Command::Lineage { inquiry: id.to_owned(), change, at: self.clock.now() };
         commit(self.journal.as_ref(), doing, command).await.map(drop)
+    }
+
+    /// Has the ledger commit to the rounds that were recorded since it last did.
+    pub(crate) async fn close_rounds(&self, id: &str) -> Result<(), EngineError> {
+        commit(
+            self.journal.as_ref(),
+            "closing rounds",
+            Command::CloseRounds { inquiry: id.to_owned(), at: now() },
+        )
+        .await
+        .map(drop)
     }
 
     /// Runs blocking work. Its flag tells it to give up: at `stop`, after [`DEADLINE`], or when this future is dropped.

@@ -20,8 +20,9 @@ use crate::signals::Stop;
 
 /// Pauses that ended longer ago than this are not looked at, in nanoseconds. It only matters for readings that arrive so late.
 const PAUSES_MATTER: i64 = 31 * 86_400_000_000_000;
-/// A finding whose answers and states have not changed is stored again after this many nanoseconds.
-const STORE_AGAIN: i64 = 60_000_000_000;
+/// A finding whose answers and states have not changed is stored again after this many intervals, within these bounds in
+/// nanoseconds.
+const STORE_AGAIN: (u64, u64, u64) = (60, 60_000_000_000, 600_000_000_000);
 /// The first finding after an edit waits this long at most for the predecessor's last rounds, and looks at this interval.
 const PREDECESSOR: (i64, Duration) = (10_000_000_000, Duration::from_millis(50));
 
@@ -55,9 +56,10 @@ impl Concluder {
     ) -> Result<Result<UpdateOutcome, Stop>, EngineError> {
         let (journal, tenant) = (self.journal.as_ref(), &inquiry.bounds.tenant);
         let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None }));
+        let (intervals, least, most) = STORE_AGAIN;
+        let fresh = plan.longest_interval().saturating_mul(intervals).clamp(least, most);
         // Members of older releases show only stored findings.
-        let recent =
-            last.filter(|last| journal.keeps_series() && (0..STORE_AGAIN).contains(&(now() - last.at)));
+        let recent = last.filter(|last| journal.keeps_series() && now().abs_diff(last.at) < fresh);
         // Before the wait: a step may catch up meanwhile, and this history would lack that round.
         let behind = behind(journal, self.executor.sources(), inquiry, false).await?;
         if let Some(own) =

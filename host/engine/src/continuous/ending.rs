@@ -1,6 +1,7 @@
 //! Ends the drive of a continuous inquiry. It reads the rows that arrived after the last round, and then runs the final phases
 //! or leaves the inquiry to the next driver.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt as _;
@@ -28,16 +29,19 @@ const MAX_DRAIN_ROUNDS: usize = 5;
 const STOPPED: &str = "the inquiry was stopped before it ended";
 
 /// `None` means that every step has its record, and the inquiry can conclude.
-pub(super) async fn end(run: &mut Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
-    // Nobody needs the results of calls under way.
-    std::mem::take(&mut run.calls).cancel();
-    let _ends_calls = run.calls.clone().drop_guard();
-    run.signals = run.signals.while_ending();
+/// The steps at the positions in `passed` have left their connections to a successor.
+pub(super) async fn end(
+    run: &Run<'_>,
+    progress: &mut Progress,
+    passed: &BTreeSet<usize>,
+) -> Result<Option<Stop>, EngineError> {
+    let plan = &run.inquiry.plan;
     run.executor.sources().leave(&run.inquiry.id, Leaving::ForGood);
-    last_windows(run, progress).await?;
-    let is_read_once = run.inquiry.plan.sources().any(Substrate::is_read_once);
+    last_rounds(run, progress, |at| !passed.contains(&at) && has_waiting_messages(plan, &plan.steps[at]))
+        .await?;
+    let is_read_once = plan.sources().any(Substrate::is_read_once);
     let read = tokio::select! {
-        read = read_last_rows(run, progress) => Some(read),
+        read = read_last_rows(run, progress, passed) => Some(read),
         () = drain_deadline(run), if is_read_once => None,
         () = tokio::time::sleep(LAST_FETCH_TIMEOUT), if !is_read_once => Some(Ok(None)),
     };
@@ -63,15 +67,19 @@ pub(super) fn has_waiting_messages(plan: &Plan, step: &PlannedStep) -> bool {
         && plan.probe_interval(step).is_some_and(|interval| interval <= LONGEST_IDLE)
 }
 
-/// Gives those instruments one more round, in which they read their messages or report them as lost.
-async fn last_windows(run: &Run<'_>, progress: &mut Progress) -> Result<(), EngineError> {
+/// Gives the steps at the chosen positions one more round, in which they read their messages or report them as lost.
+pub(super) async fn last_rounds(
+    run: &Run<'_>,
+    progress: &mut Progress,
+    is_chosen: impl Fn(usize) -> bool,
+) -> Result<(), EngineError> {
     let plan = &run.inquiry.plan;
-    if !plan.steps.iter().any(|step| has_waiting_messages(plan, step)) {
+    if !(0..plan.steps.len()).any(&is_chosen) {
         return Ok(());
     }
     // From the journal, where a restart may have left a lease.
     *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
-    for mut recorded in one_more_round(run, progress, has_waiting_messages).await?.into_iter().flatten() {
+    for mut recorded in one_more_round(run, progress, is_chosen).await?.into_iter().flatten() {
         progress.note(&plan.steps[recorded.position], &mut recorded);
     }
     Ok(())
@@ -81,12 +89,12 @@ async fn last_windows(run: &Run<'_>, progress: &mut Progress) -> Result<(), Engi
 async fn one_more_round(
     run: &Run<'_>,
     progress: &Progress,
-    is_chosen: fn(&Plan, &PlannedStep) -> bool,
+    is_chosen: impl Fn(usize) -> bool,
 ) -> Result<Vec<Option<Recorded>>, EngineError> {
     let (plan, mut rounds) = (&run.inquiry.plan, Vec::new());
     for &position in progress.done.keys() {
         let (step, so_far) = (&plan.steps[position], progress.of_step(position));
-        if is_chosen(plan, step) && progress.missing_need(step).is_none() {
+        if is_chosen(position) && progress.missing_need(step).is_none() {
             rounds.push(run.step(position, so_far.round + 1, so_far, progress.state(step), Some(i64::MIN)));
         }
     }
@@ -98,7 +106,8 @@ pub(super) async fn hand_over(run: &mut Run<'_>, progress: &Progress) -> Result<
     run.executor.sources().leave(&run.inquiry.id, Leaving::ToNextDriver);
     // No attempt would begin under the signal that led here.
     run.signals = Signals::default();
-    one_more_round(run, progress, keeps_listening).await.map(drop)
+    let plan = &run.inquiry.plan;
+    one_more_round(run, progress, |position| keeps_listening(plan, &plan.steps[position])).await.map(drop)
 }
 
 /// Returns after [`DRAIN_TIMEOUT`] with room on the disk and a host that takes steps. Without either, the cluster itself holds the
@@ -117,7 +126,11 @@ async fn drain_deadline(run: &Run<'_>) {
 }
 
 /// Read the rows that came after the last round. The finding must see them.
-async fn read_last_rows(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
+async fn read_last_rows(
+    run: &Run<'_>,
+    progress: &mut Progress,
+    passed: &BTreeSet<usize>,
+) -> Result<Option<Stop>, EngineError> {
     let plan = &run.inquiry.plan;
     let has_rows = |step: &PlannedStep| match plan.source_of_step(step) {
         Some(Substrate::Stream { .. }) => keeps_listening(plan, step),
@@ -127,6 +140,7 @@ async fn read_last_rows(run: &Run<'_>, progress: &mut Progress) -> Result<Option
         _ => false,
     };
     let mut readers: Vec<usize> = (0..plan.steps.len()).filter(|step| has_rows(&plan.steps[*step])).collect();
+    readers.retain(|position| !(passed.contains(position) && keeps_listening(plan, &plan.steps[*position])));
     if readers.is_empty() {
         return Ok(None);
     }

@@ -2,6 +2,7 @@
 
 mod ending;
 mod observe;
+mod succession;
 #[cfg(test)]
 mod tests;
 mod updates;
@@ -11,6 +12,7 @@ use std::sync::Arc;
 use futures::FutureExt as _;
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::succession::Successions;
 use self::updates::Updates;
 use crate::conclude::{Concluder, Notices};
 use crate::error::EngineError;
@@ -25,6 +27,7 @@ pub(crate) async fn work(
     progress: &mut Progress,
     concluder: &Concluder,
     notices: &Notices<'_>,
+    request: tokio::sync::oneshot::Receiver<succession::Request>,
 ) -> Result<Option<Stop>, EngineError> {
     let archiver = Archiver::new(concluder, run.inquiry).await?;
     let keeper = Keeper { concluder, inquiry: run.inquiry, archiver: &archiver };
@@ -37,7 +40,14 @@ pub(crate) async fn work(
         never = keeper.keep().boxed() => match never {},
     };
     let stop = match stop {
-        Stop::Asked | Stop::TimedOut => ending::end(run, progress).await?,
+        Stop::Asked | Stop::TimedOut => {
+            // Nobody needs the results of calls under way.
+            std::mem::take(&mut run.calls).cancel();
+            let _ends_calls = run.calls.clone().drop_guard();
+            run.signals = run.signals.while_ending();
+            let passed = succession::pass_on(run, progress, request).boxed().await?;
+            ending::end(run, progress, &passed).boxed().await?
+        }
         Stop::HandedBack => ending::hand_over(run, progress).await.map(|()| Some(Stop::HandedBack))?,
         stop => Some(stop),
     };

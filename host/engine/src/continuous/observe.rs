@@ -1,27 +1,29 @@
 //! Starts each round of a continuous inquiry when it is due.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use futures::StreamExt as _;
 use inquisitor_executor::LONGEST_IDLE;
-use inquisitor_journal::Command;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::rounds::{Due, Rounds, missed};
 use inquisitor_sources::keeps_listening;
 
 use super::ending::has_waiting_messages;
 use super::updates::Updates;
-use crate::commit::commit;
 use crate::error::EngineError;
 use crate::history::Added;
 use crate::run::{Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
 use crate::series::Archiver;
 use crate::signals::{Stop, past};
 
-/// How long the ledger waits for what the rounds of an inquiry bring, so that it has one entry for all of it.
-const LEDGER_INTERVAL: Duration = Duration::from_secs(60);
-
+/// The ledger is never removed, so one entry stands for many rounds. It is written once this many readings wait for it, within
+/// these bounds of time.
+const LEDGER_READINGS: usize = 100;
+const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(600);
+/// How long the rounds that are under way may go on when the inquiry ends.
+const GRACE: Duration = Duration::from_secs(1);
 /// The longest sleep. The system's clock may be set while a timer runs, and then the next round is due at another time.
 const MAX_SLEEP: Duration = Duration::from_secs(30);
 
@@ -42,7 +44,7 @@ pub(super) async fn observe(
     let mut hurried: BTreeSet<usize> =
         waiting.keys().copied().filter(|position| keeps_listening(plan, &plan.steps[*position])).collect();
     // Whoever drove it before may have left something.
-    let mut closes = Some(tokio::time::Instant::now());
+    let (mut closed, mut unclosed) = (None, 0);
     let stop = 'observing: loop {
         let skipped = run.start_ready(&mut first_rounds, progress, &mut running).await?;
         waiting.extend(skipped.iter().filter_map(|position| busy.remove_entry(position)));
@@ -105,54 +107,52 @@ pub(super) async fn observe(
             let until = rounds.start(round.saturating_add(1));
             running.push(Box::pin(run.step(position, round, so_far, progress.state(step), Some(until))));
         }
-        if updates.is_due() {
-            closes.get_or_insert_with(|| tokio::time::Instant::now() + LEDGER_INTERVAL);
+        let wait = if unclosed < LEDGER_READINGS { LEDGER_INTERVAL.end() } else { LEDGER_INTERVAL.start() };
+        let closes = closed.map_or(now, |closed: i64| closed.saturating_add(wait.as_nanos() as i64));
+        if closes <= now || closed > Some(now) {
+            (closed, unclosed) = (Some(now), 0);
+            updates.concluder.close_rounds(&run.inquiry.id).await?;
         }
         updates.begin(progress);
         let possible = updates.possible();
         tokio::select! {
-            biased;
-            stop = run.signals.stopped() => break stop,
-            Some(recorded) = running.next() => {
-                // None: handed back while it waited for another attempt.
-                let Some(mut recorded) = recorded? else { continue };
-                let step = &plan.steps[recorded.position];
-                if let Some(rounds) = busy.remove(&recorded.position) {
-                    waiting.insert(recorded.position, rounds);
-                }
-                first_rounds.finish(recorded.position);
-                updates.is_early &= recorded.round == 0;
-                if !matches!(recorded.added, Added::Nothing) {
-                    updates.note(recorded.position);
-                }
-                progress.note(step, &mut recorded);
-                if let Some(broken) = broken(step, &recorded.record) {
-                    break broken;
-                }
+        biased;
+        stop = run.signals.stopped() => break stop,
+        Some(recorded) = running.next() => {
+            // None: handed back while it waited for another attempt.
+            let Some(mut recorded) = recorded? else { continue };
+            let step = &plan.steps[recorded.position];
+            if let Some(rounds) = busy.remove(&recorded.position) {
+                waiting.insert(recorded.position, rounds);
             }
-            drawn = updates.drawn(progress) => {
-                if let Some(stop) = drawn? {
-                    break stop;
-                }
+            first_rounds.finish(recorded.position);
+            unclosed += recorded.record.result.readings();
+            updates.is_early &= recorded.round == 0;
+            if !matches!(recorded.added, Added::Nothing) {
+                updates.note(recorded.position);
             }
-            () = tokio::time::sleep(wake) => {}
-            () = run.leases.freed_worker(), if running.len() >= run.workers() => {}
-            () = past(possible) => {}
-            () = archiver.has_room.notified() => {}
-            () = past(closes) => {
-                closes = None;
-                let (inquiry, at) = (run.inquiry.id.clone(), inquisitor_journal::now());
-                commit(run.journal, "closing rounds", Command::CloseRounds { inquiry, at }).await?;
+            progress.note(step, &mut recorded);
+            if let Some(broken) = broken(step, &recorded.record) {
+                break broken;
             }
         }
+        drawn = updates.drawn(progress) => {
+            if let Some(stop) = drawn? {
+                break stop;
+            }
+        }
+        () = tokio::time::sleep(wake) => {}
+        () = run.leases.freed_worker(), if running.len() >= run.workers() => {}
+        () = past(possible) => {}
+        () = archiver.has_room.notified() => {}
+        }
     };
-    // A round that is cut off would close its connection, and lose the messages in it.
-    let is_awaited = |position: &usize| {
-        matches!(stop, Stop::Asked | Stop::TimedOut) && has_waiting_messages(plan, &plan.steps[*position])
-    };
-    let end = Some(tokio::time::Instant::now() + Duration::from_nanos(LONGEST_IDLE))
-        .filter(|_| stop != Stop::HandedBack);
-    while stop == Stop::HandedBack || busy.keys().any(is_awaited) {
+    // A round that is cut off loses its reading, and closes its connection with the messages in it.
+    let stopped = tokio::time::Instant::now();
+    while !running.is_empty() && matches!(stop, Stop::HandedBack | Stop::Asked | Stop::TimedOut) {
+        let has_messages = busy.keys().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
+        let grace = if has_messages { Duration::from_nanos(LONGEST_IDLE) } else { GRACE };
+        let end = (stop != Stop::HandedBack).then(|| stopped + grace);
         let recorded = tokio::select! {
             recorded = running.next() => recorded,
             () = past(end) => None,

@@ -43,6 +43,26 @@ fn submit(journal: &MemoryJournal, instrument: &str, more: &str) {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_last_finding_has_a_round_that_was_being_committed_at_the_end() {
+    let cache = tempfile::tempdir().unwrap();
+    let (journal, engine) = engine(cache.path());
+    submit(&journal, ", probeInterval: 10s", "execution: { retry_policy: { max_attempts: 1 } }");
+    *journal.unanswered_round.lock().unwrap() = Some(6);
+    let ended = drive_for(&engine, 65, |drive| drive.end.cancel()).await;
+    let Status::Concluded { finding, .. } = &ended.status else { panic!("{:?}", ended.status) };
+    assert!(finding.reasons.concat().contains("7 of 7 rounds"), "{:?}", finding.reasons);
+}
+
+#[tokio::test(start_paused = true)]
+async fn rounds_with_few_readings_reach_the_ledger_every_ten_minutes() {
+    let cache = tempfile::tempdir().unwrap();
+    let (journal, engine) = engine(cache.path());
+    submit(&journal, ", probeInterval: 1min", "");
+    drive_for(&engine, 35 * 60, |drive| drive.hand_back.cancel()).await;
+    assert_eq!(journal.count("close"), 1 + 3);
+}
+
+#[tokio::test(start_paused = true)]
 async fn every_round_is_observed_until_somebody_stops_it_and_then_it_concludes() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
@@ -58,7 +78,7 @@ async fn every_round_is_observed_until_somebody_stops_it_and_then_it_concludes()
     };
     assert!(at("record it 1 6") < at("lease it 2 0"), "the analysis waits for the end");
     assert!(ended.interim.is_some());
-    assert_eq!(journal.count("close"), 2, "for whoever drove it before, and a minute after the first round");
+    assert_eq!(journal.count("close"), 1, "only for whoever drove it before");
     assert!(log.iter().filter(|line| *line == "update it").count() <= 7);
     let outcome = &outcomes(&ended)[OBSERVED];
     assert_eq!(outcome.attempts, 7);
@@ -270,8 +290,9 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
         "each round was called or missed"
     );
     assert_eq!(finding.estimates[0].readings, 4, "the last rounds that are kept: {:?}", finding.reasons);
-    let kept = state.record.as_ref().unwrap().state.as_ref().unwrap();
-    let kept = inquisitor_journal::AttemptStore::blob(&*journal, kept).await.unwrap();
+    let Some(inquisitor_journal::KeptState::Inline(kept)) = &state.record.as_ref().unwrap().state else {
+        panic!("{state:?}")
+    };
     // Behind a mark and a length comes the state, then the checkpoint.
     assert_eq!(kept[13], u8::try_from(calls).unwrap(), "one for each round");
     let values: std::collections::BTreeSet<String> =

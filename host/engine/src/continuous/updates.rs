@@ -35,7 +35,7 @@ type Drawing<'a> =
 /// When the finding is drawn again.
 pub(super) struct Updates<'a> {
     run: &'a Run<'a>,
-    concluder: &'a Concluder,
+    pub(super) concluder: &'a Concluder,
     notices: &'a Notices<'a>,
     plan: Arc<Plan>,
     /// Rounds of each step that no finding has seen.
@@ -85,11 +85,6 @@ impl<'a> Updates<'a> {
     /// A round of this step was recorded.
     pub(super) fn note(&mut self, position: usize) {
         *self.unseen.entry(position).or_default() += 1;
-    }
-
-    /// Whether something was recorded since the last finding, or that finding is too old.
-    pub(super) fn is_due(&self) -> bool {
-        !self.unseen.is_empty() || self.begun.elapsed() >= self.longest_wait
     }
 
     /// Whether a finding must be drawn before this step is observed again.

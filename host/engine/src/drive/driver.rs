@@ -56,12 +56,19 @@ pub(crate) struct Driver {
     pub(crate) pool: Arc<Pool>,
     pub(crate) notifier: Notifier,
     log_lines: LogLines,
+    successions: continuous::Successions,
 }
 
 impl Driver {
     pub(crate) fn new(concluder: Concluder) -> Self {
         let notifier = Notifier::new(concluder.executor.host());
-        Self { concluder, pool: Arc::default(), notifier, log_lines: LogLines::default() }
+        Self {
+            concluder,
+            pool: Arc::default(),
+            notifier,
+            log_lines: LogLines::default(),
+            successions: Default::default(),
+        }
     }
 
     fn journal(&self) -> &dyn Journal {
@@ -140,6 +147,7 @@ impl Driver {
             suspects: Suspects::new(&inquiry),
             leases: Default::default(),
             homes: Mutex::default(),
+            inherited: Default::default(),
         };
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
             let news = News { verdict: interim.finding.verdict, at: interim.at, is_last: false };
@@ -195,6 +203,10 @@ impl Driver {
         progress: &mut Progress,
         notices: &Notices<'_>,
     ) -> Result<Option<Outcome>, EngineError> {
+        let request = run.continuous.then(|| self.successions.expect(&run.inquiry.id));
+        if run.continuous {
+            self.successions.inherit(run, progress).boxed().await?;
+        }
         // An inquiry that has begun passed its checks; after an interruption they would only repeat.
         if run.inquiry.steps.is_empty() {
             let checked = tokio::select! {
@@ -215,9 +227,11 @@ impl Driver {
             }
         }
         // Boxed, because the compiler limits how deeply futures nest.
-        let stop = match run.continuous {
-            true => continuous::work(run, progress, &self.concluder, notices).boxed().await?,
-            false => {
+        let stop = match request {
+            Some(request) => {
+                continuous::work(run, progress, &self.concluder, notices, request).boxed().await?
+            }
+            None => {
                 run.executor.sources().leave(&run.inquiry.id, Leaving::ForGood);
                 run.schedule(progress, |_| true).boxed().await?
             }

@@ -55,6 +55,7 @@ async fn instruments_open(
             round: 0,
             crashes: 0,
             state: None,
+            is_counted: false,
             cancel: cancel.clone(),
             observer: Arc::new(Silent),
         };

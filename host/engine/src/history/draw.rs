@@ -85,7 +85,7 @@ impl History {
 
     /// Whether [`Self::is_unchanged`] takes less time than handing it to another thread would.
     pub(crate) fn is_quick_to_look_at(&self, plan: &Plan) -> bool {
-        const FEW: usize = 64;
+        const FEW: usize = 256;
         let has_formulas = !plan.derived.is_empty()
             || plan.falsification.axioms.iter().any(|axiom| axiom.quantity().is_none());
         let work = |lookout: &Lookout| {

@@ -170,18 +170,28 @@ pub(crate) async fn read_rounds(
     is_continuous: bool,
 ) -> Result<History, EngineError> {
     let mut history = History::new(&inquiry.plan, is_continuous.then_some(inquiry.submitted));
+    add_rounds(journal, inquiry, &mut history).await.map(|()| history)
+}
+
+/// Adds those rounds of a loaded inquiry that the history lacks.
+pub(crate) async fn add_rounds(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    history: &mut History,
+) -> Result<(), EngineError> {
     for (position, _) in inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
         let Some(state) = inquiry.steps.get(&position) else { continue };
         let earlier = state.history.iter().map(|(number, record)| (*number, record));
         let last = state.record.iter().map(|record| (state.round, record));
-        for (number, record) in earlier.chain(last) {
+        let next = history.next_round(position);
+        for (number, record) in earlier.chain(last).filter(|(number, _)| *number >= next) {
             if let Some(memory) = &record.memory {
                 history.remember(memory);
             }
             history.push(round(journal, &inquiry.plan, position, number, record).await?);
         }
     }
-    Ok(history)
+    Ok(())
 }
 
 /// What the record of a round adds to the history of a continuous inquiry.

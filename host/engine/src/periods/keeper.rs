@@ -84,6 +84,7 @@ impl Keeper<'_> {
             return Ok(Duration::from_nanos(self.inquiry.plan.settling()).min(MAX_SLEEP));
         }
         self.archiver.archive().await?;
+        self.concluder.close_rounds(id).await?;
         close(self.concluder, id, span, now.saturating_add_unsigned(settling), remark).await?;
         Ok(Duration::ZERO)
     }

@@ -75,6 +75,8 @@ pub(crate) struct OwnSlots {
     pub(crate) slots: usize,
     /// Calls under way.
     pub(crate) in_flight: usize,
+    /// Whether the cluster has no other tenant for which slots must stay free.
+    pub(crate) is_only_tenant: bool,
 }
 
 /// A slot for an attempt, taken until this is dropped.
@@ -239,7 +241,7 @@ impl Pool {
         Ok(self.uncounted(other.map(|(name, (executor, _))| (name.clone(), executor.clone())), None))
     }
 
-    /// Waits for a slot by the rules of [`choose`]. No tenant gets the last quarter of all slots. If this host takes steps and no
+    /// Waits for a slot by the rules of [`choose`]. Of several tenants, none gets the last quarter. If this host takes steps and no
     /// other does, the slot is here at once, and the attempt waits for its turn later.
     pub(crate) async fn slot(
         self: &Arc<Self>,
@@ -314,7 +316,9 @@ impl State {
         if others == 0 {
             return (own.slots > 0).then_some(None);
         }
-        if self.tenants.get(tenant).is_some_and(|has| *has >= share(own.slots + others)) {
+        if !own.is_only_tenant
+            && self.tenants.get(tenant).is_some_and(|has| *has >= share(own.slots + others))
+        {
             return None;
         }
         let free = own.slots.saturating_sub(self.here.max(own.in_flight));

@@ -36,6 +36,15 @@ pub(crate) struct Run<'a> {
     pub(crate) suspects: Suspects,
     /// The homes of continuous steps, by position.
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,
+    /// The steps that the predecessor has passed to this driver, by position.
+    pub(crate) inherited: BTreeMap<usize, Inherited>,
+}
+
+/// Where the connections of a step come from.
+pub(crate) struct Inherited {
+    pub(crate) predecessor: String,
+    /// See [`Inquiry::subscription`].
+    pub(crate) subscription: Option<String>,
 }
 
 impl Run<'_> {
@@ -46,6 +55,14 @@ impl Run<'_> {
     /// Put this summary into the next final record.
     pub(crate) fn remember(&self, memory: Box<Carryover>) {
         *self.memory.lock() = Some(memory);
+    }
+
+    /// The name of a step's session at its broker, if an earlier inquiry began that session.
+    pub(crate) fn inherited_subscription(&self, position: usize) -> Option<String> {
+        match self.inherited.get(&position) {
+            Some(inherited) => inherited.subscription.clone(),
+            None => self.inquiry.inherited_subscription(position),
+        }
     }
 
     /// Steps that run at once.

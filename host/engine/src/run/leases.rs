@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// The rounds of all inquiries are proposed at multiples of this many nanoseconds, so that they share a commit.
-const TICK: i64 = 250_000_000;
+const TICK: i64 = 500_000_000;
 
 #[derive(Default)]
 pub(crate) struct Leases {
@@ -42,7 +42,7 @@ impl Leases {
     /// Waits for the next tick, unless the step's next round is due soon after it.
     pub(super) async fn tick(&self, now: i64, next_round: i64) {
         let wait = TICK - now.rem_euclid(TICK);
-        if now + wait + TICK <= next_round {
+        if now + wait + TICK / 4 <= next_round {
             let _waits = self.waiting.clone();
             self.freed.notify_one();
             tokio::time::sleep(Duration::from_nanos(wait.unsigned_abs())).await;

@@ -9,7 +9,7 @@ mod schedule;
 mod slot;
 mod step;
 
-pub(crate) use self::context::Run;
+pub(crate) use self::context::{Inherited, Run};
 pub(crate) use self::log_lines::LogLines;
 pub(crate) use self::progress::{Progress, Recorded};
 pub(crate) use self::schedule::{ReadySteps, RunningSteps, broken, skip_reason};

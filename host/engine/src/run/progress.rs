@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_journal::{Inquiry, StepRecord, StepResult};
+use inquisitor_journal::{Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 
 use crate::history::{Added, HistoryLocation};
@@ -98,9 +98,13 @@ impl Progress {
         self.steps.get(&position).copied().unwrap_or_default()
     }
 
-    /// The state that the step's instrument kept last, as a blob.
-    pub(crate) fn state(&self, step: &PlannedStep) -> Option<String> {
+    /// The state that the step's instrument kept last.
+    pub(crate) fn state(&self, step: &PlannedStep) -> Option<KeptState> {
         self.states.of(step)
+    }
+
+    pub(crate) fn set_state(&mut self, step: &PlannedStep, state: Option<KeptState>) {
+        self.states.0.extend(step.action.instrument().map(str::to_owned).zip(state));
     }
 
     pub(crate) fn note(&mut self, step: &PlannedStep, recorded: &mut Recorded) {
@@ -126,8 +130,8 @@ impl Progress {
     }
 }
 
-/// The state that each instrument kept last, as blob digests.
-struct LastStates(BTreeMap<String, String>);
+/// The state that each instrument kept last.
+struct LastStates(BTreeMap<String, KeptState>);
 
 impl LastStates {
     fn new(inquiry: &Inquiry) -> Self {
@@ -156,7 +160,7 @@ impl LastStates {
         }
     }
 
-    fn of(&self, step: &PlannedStep) -> Option<String> {
+    fn of(&self, step: &PlannedStep) -> Option<KeptState> {
         self.0.get(step.action.instrument()?).cloned()
     }
 }

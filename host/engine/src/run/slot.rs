@@ -65,7 +65,11 @@ impl Run<'_> {
     }
 
     fn own_slots(&self) -> OwnSlots {
-        OwnSlots { slots: self.executor.offered_slots(), in_flight: self.executor.call_slots().taken() }
+        OwnSlots {
+            slots: self.executor.offered_slots(),
+            in_flight: self.executor.call_slots().taken(),
+            is_only_tenant: self.journal.has_one_tenant(),
+        }
     }
 
     /// A slot at the executor that the step may have crashed, if that returns in time and takes steps.

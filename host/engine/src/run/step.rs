@@ -8,7 +8,7 @@ use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
 use inquisitor_journal::text::bounded;
 use inquisitor_journal::{
-    Applied, Command, Failure, JournalError, StepRecord, StepResult, StepState, Token, now,
+    Applied, Command, Failure, JournalError, KeptState, StepRecord, StepResult, StepState, Token, now,
 };
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
@@ -41,7 +41,7 @@ impl Run<'_> {
         position: usize,
         round: u32,
         so_far: StepProgress,
-        state: Option<String>,
+        state: Option<KeptState>,
         until: Option<i64>,
     ) -> Result<Option<Recorded>, EngineError> {
         let execution = &self.inquiry.plan.execution;
@@ -120,10 +120,16 @@ impl Run<'_> {
             };
             let wait = wait.filter(|wait| until.is_none_or(|until| self.begins_before(*wait, until)));
             // The round that left the state may be forgotten soon, and a blob that no record names is deleted.
-            let named = record.state.clone().or_else(|| state.clone().filter(|_| round > 0));
+            let named = record
+                .state
+                .clone()
+                .or_else(|| state.clone().filter(|_| round > 0 || self.inherited.contains_key(&position)));
             let stored = StepRecord { state: named, ..record.clone() };
             if renews {
-                self.leases.tick(self.clock.now(), until.unwrap_or(i64::MIN)).await;
+                tokio::select! {
+                    () = self.leases.tick(self.clock.now(), until.unwrap_or(i64::MIN)) => {}
+                    _ = self.signals.stopped() => {}
+                }
                 let (inquiry, record) = (self.inquiry.id.clone(), self.with_summary(position, stored));
                 commit(
                     self.journal,
@@ -167,7 +173,7 @@ impl Run<'_> {
         position: usize,
         round: u32,
         (number, kept): (u32, Option<u64>),
-        state: Option<String>,
+        state: Option<KeptState>,
         slot: Slot,
     ) -> Result<Attempted, EngineError> {
         let step = &self.inquiry.plan.steps[position];
@@ -191,8 +197,17 @@ impl Run<'_> {
             }
             (None, None) => {
                 let (cancel, observer) = (self.calls.clone(), self.observer.clone());
-                let attempt =
-                    Attempt { inquiry: self.inquiry, step, number, round, crashes, state, cancel, observer };
+                let attempt = Attempt {
+                    inquiry: self.inquiry,
+                    step,
+                    number,
+                    round,
+                    crashes,
+                    state,
+                    is_counted: false,
+                    cancel,
+                    observer,
+                };
                 Ok(Box::pin(self.executor.run(&attempt)).await?)
             }
             (None, Some((_, executor))) => {
@@ -202,8 +217,13 @@ impl Run<'_> {
                     round,
                     token,
                     crashes,
-                    scope: self.scope(step, state.as_ref()),
+                    scope: self.scope(step, state.as_ref().and_then(KeptState::blob)),
                     state,
+                    predecessor: self
+                        .inherited
+                        .get(&position)
+                        .filter(|_| number == 1)
+                        .map(|one| one.predecessor.clone()),
                     trace: self.executor.traces().current(),
                 };
                 executor.run(&assignment, self.on_message(step)).await
@@ -318,6 +338,7 @@ impl Run<'_> {
         record: StepRecord,
         is_final: bool,
     ) -> Result<(), EngineError> {
+        let record = StepRecord { subscription: self.inherited_subscription(step), ..record };
         let record = if is_final { self.with_summary(step, record) } else { Box::new(record) };
         let command =
             Command::Record { inquiry: self.inquiry.id.clone(), step, round, token, record, is_final };

@@ -105,10 +105,9 @@ impl<'a> Archiver<'a> {
         let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
         while self.is_active() {
             let (link, lineage) = journal.lineages()?.lineage(id).await?;
-            let open_from = lineage.closed.map_or(i64::MIN, |(_, until)| until).max(self.inquiry.submitted);
             let (batch, mut archived) = (link.batches, link.archived.clone());
             let Collected { archive, is_complete } =
-                collect(journal, self.inquiry, None, &mut archived, open_from).await?;
+                collect(journal, self.inquiry, None, &mut archived, &lineage).await?;
             if archived != link.archived {
                 let change = match (self.store(archive).await?, self.inquiry.plan.calendar()) {
                     (Some(chunk), None) => LineageChange::Append { batch, archived, chunk },
@@ -133,9 +132,12 @@ impl<'a> Archiver<'a> {
         if self.is_active() { self.seal(true).await } else { Ok(()) }
     }
 
-    /// Merges the appended chunks if that is due, or `at_once`.
+    /// Merges the appended chunks if that is due, or `at_once`. A period merges its own.
     async fn seal(&self, at_once: bool) -> Result<(), EngineError> {
         let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
+        if self.inquiry.plan.calendar().is_some() {
+            return Ok(());
+        }
         let unsealed = journal.lineages()?.unsealed(id).await?;
         let is_old = unsealed
             .first()

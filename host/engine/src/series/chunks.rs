@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::archive::{Archive, Provenance};
-use inquisitor_journal::lineage::{Chunk, ChunkData};
+use inquisitor_journal::lineage::{Chunk, ChunkData, Lineage};
 use inquisitor_journal::text::bounded;
 use inquisitor_journal::{AttemptStore, DataFormat, Inquiry, Journal};
 use inquisitor_manifest::spec::Substrate;
@@ -28,14 +28,15 @@ pub(super) struct Collected {
 /// Collects the rounds of one instrument or of all, after those in `archived`, and moves `archived` on.
 ///
 /// A file or a database gives the same rows in each round, so only rows that the round before lacked are taken. If that round is
-/// unknown, the rows from `open_from` on are taken. Closing a period removes the repetitions among those.
+/// unknown, the rows after the last closed period are taken. Closing a period removes the repetitions among those.
 pub(super) async fn collect(
     journal: &dyn Journal,
     inquiry: &Inquiry,
     instrument: Option<&str>,
     archived: &mut BTreeMap<usize, u32>,
-    open_from: i64,
+    lineage: &Lineage,
 ) -> Result<Collected, EngineError> {
+    let open_from = lineage.closed.as_ref().map_or(i64::MIN, |(_, until)| *until).max(inquiry.submitted);
     let (mut archive, mut readings) = (Archive::default(), 0);
     for (position, step) in
         inquiry.plan.steps.iter().enumerate().filter(|(_, step)| {

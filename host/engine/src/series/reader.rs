@@ -51,11 +51,9 @@ impl SeriesReader {
         let mut reader = Self::of_chunks(chunks, instrument);
         for inquiry in revisions.iter() {
             let mut archived = links.remove(&inquiry.id).map(|link| link.archived).unwrap_or_default();
-            let open_from =
-                lineage.closed.as_ref().map_or(i64::MIN, |(_, until)| *until).max(inquiry.submitted);
             loop {
                 let Collected { archive, is_complete } =
-                    collect(journal, inquiry, instrument, &mut archived, open_from).boxed().await?;
+                    collect(journal, inquiry, instrument, &mut archived, &lineage).boxed().await?;
                 reader.unarchived.extend(archive);
                 if is_complete {
                     break;
@@ -123,7 +121,7 @@ impl SeriesReader {
                 return Err(EngineError::Range { message });
             }
         }
-        all.extend(self.unarchived.clone());
+        all.extend(self.unarchived.filtered(|time| times.contains(&time)));
         within(all).await
     }
 }

@@ -3,6 +3,7 @@
 #![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod bridge;
+mod disk;
 #[allow(dead_code, reason = "the conductor's tests use the rest")]
 #[path = "../../../conductor/tests/conductor/cluster/harness.rs"]
 mod harness;

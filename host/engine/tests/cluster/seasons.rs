@@ -29,9 +29,9 @@ use crate::bridge::{Bridge, on};
 use crate::harness::Cluster;
 use crate::support::submit;
 
-const MINUTE: i64 = 60_000_000_000;
+pub(crate) const MINUTE: i64 = 60_000_000_000;
 /// Midnight in Berlin on 27 March 2026. Summer time begins two days later.
-const START: i64 = 1_774_566_000_000_000_000;
+pub(crate) const START: i64 = 1_774_566_000_000_000_000;
 const LOGGERS: [&str; 4] = ["probe", "b", "c", "d"];
 /// In minutes. The incidents repeat after this time.
 const CYCLE: i64 = 4 * 1440;
@@ -97,7 +97,7 @@ fn readings(logger: usize, minutes: std::ops::RangeInclusive<i64>) -> Observatio
 }
 
 /// A number below `end` that depends only on the seed and the occasion.
-fn drawn(seed: u64, occasion: i64, end: i64) -> i64 {
+pub(crate) fn drawn(seed: u64, occasion: i64, end: i64) -> i64 {
     let mixed = (seed << 32 | occasion as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     ((mixed ^ mixed >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) as i64 % end
 }

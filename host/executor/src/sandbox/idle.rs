@@ -27,10 +27,19 @@ pub(super) struct IdleSessions {
 /// Inquiry and step.
 pub(super) type Owner = (String, String);
 
+/// A session that waits for its next round.
+pub(super) struct Idle {
+    pub(super) session: Session,
+    pub(super) devices: Devices,
+    /// The memory limit with which it was opened, in bytes.
+    pub(super) memory: u64,
+    pub(super) _shares: [Share; 2],
+    /// When the next round is very late.
+    pub(super) until: Instant,
+}
+
 struct Kept {
-    session: Session,
-    devices: Devices,
-    _shares: [Share; 2],
+    idle: Idle,
     _closes: AbortOnDropHandle<()>,
 }
 
@@ -41,28 +50,21 @@ impl IdleSessions {
     }
 
     /// Take out the session that the round before left open.
-    pub(super) fn take(&self, owner: &Owner) -> Option<Session> {
-        self.sessions().remove(owner).map(|kept| kept.session)
+    pub(super) fn take(&self, owner: &Owner) -> Option<Idle> {
+        self.sessions().remove(owner).map(|kept| kept.idle)
     }
 
-    /// Keep a session, and the shares that it occupies, until the next round is very late. Closes it if there is no room.
-    pub(super) fn keep(
-        self: &Arc<Self>,
-        owner: Owner,
-        session: Session,
-        devices: Devices,
-        shares: [Share; 2],
-        until: Instant,
-    ) {
-        let (idle, expired) = (Arc::downgrade(self), owner.clone());
+    /// Keeps a session until its next round is very late. Closes it if there is no room.
+    pub(super) fn keep(self: &Arc<Self>, owner: Owner, idle: Idle) {
+        let (all, expired, until) = (Arc::downgrade(self), owner.clone(), idle.until);
         // Locked before the timer begins, or it could end before there is something to close.
         let mut sessions = self.sessions();
         let closes = tokio::spawn(async move {
             tokio::time::sleep_until(until).await;
-            let session = idle.upgrade().and_then(|idle| idle.take(&expired));
+            let session = all.upgrade().and_then(|all| all.take(&expired));
             drop(session);
         });
-        let kept = Kept { session, devices, _shares: shares, _closes: AbortOnDropHandle::new(closes) };
+        let kept = Kept { idle, _closes: AbortOnDropHandle::new(closes) };
         if sessions.len() < self.most {
             sessions.insert(owner, kept);
         }
@@ -71,20 +73,21 @@ impl IdleSessions {
     /// Closes a session unless it served the attempt just before this one. It would lack the state that another attempt left.
     pub(super) fn close_if_stale(&self, owner: &Owner, attempt: u32) {
         let mut sessions = self.sessions();
-        if sessions.get(owner).is_some_and(|kept| kept.session.attempt().saturating_add(1) != attempt) {
+        if sessions.get(owner).is_some_and(|kept| kept.idle.session.attempt().saturating_add(1) != attempt) {
             sessions.remove(owner);
         }
     }
 
-    pub(super) fn has(&self, owner: &Owner) -> bool {
-        self.sessions().contains_key(owner)
+    /// The memory limit of the step's session, if it has one.
+    pub(super) fn memory(&self, owner: &Owner) -> Option<u64> {
+        self.sessions().get(owner).map(|kept| kept.idle.memory)
     }
 
     /// Closes the sessions of other steps that would keep this step from its devices. Returns whether there were any.
     pub(super) fn make_way(&self, owner: &Owner, devices: &Devices) -> bool {
         let mut sessions = self.sessions();
         let before = sessions.len();
-        sessions.retain(|other, kept| other == owner || !devices.conflict_with(&kept.devices));
+        sessions.retain(|other, kept| other == owner || !devices.conflict_with(&kept.idle.devices));
         sessions.len() < before
     }
 

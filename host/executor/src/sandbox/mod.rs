@@ -9,11 +9,12 @@ use std::time::{Duration, Instant};
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
 use inquisitor_journal::{Failure, Usage, now};
+use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Session};
 
-use self::idle::{IdleSessions, Owner};
+use self::idle::{Idle, IdleSessions, Owner};
 use self::small_first::SmallFirst;
 use crate::attempt::Attempt;
 use crate::breaker::PluginUse;
@@ -31,9 +32,6 @@ pub const LONGEST_IDLE: u64 = 60_000_000_000;
 /// A round may be this late, or one interval if that is longer, and still find its session open. Closing sooner would make a busy
 /// host connect again in every round. Waiting longer would keep a device from the host that the step has moved to.
 const MAX_LATENESS: Duration = Duration::from_secs(10);
-
-/// The time that a device gets to notice that its last client has gone. Until then it may refuse the next one.
-const HANDOVER: Duration = Duration::from_millis(20);
 
 /// The runtime, with what the host remembers from one call to the next.
 pub(crate) struct Sandbox {
@@ -92,7 +90,7 @@ impl Sandbox {
             () = attempt.cancel.cancelled() => return Err(Failure::Cancelled),
         };
         let has_closed = self.idle.make_way(&owner, &devices);
-        if has_closed || (devices.has_exclusive_address() && !self.idle.has(&owner)) {
+        if has_closed || (devices.has_exclusive_address() && self.idle.memory(&owner).is_none()) {
             tokio::time::sleep(HANDOVER).await;
         }
         Ok(Some(turn))
@@ -108,22 +106,37 @@ impl Sandbox {
         let tenant = &call.attempt.inquiry.bounds.tenant;
         let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
         let limits = &prepared.request.limits;
-        // The call may run twice here, so this is only for instruments that reach nothing outside the sandbox.
-        if prepared.request.grants.is_empty()
-            && !self.runtime.memory().has_plenty(tenant, reserved_mib(limits))
+        // The call may run twice here. That does no harm if it reaches nothing outside the sandbox, or is repeated in every round anyway.
+        let may_repeat =
+            prepared.request.grants.is_empty() || (call.attempt.round > 0 && !call.attempt.step.at_most_once);
+        let is_small = self.idle.memory(&owner(call.attempt)).is_some_and(|memory| memory < limits.memory);
+        let of = PluginUse::new(tenant, call.instrument);
+        if (is_small || (may_repeat && !self.runtime.memory().has_plenty(tenant, reserved_mib(limits))))
+            && let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits)
         {
-            let of = PluginUse::new(tenant, call.instrument);
-            if let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits) {
-                let report = self.call_within(small, call, plugin, prepared, running).await;
-                let has_overflowed = running.taped.as_ref().is_some_and(|taped| taped.tape.has_overflowed());
-                if !self.small_first.wants_more(&of, &report) && !has_overflowed {
-                    return report;
-                }
-                // Free the small share before waiting for the large one.
-                (running.memory, running.taped) = (None, None);
+            let report = self.call_within(small, call, plugin, prepared, running).await;
+            let has_overflowed = running.taped.as_ref().is_some_and(|taped| taped.tape.has_overflowed());
+            if !self.small_first.wants_more(&of, &report, has_overflowed) {
+                return report;
             }
+            // Free the small share before waiting for the large one.
+            (running.memory, running.taped) = (None, None);
         }
-        self.call_within(limits.clone(), call, plugin, prepared, running).await
+        let report = self.call_within(limits.clone(), call, plugin, prepared, running).await;
+        self.small_first.learn(of, &report);
+        report
+    }
+
+    pub(crate) fn close(&self, inquiry: &str, step: &str) {
+        self.idle.take(&(inquiry.to_owned(), step.to_owned()));
+    }
+
+    /// Gives the idle session of a step to the same step of a successor.
+    pub(crate) fn pass_on(&self, predecessor: &str, successor: &str, step: &str) {
+        if let Some(mut idle) = self.idle.take(&(predecessor.to_owned(), step.to_owned())) {
+            idle.session.forget_attempts();
+            self.idle.keep((successor.to_owned(), step.to_owned()), idle);
+        }
     }
 
     /// Closes the sessions that an inquiry keeps open between its rounds.
@@ -153,11 +166,16 @@ impl Sandbox {
             }
         };
         running.since.get_or_insert_with(Instant::now);
-        let timeout = attempt_timeout(attempt.inquiry, &limits);
+        let (timeout, memory) = (attempt_timeout(attempt.inquiry, &limits), limits.memory);
         let request = SessionRequest { tape: new_tape(&limits), limits, ..prepared.request.clone() };
         let (plugin, parameters) = (plugin.clone(), prepared.step_parameters.clone());
         let rounds = kept_rounds(attempt);
-        let open = self.idle.take(&owner(attempt));
+        let mut open = self.idle.take(&owner(attempt));
+        // A session keeps the limits with which it was opened.
+        if open.take_if(|idle| idle.memory != memory).is_some() {
+            tokio::time::sleep(HANDOVER).await;
+        }
+        let open = open.map(|idle| idle.session);
         let session = match (&open, parameters.as_ref().and(rounds)) {
             (_, None) => SessionUse::Once,
             (None, Some(_)) => SessionUse::Opens,
@@ -181,7 +199,7 @@ impl Sandbox {
             Err(_) => (Report::failed(timed_out(timeout)), None),
         };
         if let (Some(open), Some(rounds)) = (open, rounds) {
-            self.keep_open(attempt, open, &report.usage, rounds);
+            self.keep_open(attempt, open, memory, &report.usage, rounds);
         }
         redact_report(&mut report, &prepared.redactor);
         if let (Some(url), Some(state)) = (&prepared.secret_url, &mut report.state) {
@@ -191,14 +209,23 @@ impl Sandbox {
     }
 
     /// Keep a session for the next round, if there is room for it.
-    fn keep_open(&self, attempt: &Attempt<'_>, mut open: Session, used: &Usage, rounds: Rounds) {
+    fn keep_open(&self, attempt: &Attempt<'_>, mut open: Session, limit: u64, used: &Usage, rounds: Rounds) {
         let tenant = attempt.inquiry.bounds.tenant.as_str();
         let memory = usize::try_from(used.peak_memory >> 10).unwrap_or(usize::MAX).saturating_add(idle::HELD);
         let memory = self.retained_memory.take(Some(tenant), memory, "KiB");
         let files = self.runtime.files().take(Some(tenant), open.connections(), "connections");
         if let (Ok(memory), Ok(files)) = (memory, files) {
             let until = tokio::time::Instant::now() + idle_time(rounds, attempt.round, now());
-            self.idle.keep(owner(attempt), open, devices(attempt), [memory, files], until);
+            self.idle.keep(
+                owner(attempt),
+                Idle {
+                    session: open,
+                    devices: devices(attempt),
+                    memory: limit,
+                    _shares: [memory, files],
+                    until,
+                },
+            );
         }
     }
 }

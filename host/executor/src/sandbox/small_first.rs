@@ -33,9 +33,18 @@ impl SmallFirst {
         is_possible.then(|| limits.clone().within(MEMORY))
     }
 
-    /// Whether the call hit the limits of its first run, and may succeed with its own.
-    pub(super) fn wants_more(&self, of: &PluginUse, report: &Report) -> bool {
-        let wants = report.outgrew_memory || matches!(report.result, Err(Failure::ResultLimit { .. }));
+    /// Notes what a call with its full limit has needed.
+    pub(super) fn learn(&self, of: PluginUse, report: &Report) {
+        if report.usage.peak_memory > MEMORY {
+            self.0.lock().put(of, ());
+        }
+    }
+
+    /// Whether the call hit the limits of its first run, and may succeed with its own. `has_overflowed` is about its tape.
+    pub(super) fn wants_more(&self, of: &PluginUse, report: &Report, has_overflowed: bool) -> bool {
+        let wants = has_overflowed
+            || report.outgrew_memory
+            || matches!(report.result, Err(Failure::ResultLimit { .. }));
         if wants {
             self.0.lock().put(of.clone(), ());
         }
@@ -60,9 +69,9 @@ mod tests {
         assert!(small_first.limits(&of("a"), 0, &usual.clone().within(1 << 20)).is_none());
 
         let mut report = Report::failed(Failure::Failed { message: String::new() });
-        assert!(!small_first.wants_more(&of("a"), &report));
+        assert!(!small_first.wants_more(&of("a"), &report, false));
         report.outgrew_memory = true;
-        assert!(small_first.wants_more(&of("a"), &report));
+        assert!(small_first.wants_more(&of("a"), &report, false));
         assert!(small_first.limits(&of("a"), 0, &usual).is_none());
         assert!(small_first.limits(&of("b"), 0, &usual).is_some());
     }

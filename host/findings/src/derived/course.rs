@@ -9,7 +9,7 @@ use super::formula::Formula;
 use super::together::Together;
 use crate::coverage::Uncertainty;
 use crate::numeric::{self, Squared};
-use crate::over_time::{mean_over_time, weights_over_time, widening};
+use crate::over_time::{mean_over_time, timed, weights_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::trace::LONGEST_GAP;
 
@@ -50,7 +50,7 @@ impl OverTime {
         let mut stack = Vec::new();
         let results: Vec<f64> = rows.iter().map(|row| formula.evaluate(row, &mut stack)).collect();
         // Each moment counts for the time around it, as in the estimates of the quantities.
-        let over_time = |values: &[f64]| mean_over_time(times, values, LONGEST_GAP);
+        let over_time = |values: &[f64]| mean_over_time(timed(times, values), LONGEST_GAP);
         let mean = over_time(&results);
         if !mean.is_finite() || results.iter().any(|result| result.is_nan()) {
             return Ok(None);
@@ -63,7 +63,7 @@ impl OverTime {
             series::of_mean(&results, true).map_err(|error| error.to_string())?
         };
         let Uncertainty { standard, degrees_of_freedom } = scatter.unwrap_or(Uncertainty::NONE);
-        let widening = widening(times, &results, LONGEST_GAP);
+        let widening = widening(timed(times, &results), LONGEST_GAP);
         let scatter = Uncertainty {
             standard: widening * standard,
             degrees_of_freedom: degrees_of_freedom / widening.squared(),
@@ -77,7 +77,7 @@ impl OverTime {
             cells: cells(
                 rows,
                 &means,
-                &weights_over_time(times, &results, LONGEST_GAP).collect::<Vec<_>>(),
+                &weights_over_time(timed(times, &results), LONGEST_GAP).collect::<Vec<_>>(),
                 formula.size(),
             ),
         }))

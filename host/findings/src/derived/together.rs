@@ -7,7 +7,7 @@
 use super::correlation::{Measured, at_the_moments_of};
 use crate::estimate::MIN_COURSE;
 use crate::finding::Moment;
-use crate::over_time::mean_over_time;
+use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP};
 
 /// Common moments of several courses.
@@ -54,7 +54,7 @@ impl Together {
         let apart = |(i, course): (usize, &&[Moment])| {
             let here: Vec<f64> = rows.iter().map(|row| row[i]).collect();
             let (at, all): (Vec<i64>, Vec<f64>) = course.iter().map(|one| (one.time, one.value)).unzip();
-            mean_over_time(&times, &here, LONGEST_GAP) - mean_over_time(&at, &all, LONGEST_GAP)
+            mean_over_time(timed(&times, &here), LONGEST_GAP) - mean_over_time(timed(&at, &all), LONGEST_GAP)
         };
         let apart = courses.iter().enumerate().map(apart).collect();
         let missed = missed(&times, &courses, (first, last));

@@ -13,7 +13,7 @@ const MAX_BUDGET: usize = 20;
 impl Estimator<'_, '_> {
     pub(super) fn contributions(
         &self,
-        traces: &[Trace],
+        traces: &[Trace<'_>],
         inputs: &[Input],
         combined: &Combined,
     ) -> Vec<Contribution> {
@@ -34,7 +34,7 @@ impl Estimator<'_, '_> {
                     expanded_uncertainty: own.map(Uncertainty::expanded),
                     states_accuracy: input.states_accuracy,
                     weight: *weight,
-                    readings: trace.points.len(),
+                    readings: trace.points().len(),
                     difference: difference.value,
                     difference_uncertainty: is_compared.then(|| difference.uncertainty.expanded()),
                     score: is_compared.then_some(score).filter(|score| score.is_finite()),
@@ -46,7 +46,7 @@ impl Estimator<'_, '_> {
 
     pub(super) fn budget(
         &self,
-        traces: &[Trace],
+        traces: &[Trace<'_>],
         errors: &[Errors],
         inputs: &[Input],
         combined: &Combined,

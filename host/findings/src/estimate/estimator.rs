@@ -46,13 +46,13 @@ impl Errors {
 }
 
 impl Estimator<'_, '_> {
-    pub(crate) fn errors(&self, quantity: u32, trace: &Trace) -> Errors {
+    pub(crate) fn errors(&self, quantity: u32, trace: &Trace<'_>) -> Errors {
         let table = self.table;
-        let rows = || trace.points.iter().map(|point| point.row as usize);
+        let rows = || trace.points().iter().map(|point| point.row as usize);
         let mean = |column: &Column<'_, f64>| {
             column
                 .constant()
-                .filter(|_| !trace.points.is_empty())
+                .filter(|_| !trace.points().is_empty())
                 .or_else(|| mean_of(rows().map(|row| column[row])))
         };
         let reference = self.calibrations.reference(trace.instrument, quantity);

@@ -1,9 +1,8 @@
 //! Reduces the readings of each instrument to one input of the arbitration: a value with its uncertainty.
 
-use std::borrow::Cow;
-
 use super::estimator::Errors;
 use crate::arbitration::Input;
+use crate::column::Column;
 use crate::coverage::Uncertainty;
 use crate::numeric::{self, Squared, count, mean};
 use crate::over_time::{mean_over_time, widening};
@@ -26,9 +25,9 @@ pub(crate) enum Meaning {
 }
 
 /// Each instrument's input from its own readings, taken as repeated readings of the same thing.
-pub(super) fn repeated(traces: &[Trace], errors: &[Errors]) -> Vec<Input> {
-    let input = |(trace, errors): (&Trace, &Errors)| {
-        let values: Vec<f64> = trace.points.iter().map(|point| point.value).collect();
+pub(super) fn repeated(traces: &[Trace<'_>], errors: &[Errors]) -> Vec<Input> {
+    let input = |(trace, errors): (&Trace<'_>, &Errors)| {
+        let values: Vec<f64> = trace.points().iter().map(|point| point.value).collect();
         let is_course = trace.between_readings.is_some() && values.len() >= MIN_COURSE;
         let scatter = series::of_mean(&values, is_course).unwrap_or_else(|TooShort| plain_scatter(&values));
         errors.input(mean(&values).unwrap_or(f64::NAN), scatter)
@@ -38,21 +37,18 @@ pub(super) fn repeated(traces: &[Trace], errors: &[Errors]) -> Vec<Input> {
 
 /// Each instrument's input from its distance to the common course, and the uncertainty of that course's mean.
 pub(super) fn distances(
-    traces: &[Trace],
+    traces: &[Trace<'_>],
     errors: &[Errors],
-    aligned: &Aligned,
+    aligned: &Aligned<'_>,
     meaning: Meaning,
 ) -> (Vec<Input>, Result<Uncertainty, TooShort>) {
     let common = common_course(aligned);
-    let mut seen = Cow::Borrowed(&*common);
-    if seen.iter().any(|value| value.is_nan()) {
-        seen.to_mut().retain(|value| !value.is_nan());
-    }
     let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
-    let center = mean_over_time(&aligned.times, &common, max_gap);
+    let center = mean_over_time(aligned.times.iter().zip(common.iter()), max_gap);
     if let (Meaning::Record, [only]) = (meaning, errors) {
         return (vec![only.input(center, None)], Ok(Uncertainty::NONE));
     }
+    let seen = Vec::from_iter(common.iter().filter(|value| !value.is_nan()));
     let in_time = match series::of_mean(&seen, true) {
         // Without a stated accuracy, only the scatter of a single instrument is known. In a short record, that may be
         // part of a slow error.
@@ -62,7 +58,7 @@ pub(super) fn distances(
         scatter => scatter.map(|scatter| scatter.unwrap_or(Uncertainty::NONE)),
     };
     // If few values stand for most of the time, the mean is known no better than from these few.
-    let widening = widening(&aligned.times, &common, max_gap);
+    let widening = widening(aligned.times.iter().zip(common.iter()), max_gap);
     let in_time = in_time.map(|known| Uncertainty {
         standard: widening * known.standard,
         degrees_of_freedom: known.degrees_of_freedom / widening.squared(),
@@ -111,12 +107,12 @@ pub(super) fn distances(
 
 /// The common course: at each moment the mean of the instruments, after each is moved by its mean distance from the
 /// others. A plain mean would jump whenever an instrument pauses.
-fn common_course(aligned: &Aligned) -> Cow<'_, [f64]> {
+fn common_course<'a>(aligned: &'a Aligned<'_>) -> Column<'a, f64> {
     let values = &aligned.values;
     if let [only] = values.as_slice() {
-        return only.into();
+        return only.slice(0..only.len());
     }
-    let mean_without = |distances: &[f64]| -> Vec<f64> {
+    let mean_without = |distances: &[f64]| -> Column<'a, f64> {
         let at = |i: usize| {
             let (mut sum, mut seen) = (0.0, 0_usize);
             for (values, distance) in values.iter().zip(distances).filter(|(values, _)| !values[i].is_nan()) {
@@ -129,12 +125,12 @@ fn common_course(aligned: &Aligned) -> Cow<'_, [f64]> {
     };
     let mut distances = vec![0.0; values.len()];
     let mut common = mean_without(&distances);
-    if !values.iter().flatten().any(|value| value.is_nan()) {
-        return common.into();
+    if !values.iter().flat_map(Column::iter).any(f64::is_nan) {
+        return common;
     }
     for _ in 0..MAX_SWEEPS {
-        let apart = |values: &Vec<f64>| {
-            let apart = values.iter().zip(&common).map(|(value, common)| value - common);
+        let apart = |values: &Column<'_, f64>| {
+            let apart = values.iter().zip(common.iter()).map(|(value, common)| value - common);
             mean(&apart.filter(|apart| !apart.is_nan()).collect::<Vec<_>>()).unwrap_or(0.0)
         };
         let next: Vec<f64> = values.iter().map(apart).collect();
@@ -148,7 +144,7 @@ fn common_course(aligned: &Aligned) -> Cow<'_, [f64]> {
             break;
         }
     }
-    common.into()
+    common
 }
 
 /// The standard deviation of one value.

@@ -36,7 +36,7 @@ use crate::arbitration::{self, Combined, Input, Quorum, Refusal};
 use crate::course::Course;
 use crate::coverage::{self, Uncertainty};
 use crate::finding::{BudgetLine, Estimate, Moment, Source, Spot};
-use crate::over_time::mean_over_time;
+use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, Aligned, Trace};
 
 /// Most moments of a course that a finding lists; a longer one is thinned to the extremes of equal stretches. A chart
@@ -71,12 +71,12 @@ impl Estimator<'_, '_> {
     pub(crate) fn estimate(
         &self,
         quantity: u32,
-        mut traces: Vec<Trace>,
+        mut traces: Vec<Trace<'_>>,
         unit: &str,
         listed: usize,
         meaning: Meaning,
     ) -> Result<Estimated, Refusal> {
-        traces.retain(|trace| !trace.points.is_empty());
+        traces.retain(|trace| !trace.points().is_empty());
         if traces.is_empty() {
             return Err(Refusal::Nothing);
         }
@@ -124,7 +124,7 @@ impl Estimator<'_, '_> {
             budget.extend(in_time.map(changes));
         }
         let seen = |of_course: bool| {
-            let points = traces.iter().filter(move |_| !of_course).flat_map(|trace| &trace.points);
+            let points = traces.iter().filter(move |_| !of_course).flat_map(|trace| trace.points().iter());
             let moments = of_course.then(|| course.points()).into_iter().flatten();
             moments.chain(points.map(|point| (point.time, point.value)))
         };
@@ -140,7 +140,7 @@ impl Estimator<'_, '_> {
             // An instrument that is outvoted at each moment moves the mean of all, which no interval covers here.
             let (times, values): (Vec<i64>, Vec<f64>) = course.points().unzip();
             let max_gap = traces.iter().map(|trace| trace.max_gap).max().unwrap_or(0);
-            combined.value = mean_over_time(&times, &values, max_gap);
+            combined.value = mean_over_time(timed(&times, &values), max_gap);
         }
         let spot = |point: Option<(i64, f64)>| {
             let (time, value) = point.unwrap_or((0, combined.value));
@@ -162,7 +162,7 @@ impl Estimator<'_, '_> {
                 quorum,
             ))
             .to_owned(),
-            readings: traces.iter().map(|trace| trace.points.len()).sum(),
+            readings: traces.iter().map(|trace| trace.points().len()).sum(),
             latest: spot(course.points().next_back().or_else(|| seen(false).max_by_key(|point| point.0))),
             least: spot(least),
             greatest: spot(greatest),

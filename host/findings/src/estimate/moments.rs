@@ -2,19 +2,21 @@
 
 use super::estimator::{Errors, Estimator};
 use crate::arbitration::{self, Input, Quorum};
+use crate::column::Column;
 use crate::course::Course;
 use crate::coverage::Uncertainty;
 use crate::finding::Moment;
 use crate::numeric::{self, Squared, count};
+use crate::points::Point;
 use crate::series;
-use crate::trace::{Aligned, Point, Trace};
+use crate::trace::{Aligned, Trace};
 
 impl Estimator<'_, '_> {
     /// The moments that can be arbitrated.
     pub(super) fn course<'c>(
         &self,
-        aligned: &'c Aligned,
-        traces: &[Trace],
+        aligned: &'c Aligned<'_>,
+        traces: &[Trace<'_>],
         errors: &[Errors],
         quorum: Quorum,
     ) -> Course<'c> {
@@ -22,7 +24,7 @@ impl Estimator<'_, '_> {
         // The arbitration of one instrument passes its value on, and otherwise depends only on the errors.
         if let ([only], [values]) = (traces, aligned.values.as_slice())
             && !self.stated_varies(only)
-            && values.iter().all(|value| value.is_finite())
+            && values.iter().all(f64::is_finite)
             && let Some(Some(first)) = moments.peek()
         {
             return Course::like(*first, &aligned.times, values);
@@ -35,16 +37,16 @@ impl Estimator<'_, '_> {
     /// The arbitration of each moment; `None` if fewer than `needed` instruments have a value, or if arbitration fails.
     fn moments(
         &self,
-        aligned: &Aligned,
-        traces: &[Trace],
+        aligned: &Aligned<'_>,
+        traces: &[Trace<'_>],
         errors: &[Errors],
         quorum: Quorum,
         needed: usize,
     ) -> impl Iterator<Item = Option<Moment>> {
         let scatters = traces.iter().zip(&aligned.values).zip(errors).map(|((trace, values), errors)| {
-            if trace.between_readings.is_none() && trace.points.len() > 1 {
+            if trace.between_readings.is_none() && trace.points().len() > 1 {
                 // Repeated readings of one moment, of which the mean counts.
-                let values: Vec<f64> = trace.points.iter().map(|point| point.value).collect();
+                let values: Vec<f64> = trace.points().iter().map(|point| point.value).collect();
                 series::of_mean(&values, false).ok().flatten()
             } else if errors.stated.is_some() {
                 None
@@ -55,7 +57,7 @@ impl Estimator<'_, '_> {
         let scatters: Vec<Option<Uncertainty>> = scatters.collect();
         let templates: Vec<Input> =
             errors.iter().zip(&scatters).map(|(errors, scatter)| errors.input(0.0, *scatter)).collect();
-        let stated: Vec<Option<Vec<f64>>> =
+        let stated: Vec<Option<Column<'static, f64>>> =
             traces.iter().map(|trace| self.stated_at(trace, &aligned.times)).collect();
         let input = move |instrument: usize, i: usize| {
             let value = aligned.values[instrument][i];
@@ -78,7 +80,7 @@ impl Estimator<'_, '_> {
             let combined = arbitration::combine(self.arbitration.method, &inputs, quorum).ok()?;
             let Uncertainty { standard, degrees_of_freedom } = combined.uncertainty;
             Some(Moment {
-                time: *time,
+                time,
                 value: combined.value,
                 standard_uncertainty: standard,
                 degrees_of_freedom: Some(degrees_of_freedom).filter(|dof| dof.is_finite()),
@@ -88,15 +90,15 @@ impl Estimator<'_, '_> {
     }
 
     /// The standard uncertainty that an instrument states at each of the times; `None` if it is constant.
-    fn stated_at(&self, trace: &Trace, times: &[i64]) -> Option<Vec<f64>> {
+    fn stated_at(&self, trace: &Trace<'_>, times: &Column<'_, i64>) -> Option<Column<'static, f64>> {
         self.stated_varies(trace).then(|| trace.at(times, |point| self.table.uncertainty[point.row as usize]))
     }
 
-    fn stated_varies(&self, trace: &Trace) -> bool {
-        let stated = |point: &Point| self.table.uncertainty[point.row as usize];
-        let Some(first) = trace.points.first().map(stated) else { return false };
+    fn stated_varies(&self, trace: &Trace<'_>) -> bool {
+        let stated = |point: Point| self.table.uncertainty[point.row as usize];
+        let Some(first) = trace.points().first().map(stated) else { return false };
         self.table.uncertainty.constant().is_none()
-            && trace.points.iter().map(stated).any(|own| (own - first).abs() > 1e-6 * first)
+            && trace.points().iter().map(stated).any(|own| (own - first).abs() > 1e-6 * first)
     }
 
     /// The consensus of the instruments at each moment; `None` if fewer than `needed` of them gave a usable reading, or
@@ -104,21 +106,22 @@ impl Estimator<'_, '_> {
     pub(crate) fn consensus(
         &self,
         quantity: u32,
-        traces: &[Trace],
+        traces: &[Trace<'_>],
         quorum: Quorum,
         needed: usize,
     ) -> Vec<(i64, Option<Moment>)> {
         let errors: Vec<Errors> = traces.iter().map(|trace| self.errors(quantity, trace)).collect();
         let aligned = Aligned::with_lost(traces);
-        aligned.times.iter().copied().zip(self.moments(&aligned, traces, &errors, quorum, needed)).collect()
+        aligned.times.iter().zip(self.moments(&aligned, traces, &errors, quorum, needed)).collect()
     }
 }
 
 /// Standard deviation of a single reading from the differences of successive ones, √(Σ (xᵢ₊₁ − xᵢ)² / (2 (n − 1))).
 /// Unlike the standard deviation, it does not mistake a slow course for scatter (J. von Neumann and others 1941, "The
 /// mean square successive difference", Ann. Math. Statist. 12, 153–162). `None` for fewer than three readings.
-fn repeatability(values: &[f64]) -> Option<Uncertainty> {
-    let pairs = values.windows(2).map(|pair| (pair[1] - pair[0]).squared()).filter(|square| !square.is_nan());
+fn repeatability(values: &Column<'_, f64>) -> Option<Uncertainty> {
+    let pairs =
+        (1..values.len()).map(|at| (values[at] - values[at - 1]).squared()).filter(|square| !square.is_nan());
     let n = pairs.clone().count();
     (n >= 2).then(|| Uncertainty {
         standard: (numeric::sum(pairs) / (2.0 * count(n))).sqrt(),
@@ -132,9 +135,9 @@ mod tests {
 
     #[test]
     fn a_slow_course_is_no_scatter() {
-        let climb: Vec<f64> = (0..1000).map(|i| f64::from(i) * 0.01).collect();
+        let climb = (0..1000).map(|i| f64::from(i) * 0.01).collect();
         assert!(repeatability(&climb).unwrap().standard < 0.008);
-        let scatter: Vec<f64> = (0..1000).map(|i| if i % 2 == 0 { 1.0 } else { -1.0 }).collect();
+        let scatter = (0..1000).map(|i| if i % 2 == 0 { 1.0 } else { -1.0 }).collect();
         assert!((repeatability(&scatter).unwrap().standard - 2.0_f64.sqrt()).abs() < 1e-12);
     }
 }

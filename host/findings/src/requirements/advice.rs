@@ -212,7 +212,7 @@ impl Lines<'_, '_, '_> {
                 );
             } else {
                 // The gaps of a consensus are shorter than those of its instruments.
-                let pairs = records.iter().flat_map(|record| record.within(*period).windows(2));
+                let pairs = records.iter().flat_map(|record| record.within(*period).pairs());
                 let around = pairs.filter(|pair| pair[0].time < gap.until && gap.from < pair[1].time);
                 let own = gap.from.abs_diff(gap.until);
                 let longest = match records.len() {
@@ -236,7 +236,7 @@ impl Lines<'_, '_, '_> {
 
     fn no_reading(&mut self, judged: &Judged<'_, '_, '_>, subjects: &[Judged<'_, '_, '_>]) {
         let spans =
-            judged.records.iter().filter(|record| !record.points.is_empty()).map(|record| record.span);
+            judged.records.iter().filter(|record| !record.points().is_empty()).map(|record| record.span);
         let span = spans.reduce(|a, b| (a.0.max(b.0), a.1.min(b.1))).filter(|(first, last)| first < last);
         if let Some((first, last)) =
             span.filter(|_| judged.silent.is_empty() && self.evidence.clock.is_none())

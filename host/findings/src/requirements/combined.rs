@@ -14,7 +14,7 @@ use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
 use crate::finding::Combination;
 use crate::numeric::Squared;
-use crate::trace::Point;
+use crate::points::Points;
 
 /// The instruments that should measure one quantity.
 pub(super) struct Group<'r, 't, 'a> {
@@ -91,7 +91,7 @@ pub(super) fn follow(
 struct Cursor<'r, 't, 'a> {
     record: &'r Record<'t, 'a>,
     last: Option<Value>,
-    rest: &'r [Point],
+    rest: Points<'r>,
 }
 
 /// What one record contributes to a moment.
@@ -121,7 +121,7 @@ impl<'a> Cursor<'_, '_, 'a> {
         let between = [self.last.or(next)?, next.or(self.last)?];
         let value = match (self.last, next) {
             (_, Some(next)) if next.time == time => {
-                self.rest = &self.rest[moment.map_or(0, <[Point]>::len)..];
+                self.rest = self.rest.split_at(moment.map_or(0, Points::len)).1;
                 *self.last.insert(next)
             }
             _ if !self.sees(period) => return None,

@@ -86,10 +86,9 @@ fn budget(
     let [record] = judged.records.as_slice() else { return None };
     let is_measured = judged.members.is_empty() && judged.course.is_empty();
     // A running inquiry may have forgotten the reading.
-    let at = record.points.partition_point(|point| point.time < sample.time);
-    let mut moment = record.points[at..].iter().take_while(|point| point.time == sample.time);
-    let point =
-        moment.find(|point| point.value == sample.value).or(record.points.get(at)).or(record.points.last());
+    let (before, after) = record.points().around(sample.time);
+    let mut moment = record.points().within(sample.time..=sample.time).iter();
+    let point = moment.find(|point| point.value == sample.value).or(after).or(before);
     let value = record.value(point.filter(|_| is_measured)?);
     Some(evidence.estimator.calibrations.budget(
         record.of,

@@ -29,6 +29,7 @@ mod figures;
 mod kinetic;
 mod limits;
 mod lost;
+mod quiet;
 mod record;
 mod remarks;
 mod sample;

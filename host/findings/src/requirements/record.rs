@@ -7,9 +7,10 @@ use super::limits::Limits;
 use super::sample::Sample;
 use super::tally::Period;
 use crate::numeric::mean_of;
+use crate::points::{Point, PointList, Points};
 use crate::reading;
 use crate::table::{Place, Row, Table};
-use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, Point, SAME_MOMENT, Trace, traces};
+use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, SAME_MOMENT, Trace, traces};
 use crate::units::Converter;
 
 /// The attribute of a series whose sensor reports only changes.
@@ -21,7 +22,7 @@ pub(super) struct Record<'t, 'a> {
     /// Numbers of the instrument and the quantity in the table.
     pub(super) of: (u32, u32),
     /// The readings that no axiom excluded, in time order.
-    pub(super) points: Vec<Point>,
+    list: PointList<'t>,
     /// First and last time of the record, with excluded and missing readings.
     pub(super) span: (i64, i64),
     /// Longest time between two readings that counts as seen.
@@ -90,7 +91,7 @@ impl<'t, 'a> Record<'t, 'a> {
         let traces = traces(table, judged, quantity);
         // An instrument that was read once has no interval of its own.
         let shortest = traces.iter().filter_map(|trace| trace.sampling_interval).min();
-        let record = |trace: Trace| {
+        let record = |trace: Trace<'t>| {
             let id = table.instruments[trace.instrument as usize];
             let is_table = |source: &Substrate| source.is_read_again() || !source.blobs().is_empty();
             let has_rows =
@@ -98,7 +99,8 @@ impl<'t, 'a> Record<'t, 'a> {
             let is_untimed = clock.is_none()
                 && asked.from.or(asked.until).is_none()
                 && trace.between_readings.is_none()
-                && (trace.points.len() > 1 || trace.points.iter().any(|point| !has_time(table, point.row)));
+                && (trace.points().len() > 1
+                    || trace.points().iter().any(|point| !has_time(table, point.row)));
             let kind = match (has_rows, is_untimed) {
                 (false, _) => Kind::Answers,
                 (true, false) => Kind::Rows,
@@ -109,19 +111,19 @@ impl<'t, 'a> Record<'t, 'a> {
                 plan.instruments.get(id).and_then(|planned| planned.probe_interval).filter(|_| is_repeated);
             let interval = probe_interval.or(trace.sampling_interval).or(shortest);
             let by_default = interval.map_or(LONGEST_GAP, |interval| interval.saturating_mul(INTERVALS_SEEN));
-            let holds = trace.points.first().is_some_and(|first| {
+            let holds = trace.points().first().is_some_and(|first| {
                 table.attributes(first.row).get(HOLDS) == Some(&reading::Value::Boolean(true))
             });
             // A finished record of changes shows how long its sensor may be silent.
-            let silences = trace.points.windows(2).map(|pair| pair[0].time.abs_diff(pair[1].time));
+            let silences = || trace.points().pairs().map(|pair| pair[0].time.abs_diff(pair[1].time));
             let by_default =
-                if holds && clock.is_none() { silences.fold(by_default, u64::max) } else { by_default };
+                if holds && clock.is_none() { silences().fold(by_default, u64::max) } else { by_default };
             Self {
                 table,
                 holds,
                 id,
                 of: (trace.instrument, quantity),
-                points: trace.points,
+                list: trace.list,
                 span: trace.span,
                 max_gap: if kind == Kind::Untimed { u64::MAX } else { asked.max_gap.unwrap_or(by_default) },
                 interval: trace.sampling_interval,
@@ -135,19 +137,22 @@ impl<'t, 'a> Record<'t, 'a> {
     /// Gives rows without times the time `time`, so that the date of their file has no effect.
     pub(super) fn date_untimed_rows(&mut self, time: i64) {
         if self.kind == Kind::Untimed {
-            self.points.iter_mut().for_each(|point| point.time = time);
+            self.list.date = Some(time);
             self.span = (time, time);
         }
     }
 
+    pub(super) fn points(&self) -> Points<'_> {
+        self.list.all()
+    }
+
     /// The readings of the period.
-    pub(super) fn within(&self, period: Period) -> &[Point] {
-        let first = self.points.partition_point(|point| point.time < period.from);
-        &self.points[first..self.points.partition_point(|point| point.time <= period.until).max(first)]
+    pub(super) fn within(&self, period: Period) -> Points<'_> {
+        self.points().within(period.from..=period.until)
     }
 
     #[inline]
-    pub(super) fn value(&self, point: &Point) -> Value {
+    pub(super) fn value(&self, point: Point) -> Value {
         let row = point.row as usize;
         let (own, shared) = (self.table.uncertainty[row], self.table.shared.get(row).copied().unwrap_or(0.0));
         Value { time: point.time, value: point.value, extremes: [point.value; 2], own, shared }
@@ -155,18 +160,24 @@ impl<'t, 'a> Record<'t, 'a> {
 
     /// The standard uncertainty of all its readings; `None` if it is unknown or varies.
     pub(super) fn uncertainty(&self) -> Option<f64> {
-        let first = self.value(self.points.first()?);
+        let first = self.value(self.points().first()?);
         let is_same = |value: Value| {
             (value.own - first.own).abs() + (value.shared - first.shared).abs()
                 <= 1e-9 * (first.own + first.shared)
         };
-        self.points.iter().all(|point| is_same(self.value(point))).then(|| first.sample().uncertainty)
+        let is_constant = self.table.shared.is_empty() && self.table.uncertainty.constant().is_some();
+        let compared = if is_constant { 1 } else { usize::MAX };
+        self.points()
+            .iter()
+            .take(compared)
+            .all(|point| is_same(self.value(point)))
+            .then(|| first.sample().uncertainty)
     }
 
     /// The mean of one or more readings of one moment.
     #[inline]
-    pub(super) fn mean(&self, points: &[Point]) -> Value {
-        let first = self.value(&points[0]);
+    pub(super) fn mean(&self, points: Points<'_>) -> Value {
+        let first = self.value(points.at(0));
         if points.len() == 1 {
             return first;
         }
@@ -184,27 +195,30 @@ impl<'t, 'a> Record<'t, 'a> {
         }
     }
 
-    /// The readings of each moment of the period.
-    pub(super) fn moments(&self, period: Period) -> impl Iterator<Item = &[Point]> {
-        let is_together = move |a: &Point, b: &Point| match self.kind {
+    /// The readings of each moment among these points.
+    pub(super) fn moments<'p>(&self, points: Points<'p>) -> impl Iterator<Item = Points<'p>> {
+        points.chunk_by(|a, b| match self.kind {
             Kind::Answers => a.time == b.time,
             Kind::Rows => a.time == b.time && has_time(self.table, a.row),
             Kind::Untimed => false,
-        };
-        self.within(period).chunk_by(is_together)
+        })
     }
 
     /// The reading that holds at a moment between two readings, dated at that moment.
-    pub(super) fn held_at(&self, time: i64) -> Option<Point> {
-        let next = self.points.partition_point(|point| point.time < time);
-        let (before, after) = (self.points.get(next.checked_sub(1)?)?, self.points.get(next)?);
-        (self.holds && time < after.time && self.sees(time)).then_some(Point { time, ..*before })
+    pub(super) fn held_at(&self, time: i64) -> Option<Points<'_>> {
+        let (before, after) = self.points().split_at_time(time);
+        let last = before.split_at(before.len().checked_sub(1)?).1;
+        (self.holds && time < after.first()?.time && self.sees(time)).then(|| last.dated(time))
     }
 
     /// The different readings among the rows of one moment, in rising order. Empty unless there are several, so a row that was
     /// read twice counts once.
-    pub(super) fn several(&self, moment: &[Point]) -> Vec<Sample> {
-        if self.kind != Kind::Rows || moment.iter().all(|point| point.value == moment[0].value) {
+    #[inline]
+    pub(super) fn several(&self, moment: Points<'_>) -> Vec<Sample> {
+        if moment.len() == 1
+            || self.kind != Kind::Rows
+            || moment.iter().all(|point| point.value == moment.at(0).value)
+        {
             return Vec::new();
         }
         let mut samples: Vec<Sample> = moment.iter().map(|point| self.value(point).sample()).collect();
@@ -216,8 +230,8 @@ impl<'t, 'a> Record<'t, 'a> {
     /// Whether the rows look like those of a sensor that reports only changes: hardly any value follows itself, and many
     /// intervals are not the usual one.
     pub(super) fn shows_only_changes(&self) -> bool {
-        let pairs = || self.points.windows(2);
-        let is_usual = |pair: &&[Point]| {
+        let pairs = || self.points().pairs();
+        let is_usual = |pair: &[Point; 2]| {
             self.interval.is_some_and(|usual| {
                 usual.abs_diff(pair[0].time.abs_diff(pair[1].time)) <= usual / SAME_MOMENT
             })
@@ -230,20 +244,18 @@ impl<'t, 'a> Record<'t, 'a> {
 
     /// The times of which the record has two different rows.
     pub(super) fn ambiguous(&self, period: Period) -> impl Iterator<Item = i64> {
-        let rows = if self.kind == Kind::Rows { self.within(period) } else { &[] };
-        let differ = |pair: &&[Point]| {
+        let rows = self.within(period).pairs().take_while(|_| self.kind == Kind::Rows);
+        let differ = |pair: &[Point; 2]| {
             pair[0].time == pair[1].time
                 && pair[0].value != pair[1].value
                 && has_time(self.table, pair[0].row)
         };
-        rows.windows(2).filter(differ).map(|pair| pair[0].time)
+        rows.filter(differ).map(|pair| pair[0].time)
     }
 
     /// Whether a moment is that of a reading, or lies between two readings that are at most `max_gap` apart.
     pub(super) fn sees(&self, time: i64) -> bool {
-        let next = self.points.partition_point(|point| point.time < time);
-        let (before, after) = (next.checked_sub(1).map(|at| &self.points[at]), self.points.get(next));
-        match (before, after) {
+        match self.points().around(time) {
             (_, Some(exact)) if exact.time == time => true,
             (Some(before), Some(after)) => before.time.abs_diff(after.time) <= self.max_gap,
             (Some(only), None) | (None, Some(only)) => only.time.abs_diff(time) <= self.max_gap,

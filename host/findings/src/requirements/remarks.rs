@@ -10,7 +10,7 @@ use super::tally::Period;
 use crate::answer::{MAX_LISTED, Scale};
 use crate::finding::RequirementFinding;
 use crate::format::{counted, counted_as, elapsed, time};
-use crate::trace::Point;
+use crate::points::Point;
 use crate::units::Converter;
 
 /// Fewer equal readings are common by chance.
@@ -44,7 +44,7 @@ pub(super) fn of(
 fn outside(asked: &Requirement, finding: &RequirementFinding, records: &[&Record<'_, '_>]) -> Option<String> {
     asked.from.or(asked.until).filter(|_| finding.expression.is_none())?;
     let period = asked.from.unwrap_or(i64::MIN)..=asked.until.unwrap_or(i64::MAX);
-    let points = records.iter().flat_map(|record| &record.points);
+    let points = records.iter().flat_map(|record| record.points().iter());
     let values = points.filter(|point| !period.contains(&point.time)).map(|point| point.value);
     let (least, greatest) = (values.clone().reduce(f64::min)?, values.clone().reduce(f64::max)?);
     Some(format!(
@@ -57,11 +57,15 @@ fn outside(asked: &Requirement, finding: &RequirementFinding, records: &[&Record
 
 /// A sentence about moments for which one column has different readings. The extremes of an interval are in columns of their own.
 fn repeated(record: &Record<'_, '_>, period: Period) -> Option<String> {
-    let column = |point: &Point| record.table.attributes(point.row).get("column");
-    let differ = |pair: &[Point]| pair[0].value != pair[1].value && column(&pair[0]) == column(&pair[1]);
-    let mut moments =
-        record.moments(period).filter(|moment| record.kind == Kind::Rows && moment.windows(2).any(differ));
-    let first = moments.next()?[0].time;
+    if record.points().is_strict() {
+        return None;
+    }
+    let column = |point: Point| record.table.attributes(point.row).get("column");
+    let differ = |pair: [Point; 2]| pair[0].value != pair[1].value && column(pair[0]) == column(pair[1]);
+    let mut moments = record
+        .moments(record.within(period))
+        .filter(|moment| record.kind == Kind::Rows && moment.pairs().any(differ));
+    let first = moments.next()?.at(0).time;
     Some(format!(
         "{} has different readings for {}, first at {}; all of them are judged",
         record.id,
@@ -106,10 +110,8 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<String> {
 fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<String> {
     let longest =
         records.iter().filter(|record| record.kind == Kind::Rows && !record.holds).filter_map(|record| {
-            let pauses = record
-                .within(period)
-                .windows(2)
-                .map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
+            let pauses =
+                record.within(period).pairs().map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
             let ((length, from), usual) = (pauses.max()?, record.interval?);
             // Twice the usual interval, by a clock that is not exact.
             (length / 19 >= usual / 10 && length > usual && length <= record.max_gap)
@@ -124,13 +126,14 @@ fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<String> {
 
 /// Sentences about records that are equal to an earlier one, although their values change.
 fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = String> {
-    let readings = |record: &Record<'_, '_>, at: usize| (record.points[at].time, record.points[at].value);
+    let readings =
+        |record: &Record<'_, '_>, at: usize| (record.points().at(at).time, record.points().at(at).value);
     records.iter().enumerate().filter_map(move |(position, record)| {
-        let mut changes = record.points.windows(2).filter(|pair| pair[0].value != pair[1].value);
+        let mut changes = record.points().pairs().filter(|pair| pair[0].value != pair[1].value);
         changes.nth(MIN_EQUAL)?;
         let is_equal = |other: &&&Record<'_, '_>| {
-            other.points.len() == record.points.len()
-                && (0..record.points.len()).all(|at| readings(record, at) == readings(other, at))
+            other.points().len() == record.points().len()
+                && (0..record.points().len()).all(|at| readings(record, at) == readings(other, at))
         };
         let first = records[..position].iter().find(is_equal)?;
         Some(format!(

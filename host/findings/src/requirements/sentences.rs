@@ -217,7 +217,7 @@ impl Telling<'_, '_, '_> {
 
     fn no_reading(&self) -> Sentence {
         let Judged { records, silent, period, .. } = self.judged;
-        let firsts = || records.iter().filter_map(|record| record.points.first());
+        let firsts = || records.iter().filter_map(|record| record.points().first());
         let details = if !silent.is_empty() {
             format!(" of {}", silent.join(", "))
         } else if firsts().next().is_none() {
@@ -264,7 +264,7 @@ impl Telling<'_, '_, '_> {
         let Some((axiom, count)) = counts.into_iter().max_by_key(|(_, count)| *count) else {
             return String::new();
         };
-        let is_all = self.judged.records.iter().all(|record| record.points.is_empty());
+        let is_all = self.judged.records.iter().all(|record| record.points().is_empty());
         let readings = if is_all { "every reading".to_owned() } else { counted(count, "reading") };
         let words = |at: usize| crate::axioms::in_words(&self.evidence.plan.falsification.axioms[at]);
         let rule =

@@ -81,6 +81,15 @@ impl Side {
         self.episode.or(self.open.map(|(_, open)| Episode { since: open.from, peak: open.extreme }))
     }
 
+    /// Whether no excursion lasts, and a sample is so far inside that it adds to no duration.
+    pub(super) fn is_quiet_at(&self, limits: &Limits, of: &SideLimits, sample: &Sample) -> bool {
+        let reach = of.turned(sample.value) + limits.band(sample).abs();
+        self.episode().is_none()
+            && reach < of.limit
+            && of.spells.iter().all(|spell| reach < spell.beyond)
+            && self.spells.as_flattened().iter().all(|spell| spell.current == 0)
+    }
+
     pub(super) fn sample(&mut self, of: &SideLimits, sample: Sample, can_fail: bool) {
         let excess = of.excess(&sample);
         let is_worst = |worst: Option<Sample>| worst.is_none_or(|worst| excess > of.excess(&worst));

@@ -10,10 +10,12 @@ use super::decision::{self, Cause, decide};
 use super::evidence::Evidence;
 use super::limits::{Limits, lead_in};
 use super::lost::{self, Member};
+use super::quiet::Quiet;
 use super::record::{Excluded, Kind, Record};
 use super::sample::Sample;
 use super::tally::{Period, Recent, Tallies, Tally};
 use super::untimely::Judging;
+use crate::arrival::CLOCK_TOLERANCE;
 use crate::course::Thinning;
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
@@ -77,13 +79,22 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             let for_good = lost::counting(&self.carryover.losses, self.asked, id);
             let period = tallies.followed();
             let held = |time| record.held_at(time).filter(|_| self.evidence.clock.is_none());
-            let (first, last) = (held(period.from), held(period.until));
+            let (mut first, mut last) = (held(period.from), held(period.until));
             tallies.holds = record.holds;
-            let moments = first.as_slice().chunks(1).chain(record.moments(period));
-            for moment in moments.chain(last.as_slice().chunks(1)) {
+            let (mut rest, mut quiet) = (record.within(period), Quiet::default());
+            while let Some(moment) = first
+                .take()
+                .or_else(|| {
+                    record.moments(rest).next().inspect(|moment| rest = rest.split_at(moment.len()).1)
+                })
+                .or_else(|| last.take())
+            {
                 let (value, several) = (record.mean(moment), record.several(moment));
                 let may_be_seen = !lost::is_between(&for_good, tallies.all.until, value.time);
                 tallies.push(value.sample(), &several, !value.own.is_nan(), may_be_seen);
+                if for_good.is_empty() {
+                    rest = quiet.pass(&mut tallies, &value, record, rest);
+                }
                 // Repeats that differ may hide a reading beyond a limit in their mean.
                 let differ = several.is_empty()
                     && value.extremes[0] < value.extremes[1]
@@ -181,13 +192,13 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             for id in ids {
                 let record = records.iter().copied().find(|record| record.id == *id);
                 causes.extend(self.unjudged(id, quantity, record));
-                if record.is_none_or(|record| record.points.is_empty()) {
+                if record.is_none_or(|record| record.points().is_empty()) {
                     silent.push(format!("{id} ({quantity})"));
                 }
             }
         }
         let mut course = Thinning::over(tallies.period.from, tallies.period.until, stretches);
-        if records.iter().any(|record| record.kind == Kind::Untimed && record.points.len() > 1) {
+        if records.iter().any(|record| record.kind == Kind::Untimed && record.points().len() > 1) {
             let why = "its rows have no times, so nothing tells which values belong together; add a column of times";
             causes.push(Cause::Unjudged(why.to_owned()));
         } else {
@@ -302,7 +313,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     fn unjudged(&self, id: &str, quantity: &str, record: Option<&Record<'_, '_>>) -> Option<Cause> {
         let lacks_times = || {
             let has_rows =
-                record.is_some_and(|record| record.kind == Kind::Untimed && record.points.len() > 1);
+                record.is_some_and(|record| record.kind == Kind::Untimed && record.points().len() > 1);
             (has_rows && self.asked.max_gap.is_some())
                 .then(|| "its rows have no times, so `max_gap` cannot be checked; leave it out".to_owned())
         };
@@ -311,8 +322,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let ahead = self.carryover.clocks_ahead.get(id).filter(|_| self.evidence.clock.is_none());
         let ahead = ahead.map(|ahead| {
             format!(
-                "the clock of {id} is {} ahead, so its latest readings are not judged yet",
-                elapsed(*ahead)
+                "the clock of {id} is {} ahead, more than the {} that are tolerated, so its latest readings are not judged yet",
+                elapsed(*ahead), elapsed(CLOCK_TOLERANCE.unsigned_abs())
             )
         });
         self.carryover.unjudged(id).or(ahead).or_else(unknown).or_else(lacks_times).map(Cause::Unjudged)

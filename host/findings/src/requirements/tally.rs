@@ -42,7 +42,7 @@ pub(super) struct Tallies<'l> {
     /// The start of the time that is followed. If that is before the period, excursions and windows go on across its start.
     pub(super) lead_from: i64,
     /// The summary of the time before the period.
-    pub(super) lead: Option<Tally>,
+    pub(super) lead: Option<Box<Tally>>,
     /// Whether the period follows another one, so that a gap across its start is measured whole.
     pub(super) is_joined: bool,
     /// Whether each sample holds until the next one.
@@ -118,12 +118,12 @@ impl Tallies<'_> {
             tally.push(limits, previous.filter(|_| is_seen), &moment);
         };
         if sample.time < self.period.from {
-            return add(self.lead.get_or_insert_with(|| Tally::new(limits, sample.time)), None);
+            return add(self.lead.get_or_insert_with(|| Box::new(Tally::new(limits, sample.time))), None);
         }
         let before = self.lead.take().and_then(|lead| {
             let is_near = |last: &Sample| last.time.abs_diff(sample.time) <= max_gap;
             let last = lead.last.filter(|last| is_near(last) && self.all.until == self.period.from);
-            self.all.go_on_from(lead, last.is_some());
+            self.all.go_on_from(*lead, last.is_some());
             last
         });
         self.at(sample.time, |tally| add(tally, before));

@@ -9,7 +9,7 @@ use inquisitor_manifest::spec::Substrate;
 use super::limits::Limits;
 use super::record::{Excluded, Record};
 use super::tally::Period;
-use crate::trace::Point;
+use crate::points::{Point, Points};
 
 /// One instrument's readings under one requirement.
 pub(super) struct Judging<'t, 'a> {
@@ -22,7 +22,7 @@ pub(super) struct Judging<'t, 'a> {
 
 impl Judging<'_, '_> {
     /// Tells whether a reading lies beyond the limits or in their guard band.
-    fn doubt(&self) -> impl Fn(&Point) -> bool {
+    fn doubt(&self) -> impl Fn(Point) -> bool {
         move |point| self.limits.is_none_or(|limits| !limits.is_inside(&self.record.value(point).sample()))
     }
 
@@ -32,12 +32,12 @@ impl Judging<'_, '_> {
         let Some(settled) = self.period.known_until else { return 0 };
         let id = self.record.id;
         let (called, is_doubtful) = (called.get(id).copied(), self.doubt());
-        let is_known = |point: &&Point| Some(self.record.table.observed(point.row).time) <= called;
+        let is_known = |point: &Point| Some(self.record.table.observed(point.row).time) <= called;
         // A file may be read again. Without any of the judged readings, only those after all of them are certainly new.
         let can_compare = self.plan.source_of_id(id).is_some_and(Substrate::is_read_once)
-            || self.record.points.iter().any(|point| is_known(&point));
+            || self.record.points().iter().any(|point| is_known(&point));
         let new_after = heard.get(id).copied().filter(|_| !can_compare);
-        let is_late = |moment: &&[Point]| {
+        let is_late = |moment: &Points<'_>| {
             let known = || moment.iter().filter(is_known).map(|point| point.value);
             let least = known().fold(f64::INFINITY, f64::min);
             let greatest = known().fold(f64::NEG_INFINITY, f64::max);
@@ -45,9 +45,9 @@ impl Judging<'_, '_> {
             moment.iter().any(|point| is_doubtful(point) && !(least..=greatest).contains(&point.value))
         };
         let judged = self.period.from..=self.period.until.min(settled);
-        let moments = self.record.points.chunk_by(|a, b| a.time == b.time);
+        let moments = self.record.points().chunk_by(|a, b| a.time == b.time);
         moments
-            .filter(|moment| judged.contains(&moment[0].time) && Some(moment[0].time) > new_after)
+            .filter(|moment| judged.contains(&moment.at(0).time) && Some(moment.at(0).time) > new_after)
             .filter(is_late)
             .count()
     }
@@ -59,9 +59,9 @@ impl Judging<'_, '_> {
             return None;
         }
         let is_doubtful = self.doubt();
-        let mut later = self.record.points.iter().rev().take_while(|point| point.time > until);
+        let mut later = self.record.points().iter().rev().take_while(|point| point.time > until);
         later
-            .find(|point| (from..=until).contains(&self.record.table.heard(point.row)) && is_doubtful(point))
+            .find(|point| (from..=until).contains(&self.record.table.heard(point.row)) && is_doubtful(*point))
             .map(|point| point.time)
     }
 
@@ -89,15 +89,14 @@ impl Judging<'_, '_> {
     /// The time of a doubtful reading that is dated before the period and before `since`, and that came after readings which
     /// are not. A device that restarts may count from 1970 again.
     pub(super) fn backdated(&self, since: i64) -> Option<i64> {
-        let (points, is_doubtful) = (&self.record.points, self.doubt());
-        let (before, after) =
-            points.split_at(points.partition_point(|point| point.time < since.min(self.period.from)));
+        let (points, is_doubtful) = (self.record.points(), self.doubt());
+        let (before, after) = points.split_at_time(since.min(self.period.from));
         let first_call =
-            |points: &[Point]| points.iter().map(|point| self.record.table.observed(point.row).time).min();
+            |points: Points<'_>| points.iter().map(|point| self.record.table.observed(point.row).time).min();
         let later = first_call(after)?.saturating_add(1).max(self.period.from)..=self.period.until;
-        let is_backdated = |moment: &&[Point]| {
-            first_call(moment).is_some_and(|call| later.contains(&call)) && moment.iter().any(&is_doubtful)
+        let is_backdated = |moment: &Points<'_>| {
+            first_call(*moment).is_some_and(|call| later.contains(&call)) && moment.iter().any(&is_doubtful)
         };
-        before.chunk_by(|a, b| a.time == b.time).find(is_backdated).map(|moment| moment[0].time)
+        before.chunk_by(|a, b| a.time == b.time).find(is_backdated).map(|moment| moment.at(0).time)
     }
 }

@@ -9,8 +9,9 @@ use std::collections::BTreeMap;
 use inquisitor_findings::reading::Value;
 use serde::{Deserialize, Serialize};
 
-use super::{Archive, Column, MAX_EXACT, Provenance, Shape};
+use super::{Archive, Column, Provenance, Shape};
 use crate::format::DataFormat;
+use crate::packed::{decimals, from_decimals};
 use crate::recording::decompress;
 
 /// The most bytes of an archive before compression. Three million readings take some 30 MB.
@@ -20,8 +21,6 @@ const MAX_PACKED_BYTES: usize = 1 << 30;
 const MAGIC: &[u8] = b"inq9";
 
 const LEVEL: i32 = 9;
-/// The most decimal places with which a number is stored as an integer.
-const MAX_PLACES: u8 = 9;
 
 /// Why an archive cannot be written or read.
 #[derive(Debug, thiserror::Error)]
@@ -61,25 +60,16 @@ enum Numbers {
 
 impl Numbers {
     fn pack(numbers: &[f64]) -> Self {
-        let decimal = |places: u8| {
-            let scale = 10_f64.powi(places.into());
-            let exact = |number: &f64| {
-                let integer = (number * scale).round() as i64;
-                let is_exact = integer.unsigned_abs() <= MAX_EXACT && integer as f64 / scale == *number;
-                is_exact.then_some(integer)
-            };
-            let integers = numbers.iter().map(exact).collect::<Option<Vec<i64>>>()?;
-            Some(Self::Decimal { places, steps: differences(integers) })
-        };
-        (0..=MAX_PLACES).find_map(decimal).unwrap_or_else(|| Self::Binary(numbers.to_vec()))
+        // Adding zero turns -0.0, which has no decimal form, into 0.0.
+        match decimals(&Vec::from_iter(numbers.iter().map(|number| number + 0.0))) {
+            Some((places, integers)) => Self::Decimal { places, steps: differences(integers) },
+            None => Self::Binary(numbers.to_vec()),
+        }
     }
 
     fn unpack(self) -> Vec<f64> {
         match self {
-            Self::Decimal { places, steps } => {
-                let scale = 10_f64.powi(places.into());
-                sums(steps).into_iter().map(|integer| integer as f64 / scale).collect()
-            }
+            Self::Decimal { places, steps } => from_decimals(places, sums(steps)),
             Self::Binary(numbers) => numbers,
         }
     }

@@ -108,7 +108,12 @@ impl RemoteWorker {
         state.last_ticket += 1;
         let (ticket, (driver, claimed)) = (state.last_ticket, oneshot::channel());
         state.leases.insert(ticket, Lease { assignment: assignment.clone(), unclaimed: Some(driver) });
-        state.orders.push(Order { ticket, assignment: assignment.clone(), format });
+        state.orders.push(Order {
+            ticket,
+            assignment: assignment.clone(),
+            predecessor: assignment.predecessor.clone(),
+            format,
+        });
         self.ordered.notify_one();
         Ok((Ticket { worker: self, number: ticket }, claimed))
     }

@@ -72,7 +72,12 @@ async fn poll(leader: &Channel, worker: &dyn Worker, offer: Option<Offer>) -> Re
 }
 
 /// Runs an attempt, for as long as the leader's answer to the claim lasts.
-async fn claim(leader: Channel, worker: Arc<dyn Worker>, Order { ticket, assignment, .. }: Order) {
+async fn claim(
+    leader: Channel,
+    worker: Arc<dyn Worker>,
+    Order { ticket, mut assignment, predecessor, .. }: Order,
+) {
+    assignment.predecessor = predecessor;
     let (sender, frames) = stream::open();
     let call = Call::new(format!("{}{ticket}", protocol::CLAIM))
         .body(frames)

@@ -49,6 +49,21 @@ pub struct Capabilities {
 }
 
 impl Capabilities {
+    /// Whether these differ from `earlier` only by further addresses and ports.
+    pub fn only_add_to(&self, earlier: &Self) -> bool {
+        let common = |own: &[String], earlier: &[String]| {
+            earlier.iter().filter(|one| own.contains(one)).cloned().collect()
+        };
+        *earlier
+            == Self {
+                http: common(&self.http, &earlier.http),
+                tcp: common(&self.tcp, &earlier.tcp),
+                exclusive: common(&self.exclusive, &earlier.exclusive),
+                serial: common(&self.serial, &earlier.serial),
+                ..self.clone()
+            }
+    }
+
     /// Whether nothing is asked for.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()

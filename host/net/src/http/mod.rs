@@ -1,9 +1,13 @@
 //! HTTP requests through a [`Gate`](crate::Gate). No redirect is followed.
 
 mod error;
+mod keep_alive;
+mod link;
 mod redact;
 mod send;
 
 pub use self::error::{Body, HttpError};
+pub use self::keep_alive::{KEEP_ALIVE, KeepAlive};
+pub use self::link::RequestBody;
 pub use self::redact::HostRange;
 pub use self::send::{Connection, Timeouts, send};

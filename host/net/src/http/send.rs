@@ -1,31 +1,28 @@
 //! Sends one HTTP request. The host's name is resolved once, so the request goes to the same address that was checked.
 
-use std::error::Error;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
+use futures::future::BoxFuture;
 use futures::stream;
-use http::header::HOST;
+use http::header::{CONTENT_LENGTH, HOST, TRANSFER_ENCODING};
 use http::uri::{Authority, Scheme};
-use http::{HeaderValue, Request, Response, Uri};
-use http_body_util::{BodyExt as _, StreamBody};
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
+use http::{HeaderValue, Method, Request, Response, Uri};
+use http_body_util::{BodyExt as _, Empty, StreamBody};
+use hyper::body::Incoming;
 use rustls::ClientConfig;
-use rustls::pki_types::ServerName;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
-use tokio_rustls::TlsConnector;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::error::{Body, HttpError};
+use super::keep_alive::KeepAlive;
+use super::link::{Link, Origin, RequestBody};
 use super::redact;
-use crate::connect::{Stream, reachable};
+use crate::connect::{HANDOVER, reachable};
 use crate::gate::Gate;
 use crate::redact::Redactor;
-use crate::trust::{explain_tls_error, public};
+use crate::trust::public;
 
 /// The default port of HTTPS. Secrets are never sent to it without TLS.
 const HTTPS: u16 = 443;
@@ -48,15 +45,16 @@ fn bounded(timeout: Option<Duration>) -> Duration {
 }
 
 /// The connection of a request. It must be kept while the answer is read, because dropping it closes the connection.
-pub struct Connection(AbortOnDropHandle<hyper::Result<()>>);
+pub struct Connection(Option<AbortOnDropHandle<hyper::Result<()>>>);
 
 impl Connection {
-    /// Waits until the connection is closed.
+    /// Waits until the connection is closed, unless it is kept alive.
     ///
     /// # Errors
     /// If the connection broke.
     pub async fn closed(self) -> Result<(), HttpError> {
-        Ok(self.0.await.map_err(|error| HttpError::Connect(error.into()))??)
+        let Some(task) = self.0 else { return Ok(()) };
+        Ok(task.await.map_err(|error| HttpError::Connect(error.into()))??)
     }
 }
 
@@ -64,14 +62,11 @@ impl Connection {
 ///
 /// # Errors
 /// If no grant allows the request. The gate then has the denial.
-pub fn send<B>(
+pub fn send(
     gate: Arc<Gate>,
-    mut request: Request<B>,
+    mut request: Request<impl RequestBody>,
     timeouts: Timeouts,
-) -> Result<impl Future<Output = Result<(Response<Body>, Connection), HttpError>> + Send, HttpError>
-where
-    B: hyper::body::Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static,
-{
+) -> Result<impl Future<Output = Result<(Response<Body>, Connection), HttpError>> + Send, HttpError> {
     let uri = request.uri();
     let default = if uri.scheme() == Some(&Scheme::HTTP) { 80 } else { HTTPS };
     let authority = uri.authority().ok_or(HttpError::InvalidUri)?;
@@ -91,8 +86,16 @@ where
     }
     Ok(async move {
         let addresses = reachable(&gate, "http", &host, port, bounded(timeouts.connect)).await?;
+        // A kept connection must not lend its certificates to another inquiry.
+        let keep_alive = gate.grants().keep_alive.as_ref().filter(|_| trust.is_none());
         let tls = (default == HTTPS).then(|| trust.unwrap_or_else(public));
-        let (response, connection) = exchange(request, &host, &addresses, timeouts, tls).await?;
+        let route = Route { origin: Origin { host, port, has_tls: tls.is_some() }, addresses, tls, timeouts };
+        address(&mut request)?;
+        let (response, connection) = match keep_alive {
+            Some(kept) if may_be_repeated(&request) => route.reuse(kept, request.map(drop)).await?,
+            Some(kept) => kept.making_way(&route.origin, route.once(request)).await?,
+            None => route.once(request).await?,
+        };
         match added.into_iter().map(|added| added.redactor).reduce(Redactor::and) {
             Some(redactor) => Ok((redact::redact(response, redactor)?, connection)),
             None => Ok((response, connection)),
@@ -100,33 +103,8 @@ where
     })
 }
 
-/// Sends a request to the first address that accepts a connection.
-async fn exchange<B>(
-    mut request: Request<B>,
-    host: &str,
-    addresses: &[SocketAddr],
-    timeouts: Timeouts,
-    tls: Option<Arc<ClientConfig>>,
-) -> Result<(Response<Body>, Connection), HttpError>
-where
-    B: hyper::body::Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static,
-{
-    let connecting = async {
-        let stream = TcpStream::connect(addresses).await.map_err(HttpError::Connect)?;
-        let stream: Box<dyn Stream> = match tls {
-            Some(tls) => {
-                let name = host.trim_matches(['[', ']']).to_owned();
-                let name = ServerName::try_from(name).map_err(HttpError::InvalidName)?;
-                Box::new(TlsConnector::from(tls).connect(name, stream).await.map_err(handshake_error)?)
-            }
-            None => Box::new(stream),
-        };
-        Ok::<_, HttpError>(http1::handshake(TokioIo::new(stream)).await?)
-    };
-    let (mut sender, connection) =
-        timeout(bounded(timeouts.connect), connecting).await.map_err(|_| HttpError::ConnectTimeout)??;
-    let connection = Connection(AbortOnDropHandle::new(tokio::spawn(connection)));
-
+/// Moves the authority of a request from its URI to its `Host` header.
+fn address<B>(request: &mut Request<B>) -> Result<(), HttpError> {
     // Always the granted host, whatever header the guest set: one address may serve many hosts (RFC 9112, 3.2).
     let authority = request.uri().authority().map(Authority::as_str).unwrap_or_default();
     let named = authority.rsplit('@').next().and_then(|host| HeaderValue::from_str(host).ok());
@@ -134,25 +112,86 @@ where
     // Only proxies need scheme and authority here.
     let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
     *request.uri_mut() = path.parse::<Uri>().map_err(|_| HttpError::InvalidUri)?;
-    let response = timeout(bounded(timeouts.first_byte), sender.send_request(request))
-        .await
-        .map_err(|_| HttpError::ReadTimeout)??;
-    let response = response.map(|body| {
-        let frames = stream::try_unfold(body, move |mut body| async move {
-            match timeout(bounded(timeouts.between_bytes), body.frame()).await {
+    Ok(())
+}
+
+/// A server may close a kept connection at any moment, and the request is then sent again (RFC 9112, 9.3.1).
+fn may_be_repeated<B>(request: &Request<B>) -> bool {
+    request.method() == Method::GET
+        && ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|name| request.headers().contains_key(name))
+}
+
+/// The head of an answer, and the connection that brings its body.
+type Asked<B> = Result<(Response<Incoming>, Link<B>), HttpError>;
+
+/// The way to a server whose addresses were checked.
+struct Route {
+    origin: Origin,
+    addresses: Vec<SocketAddr>,
+    tls: Option<Arc<ClientConfig>>,
+    timeouts: Timeouts,
+}
+
+impl Route {
+    /// Sends a request on a connection of its own.
+    async fn once(
+        &self,
+        request: Request<impl RequestBody>,
+    ) -> Result<(Response<Body>, Connection), HttpError> {
+        let (response, link) = self.connect_and_ask(request).await?;
+        Ok((response.map(|body| self.body(body, || ())), Connection(Some(link.task))))
+    }
+
+    /// Sends a request on an idle connection if there is one, and keeps the connection afterwards.
+    async fn reuse(
+        &self,
+        kept: &KeepAlive,
+        request: Request<()>,
+    ) -> Result<(Response<Body>, Connection), HttpError> {
+        let request = request.map(|()| Empty::new());
+        let (response, link) = loop {
+            if let Some(mut link) = kept.take(&self.origin, &self.addresses) {
+                match link.ask(request.clone(), bounded(self.timeouts.first_byte)).await {
+                    Err(HttpError::Protocol(_)) => {}
+                    answer => break (answer?, link),
+                }
+            }
+            match kept.making_way(&self.origin, self.connect_and_ask(request.clone())).await {
+                // Some devices refuse a second client.
+                Err(HttpError::Connect(_) | HttpError::Protocol(_)) if kept.make_way(&self.origin) => {
+                    tokio::time::sleep(HANDOVER).await;
+                }
+                answer => break answer?,
+            }
+        };
+        let (kept, origin) = (kept.clone(), self.origin.clone());
+        Ok((response.map(|body| self.body(body, move || kept.put(origin, link))), Connection(None)))
+    }
+
+    fn connect_and_ask<B: RequestBody>(&self, request: Request<B>) -> BoxFuture<'_, Asked<B>> {
+        // Boxed, because a TLS handshake takes kilobytes, and most polls need none.
+        Box::pin(async move {
+            let opening = Link::open(&self.origin.host, &self.addresses, self.tls.clone());
+            let mut link = timeout(bounded(self.timeouts.connect), opening)
+                .await
+                .map_err(|_| HttpError::ConnectTimeout)??;
+            Ok((link.ask(request, bounded(self.timeouts.first_byte)).await?, link))
+        })
+    }
+
+    /// The body of an answer, with its timeout.
+    fn body(&self, body: Incoming, at_end: impl FnOnce() + Send + 'static) -> Body {
+        let patience = bounded(self.timeouts.between_bytes);
+        let frames = stream::try_unfold((body, at_end), move |(mut body, at_end)| async move {
+            match timeout(patience, body.frame()).await {
                 Err(_) => Err(HttpError::ReadTimeout),
-                Ok(None) => Ok(None),
-                Ok(Some(frame)) => Ok(Some((frame?, body))),
+                Ok(None) => {
+                    at_end();
+                    Ok(None)
+                }
+                Ok(Some(frame)) => Ok(Some((frame?, (body, at_end)))),
             }
         });
         StreamBody::new(frames).boxed_unsync()
-    });
-    Ok((response, connection))
-}
-
-fn handshake_error(error: std::io::Error) -> HttpError {
-    match error.get_ref().and_then(|error| error.downcast_ref()) {
-        Some(error) => HttpError::Untrusted(explain_tls_error(error)),
-        None => HttpError::Tls(error),
     }
 }

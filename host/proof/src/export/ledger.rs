@@ -119,7 +119,7 @@ impl<'a> Ledger<'a> {
         self.add_rounds(members, id, later).await
     }
 
-    /// Later rounds have one entry for each minute. The entries that it stands for prove it only while all of them are kept.
+    /// Many later rounds share an entry. The entries that it stands for prove it only while all of them are kept.
     async fn add_rounds(&self, members: &mut Members, id: &str, mut wanted: BTreeSet<Attempt>) -> Result<()> {
         let mut before = self.size();
         while !wanted.is_empty()

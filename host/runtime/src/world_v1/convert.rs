@@ -77,13 +77,8 @@ pub(super) fn attributes(
 pub(super) fn observation(observation: types::Observation, limit: u64) -> Result<Observation, Failure> {
     let singles = observation.readings.len() as u64;
     let count = singles + observation.series.iter().map(|series| series.values.len() as u64).sum::<u64>();
-    for (what, limit, asked) in
-        [("readings", limit, count), ("single readings", MAX_SINGLE_READINGS, singles)]
-    {
-        if asked > limit {
-            return Err(Failure::ResultLimit { what: what.to_owned(), limit, asked });
-        }
-    }
+    contract::check_limit("readings", count, limit)?;
+    contract::check_limit("single readings", singles, MAX_SINGLE_READINGS)?;
     let mut readings = Vec::with_capacity(observation.readings.len());
     for (index, reading) in observation.readings.into_iter().enumerate() {
         let attributes = if reading.attributes.is_empty() {

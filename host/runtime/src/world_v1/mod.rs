@@ -5,6 +5,7 @@
 mod bindings;
 mod convert;
 mod imports;
+mod large;
 mod reader;
 mod substrate;
 
@@ -121,11 +122,17 @@ impl Instance {
     ) -> Answer<Observation> {
         let calls = self.0.inquisitor_instrument_instrument().session();
         let step = Step { name: name.to_owned(), parameters };
-        let observed = calls.call_observe(&mut *store, session, &step).await?;
+        let observed = match store.data().packed {
+            Some(_) => Box::pin(large::observe(*calls.func_observe().func(), store, session, &step)).await?,
+            None => calls.call_observe(&mut *store, session, &step).await?,
+        };
         let readings = store.data().limits.readings;
         Ok(match observed {
             Ok(observation) => convert::observation(observation, readings).and_then(|observation| {
-                contract::check_observation(&observation, description)?;
+                // A packed observation is checked once it is complete.
+                if store.data().packed.is_none() {
+                    contract::check_observation(&observation, description)?;
+                }
                 Ok(observation)
             }),
             Err(error) => Err(convert::error(error)),

@@ -245,6 +245,14 @@ impl Delimited {
     fn split(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         let Layout { delimiter, comment, .. } = *self.layout;
         record.clear();
+        if let Delimiter::Byte(byte) = delimiter
+            && self.lines.advance_with(|text| {
+                if is_comment(text, delimiter, comment) { None } else { record.split_first_line(text, byte) }
+            })
+        {
+            record.line = self.lines.number();
+            return Ok(true);
+        }
         if !self.lines.advance()? {
             return Ok(false);
         }

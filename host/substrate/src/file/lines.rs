@@ -71,6 +71,21 @@ impl Lines {
         }
     }
 
+    /// Offers the buffered input to `read`, which returns the length of the next line, including its LF, if it has taken the line.
+    /// [`Self::line`] does not show such a line.
+    #[inline]
+    pub(super) fn advance_with(&mut self, read: impl FnOnce(&[u8]) -> Option<usize>) -> bool {
+        let buffer = self.input.buffer();
+        let start = usize::from(self.ended_with_cr && buffer.starts_with(b"\n"));
+        if self.is_held || buffer.get(start) == Some(&0xef) {
+            return false;
+        }
+        let Some(length) = read(&buffer[start..]) else { return false };
+        self.input.consume(start + length);
+        (self.number, self.ended_with_cr) = (self.number + 1, false);
+        true
+    }
+
     /// The line without its end, and without a byte order mark. Files that were appended to each other have several.
     pub(super) fn line(&self) -> &[u8] {
         match self.line.as_slice() {

@@ -90,6 +90,7 @@ pub(super) struct Record {
 }
 
 impl Record {
+    #[inline]
     pub(super) fn clear(&mut self) {
         self.bytes.clear();
         self.fields.clear();
@@ -247,6 +248,39 @@ impl Record {
         false
     }
 
+    /// Makes this empty record that of the first line of a text, in one pass over eight bytes at a time. Returns the length of the
+    /// line with its end. `None` leaves the line to [`Self::split`], because it has a quote, or no LF in sight.
+    #[inline]
+    pub(super) fn split_first_line(&mut self, text: &[u8], delimiter: u8) -> Option<usize> {
+        const ONES: u64 = u64::MAX / 0xff;
+        // Sets the top bit of each byte that is below `bound`, and of a few bytes after those.
+        let below = |word: u64, bound: u8| word.wrapping_sub(ONES * u64::from(bound)) & !word & (ONES << 7);
+        let mut start = 0;
+        'words: for (index, bytes) in text.as_chunks::<8>().0.iter().enumerate() {
+            let word = u64::from_le_bytes(*bytes);
+            let mut marks = below(word, b'"' + 1) | below(word ^ (ONES * u64::from(delimiter)), 1);
+            self.bytes.extend_from_slice(bytes);
+            while marks != 0 {
+                let at = 8 * index + marks.trailing_zeros() as usize / 8;
+                marks &= marks - 1;
+                match text[at..] {
+                    [byte, ..] if byte == delimiter => {
+                        self.fields.push((std::mem::replace(&mut start, at + 1), at));
+                    }
+                    [b'\n', ..] | [b'\r', b'\n', ..] => {
+                        self.fields.push((start, at));
+                        self.bytes.truncate(at);
+                        return Some(at + 1 + usize::from(text[at] == b'\r'));
+                    }
+                    [b'"' | b'\r', ..] => break 'words,
+                    _ => {}
+                }
+            }
+        }
+        self.clear();
+        None
+    }
+
     /// Continues an open quote with the next line. Returns whether a quote is still open.
     pub(super) fn split_more(&mut self, line: &[u8], delimiter: Delimiter) -> bool {
         let (Delimiter::Byte(byte), Some((start, _))) = (delimiter, self.fields.pop()) else { return false };
@@ -318,6 +352,20 @@ mod tests {
             let expected = reader.byte_records().next().unwrap().unwrap();
             let fields: Vec<&[u8]> = (0..record.len()).map(|field| record.get(field)).collect();
             prop_assert_eq!(fields, expected.iter().collect::<Vec<_>>());
+        }
+    }
+
+    #[test]
+    fn one_pass_splits_every_short_line_like_two_passes() {
+        const BYTES: &[u8] = b",-# \"\r\xac";
+        for number in 0..BYTES.len().pow(5) {
+            let mut line = b"2025-".to_vec();
+            line.extend((0..5).map(|place| BYTES[number / BYTES.len().pow(place) % BYTES.len()]));
+            let (mut quick, mut plain) = (Record::default(), Record::default());
+            let length = quick.split_first_line(&[&line[..], b"\r\nnext,line\n"].concat(), b',');
+            assert_eq!(length, (!line.contains(&b'"') && !line.contains(&b'\r')).then_some(12));
+            length.map(|_| plain.split(&line, Delimiter::COMMA));
+            assert_eq!((quick.bytes, quick.fields), (plain.bytes, plain.fields));
         }
     }
 }

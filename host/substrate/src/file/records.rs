@@ -142,6 +142,7 @@ impl FileRecords {
         }
     }
 
+    #[inline]
     fn hold(&mut self, column: usize, held: Held) {
         if self.held[column].replace(held).is_none() {
             let info = &self.dialect.columns[column].info;
@@ -247,6 +248,7 @@ impl FileRecords {
 }
 
 impl Records for FileRecords {
+    #[inline]
     fn advance(&mut self) -> Result<bool, SourceError> {
         let is_there = self.rows.read(&mut self.record, &self.dialect.join)?;
         self.void = None;
@@ -381,6 +383,7 @@ impl Records for FileRecords {
         Ok(bytes)
     }
 
+    #[inline]
     fn accept(&mut self) {
         let mut has_value = self.read.is_empty();
         for (column, read) in &mut self.read {

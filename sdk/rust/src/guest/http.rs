@@ -19,15 +19,20 @@ pub(crate) fn request(request: &Request) -> Result<Response, Error> {
     let until = Until::after(request.timeout);
     let (scheme, authority, path) = parts(&request.url)?;
     let outgoing = outgoing(request, scheme, authority, path)?;
-    let body = outgoing.body().map_err(|()| Error::failed("the request has no body"))?;
+    let has_body = request.method != "GET" || !request.body.is_empty();
+    let body = has_body
+        .then(|| outgoing.body())
+        .transpose()
+        .map_err(|()| Error::failed("the request has no body"))?;
     let future = handle(outgoing, None).map_err(|code| refused(request, authority, &code))?;
-    {
+    if let Some(body) = body {
         let output = body.write().map_err(|()| Error::failed("the body of the request cannot be written"))?;
         if !write(&output, &request.body, until) {
             return Err(silent(request));
         }
+        drop(output);
+        OutgoingBody::finish(body, None).map_err(|code| refused(request, authority, &code))?;
     }
-    OutgoingBody::finish(body, None).map_err(|code| refused(request, authority, &code))?;
     let response = loop {
         match future.get() {
             Some(Ok(response)) => break response.map_err(|code| refused(request, authority, &code))?,

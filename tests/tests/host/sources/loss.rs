@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::peers::postgres;
-use inquisitor_tests::server::{LONG_TIMEOUT, Server};
+use inquisitor_tests::server::{API_KEY, LONG_TIMEOUT, PATIENCE, Server};
 use serde_json::{Value, json};
 
 use super::api::api;
@@ -317,7 +317,7 @@ fn an_mqtt_plugin_with_its_own_client_reads_the_messages_that_came_after_its_las
 }
 
 #[test]
-fn a_rollout_of_the_leader_loses_no_message_of_a_persistent_session() {
+fn edits_and_a_rollout_of_the_leader_lose_no_message_of_a_persistent_session() {
     let Some((_broker, port)) = mosquitto() else { return };
     let broker = format!("127.0.0.1:{port}");
     let feed = Feed::stream("qos1", "mqtt", &broker, "tank", publish_at_least_once);
@@ -327,18 +327,32 @@ fn a_rollout_of_the_leader_loses_no_message_of_a_persistent_session() {
     cluster.run(other, ["tenant", "set", "default", "--allow-tcp", &feed.relay.address]);
     let file = cluster.folder().join("tank.yaml");
     std::fs::write(&file, feed.manifest()).unwrap();
-    let id = cluster.run(other, ["submit", file.to_str().unwrap()]).stdout.lines().next().unwrap().to_owned();
-    let finding = |cluster: &Cluster| {
-        let shown = cluster.run(other, ["inquiry", "findings", &id, "--output", "json"]).stdout;
+    let submit = |options: &[&str]| {
+        cluster
+            .run(other, [&["submit", file.to_str().unwrap()], options].concat())
+            .stdout
+            .lines()
+            .next()
+            .unwrap()
+            .to_owned()
+    };
+    let first = submit(&[]);
+    let finding = |cluster: &Cluster, id: &str| {
+        let shown = cluster.run(other, ["inquiry", "findings", id, "--output", "json"]).stdout;
         serde_json::from_str::<Value>(&shown).unwrap_or_default()["finding"].clone()
     };
     cluster.until("a subscription", || feed.relay.has_client().then_some(()));
     cluster.until("a first reading", || {
         (feed.send)(NORMAL);
-        (finding(&cluster)["verdict"] == "VERIFIED").then_some(())
+        (finding(&cluster, &first)["verdict"] == "VERIFIED").then_some(())
     });
-    // More messages than a broker sends without acknowledgements, while the leader stops and afterwards.
+    // More messages than a broker sends without acknowledgements, during two edits, while the leader stops, and afterwards.
     let send = || (0..50).for_each(|_| publish_at_least_once(&broker, "tank-qos1", "2"));
+    let [second, id] = std::thread::scope(|scope| {
+        scope.spawn(send);
+        [(); 2].map(|()| submit(&["--replace"]))
+    });
+    cluster.until_concluded(other, &[first, second]);
     std::thread::scope(|scope| {
         scope.spawn(send);
         cluster.stop(leader);
@@ -346,10 +360,19 @@ fn a_rollout_of_the_leader_loses_no_message_of_a_persistent_session() {
     send();
     cluster.until("the end", || (cluster.run(other, ["inquiry", "cancel", &id]).code == 0).then_some(()));
     cluster.until_concluded(other, std::slice::from_ref(&id));
-    let finding = finding(&cluster);
+    let finding = finding(&cluster, &id);
     assert_eq!((&finding["verdict"], &finding["losses"]), (&json!("VERIFIED"), &Value::Null), "{finding:#}");
-    let readings =
-        cluster.run(other, ["inquiry", "readings", &id, "--limit", "1000", "--output", "json"]).json();
-    let twos = readings.as_array().unwrap().iter().filter(|reading| reading["value"] == 2.0);
-    assert_eq!(twos.count(), 100, "{readings:#}");
+    let path = format!("/v1/inquiries/{id}/readings?format=csv");
+    let request = inquisitor_tests::http::Request {
+        method: "GET",
+        path: &path,
+        headers: &[("X-Inquisitor-Key", API_KEY)],
+        body: b"",
+    };
+    let table = String::from_utf8(
+        inquisitor_tests::http::ask(cluster.address(other), &request, PATIENCE).unwrap().body,
+    )
+    .unwrap();
+    let values = crate::series::column(&table, "value");
+    assert_eq!(values.iter().filter(|value| value.parse() == Ok(2.0)).count(), 150, "{table}");
 }

@@ -230,7 +230,17 @@ pub(crate) type ReadIndexReply = Result<Option<u64>, String>;
 
 /// The leader leases an attempt to the asked member. The rest of what the attempt needs is in the state, under the inquiry's
 /// id, once the log is applied up to this index.
-pub(crate) type StepOrder = (Assignment, Option<u64>);
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StepOrder {
+    pub(crate) assignment: Assignment,
+    pub(crate) applied: Option<u64>,
+    /// See [`Assignment::predecessor`].
+    #[serde(
+        deserialize_with = "crate::storage::encoding::last_if_there",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub(crate) predecessor: Option<String>,
+}
 
 /// How many attempts a member takes, or why none now.
 pub(crate) type OfferReply = Result<Offer, String>;

@@ -30,10 +30,10 @@ pub(crate) fn begin(
     node: &Arc<Node>,
     running: &Running,
     from: u64,
-    (assignment, applied): StepOrder,
+    order: StepOrder,
 ) -> Result<Payload, Response> {
     let refuse = |why: String| Err(Response::refuse(Refusal::Busy, why));
-    let term = assignment.token.term;
+    let term = order.assignment.token.term;
     if !is_led(running, from, term) {
         return refuse(format!(
             "only the leader leases steps, and this member knows of another than the one of term {term}"
@@ -44,7 +44,7 @@ pub(crate) fn begin(
         Err(why) => return refuse(why),
     };
     let (sender, frames) = stream::open();
-    let attempt = attempt(node.clone(), worker, from, (assignment, applied), sender.on_message());
+    let attempt = attempt(node.clone(), worker, from, order, sender.on_message());
     tokio::spawn(sender.send(attempt));
     Ok(frames)
 }
@@ -54,9 +54,10 @@ async fn attempt(
     node: Arc<Node>,
     worker: Arc<dyn Worker>,
     from: u64,
-    (assignment, applied): StepOrder,
+    StepOrder { mut assignment, applied, predecessor }: StepOrder,
     on_message: OnMessage,
 ) -> Result<StepRecord, Lost> {
+    assignment.predecessor = predecessor;
     let term = assignment.token.term;
     let run = async {
         until_known(&node, &assignment.inquiry, applied).await?;

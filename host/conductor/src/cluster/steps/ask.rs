@@ -97,7 +97,11 @@ impl Executor for Member {
         let lost = |error: &dyn std::fmt::Display| Lost::unstarted(error.to_string());
         let running = self.node.running().ok_or_else(|| Lost::unstarted("this member has stopped"))?;
         // The lease is applied here, so all that the attempt needs is in the log up to this index.
-        let order: StepOrder = (assignment.clone(), *self.node.published.applied.borrow());
+        let order = StepOrder {
+            assignment: assignment.clone(),
+            applied: *self.node.published.applied.borrow(),
+            predecessor: assignment.predecessor.clone(),
+        };
         let head = self.links.head(running.id, self.target.id);
         let body = wire::encode(&head, &order, &[]).map_err(|error| lost(&error))?;
         // The whole answer has no size limit, since it lasts as long as the attempt; each frame has one.

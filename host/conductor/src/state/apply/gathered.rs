@@ -1,7 +1,7 @@
 //! One ledger entry for many rounds. Otherwise continuous inquiries would fill the ledger: a thousand meters that are read
 //! each second make 86 million records a day.
 //!
-//! Entries about later rounds go into a small Merkle tree of their inquiry. Once a minute, and at the end of the inquiry,
+//! Entries about later rounds go into a small Merkle tree of their inquiry. Every few minutes, and at the end of the inquiry,
 //! the ledger gets one entry with the root of that tree. The gathered entries are kept about as long as the rounds, so that
 //! each can be proved.
 
@@ -17,7 +17,7 @@ use crate::state::record::GatheredRow;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// Most old entries that are removed when one is added. More than one, so that the surplus of a long minute is removed too.
+/// Most old entries that are removed when one is added. More than one, so that the surplus of a large tree is removed too.
 const REMOVED_AT_ONCE: u64 = 2;
 
 /// Most entries that one ledger entry stands for, so that a proof of it can hold them all.

@@ -1,6 +1,6 @@
 //! Leases and records of steps.
 
-use inquisitor_journal::{Applied, Refusal, Token};
+use inquisitor_journal::{Applied, DataFormat, Refusal, Token};
 
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::outcome::{Outcome, already_done, no_such_inquiry, refused};
@@ -10,7 +10,8 @@ use crate::command::entry::Note;
 use crate::command::parts::RepeatedSteps;
 use crate::error::{ConductorError, Result};
 use crate::raft::TRACKS_UNREAD_ROWS;
-use crate::state::keys::{record_key, round_key, step_key};
+use crate::state::head::read_format;
+use crate::state::keys::{prefix_end, record_key, round_key, step_key};
 use crate::state::record::{InquiryRow, InquiryStage, RecordRow, StepRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
@@ -163,12 +164,20 @@ fn prune(
         return Ok(Note::None);
     }
     let prefix = step_key(inquiry, step);
-    let oldest = rows.starting_with(Table::Records, &prefix, 1)?.pop();
-    let round = oldest
-        .and_then(|(key, _)| key[prefix.len()..].first_chunk().copied())
-        .map(u32::from_be_bytes)
-        .ok_or_else(|| ConductorError::damaged("the state", "the records of a step are missing"))?;
-    rows.delete_starting_with(Table::Records, &round_key(inquiry, step, round))?;
+    let mut round = leased.pruned.map_or(0, |round| round + 1);
+    // Rounds are seldom missed, so the next number is tried first.
+    let mut oldest = rows.starting_with(Table::Records, &round_key(inquiry, step, round), usize::MAX)?;
+    if oldest.is_empty() {
+        round = rows
+            .range(Table::Records, &round_key(inquiry, step, round), &prefix_end(&prefix), 1, false)?
+            .pop()
+            .and_then(|(key, _)| key[prefix.len()..].first_chunk().copied())
+            .map(u32::from_be_bytes)
+            .ok_or_else(|| ConductorError::damaged("the state", "the records of a step are missing"))?;
+        oldest = rows.starting_with(Table::Records, &round_key(inquiry, step, round), usize::MAX)?;
+    }
+    oldest.iter().try_for_each(|(key, _)| rows.delete(Table::Records, key))?;
+    leased.pruned = (leased.pruned.is_some() || read_format(rows)? >= DataFormat::V9).then_some(round);
     leased.kept -= 1;
     Ok(Note::Pruned(round))
 }

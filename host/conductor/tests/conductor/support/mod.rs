@@ -264,6 +264,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         recording: None,
         logs: None,
         state: None,
+        subscription: None,
         denials: Vec::new(),
         started: 2_500_000_000,
         ended: 3_000_000_000,

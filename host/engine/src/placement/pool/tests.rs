@@ -19,7 +19,7 @@ fn offer(pool: &Pool, name: &str, slots: u32, busy: u32) {
 }
 
 fn own(slots: usize) -> OwnSlots {
-    OwnSlots { slots, in_flight: 0 }
+    OwnSlots { slots, in_flight: 0, is_only_tenant: false }
 }
 
 fn name(slot: &Slot) -> &str {
@@ -63,7 +63,7 @@ fn a_host_that_is_alone_runs_everything_itself() {
 fn calls_that_nobody_placed_take_places_too() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "b", 1, 0);
-    let slot = pool.try_slot("a", OwnSlots { slots: 4, in_flight: 4 }, &Affinity::Any).unwrap();
+    let slot = pool.try_slot("a", OwnSlots { in_flight: 4, ..own(4) }, &Affinity::Any).unwrap();
     assert_eq!(name(&slot), "b");
 }
 
@@ -97,7 +97,7 @@ async fn who_waits_gets_the_place_that_becomes_free() {
 async fn who_waits_for_executors_that_go_runs_here() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "b", 1, 1);
-    let mut waiting = Box::pin(pool.slot("a", || OwnSlots { slots: 1, in_flight: 1 }, &Affinity::Any));
+    let mut waiting = Box::pin(pool.slot("a", || OwnSlots { in_flight: 1, ..own(1) }, &Affinity::Any));
     assert!(waiting.as_mut().now_or_never().is_none());
     pool.withdraw("b");
     assert_eq!(name(&waiting.await), "here");

@@ -5,7 +5,7 @@
 //! inquiry has ended, `end` is sent and the stream closes.
 //!
 //! Live events have no id: `log`, `progress`, and the results of later rounds of a continuous inquiry, which share one
-//! ledger entry a minute. A client that reads too slowly loses some of them.
+//! ledger entry every few minutes. A client that reads too slowly loses some of them.
 
 mod types;
 

@@ -9,8 +9,7 @@ use crate::queries::inquiries::{InquirySummary, LogItem};
 /// entry lacks are left out. The whole entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
 pub struct DurableEvent {
-    /// Position in the ledger. Left out for later rounds of a continuous inquiry, which share one entry `rounds-recorded` a
-    /// minute.
+    /// Position in the ledger. Left out for later rounds of a continuous inquiry, which share entries `rounds-recorded`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
     /// When (RFC 3339).

@@ -56,6 +56,10 @@ impl<P: Protocol> Connector for Broker<P> {
         self.listeners.leave(inquiry, leaving);
     }
 
+    fn pass_on(&self, from: (&str, usize), to: (&str, usize)) {
+        self.listeners.pass_on(from, to);
+    }
+
     fn forget(&self, inquiry: &str) {
         self.listeners.close(inquiry);
     }

@@ -98,7 +98,8 @@ async fn messages<P: Protocol>(
     };
     let (listener, leaving) = listeners.of(inquiry, position, asked);
     let connected = listener.connect::<P>(context, endpoint, asked, leaving == Some(Leaving::ForGood)).await;
-    if round == 0 && connected.is_ok() {
+    let is_first = round == 0 && listener.begun_by == inquiry.id;
+    if is_first && connected.is_ok() {
         let _ = tokio::time::timeout(asked.window, listener.has_enough.cancelled()).await;
     }
     let handover = match leaving {
@@ -112,7 +113,7 @@ async fn messages<P: Protocol>(
         (Some(rows), _) => Ok((rows, losses)),
         (None, Err(failure)) => Err(ReadError { failure, losses }),
         // Messages may be rarer than rounds. The finding says how long an instrument has been silent.
-        (None, Ok(())) if round > 0 && !matches!(outcome, Outcome::Unused(_)) => {
+        (None, Ok(())) if !is_first && !matches!(outcome, Outcome::Unused(_)) => {
             Ok((Spool::new()?.finish().await?, losses))
         }
         (None, Ok(())) => Err(ReadError { failure: no_rows(endpoint, asked, outcome), losses }),

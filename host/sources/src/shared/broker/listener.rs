@@ -47,6 +47,8 @@ pub(super) struct Listener {
     link: Mutex<Link>,
     /// Cancelled once the rows have arrived that end the first round's window early.
     pub(super) has_enough: CancellationToken,
+    /// The inquiry that began to listen. A successor may have inherited the listener.
+    pub(super) begun_by: String,
 }
 
 enum Link {
@@ -72,13 +74,14 @@ impl Listeners {
         asked: &Topics,
     ) -> (Arc<Listener>, Option<Leaving>) {
         let new = || {
-            let digest = inquisitor_manifest::digest(format!("{} {step}", inquiry.id).as_bytes());
+            let digest = inquisitor_manifest::digest(inquiry.subscription(step).as_bytes());
             let inbox = inquiry.steps.get(&step).map(|state| Inbox::after(state, inquiry.submitted));
             Arc::new(Listener {
                 session: asked.client_id(&digest),
                 inbox: Arc::new(Mutex::new(inbox.unwrap_or_default())),
                 link: Mutex::new(Link::Down),
                 has_enough: CancellationToken::new(),
+                begun_by: inquiry.id.clone(),
             })
         };
         let mut all = self.0.lock();
@@ -102,6 +105,13 @@ impl Listeners {
 
     pub(crate) fn leave(&self, inquiry: &str, leaving: Leaving) {
         self.0.lock().entry(inquiry.to_owned()).or_default().leaving = Some(leaving);
+    }
+
+    pub(crate) fn pass_on(&self, from: (&str, usize), to: (&str, usize)) {
+        let mut all = self.0.lock();
+        if let Some(listener) = all.get_mut(from.0).and_then(|own| own.steps.remove(&from.1)) {
+            all.entry(to.0.to_owned()).or_default().steps.insert(to.1, listener);
+        }
     }
 
     /// Stop listening for an inquiry.

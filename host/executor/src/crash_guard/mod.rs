@@ -1,20 +1,24 @@
 //! Recognizes work that crashes the host, and gives it up after the second crash.
 //!
-//! Work leaves a marker file while it runs. If the file already exists when the work begins, the host crashed during an earlier run, and
+//! Work leaves a marker on the disk while it runs. If an earlier process has left that marker, the host crashed during an earlier run, and
 //! the work is a suspect. Other work may have run beside it, so only a crash while a suspect ran alone proves anything. Suspects therefore
 //! run one at a time, taking turns by tenant.
 //!
 //! No suspect waits for ever: after two seconds the next one begins too. That time doubles after each crash, so slow work is found as
-//! well. The files are not synced, because a power failure says nothing about a step.
+//! well.
 
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
+mod markers;
+
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_resources::shares::Shares;
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tokio_util::task::AbortOnDropHandle;
+
+use self::markers::{Marker, Markers};
 
 /// Work is given up after this many crashes.
 const MAX_CRASHES: u32 = 2;
@@ -22,13 +26,11 @@ const MAX_CRASHES: u32 = 2;
 const ALONE: Duration = Duration::from_secs(2);
 /// The time alone doubles so many times at most.
 const MAX_DOUBLINGS: u32 = 10;
-/// Older markers are of work that nobody runs any more.
-const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 3600);
 
 /// Guards the work of one host.
 pub struct CrashGuard {
     /// `None` if nobody restarts this host by itself.
-    folder: Option<PathBuf>,
+    markers: Option<Arc<Mutex<Markers>>>,
     /// One slot, for the suspect that runs alone.
     alone: Shares,
     /// Each suspect that runs has a clone.
@@ -37,28 +39,26 @@ pub struct CrashGuard {
 
 /// Work that runs, until this is dropped.
 pub struct Guarded {
-    file: Option<PathBuf>,
+    _line: Option<Arc<Line>>,
     /// For a suspect: what ends its time alone.
     _suspect: Option<(AbortOnDropHandle<()>, Arc<()>)>,
 }
 
-/// The content of a marker file.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct Marker {
-    /// Hosts that crashed while the work ran, including this one if it crashes.
-    crashes: u32,
-    /// Whether no other suspect ran.
-    was_alone: bool,
-}
+/// The line of a marker, which is removed when this is dropped.
+struct Line(Arc<Mutex<Markers>>, usize);
 
 impl CrashGuard {
     pub(crate) fn new(folder: Option<PathBuf>) -> Self {
-        if let Some(folder) = &folder
-            && let Err(error) = std::fs::create_dir_all(folder).and_then(|()| remove_old(folder))
-        {
-            tracing::warn!(folder = %folder.display(), %error, "steps that end this host will not be recognised");
+        let markers = folder.and_then(|folder| {
+            Markers::open(&folder).inspect_err(|error| {
+tracing::warn!(folder = %folder.display(), %error, "steps that end this host will not be recognised");
+}).ok()
+        });
+        Self {
+            markers: markers.map(|markers| Arc::new(Mutex::new(markers))),
+            alone: Shares::new(1),
+            suspects: Arc::default(),
         }
-        Self { folder, alone: Shares::new(1), suspects: Arc::default() }
     }
 
     /// Notes that a tenant's work of this name begins. `elsewhere` counts the other hosts that crashed on it. A suspect waits until it may run
@@ -67,90 +67,43 @@ impl CrashGuard {
     /// # Errors
     /// The number of hosts that crashed on it, if that is too many.
     pub async fn begin(&self, tenant: &str, name: &[&str], elsewhere: u32) -> Result<Guarded, u32> {
-        let Some(folder) = &self.folder else { return Ok(Guarded { file: None, _suspect: None }) };
+        let Some(markers) = &self.markers else { return Ok(Guarded { _line: None, _suspect: None }) };
         let mut hash = Sha256::new();
         for part in name {
             hash.update((part.len() as u64).to_le_bytes());
             hash.update(part);
         }
-        let file = folder.join(hex::encode(&hash.finalize()[..16]));
-        let here = Marker::read(&file);
+        let name = hex::encode(&hash.finalize()[..16]);
+        let here = markers.lock().left(&name);
         // This host may be one of those that others count.
         let crashes = here.crashes.max(elsewhere);
         if elsewhere >= MAX_CRASHES || (here.was_alone && crashes >= MAX_CRASHES) {
             return Err(crashes);
         }
         let slot = if crashes > 0 { Some(self.alone.wait(Some(tenant), 1).await) } else { None };
-        let mut marker = Marker {
+        let marker = Marker {
             crashes: crashes + 1,
             was_alone: slot.is_some() && Arc::strong_count(&self.suspects) == 1,
         };
-        if let Err(error) = std::fs::write(&file, marker.to_string()) {
-            tracing::warn!(%error, "cannot note that a step runs");
-        }
+        let line = Arc::new(Line(markers.clone(), markers.lock().add(&name, marker)));
         let suspect = slot.map(|slot| {
-            let file = file.clone();
+            let line = Arc::downgrade(&line);
             let others_begin = async move {
                 tokio::time::sleep(ALONE * 2u32.pow((crashes - 1).min(MAX_DOUBLINGS))).await;
-                marker.was_alone = false;
-                // Not created anew: the work may end at this moment.
-                let opened = std::fs::OpenOptions::new().write(true).truncate(true).open(file);
-                if let Err(error) = opened.and_then(|mut file| file.write_all(marker.to_string().as_bytes()))
-                {
-                    tracing::debug!(%error, "cannot note that a step runs beside others");
+                if let Some(line) = line.upgrade() {
+                    line.0.lock().set(line.1, &name, Marker { was_alone: false, ..marker });
                 }
                 drop(slot);
             };
             (AbortOnDropHandle::new(tokio::spawn(others_begin)), self.suspects.clone())
         });
-        Ok(Guarded { file: Some(file), _suspect: suspect })
+        Ok(Guarded { _line: Some(line), _suspect: suspect })
     }
 }
 
-fn remove_old(folder: &Path) -> std::io::Result<()> {
-    for marker in std::fs::read_dir(folder)? {
-        let marker = marker?;
-        if marker.metadata()?.modified()?.elapsed().is_ok_and(|age| age > MAX_AGE) {
-            std::fs::remove_file(marker.path())?;
-        }
-    }
-    Ok(())
-}
-
-impl Marker {
-    /// The marker of nearly all work. Its file is empty, so that it takes no block of the disk.
-    const FIRST: Self = Self { crashes: 1, was_alone: false };
-
-    fn read(file: &Path) -> Self {
-        let Ok(text) = std::fs::read_to_string(file) else { return Self::default() };
-        if text.is_empty() {
-            return Self::FIRST;
-        }
-        let (crashes, was_alone) = match text.strip_suffix(" alone") {
-            Some(crashes) => (crashes, true),
-            None => (text.as_str(), false),
-        };
-        crashes.parse().map_or_else(|_| Self::default(), |crashes| Self { crashes, was_alone })
-    }
-}
-
-impl std::fmt::Display for Marker {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if *self == Self::FIRST {
-            return Ok(());
-        }
-        write!(f, "{}{}", self.crashes, if self.was_alone { " alone" } else { "" })
-    }
-}
-
-impl Drop for Guarded {
+impl Drop for Line {
     fn drop(&mut self) {
-        if let Some(file) = &self.file {
-            // A file that stays would count a crash that did not happen.
-            if let Err(error) = std::fs::remove_file(file) {
-                tracing::warn!(%error, "cannot note that a step has ended");
-            }
-        }
+        self.0.lock().remove(self.1);
     }
 }
 

@@ -1,0 +1,168 @@
+//! Passes connections and the state of instruments to the inquiry that takes over at an edit.
+//!
+//! Both inquiries run on the leader. The successor asks before its first round, and the predecessor answers after its last one. If they
+//! miss each other, as when the leader changes at that moment, the successor opens its instruments anew.
+
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+use inquisitor_journal::{Inquiry, KeptState};
+use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
+use inquisitor_manifest::spec::PreflightCheck;
+use inquisitor_sources::keeps_listening;
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+
+use super::ending::{has_waiting_messages, last_rounds};
+use crate::error::EngineError;
+use crate::placement::Home;
+use crate::run::{Inherited, Progress, Run};
+
+/// How long a predecessor waits for the request, and then for the last rounds of its listeners.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Where successors reach the inquiries that this host drives, by id.
+#[derive(Default)]
+pub(crate) struct Successions(Mutex<HashMap<String, oneshot::Sender<Request>>>);
+
+pub(crate) struct Request {
+    successor: Inquiry,
+    answer: oneshot::Sender<Vec<Passed>>,
+}
+
+/// A step that the edit leaves alone.
+struct Passed {
+    /// In the successor's plan.
+    position: usize,
+    state: Option<KeptState>,
+    home: Option<Home>,
+    subscription: Option<String>,
+}
+
+impl Successions {
+    /// The request of this inquiry's successor, once there is one.
+    pub(crate) fn expect(&self, id: &str) -> oneshot::Receiver<Request> {
+        let ((sender, request), mut all) = (oneshot::channel(), self.0.lock());
+        all.retain(|_, sender| !sender.is_closed());
+        all.insert(id.to_owned(), sender);
+        request
+    }
+
+    /// Takes over what the predecessor passes on, if the inquiry has one and has not begun.
+    pub(crate) async fn inherit(
+        &self,
+        run: &mut Run<'_>,
+        progress: &mut Progress,
+    ) -> Result<(), EngineError> {
+        if !run.journal.keeps_series() {
+            return Ok(());
+        }
+        let Some(takeover) = run.journal.lineages()?.lineage(&run.inquiry.id).await?.0.takeover else {
+            return Ok(());
+        };
+        let sender = self.0.lock().remove(&takeover.predecessor);
+        let Some(sender) = sender.filter(|_| run.inquiry.steps.is_empty()) else { return Ok(()) };
+        let (answer, passed) = oneshot::channel();
+        drop(sender.send(Request { successor: run.inquiry.clone(), answer }));
+        for Passed { position, state, home, subscription } in passed.await.unwrap_or_default() {
+            progress.set_state(&run.inquiry.plan.steps[position], state);
+            run.homes.get_mut().extend(home.map(|home| (position, home)));
+            run.inherited
+                .insert(position, Inherited { predecessor: takeover.predecessor.clone(), subscription });
+        }
+        Ok(())
+    }
+}
+
+/// Passes the unchanged steps on, if the inquiry has a successor. Returns their positions.
+pub(super) async fn pass_on(
+    run: &Run<'_>,
+    progress: &mut Progress,
+    request: oneshot::Receiver<Request>,
+) -> Result<BTreeSet<usize>, EngineError> {
+    let (id, plan) = (&run.inquiry.id, &run.inquiry.plan);
+    if !run.journal.keeps_series() || run.journal.lineages()?.lineage(id).await?.0.successor.is_none() {
+        return Ok(BTreeSet::new());
+    }
+    let Ok(Ok(Request { successor, answer })) = timeout(PATIENCE, request).await else {
+        return Ok(BTreeSet::new());
+    };
+    let mut unchanged = unchanged(run.inquiry, &successor);
+    unchanged.retain(|own, _| {
+        !(has_waiting_messages(plan, &plan.steps[*own]) && is_tested(&successor.plan, &plan.steps[*own]))
+    });
+    let listens = |position: usize| keeps_listening(plan, &plan.steps[position]);
+    match timeout(
+        PATIENCE,
+        last_rounds(run, progress, |position| unchanged.contains_key(&position) && listens(position)),
+    )
+    .await
+    {
+        Ok(recorded) => recorded?,
+        Err(_) => unchanged.retain(|position, _| !listens(*position)),
+    }
+    for (own, step) in plan.steps.iter().enumerate() {
+        // Many devices take one client, so an open session must not be in the way of a new one.
+        if unchanged.contains_key(&own) && !is_tested(&successor.plan, step) {
+            run.executor.pass_session(id, &successor.id, &step.name);
+        } else if !has_waiting_messages(plan, step) {
+            run.executor.close_session(id, &step.name);
+        }
+    }
+    let pass = |(&own, &position): (&usize, &usize)| {
+        run.executor.sources().pass_on((id, own), (&successor.id, position));
+        let subscription = listens(own)
+            .then(|| run.inherited_subscription(own).unwrap_or_else(|| run.inquiry.subscription(own)));
+        Passed {
+            position,
+            state: progress.state(&plan.steps[own]),
+            home: run.homes.lock().remove(&own),
+            subscription,
+        }
+    };
+    if answer.send(unchanged.iter().map(pass).collect()).is_err() {
+        run.executor.forget(&successor.id);
+    }
+    Ok(unchanged.into_keys().collect())
+}
+
+/// Whether a plan opens the instrument of a step for a self-test.
+fn is_tested(plan: &Plan, step: &PlannedStep) -> bool {
+    plan.preflight.contains(&PreflightCheck::InstrumentAvailability)
+        || plan.steps.iter().any(|other| {
+            matches!(other.action, Action::SelfTest { .. })
+                && other.action.instrument() == step.action.instrument()
+        })
+}
+
+/// The repeated steps that call the same instrument in the same way: their new positions by their old ones.
+fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
+    let call = |Inquiry { plan, .. }: &Inquiry, step: &PlannedStep| {
+        plan.probe_interval(step)?;
+        let instrument = plan.instruments.get(step.action.instrument()?)?.clone();
+        let instrument = PlannedInstrument {
+            script_line: None,
+            probe_interval: None,
+            calibrations: Vec::new(),
+            ..instrument
+        };
+        Some((
+            instrument,
+            step.action.clone(),
+            step.at_most_once,
+            plan.source_of_step(step).cloned(),
+            plan.limits.clone(),
+        ))
+    };
+    let positions: HashMap<&str, usize> =
+        after.plan.steps.iter().enumerate().map(|(at, step)| (step.name.as_str(), at)).collect();
+    let pair = |(own, step): (usize, &PlannedStep)| {
+        let position = *positions.get(step.name.as_str())?;
+        (call(before, step)? == call(after, &after.plan.steps[position])?).then_some((own, position))
+    };
+    // An open session keeps its grants and limits. So an edit may add the address of a new device, and must take nothing away.
+    let (old, new) = (&before.plan.capabilities, &after.plan.capabilities);
+    let keeps_grants = new.only_add_to(old) && before.bounds.limits == after.bounds.limits;
+    before.plan.steps.iter().enumerate().filter(|_| keeps_grants).filter_map(pair).collect()
+}

@@ -1,0 +1,116 @@
+//! The disk space that a watch takes for good, on a simulated clock.
+
+#![allow(clippy::print_stdout, reason = "it prints what it measured")]
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use inquisitor_engine::{Drive, Engine};
+use inquisitor_executor::{ExecutorConfig, LocalExecutor};
+use inquisitor_findings::reading::{Observation, Reading, Value};
+use inquisitor_journal::events::Silent;
+use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
+use inquisitor_journal::{
+    AttemptStore as _, Command, DataFormat, Journal as _, LineageStore as _, StepRecord, StepResult,
+};
+use inquisitor_runtime::{Runtime, RuntimeConfig};
+use tokio::runtime::Handle;
+
+use crate::bridge::{Bridge, on};
+use crate::seasons::{MINUTE, START, drawn};
+use crate::support::{open, submit};
+
+/// Each answers a few milliseconds late, with one decimal and 1 K of noise.
+struct Sensors;
+
+#[async_trait]
+impl Executor for Sensors {
+    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+        let noise = drawn(assignment.step as u64, assignment.round.into(), 5_000_000);
+        let (time, value) = (
+            START + i64::from(assignment.round) * MINUTE + noise,
+            Value::Number((45 + noise % 10) as f64 / 10.0),
+        );
+        let reading = Reading {
+            quantity: "t".into(),
+            value,
+            unit: "Cel".into(),
+            uncertainty: Some(0.3 / 3_f64.sqrt()),
+            confidence: 1.0,
+            time: None,
+            attributes: Default::default(),
+        };
+        Ok(StepRecord::without_call(
+            StepResult::Inline(Observation { readings: vec![reading], series: Vec::new() }),
+            time,
+            time,
+        ))
+    }
+}
+
+/// The bytes of the ledger's rows, of all rows and of blobs.
+async fn stored(journal: &Bridge) -> [u64; 3] {
+    let member = journal.member.clone();
+    let status =
+        on(&journal.real, async move { member.snapshot().await.and(member.sizes().await).unwrap() }).await;
+    [status.ledger_bytes, status.state_used_bytes, status.blob_bytes]
+}
+
+/// What a watch of ten sensors adds on its second day, when its histories are full.
+async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
+    let folder = tempfile::tempdir().unwrap();
+    let data = folder.path().join("data");
+    let journal = Arc::new(Bridge {
+        real: real.clone(),
+        member: Arc::new(on(real, async move { open(&data).await }).await),
+    });
+    let others = String::from_iter(
+        (1..10).map(|id| format!("  - {{ type: gone, id: s{id}, probeInterval: 1min }}\n")),
+    );
+    let questions = "requirements: [{ quantity: t, unit: Cel, min: 2, max: 8, of: each_instrument }]\nperiod: day\ntime_zone: UTC";
+    let mut plan = inquisitor_testing::plan(", probeInterval: 1min", &(others + questions));
+    let blob = journal.put_blob(b"manifest and component".to_vec()).await.unwrap();
+    plan.instruments.values_mut().for_each(|instrument| instrument.digest.clone_from(&blob));
+    let mut submission = submit("it", &blob, plan);
+    if let Command::Submit { at, .. } = &mut submission {
+        *at = START;
+    }
+    journal.use_format(DataFormat::V9).await.and(journal.propose(submission).await).unwrap();
+
+    let runtime = Runtime::new(RuntimeConfig::new(folder.path().join("cache"))).unwrap();
+    let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new("a") };
+    let engine = Engine::simulated(
+        journal.clone(),
+        Arc::new(LocalExecutor::new(journal.clone(), runtime, Arc::default(), config)),
+        START,
+    );
+    engine.pool().offer("sensors", Arc::new(Sensors), Offer { slots: 100, busy: 0 });
+    let measure = async {
+        tokio::time::sleep(Duration::from_secs(12 * 3600)).await;
+        let before = stored(&journal).await;
+        tokio::time::sleep(Duration::from_secs(24 * 3600)).await;
+        let after = stored(&journal).await;
+        assert_eq!(journal.periods("it", 0..i64::MAX, 1).await.unwrap()[0].readings, 14_400);
+        [0, 1, 2].map(|part| after[part] - before[part])
+    };
+    tokio::select! {
+        ended = engine.drive("it", Arc::new(Silent), Drive::continuous()) => panic!("{:?}", ended.map(|inquiry| inquiry.status)),
+        grown = measure => grown,
+    }
+}
+
+#[test]
+#[ignore = "slow: simulates a day and a half of ten sensors"]
+fn a_hundred_sensors_take_less_than_a_gigabyte_a_year() {
+    let real = tokio::runtime::Runtime::new().unwrap();
+    let paused =
+        tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
+    let [ledger, rows, blobs] =
+        paused.block_on(growth_of_a_day(real.handle())).map(|bytes| bytes * 10 * 365 / 1_000_000);
+    println!(
+        "ten such watches, in MB a year: {rows} of rows, including {ledger} of the ledger, and {blobs} of blobs"
+    );
+    // Pages of the state's file may be half empty.
+    assert!(2 * rows + blobs < 1000);
+}

@@ -1,0 +1,95 @@
+//! The markers of running work, as lines of one file. Overwriting a line costs far less than creating and removing a file.
+//!
+//! The file is not synced, because a power failure says nothing about a step.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+
+use inquisitor_journal::now;
+
+/// The length of every line. It divides the size of a page, so that a crash never tears a line.
+const LINE: usize = 128;
+/// Older markers are of work that nobody runs any more. In nanoseconds.
+const MAX_AGE: i64 = 30 * 86_400_000_000_000;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Marker {
+    /// Hosts that crashed while the work ran, including this one if it crashes.
+    pub(super) crashes: u32,
+    /// Whether no other suspect ran.
+    pub(super) was_alone: bool,
+}
+
+pub(super) struct Markers {
+    file: File,
+    /// The markers that earlier processes left, with their lines, by the name of the work.
+    left: HashMap<String, (usize, Marker)>,
+    free: Vec<usize>,
+    lines: usize,
+}
+
+impl Markers {
+    pub(super) fn open(folder: &Path) -> io::Result<Self> {
+        std::fs::create_dir_all(folder)?;
+        let mut file = File::options()
+            .read(true)
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .open(folder.join("markers"))?;
+        let mut bytes = Vec::new();
+        file.read_to_end(&mut bytes)?;
+        let mut markers = Self { file, left: HashMap::new(), free: Vec::new(), lines: bytes.len() / LINE };
+        for (line, text) in bytes.chunks_exact(LINE).enumerate() {
+            match parse(text).filter(|(name, _)| !markers.left.contains_key(*name)) {
+                Some((name, marker)) => drop(markers.left.insert(name.to_owned(), (line, marker))),
+                None => markers.remove(line),
+            }
+        }
+        Ok(markers)
+    }
+
+    /// The marker that an earlier process left for this work.
+    pub(super) fn left(&self, name: &str) -> Marker {
+        self.left.get(name).map(|(_, marker)| *marker).unwrap_or_default()
+    }
+
+    /// Marks work as running, in place of the marker that was left. Returns its line.
+    pub(super) fn add(&mut self, name: &str, marker: Marker) -> usize {
+        let line =
+            self.left.remove(name).map(|(line, _)| line).or_else(|| self.free.pop()).unwrap_or(self.lines);
+        self.lines = self.lines.max(line + 1);
+        self.set(line, name, marker);
+        line
+    }
+
+    pub(super) fn set(&self, line: usize, name: &str, Marker { crashes, was_alone }: Marker) {
+        self.write(line, &format!("{name} {crashes} {was_alone} {}", now()));
+    }
+
+    pub(super) fn remove(&mut self, line: usize) {
+        self.write(line, "");
+        self.free.push(line);
+    }
+
+    fn write(&self, line: usize, text: &str) {
+        let mut bytes = [b' '; LINE];
+        bytes.iter_mut().zip(text.bytes()).for_each(|(place, byte)| *place = byte);
+        bytes[LINE - 1] = b'\n';
+        if let Err(error) = self.file.write_all_at(&bytes, (line * LINE) as u64) {
+            tracing::warn!(%error, "cannot note which steps run");
+        }
+    }
+}
+
+fn parse(line: &[u8]) -> Option<(&str, Marker)> {
+    let mut words = str::from_utf8(line).ok()?.split_whitespace();
+    let (name, marker) = (
+        words.next()?,
+        Marker { crashes: words.next()?.parse().ok()?, was_alone: words.next()?.parse().ok()? },
+    );
+    (now().saturating_sub(words.next()?.parse().ok()?) < MAX_AGE).then_some((name, marker))
+}

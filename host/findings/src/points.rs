@@ -1,0 +1,183 @@
+//! The usable readings of one instrument in time order, as a view of the table's columns.
+//!
+//! The rows of most records follow each other in the table. Their points then take no memory.
+
+use std::ops::{Range, RangeInclusive};
+
+use crate::column::Column;
+use crate::table::Row;
+
+/// A usable reading.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct Point {
+    pub(crate) time: i64,
+    pub(crate) row: Row,
+    pub(crate) value: f64,
+}
+
+/// Rows of a table, in the order of their times.
+#[derive(Debug, Clone)]
+pub(crate) struct PointList<'t> {
+    times: &'t Column<'t, i64>,
+    values: &'t Column<'t, f64>,
+    /// Empty if the `positions` are the rows themselves.
+    rows: Vec<Row>,
+    positions: Range<usize>,
+    /// The time that replaces those of all rows.
+    pub(crate) date: Option<i64>,
+    /// Whether no two rows have the same time.
+    is_strict: bool,
+}
+
+impl<'t> PointList<'t> {
+    /// Rows with equal times keep their order.
+    pub(crate) fn new(times: &'t Column<'t, i64>, values: &'t Column<'t, f64>, runs: &[Range<Row>]) -> Self {
+        let positions =
+            runs.first().map_or(0, |run| run.start as usize)..runs.last().map_or(0, |run| run.end as usize);
+        let list = Self { times, values, rows: Vec::new(), positions, date: None, is_strict: true };
+        if runs.is_sorted_by(|a, b| a.end == b.start) && list.has_rising_times() {
+            return list;
+        }
+        let mut rows = Vec::from_iter(runs.iter().cloned().flatten());
+        rows.sort_by_key(|row| times[*row as usize]);
+        list.with_rows(rows)
+    }
+
+    /// A list of other rows, which must be in the order of their times.
+    pub(crate) fn with_rows(&self, rows: Vec<Row>) -> Self {
+        let list = Self { positions: 0..rows.len(), rows, ..*self };
+        Self { is_strict: list.has_rising_times(), ..list }
+    }
+
+    fn has_rising_times(&self) -> bool {
+        self.all().iter().map(|point| point.time).is_sorted_by(|a, b| a < b)
+    }
+
+    pub(crate) fn all(&self) -> Points<'_> {
+        Points { list: self, start: self.positions.start, end: self.positions.end, date: self.date }
+    }
+
+    /// Drops the points outside of a period.
+    pub(crate) fn retain(&mut self, period: RangeInclusive<i64>) {
+        let kept = self.all().within(period);
+        self.positions = kept.start..kept.end;
+    }
+
+    /// The times and the values of all points. They share the table's memory where they can.
+    pub(crate) fn columns(&self) -> (Column<'t, i64>, Column<'t, f64>) {
+        let points = self.all().iter();
+        match self.rows.is_empty() && self.date.is_none() {
+            true => (self.times.slice(self.positions.clone()), self.values.slice(self.positions.clone())),
+            false => {
+                (points.clone().map(|point| point.time).collect(), points.map(|point| point.value).collect())
+            }
+        }
+    }
+}
+
+/// Successive points of a list. The methods are those of a slice, and return points by value.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Points<'p> {
+    list: &'p PointList<'p>,
+    start: usize,
+    end: usize,
+    date: Option<i64>,
+}
+
+impl<'p> Points<'p> {
+    pub(crate) fn len(self) -> usize {
+        self.end - self.start
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self.end == self.start
+    }
+
+    /// Whether no two points can have the same time.
+    pub(crate) fn is_strict(self) -> bool {
+        self.list.is_strict && self.date.is_none()
+    }
+
+    /// The point at an index, which must exist.
+    #[inline(always)]
+    pub(crate) fn at(self, index: usize) -> Point {
+        debug_assert!(index < self.len(), "point {index} of {}", self.len());
+        let (list, position) = (self.list, self.start + index);
+        let row = list.rows.get(position).map_or(position, |row| *row as usize);
+        Point {
+            time: self.date.unwrap_or_else(|| list.times.cell(row)),
+            row: row as Row,
+            value: list.values.cell(row),
+        }
+    }
+
+    pub(crate) fn get(self, index: usize) -> Option<Point> {
+        (index < self.len()).then(|| self.at(index))
+    }
+
+    pub(crate) fn first(self) -> Option<Point> {
+        self.get(0)
+    }
+
+    pub(crate) fn last(self) -> Option<Point> {
+        self.get(self.len().checked_sub(1)?)
+    }
+
+    #[inline]
+    pub(crate) fn iter(self) -> impl DoubleEndedIterator<Item = Point> + ExactSizeIterator + Clone + use<'p> {
+        (0..self.len()).map(move |index| self.at(index))
+    }
+
+    /// Each point with the next one.
+    #[inline]
+    pub(crate) fn pairs(self) -> impl Iterator<Item = [Point; 2]> + use<'p> {
+        let mut last = None;
+        self.iter().filter_map(move |point| Some([last.replace(point)?, point]))
+    }
+
+    #[inline]
+    pub(crate) fn split_at(self, index: usize) -> (Self, Self) {
+        let middle = self.end.min(self.start + index);
+        (Self { end: middle, ..self }, Self { start: middle, ..self })
+    }
+
+    /// The points before a time, and the others.
+    pub(crate) fn split_at_time(self, time: i64) -> (Self, Self) {
+        let (mut low, mut high) = (0, self.len());
+        while low < high {
+            let middle = low.midpoint(high);
+            (low, high) = if self.at(middle).time < time { (middle + 1, high) } else { (low, middle) };
+        }
+        self.split_at(low)
+    }
+
+    /// The last point before a time, and the point after that one.
+    pub(crate) fn around(self, time: i64) -> (Option<Point>, Option<Point>) {
+        let (before, after) = self.split_at_time(time);
+        (before.last(), after.first())
+    }
+
+    pub(crate) fn within(self, period: RangeInclusive<i64>) -> Self {
+        let later = self.split_at_time(*period.start()).1;
+        period.end().checked_add(1).map_or(later, |end| later.split_at_time(end).0)
+    }
+
+    /// The same points, all at one time.
+    pub(crate) fn dated(self, time: i64) -> Self {
+        Self { date: Some(time), ..self }
+    }
+
+    #[inline]
+    pub(crate) fn chunk_by(
+        mut self,
+        is_together: impl Fn(Point, Point) -> bool + Clone,
+    ) -> impl Iterator<Item = Self> + Clone {
+        std::iter::from_fn(move || {
+            let length = (1..=self.len())
+                .find(|&next| next == self.len() || !is_together(self.at(next - 1), self.at(next)))?;
+            let chunk;
+            (chunk, self) = self.split_at(length);
+            Some(chunk)
+        })
+    }
+}

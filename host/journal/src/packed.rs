@@ -1,0 +1,121 @@
+//! The times and values of a logger in about a byte each, without loss. This is many times quicker than an [archive](crate::archive).
+//!
+//! Times are the changes of their distance, as zigzag LEB128. Values begin with their number of decimal places, and follow as integers
+//! in the same form. Values that have no short decimal form begin with 255, and follow as little-endian `f64`.
+
+const BINARY: u8 = u8::MAX;
+/// The most decimal places with which a number is stored as an integer.
+const MAX_PLACES: u8 = 9;
+
+/// The fewest decimal places that give all numbers exactly, and the numbers in units of the last place.
+pub(crate) fn decimals(numbers: &[f64]) -> Option<(u8, Vec<i64>)> {
+    let mut integers = Vec::with_capacity(numbers.len());
+    let places = (0..=MAX_PLACES).find(|places| {
+        let scale = 10_f64.powi((*places).into());
+        integers.clear();
+        numbers.iter().all(|number| {
+            let integer = (number * scale + 0.5_f64.copysign(*number)) as i64;
+            integers.push(integer);
+            (integer as f64 / scale).to_bits() == number.to_bits()
+        })
+    })?;
+    Some((places, integers))
+}
+
+/// The reverse of [`decimals`].
+pub(crate) fn from_decimals(places: u8, integers: Vec<i64>) -> Vec<f64> {
+    let scale = 10_f64.powi(places.into());
+    integers.into_iter().map(|integer| integer as f64 / scale).collect()
+}
+
+/// Packs any list of values.
+pub fn pack_values(values: &[f64]) -> Vec<u8> {
+    match decimals(values) {
+        Some((places, integers)) => [vec![places], pack_times(&integers)].concat(),
+        None => [BINARY].into_iter().chain(values.iter().flat_map(|value| value.to_le_bytes())).collect(),
+    }
+}
+
+/// The reverse of [`pack_values`].
+pub fn unpack_values(packed: &[u8]) -> Vec<f64> {
+    match packed.split_first() {
+        Some((places @ ..=MAX_PLACES, integers)) => from_decimals(*places, unpack_times(integers)),
+        Some((_, bytes)) => bytes.as_chunks().0.iter().copied().map(f64::from_le_bytes).collect(),
+        None => Vec::new(),
+    }
+}
+
+/// Packs any list of times.
+pub fn pack_times(times: &[i64]) -> Vec<u8> {
+    let (mut packed, mut last, mut distance) = (Vec::with_capacity(times.len() + 20), 0, 0);
+    for &time in times {
+        let next = time.wrapping_sub(std::mem::replace(&mut last, time));
+        let change = next.wrapping_sub(std::mem::replace(&mut distance, next));
+        let mut zigzag = ((change << 1) ^ (change >> 63)).cast_unsigned();
+        while zigzag >= 0x80 {
+            packed.push(zigzag as u8 | 0x80);
+            zigzag >>= 7;
+        }
+        packed.push(zigzag as u8);
+    }
+    packed
+}
+
+/// The number of values in these bytes.
+pub(crate) fn count_values(packed: &[u8]) -> usize {
+    match packed {
+        [..=MAX_PLACES, integers @ ..] => count_times(integers),
+        _ => packed.len() / 8,
+    }
+}
+
+/// The number of times in these bytes.
+pub(crate) fn count_times(packed: &[u8]) -> usize {
+    packed.iter().filter(|byte| **byte < 0x80).count()
+}
+
+/// The reverse of [`pack_times`]. Other bytes give other times.
+pub fn unpack_times(packed: &[u8]) -> Vec<i64> {
+    let (mut times, mut last, mut distance) = (Vec::with_capacity(count_times(packed)), 0_i64, 0_i64);
+    let (mut zigzag, mut shift) = (0_u64, 0_u32);
+    for &byte in packed {
+        zigzag |= u64::from(byte & 0x7f).wrapping_shl(shift);
+        shift = shift.wrapping_add(7);
+        if byte < 0x80 {
+            distance = distance.wrapping_add((zigzag >> 1).cast_signed() ^ -(zigzag & 1).cast_signed());
+            last = last.wrapping_add(distance);
+            times.push(last);
+            (zigzag, shift) = (0, 0);
+        }
+    }
+    times
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_times_come_back_and_regular_ones_take_a_byte() {
+        let times = [i64::MAX, i64::MIN, 0, -1, 1_735_689_600_000_000_000, 7, 7];
+        assert_eq!(unpack_times(&pack_times(&times)), times);
+        assert_eq!(pack_times(&[100, 160, 220, 280, 339]), [200, 1, 79, 0, 0, 1]);
+    }
+
+    #[test]
+    fn any_values_come_back_to_the_bit() {
+        for values in [
+            &[][..],
+            &[4.5, -3.25],
+            &[0.1, -0.0],
+            &[1.0 / 3.0],
+            &[f64::NAN],
+            &[1e300, 9.3e18, f64::NEG_INFINITY],
+        ] {
+            let (packed, bits) = (pack_values(values), |value: &f64| value.to_bits());
+            assert!(unpack_values(&packed).iter().map(bits).eq(values.iter().map(bits)), "{values:?}");
+            assert_eq!(count_values(&packed), values.len());
+        }
+        assert_eq!(pack_values(&[4.5, 4.6, 4.6]), [1, 90, 87, 1]);
+    }
+}

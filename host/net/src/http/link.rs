@@ -1,0 +1,92 @@
+//! One HTTP/1.1 connection.
+
+use std::error::Error;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::{Request, Response};
+use hyper::body::Incoming;
+use hyper::client::conn::http1;
+use hyper_util::rt::TokioIo;
+use rustls::ClientConfig;
+use rustls::pki_types::ServerName;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::error::HttpError;
+use crate::connect::Stream;
+use crate::trust::explain_tls_error;
+
+/// The body of a request.
+pub trait RequestBody:
+    hyper::body::Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static
+{
+}
+
+impl<B: hyper::body::Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static>
+    RequestBody for B
+{
+}
+
+/// A server, as a URL names it.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Origin {
+    pub(super) host: String,
+    pub(super) port: u16,
+    pub(super) has_tls: bool,
+}
+
+/// A connection, which is closed when its task is dropped.
+pub(super) struct Link<B> {
+    pub(super) address: SocketAddr,
+    pub(super) task: AbortOnDropHandle<hyper::Result<()>>,
+    sender: http1::SendRequest<B>,
+}
+
+impl<B: RequestBody> Link<B> {
+    /// Connects to the first address that accepts a connection.
+    pub(super) async fn open(
+        host: &str,
+        addresses: &[SocketAddr],
+        tls: Option<Arc<ClientConfig>>,
+    ) -> Result<Self, HttpError> {
+        let stream = TcpStream::connect(addresses).await.map_err(HttpError::Connect)?;
+        let address = stream.peer_addr().map_err(HttpError::Connect)?;
+        let stream: Box<dyn Stream> = match tls {
+            Some(tls) => {
+                let name = host.trim_matches(['[', ']']).to_owned();
+                let name = ServerName::try_from(name).map_err(HttpError::InvalidName)?;
+                Box::new(TlsConnector::from(tls).connect(name, stream).await.map_err(handshake_error)?)
+            }
+            None => Box::new(stream),
+        };
+        let (sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+        Ok(Self { address, task: AbortOnDropHandle::new(tokio::spawn(connection)), sender })
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        !self.sender.is_closed()
+    }
+
+    /// Sends a request, and waits this long for the head of the answer.
+    pub(super) async fn ask(
+        &mut self,
+        request: Request<B>,
+        patience: Duration,
+    ) -> Result<Response<Incoming>, HttpError> {
+        Ok(timeout(patience, self.sender.send_request(request))
+            .await
+            .map_err(|_| HttpError::ReadTimeout)??)
+    }
+}
+
+fn handshake_error(error: std::io::Error) -> HttpError {
+    match error.get_ref().and_then(|error| error.downcast_ref()) {
+        Some(error) => HttpError::Untrusted(explain_tls_error(error)),
+        None => HttpError::Tls(error),
+    }
+}

@@ -1,0 +1,86 @@
+//! Gives a host a year of readings from ten sensors that were read once a minute.
+
+use std::path::Path;
+
+use inquisitor_conductor::{Conductor, ConductorConfig};
+use inquisitor_findings::reading::{Observation, Observed, Series};
+use inquisitor_journal::archive::{Archive, Provenance};
+use inquisitor_journal::lineage::{Chunk, ChunkData, LineageChange};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Inquiry, Journal as _, now};
+
+const MINUTE: i64 = 60_000_000_000;
+/// The id of the inquiry that has the readings.
+pub(crate) const ID: &str = "01900000-0000-7000-8000-000000000000";
+
+/// Submits a copy of the inquiry `like` a year ago, and stores a chunk for each day since.
+pub(crate) async fn fill(data: &Path, like: &str) {
+    let conductor = Conductor::open_existing(ConductorConfig::new(data, "local")).await.unwrap();
+    let Inquiry { mut plan, manifest, base_dir, bounds, origin, .. } =
+        conductor.inquiry(like).await.unwrap().unwrap();
+    "year".clone_into(&mut plan.manifest_id);
+    // Otherwise the host would first close a year of periods.
+    plan.monitoring = None;
+    let text = String::from_utf8(conductor.blob(&manifest).await.unwrap()).ok();
+    let (at, instruments) = (now() - 365 * 1440 * MINUTE, Vec::from_iter(plan.instruments.keys().cloned()));
+    let (plan, bounds) = (Box::new(plan), Box::new(bounds));
+    let submit = Command::Submit {
+        inquiry: ID.into(),
+        plan,
+        manifest,
+        text,
+        base_dir,
+        bounds,
+        origin,
+        idempotency_key: None,
+        takeover: None,
+        at,
+    };
+    assert_eq!(conductor.propose(submit).await.unwrap(), Applied::Done);
+    for batch in 0..365 {
+        let mut day = Archive::default();
+        instruments.iter().for_each(|id| {
+            day.add_round(readings(id, at + batch as i64 * 1440 * MINUTE), Provenance::default(), false);
+        });
+        let bytes = day.encode(conductor.format()).unwrap();
+        let chunk = Chunk {
+            readings: day.readings() as u64,
+            bytes: bytes.len() as u64,
+            data: ChunkData::DatedBlob(conductor.put_blob(bytes).await.unwrap(), day.span().unwrap()),
+        };
+        for change in [
+            LineageChange::Append { batch, archived: Default::default(), chunk: chunk.clone() },
+            LineageChange::Seal { numbers: vec![batch], chunk },
+        ] {
+            assert_eq!(
+                conductor.propose(Command::Lineage { inquiry: ID.into(), change, at: now() }).await.unwrap(),
+                Applied::Done
+            );
+        }
+    }
+    conductor.shutdown().await;
+}
+
+/// One day, with a few milliseconds of jitter and one decimal.
+fn readings(instrument: &str, from: i64) -> Observed {
+    let reading = |minute: i64| {
+        let time = from + minute * MINUTE;
+        let noise = time.cast_unsigned().swap_bytes().wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 42;
+        (time + noise.cast_signed(), (46 + noise % 8) as f64 / 10.0)
+    };
+    let (times, values) = (0..1440).map(reading).unzip();
+    let series = Series {
+        quantity: "temperature".into(),
+        unit: "Cel".into(),
+        times,
+        values,
+        uncertainties: vec![0.3 / 3_f64.sqrt()],
+        confidence: 1.0,
+        attributes: Default::default(),
+    };
+    Observed {
+        instrument: instrument.into(),
+        step: format!("execution/{instrument}"),
+        time: from + 1440 * MINUTE,
+        observation: Observation { readings: Vec::new(), series: vec![series] },
+    }
+}
