@@ -64,7 +64,9 @@ pub(crate) async fn record(
             }
             StepResult::Failed(failure)
         }
-        Ok(observation) if readings.len() <= MAX_INLINE_READINGS_BYTES => StepResult::Inline(observation),
+        Ok(observation) if encoding == Encoding::Json && readings.len() <= MAX_INLINE_READINGS_BYTES => {
+            StepResult::Inline(observation)
+        }
         Ok(observation) => {
             // A finding from JSON may be drawn by an earlier version, which needs more memory.
             let memory = match encoding {

@@ -84,8 +84,13 @@ pub fn conclude_period(
 ) -> Option<Finding> {
     let mut carryover = carryover.clone();
     carryover.stints.clone_from(&question.stints);
-    let answer = |part: Plan| advance(stop, &part, with_lead_in, None, &carryover).requirements;
-    let judged = Some(Vec::from_iter(question.parts().flat_map(answer))).filter(|judged| !judged.is_empty());
+    let (mut judged, mut relay) = (Vec::new(), carryover.clone());
+    for part in question.parts() {
+        let Advanced { requirements, next, .. } = advance(stop, &part, with_lead_in, None, &relay);
+        relay.take_part(&question.plan, &requirements[0], &next);
+        judged.splice(0..0, requirements);
+    }
+    let judged = Some(judged).filter(|judged| !judged.is_empty());
     let (finding, _) = draw(&question.plan, own, &[], None, &carryover, judged, stop);
     (!stop.load(Ordering::Relaxed)).then_some(finding)
 }

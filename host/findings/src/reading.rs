@@ -121,6 +121,12 @@ impl Observation {
         READING * self.len() + readings.chain(series).sum::<usize>()
     }
 
+    /// Bytes that the readings take while they only wait for a finding. A row of a series is then at most three numbers.
+    pub fn memory_at_rest(&self) -> usize {
+        self.memory()
+            - self.series.iter().map(|one| one.values.len().saturating_sub(1) * (READING - 24)).sum::<usize>()
+    }
+
     /// As [`Self::memory`], but closer, because the plan is known.
     pub fn memory_under(&self, plan: &Plan) -> usize {
         let is_plain = plan.instruments.len() == 1

@@ -1,7 +1,8 @@
 //! One question for a record during which the manifest was edited. An edit changes only what it names, and only from its moment on.
 //!
 //! A requirement whose terms changed becomes two, each with its own part of the time. An instrument whose calibration or interval
-//! changed becomes two as well. Everything else goes on across the edit.
+//! changed becomes two as well. The second part begins with the allowances that the first one has used. Everything else goes on across
+//! the edit.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,6 +12,14 @@ use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requir
 
 /// Requirement → instrument → the time in which the one held for the other.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<i64>>>;
+
+/// What follows the id in the name of an earlier part.
+const EARLIER: &str = " (before edit ";
+
+/// The id that all parts of a requirement or an instrument have in the manifest.
+pub(crate) fn id_of(part: &str) -> &str {
+    part.split_once(EARLIER).map_or(part, |(id, _)| id)
+}
 
 /// A plan that an edit replaced.
 #[derive(Debug, Clone, PartialEq)]
@@ -80,12 +89,12 @@ fn covered<'p>(
 }
 
 /// Whether an instrument has the same calibration and interval in two plans.
-pub fn is_calibrated_alike(before: &Plan, after: &Plan, id: &str) -> bool {
+pub(crate) fn is_calibrated_alike(before: &Plan, after: &Plan, id: &str) -> bool {
     before.instruments.get(id).map(setup) == after.instruments.get(id).map(setup)
 }
 
 /// Whether an instrument reads the same values, in the same units, in two plans.
-pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
+pub(crate) fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
     let [before, after] = [before, after].map(|plan| {
         let units = plan.source_of_id(id).and_then(|source| source.parameters().get("units"));
         plan.instruments.get(id).map(|one| (&one.plugin, &one.parameters, units))
@@ -110,7 +119,7 @@ impl Combined {
             let end = |at: usize| replaced.get(at).map_or(i64::MAX, |one| one.until);
             let time = at.checked_sub(1).map_or(i64::MIN, end)..end(at);
             let label = |id: &str, is_taken: bool| {
-                if is_taken { format!("{id} (before edit {})", at + 1) } else { id.to_owned() }
+                if is_taken { format!("{id}{EARLIER}{})", at + 1) } else { id.to_owned() }
             };
             for id in plan
                 .instruments
@@ -185,14 +194,13 @@ impl Combined {
         whole.from = asked.from.max(Some(time.start));
     }
 
-    /// Plans that answer each requirement once, under the rules of its time.
+    /// Plans that answer each requirement once, under the rules of its time. After edits there is one for each, from the last
+    /// requirement to the first, so that earlier parts come before later ones.
     pub(crate) fn parts(&self) -> impl Iterator<Item = Plan> {
-        let (earlier, present): (Vec<_>, _) =
-            self.plan.requirements.iter().cloned().partition(|asked| self.rules.contains_key(&asked.id));
-        let earlier = earlier.into_iter().map(|asked| {
-            let Plan { falsification, arbitration, derived, .. } = self.rules[&asked.id].clone();
-            Plan { requirements: vec![asked], falsification, arbitration, derived, ..self.plan.clone() }
-        });
-        [Plan { requirements: present, ..self.plan.clone() }].into_iter().chain(earlier)
+        self.plan.requirements.rchunks(if self.stints.is_empty() { usize::MAX } else { 1 }).map(|asked| {
+            let Plan { falsification, arbitration, derived, .. } =
+                self.rules.get(&asked[0].id).unwrap_or(&self.plan).clone();
+            Plan { requirements: asked.to_vec(), falsification, arbitration, derived, ..self.plan.clone() }
+        })
     }
 }

@@ -76,19 +76,21 @@ pub(crate) fn count_times(packed: &[u8]) -> usize {
 
 /// The reverse of [`pack_times`]. Other bytes give other times.
 pub fn unpack_times(packed: &[u8]) -> Vec<i64> {
-    let (mut times, mut last, mut distance) = (Vec::with_capacity(count_times(packed)), 0_i64, 0_i64);
-    let (mut zigzag, mut shift) = (0_u64, 0_u32);
-    for &byte in packed {
-        zigzag |= u64::from(byte & 0x7f).wrapping_shl(shift);
-        shift = shift.wrapping_add(7);
-        if byte < 0x80 {
-            distance = distance.wrapping_add((zigzag >> 1).cast_signed() ^ -(zigzag & 1).cast_signed());
-            last = last.wrapping_add(distance);
-            times.push(last);
-            (zigzag, shift) = (0, 0);
+    let (mut bytes, mut last, mut distance) = (packed.iter(), 0_i64, 0_i64);
+    let next = |_| {
+        let (mut zigzag, mut shift) = (0_u64, 0_u32);
+        for &byte in &mut bytes {
+            zigzag |= u64::from(byte & 0x7f).wrapping_shl(shift);
+            if byte < 0x80 {
+                break;
+            }
+            shift = shift.wrapping_add(7);
         }
-    }
-    times
+        distance = distance.wrapping_add((zigzag >> 1).cast_signed() ^ -(zigzag & 1).cast_signed());
+        last = last.wrapping_add(distance);
+        last
+    };
+    (0..count_times(packed)).map(next).collect()
 }
 
 #[cfg(test)]

@@ -42,12 +42,12 @@ impl Encoding {
     /// The encoding for this many readings in a cluster that has this format. Speed alone is no reason to switch the
     /// format, because that ends rollback.
     pub fn of(readings: usize, format: DataFormat) -> Self {
-        // Readings that may fit into their record stay JSON. Each takes more than a byte.
-        let most = if format >= DataFormat::V3 { MAX_INLINE_READINGS_BYTES } else { MAX_JSON_READINGS };
-        match readings {
-            _ if readings <= most => Self::Json,
-            _ if format >= DataFormat::V9 => Self::Packed,
-            _ => Self::Columns,
+        match format {
+            // Fewer readings may fit into their record, where they are JSON.
+            _ if format >= DataFormat::V9 && readings > MAX_INLINE_READINGS_BYTES / 16 => Self::Packed,
+            _ if format >= DataFormat::V3 && readings > MAX_INLINE_READINGS_BYTES => Self::Columns,
+            _ if readings > MAX_JSON_READINGS => Self::Columns,
+            _ => Self::Json,
         }
     }
 }

@@ -13,11 +13,11 @@ const MAX_LINE: usize = 200;
 
 /// A line for each difference, such as `requirements.storage.max: 8 → 7`.
 ///
-/// Only the numbers of requirements, the period and the versions of plugins are quoted. Other fields may hold a password, and nothing can be
-/// removed from the ledger.
+/// Only the numbers and instruments of requirements, accuracies, the period and the versions of plugins are quoted. Other fields may hold a
+/// password, and nothing can be removed from the ledger.
 pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
-    compare(&mut Vec::new(), &outline(before), &outline(after), &mut lines);
+    compare(&mut Vec::new(), &outline(before, after), &outline(after, before), &mut lines);
     if lines.len() > MAX_LINES {
         let more = lines.drain(MAX_LINES - 1..).count();
         lines.push(format!("and {more} more"));
@@ -27,9 +27,21 @@ pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
 }
 
 /// The plan with its requirements by id, and without the fields that any edit of the text changes.
-fn outline(plan: &Plan) -> Value {
+fn outline(plan: &Plan, other: &Plan) -> Value {
     let mut outline = json!(plan);
     outline["manifest_digest"] = Value::Null;
+    // The steps of an added or removed instrument are no change of their own, and they move the positions of the others.
+    let is_common =
+        |at: &usize| plan.steps[*at].action.instrument().is_none_or(|id| other.instruments.contains_key(id));
+    let names = |all: &[usize]| {
+        BTreeSet::from_iter(all.iter().copied().filter(is_common).map(|at| &plan.steps[at].name))
+    };
+    let step = |at: usize| {
+        let (step, mut shown) = (&plan.steps[at], json!(plan.steps[at]));
+        (shown["after"], shown["needs"]) = (json!(names(&step.after)), json!(names(&step.needs)));
+        shown
+    };
+    outline["steps"] = (0..plan.steps.len()).filter(is_common).map(step).collect();
     // The manifest has these fields in other places than the plan.
     outline["monitoring"] = Value::Null;
     if let Some(Monitoring { remind, receivers, calendar }) = &plan.monitoring {
@@ -71,7 +83,10 @@ fn quoted(path: &[&str], value: &Value) -> Option<String> {
         ["requirements", .., "max_gap" | "max_loss" | "delay"] | ["instruments", _, "probe_interval"] => {
             value.as_u64().map(crate::units::show_duration)
         }
-        ["requirements", .., "min" | "max" | "hysteresis" | "risk"] => {
+        ["requirements", _, "instruments"] => {
+            Some(value.to_string().replace('"', "")).filter(|_| value.is_array())
+        }
+        ["requirements", .., "min" | "max" | "hysteresis" | "risk"] | ["instruments", .., "accuracy"] => {
             value.as_f64().map(|number| number.to_string())
         }
         ["instruments", _, "plugin" | "version"] | ["period" | "time_zone"] => {

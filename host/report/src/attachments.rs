@@ -23,6 +23,8 @@ use crate::times::Times;
 
 /// Readings that are attached. A spreadsheet holds about half as many.
 const MAX_READINGS: usize = 2_000_000;
+/// More readings are compressed less, because that is several times quicker.
+const FEW_READINGS: usize = 200_000;
 /// Bytes of the readings before compression. With the rest of the report, they stay below the 256 MiB of an artifact.
 const MAX_BYTES: u64 = 200 << 20;
 /// Digits of a converted value. More would only show the rounding of the conversion.
@@ -39,12 +41,14 @@ impl Attachments {
         let failed = |error: io::Error| ReportError::Pdf(error.to_string());
         let json = |to: &mut dyn Write| Ok(serde_json::to_writer_pretty(to, finding)?);
         let finding_file =
-            attachment("finding.json", "application/json", "The finding", json).map_err(failed)?;
+            attachment("finding.json", "application/json", "The finding", Compression::default(), json)
+                .map_err(failed)?;
         let count: usize = numbers.quantities().map(|(quantity, _)| numbers.of(quantity).count()).sum();
         let csv = |to: &mut dyn Write| write_readings(to, finding, numbers, times);
+        let level = if count <= FEW_READINGS { Compression::default() } else { Compression::new(2) };
         let readings = match count {
             1..=MAX_READINGS => {
-                attachment("readings.csv", "text/csv", "The readings", csv).map_err(failed)?
+                attachment("readings.csv", "text/csv", "The readings", level, csv).map_err(failed)?
             }
             _ => None,
         };
@@ -84,10 +88,10 @@ fn attachment(
     name: &'static str,
     media_type: &'static str,
     description: &'static str,
+    level: Compression,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> io::Result<Option<Attachment>> {
-    let mut file =
-        BufWriter::with_capacity(1 << 16, Bounded(ZlibEncoder::new(Vec::new(), Compression::new(2))));
+    let mut file = BufWriter::with_capacity(1 << 16, Bounded(ZlibEncoder::new(Vec::new(), level)));
     match write(&mut file).and_then(|()| Ok(file.into_inner()?)) {
         Ok(Bounded(encoder)) => {
             let size = encoder.total_in();
@@ -200,6 +204,6 @@ mod tests {
     #[test]
     fn a_file_that_is_too_large_is_left_out() {
         let large = |to: &mut dyn Write| to.write_all(&vec![0; MAX_BYTES as usize + 1]);
-        assert!(attachment("a", "text/csv", "", large).unwrap().is_none());
+        assert!(attachment("a", "text/csv", "", Compression::fast(), large).unwrap().is_none());
     }
 }

@@ -52,7 +52,8 @@ use crate::{api, pages};
 type Result<T, E = ServerError> = std::result::Result<T, E>;
 
 /// How often unused blobs are deleted.
-const SWEEP_EVERY: Duration = Duration::from_secs(60);
+/// Each sweep writes the state to its file.
+const SWEEP_EVERY: Duration = Duration::from_secs(300);
 /// Tunnels of workers that may wait for the accept loop.
 const WAITING_TUNNELS: usize = 1024;
 /// Pause before a plugin that could not be loaded is tried again. Doubles each time, up to [`MAX_PLUGIN_RETRY_PAUSE`].

@@ -7,6 +7,7 @@
 //! A [`message`] from a client or a broker is read by the same parsers. What they cannot read is [`lost`], and fails nothing.
 //! `docs/reference/files.md` has the parameters of files.
 
+mod ahead;
 pub mod batch;
 pub mod cell;
 mod concatenate;

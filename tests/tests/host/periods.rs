@@ -133,7 +133,7 @@ fn a_changed_manifest_takes_over_with_the_open_alarm_and_the_pushed_rows() {
         .map(|one| json!([one["id"], one["max"], one["subjects"][0]["readings"]]));
     assert_eq!(Value::from_iter(parts), json!([["storage", 7.0, 2], ["storage (before edit 1)", 8.0, 1]]));
     assert!(
-        finding["remarks"][0].as_str().unwrap().ends_with("bootstrap: requirements.storage.max: 8 → 7"),
+        finding["remarks"].to_string().contains("bootstrap: requirements.storage.max: 8 → 7\""),
         "{finding:#}"
     );
     let proved = verify(&export(&server, &new, &["--period", name]), &[]);

@@ -60,8 +60,8 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
 pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<History>) -> HistoryLocation {
     // Free the old share first: it was for fewer readings.
     history._share = None;
-    history.kept_with = history.memory_of_readings;
-    let size = history.memory_of_readings >> 10;
+    history.kept_with = history.at_rest;
+    let size = history.at_rest >> 10;
     if size > memory.whole() {
         return HistoryLocation::Stored;
     }
@@ -205,7 +205,8 @@ pub(crate) async fn added(
     if !counts(&plan.steps[position]) {
         return Ok(Added::Nothing);
     }
-    if record.result.memory() > MAX_HELD {
+    // Rows of a series take less at rest, and `HistoryLocation::add` counts them closely.
+    if record.result.memory() > 4 * MAX_HELD {
         return Ok(Added::InJournal);
     }
     Ok(Added::Round(Box::new(round(journal, plan, position, number, record).await?)))

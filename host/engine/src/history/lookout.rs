@@ -13,8 +13,8 @@ use inquisitor_findings::reading::Observed;
 use inquisitor_findings::{Advanced, Carryover, Clock, advance};
 use inquisitor_manifest::plan::Plan;
 
-/// The most memory of the rounds that a lookout copies, in bytes. More could also push unsettled rounds out of the history.
-const MAX_MEMORY: usize = 16 << 20;
+/// The most memory of all rounds that a lookout takes, in bytes. More could push unsettled rounds out of the history.
+const MAX_MEMORY: usize = super::MAX_KEPT / 4;
 
 /// The answer and the state of each subject, and the silent instruments.
 #[derive(Debug, PartialEq, Eq)]

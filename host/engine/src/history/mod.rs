@@ -32,7 +32,7 @@ const MAX_KEPT: usize = 256_000_000;
 
 /// Rounds whose readings together take more memory, in bytes, are not held until the next finding. They are read from the
 /// journal for it, which waits for memory first.
-const MAX_HELD: usize = 1 << 20;
+const MAX_HELD: usize = 4 << 20;
 
 /// The outcome of one round of a step whose readings enter the finding.
 pub(crate) struct Round {
@@ -47,7 +47,7 @@ pub(crate) struct Round {
 
 impl Round {
     fn memory(&self) -> usize {
-        self.outcome.as_ref().map_or(0, |observed| observed.observation.memory())
+        self.outcome.as_ref().map_or(0, |observed| observed.observation.memory_at_rest())
     }
 }
 
@@ -86,9 +86,10 @@ pub(crate) struct History {
     rereads: Vec<bool>,
     /// Most rounds that are kept of one step.
     depth: usize,
-    /// Memory in bytes that the readings take.
+    /// Memory in bytes that the readings take while a finding is drawn, and between findings.
     memory_of_readings: usize,
-    /// The same, when the history was kept for the next finding.
+    at_rest: usize,
+    /// The latter, when the history was kept for the next finding.
     kept_with: usize,
     /// When a continuous inquiry began; `None` if every step runs once.
     since: Option<i64>,
@@ -127,6 +128,7 @@ impl History {
                 .collect(),
             depth,
             memory_of_readings: 0,
+            at_rest: 0,
             kept_with: 0,
             since,
             memory: Carryover::default(),
@@ -194,6 +196,7 @@ impl History {
                     self.forget(index);
                 }
                 self.memory_of_readings += observed.observation.memory();
+                self.at_rest += observed.observation.memory_at_rest();
                 *self.times.entry(observed.time).or_default() += 1;
                 self.rounds.push_back((position, number));
                 self.lookout.take_if(|lookout| !lookout.takes(&observed));
@@ -265,6 +268,7 @@ impl History {
             self.forgotten.insert(position, forgotten.time);
         }
         self.memory_of_readings -= forgotten.observation.memory();
+        self.at_rest -= forgotten.observation.memory_at_rest();
         if let Entry::Occupied(mut of_time) = self.times.entry(forgotten.time) {
             *of_time.get_mut() -= 1;
             if *of_time.get() == 0 {
@@ -377,7 +381,7 @@ impl HistoryLocation {
             (_, Added::InJournal) => usize::MAX,
             (Self::Here(history), Added::Round(round)) => {
                 history.push(*round);
-                history.memory_of_readings.saturating_sub(history.kept_with)
+                history.at_rest.saturating_sub(history.kept_with)
             }
             (Self::Drawing(meanwhile), Added::Round(round)) => {
                 meanwhile.push(*round);

@@ -91,7 +91,7 @@ pub(super) async fn draw(
     let slot = concluder.slots.wait(Some(tenant), 1).await;
     let (times, replaced) = (span.from..span.until, span.revisions.replaced());
     let mut question = question(&inquiry.plan, &replaced, &times);
-    let (steps, unread) = match extent {
+    let (steps, mut unread): (_, Carryover) = match extent {
         Extent::Range { is_chart: true, .. } => Default::default(),
         _ => of_rounds(concluder, &span).await?,
     };
@@ -119,11 +119,15 @@ pub(super) async fn draw(
         }
         Extent::Range { instrument, .. } => {
             narrow(&mut question, &mut log, instrument.as_deref(), &readings);
+            unread.losses.retain_instruments(|id| question.plan.instruments.contains_key(id));
             Default::default()
         }
     };
     let edits = remarks::edits(journal.lineages()?, &span).await?;
-    let (checkpoint, signer) = (journal.checkpoint().await?, journal.verifier_key());
+    // A range is not in the ledger, and has no bundle.
+    let (checkpoint, signer) =
+        (journal.checkpoint().await?, journal.verifier_key().filter(|_| open.is_some()));
+    let checkpoint = open.is_some().then_some(checkpoint);
     let work = move |stop: &AtomicBool| {
         // Held until the thread is done, also if nobody waits for it any more.
         let _held = held;
@@ -141,7 +145,7 @@ pub(super) async fn draw(
             remarks::carried(&finding, &span),
             open.and_then(|open| remarks::strays(&readings, &open)),
         ];
-        let remarks: Vec<String> = edits.into_iter().chain(own_remarks.into_iter().flatten()).collect();
+        let remarks: Vec<String> = own_remarks.into_iter().flatten().chain(edits).collect();
         finding.remarks.splice(0..0, remarks.clone());
         mark_pauses(&mut finding, &log.pauses);
         let plan = question.plan;
@@ -150,7 +154,7 @@ pub(super) async fn draw(
             plan: &plan,
             finding: &finding,
             submitted: span.revisions.newest.submitted,
-            checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),
+            checkpoint: checkpoint.as_ref().map(|one| (one.size, one.root.as_str())),
             signer: signer.as_deref(),
             steps: &steps,
             log: Some(&log),

@@ -52,8 +52,11 @@ impl Executor for Sensors {
 /// The bytes of the ledger's rows, of all rows and of blobs.
 async fn stored(journal: &Bridge) -> [u64; 3] {
     let member = journal.member.clone();
-    let status =
-        on(&journal.real, async move { member.snapshot().await.and(member.sizes().await).unwrap() }).await;
+    // A sweep first writes the rows in memory to the file.
+    let status = on(&journal.real, async move {
+        member.sweep_blobs(Duration::from_secs(3600)).await.and(member.sizes().await).unwrap()
+    })
+    .await;
     [status.ledger_bytes, status.state_used_bytes, status.blob_bytes]
 }
 

@@ -432,8 +432,13 @@ fn intake<'a>(
         let corrected = calibrations.correct(instrument, quantity, value, converted, table.time[i]);
         Some(corrected.map_or((value, converted, 0.0), |one| (one.value, one.own, one.shared)))
     };
-    let to_judge =
-        table.runs().filter(|run| is_continuous || !is_final(table, run.start, units, calibrations));
+    let is_ahead = |run: &std::ops::Range<Row>| {
+        let latest = run.clone().map(|row| table.time.cell(row as usize)).max();
+        latest.is_some_and(|time| nature::is_of_the_future(time, table.observed(run.start).time))
+    };
+    let to_judge = table
+        .runs()
+        .filter(|run| !is_final(table, run.start, units, calibrations) || (is_continuous && is_ahead(run)));
     for row in to_judge.collect::<Vec<_>>().into_iter().flatten() {
         let (value, own, shared) = take_in(table, row).unwrap_or((f64::NAN, f64::NAN, 0.0));
         table.value.set(row as usize, value);

@@ -159,6 +159,11 @@ impl Losses {
         self.0.retain(|_, spans| !spans.is_empty());
     }
 
+    /// Drops the losses of other instruments.
+    pub fn retain_instruments(&mut self, keeps: impl Fn(&str) -> bool) {
+        self.0.retain(|id, _| keeps(id));
+    }
+
     /// Whether there is no loss.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()

@@ -11,8 +11,9 @@ use crate::alarm::{Transition, Watch};
 use crate::axioms::Judged;
 use crate::belief::Departures;
 use crate::dissent::Dissenters;
+use crate::finding::RequirementFinding;
 use crate::loss::Losses;
-use crate::revisions::{Stints, Terms, is_calibrated_alike, reads_alike};
+use crate::revisions::{Stints, Terms, id_of, is_calibrated_alike, reads_alike};
 use crate::table::Table;
 
 /// The time of a running inquiry.
@@ -147,6 +148,28 @@ impl Carryover {
             }
         }
         next
+    }
+
+    /// Passes what one part of an edited requirement has `used` to its next part. `plan` has the parts, newest first.
+    pub(crate) fn take_part(&mut self, plan: &Plan, judged: &RequirementFinding, used: &Self) {
+        let mut parts = plan
+            .requirements
+            .iter()
+            .rev()
+            .filter(|part| id_of(&part.id) == id_of(&judged.id) && part.quantity == judged.quantity)
+            .skip_while(|part| part.id != judged.id);
+        let (Some(old), Some(new)) = (parts.next(), parts.next()) else { return };
+        if let [Ok(before), Ok(after)] =
+            [old, new].map(|part| Limits::new(part, &judged.unit, judged.expression.is_some()))
+        {
+            let passed = |(subject, tally): (&String, &Tally)| {
+                Some((subject.clone(), tally.handed_over(&before, &after, false)?))
+            };
+            self.courses.insert(
+                new.id.clone(),
+                used.courses.get(&old.id).into_iter().flatten().filter_map(passed).collect(),
+            );
+        }
     }
 
     /// What it says of the data that were not read, without its summaries of readings.

@@ -303,7 +303,7 @@ fn measured_subjects<'r, 't, 'a>(
         let why = format!("it reads the same data as {first}, so nothing is known of a place of its own; change its parameters");
         unanswered(id, why)
     });
-    (input.ids.iter().map(|id| judge.alone(id, input.of(&[id]).pop())).collect(), copies.collect())
+    (judge.each(&input.ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies.collect())
 }
 
 fn derived_subjects<'r, 't, 'a>(
@@ -314,11 +314,11 @@ fn derived_subjects<'r, 't, 'a>(
     let asked = judge.asked;
     if asked.of == Some(Subject::EachInstrument) {
         let ids: BTreeSet<&str> = inputs.iter().flat_map(|input| &input.ids).copied().collect();
-        let each = |id: &&str| {
-            let own: Vec<_> = inputs.iter().map(|input| (vec![*id], input.of(&[id]))).collect();
+        let each = |judge: &mut Judge<'r, 't, 'a>, id: &str| {
+            let own: Vec<_> = inputs.iter().map(|input| (vec![id], input.of(&[id]))).collect();
             judge.derived(id, formula, &own, STRETCHES / ids.len())
         };
-        return (ids.iter().map(each).collect(), Vec::new());
+        return (judge.each(&Vec::from_iter(ids.iter().copied()), each), Vec::new());
     }
     // An instrument that may measure anything and gave no reading at all is listed for every quantity.
     let several = formula.names.iter().zip(inputs).find(|(_, input)| input.of(&input.ids).len() > 1);

@@ -184,7 +184,7 @@ fn uncovered(asked: &RequirementFinding) -> Option<String> {
     let between = periods.into_iter().filter_map(|(from, until)| {
         let before = covered;
         covered = covered.max(until);
-        (from > before).then_some((before, from))
+        (from > before.saturating_add(1)).then_some((before, from))
     });
     let (from, until) = between.max_by_key(|(from, until)| from.abs_diff(*until))?;
     Some(format!(

@@ -23,6 +23,7 @@ use crate::finding::{Combination, Decision, Spot};
 use crate::format::elapsed;
 use crate::loss::Span;
 use crate::reading::is_overload;
+use crate::revisions::id_of;
 
 /// One requirement while it is judged.
 pub(super) struct Judge<'r, 't, 'a> {
@@ -238,14 +239,19 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             period.from = period.from.max(stint.start).min(period.until);
             period.until = period.until.min(stint.end - 1).max(period.from);
         }
-        let earlier = self.courses.get(name).cloned().unwrap_or_else(|| Tally::new(self.limits, period.from));
+        let earlier = self
+            .courses
+            .get(name)
+            .filter(|_| stint.is_none())
+            .cloned()
+            .unwrap_or_else(|| Tally::new(self.limits, period.from));
         // Readings from before an edit may arrive after it.
         period.from = earlier.origin.map_or(period.from, |origin| period.from.min(origin.saturating_add(1)));
         // Readings may be so rare that the kept rounds have none.
         let max_gap = records.iter().map(|record| record.max_gap).max().or(self.asked.max_gap).unwrap_or(0);
         let Evidence { plan, clock, .. } = *self.evidence;
         let has_lead_in = clock.is_none() && self.asked.from.is_some();
-        Tallies {
+        let mut tallies = Tallies {
             limits: self.limits,
             period,
             max_gap,
@@ -259,7 +265,18 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             recent: self.carryover.watch.as_ref().map(|_| Recent::after(&earlier, max_gap)),
             kept: earlier.clone(),
             all: earlier,
+        };
+        if let Some(before) = stint.and(self.courses.get(id_of(name))) {
+            tallies.go_on_after_edit(before);
         }
+        tallies
+    }
+
+    /// Judges each instrument. The parts of an edited one are judged in the order of time, because each goes on from the one before.
+    pub(super) fn each<T>(&mut self, ids: &[&str], mut judge: impl FnMut(&mut Self, &str) -> T) -> Vec<T> {
+        let (mut order, stints) = (Vec::from_iter(0..ids.len()), self.carryover.stints.get(&self.asked.id));
+        order.sort_by_key(|at| Some(stints?.get(ids[*at])?.start));
+        BTreeMap::from_iter(order.into_iter().map(|at| (at, judge(self, ids[at])))).into_values().collect()
     }
 
     /// Under `period: recorded`, an end that the requirement leaves open is that of the time which all records cover.
@@ -343,9 +360,11 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 tally.has_overload |= one.may_be_true && is_overload(one.value);
             });
         }
+        let is_edited = self.carryover.stints.contains_key(&self.asked.id);
+        let used = is_edited.then(|| tallies.all.handed_over(self.limits, self.limits, false));
         tallies.end();
         let Tallies { period, kept, all: tally, recent, .. } = tallies;
-        self.courses.insert(name.to_owned(), kept);
+        self.courses.extend(used.unwrap_or(Some(kept)).map(|kept| (id_of(name).to_owned(), kept)));
         let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
         Judged {
             name: name.to_owned(),

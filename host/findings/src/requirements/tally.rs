@@ -134,6 +134,18 @@ impl Tallies<'_> {
         }
     }
 
+    /// Begins a later part of an edited record with what [`Tally::handed_over`] has kept of the part before.
+    pub(super) fn go_on_after_edit(&mut self, before: &Tally) {
+        for (side, old) in self.all.sides.iter_mut().zip(&before.sides) {
+            side.spells
+                .iter_mut()
+                .flatten()
+                .zip(old.spells.iter().flatten())
+                .for_each(|(spell, old)| spell.total = old.total);
+        }
+        self.lead = before.origin.map(|_| Box::new(before.clone()));
+    }
+
     /// The period together with the time before it that is followed too.
     pub(super) fn followed(&self) -> Period {
         Period { from: self.lead_from, ..self.period }
@@ -241,27 +253,45 @@ impl Tally {
         }
     }
 
-    /// The summary with which a successor begins; `None` if there was no sample. The delay of an unchanged limit always goes on.
-    /// Excursions, totals and windows go on if the whole requirement `is_unchanged`.
+    /// The summary with which the time after an edit begins; `None` if there was no sample. No edit renews an allowance. An excursion
+    /// and its delay go on if the last sample breaks the new limit too. Moving windows go on if the requirement `is_unchanged`.
     pub(super) fn handed_over(&self, before: &Limits, after: &Limits, is_unchanged: bool) -> Option<Self> {
         let last = self.last?;
-        // A line leads on from the last sample only if the summary ends there.
-        let mut next =
-            Self { last: Some(last), ..Self::new(after, last.time.saturating_add((!is_unchanged).into())) };
+        let mut next = Self { last: Some(last), ..Self::new(after, last.time) };
         for (side, of) in next.sides.iter_mut().zip(&after.sides) {
-            let same =
-                before.sides.iter().position(|old| (old.is_upper, old.limit) == (of.is_upper, of.limit));
-            let Some(old) = same.and_then(|at| self.sides.get(at)) else { continue };
-            side.episode = old.episode();
-            for (spell, old) in
-                side.spells.iter_mut().flatten().zip(old.spells.iter().flatten()).filter(|_| is_unchanged)
-            {
-                spell.total = old.total;
+            let Some((old, old_of)) =
+                self.sides.iter().zip(&before.sides).find(|(_, old)| old.is_upper == of.is_upper)
+            else {
+                continue;
+            };
+            let lasts = of.turned(last.value) > of.limit;
+            side.episode = old.episode().filter(|_| lasts || of.limit == old_of.limit);
+            side.open = old.open.filter(|_| lasts);
+            for (at, (spells, level)) in side.spells.iter_mut().zip(&of.spells).enumerate() {
+                let same = old_of
+                    .spells
+                    .iter()
+                    .position(|old| !is_unchanged && old.beyond == level.beyond)
+                    .unwrap_or(at);
+                let permitted = &after.allowances[level.allowance];
+                // A shorter allowance is not broken by the time before its edit alone.
+                let most =
+                    permitted.in_total.or(permitted.either).filter(|_| !is_unchanged).unwrap_or(u64::MAX);
+                for (spell, old) in spells.iter_mut().zip(old.spells.get(same).into_iter().flatten()) {
+                    spell.total = old.total.min(most);
+                    spell.current = if of.turned(last.value) > level.beyond { old.current } else { 0 };
+                }
             }
         }
         if is_unchanged {
             next.go_on_from(self.clone(), true);
-            (next.origin, next.present) = (Some(last.time), self.present);
+            next.present = self.present;
+        }
+        // A line leads on from the last sample only if the summary ends there.
+        if is_unchanged || next.sides.iter().any(|side| side.open.is_some()) {
+            next.origin = Some(last.time);
+        } else {
+            next.until = last.time.saturating_add(1);
         }
         next.enter(next.state_at(after, last.value), last.time);
         Some(next)

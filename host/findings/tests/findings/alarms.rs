@@ -289,11 +289,17 @@ fn a_reading_from_the_future_counts_at_its_arrival() {
 }
 
 #[test]
-fn an_edit_restarts_only_the_delay_of_a_changed_limit() {
+fn an_edit_restarts_no_delay_and_a_new_limit_begins_its_own() {
     let after = |asked| Fridge::new(delayed(30)).reads(&[12.0; 25]).edited(25, asked, &[12.0; 40]).alarms;
     assert_eq!(after(delayed(30)), [(Above, 30, None)]);
     assert_eq!(after(Requirement { min: Some(1.0), ..delayed(30) }), [(Above, 30, None)]);
-    assert_eq!(after(Requirement { max: Some(7.0), ..delayed(30) }), [(Above, 55, None)]);
+    assert_eq!(after(Requirement { max: Some(7.0), ..delayed(30) }), [(Above, 30, None)]);
+    let between = Fridge::new(delayed(30)).reads(&[7.5; 25]).edited(
+        25,
+        Requirement { max: Some(7.0), ..delayed(30) },
+        &[7.5; 40],
+    );
+    assert_eq!(between.alarms, [(Above, 55, None)]);
     let silent = Fridge::new(delayed(30)).reads(&record(25, &[(5, 20, f64::NAN)]));
     assert_eq!(silent.edited(25, delayed(30), &[f64::NAN; 20]).alarms, [(NoData, 34, None)]);
 }

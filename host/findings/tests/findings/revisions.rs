@@ -87,3 +87,37 @@ fn a_new_axiom_excludes_no_earlier_reading() {
         &[("r", "a", Conforms), ("r (before edit 1)", "a", DoesNotConform)],
     );
 }
+
+#[test]
+fn no_edit_renews_an_allowance() {
+    let half_hour = Some(30 * MINUTE as u64);
+    let per_excursion = Allowance { up_to: Some(15.0), per_excursion: half_hour, ..Allowance::default() };
+    let in_total = Allowance { up_to: Some(15.0), in_total: half_hour, ..Allowance::default() };
+    for (allowance, warm, decision) in [
+        (&per_excursion, &[(34, 31, 11.0)][..], DoesNotConform),
+        (&per_excursion, &[(35, 29, 11.0)], Conforms),
+        (&in_total, &[(5, 20, 11.0), (70, 11, 11.0)], DoesNotConform),
+        (&in_total, &[(5, 20, 11.0), (70, 8, 11.0)], Conforms),
+    ] {
+        let (asked, values) =
+            (Requirement { allow: vec![allowance.to_owned()], ..fridge() }, record(100, warm));
+        let before = watching(&["a"], &asked);
+        for (min, max) in [(1.0, 8.0), (2.0, 7.0), (2.0, 9.0)] {
+            let after = watching(&["a"], &Requirement { min: Some(min), max: Some(max), ..asked.clone() });
+            assert_answers(
+                before.clone(),
+                &after,
+                &[("a", &values)],
+                &[("r", "a", decision), ("r (before edit 1)", "a", Conforms)],
+            );
+        }
+        let (mut slower, later) = (before.clone(), [&[f64::NAN; 50], &values[50..]].concat());
+        slower.instruments.get_mut("a").unwrap().probe_interval = Some(2 * MINUTE as u64);
+        assert_answers(
+            before,
+            &slower,
+            &[("a", &later), ("a (before edit 1)", &values[..50])],
+            &[("r", "a", decision), ("r", "a (before edit 1)", Conforms)],
+        );
+    }
+}

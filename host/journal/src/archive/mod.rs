@@ -225,6 +225,10 @@ impl Archive {
     pub fn filtered(&self, keeps: impl Fn(i64) -> bool) -> Self {
         let mut kept = Self::default();
         for column in &self.columns {
+            if column.times.is_sorted_by(|a, b| a < b) && column.times.iter().all(|time| keeps(*time)) {
+                kept.add(column.clone());
+                continue;
+            }
             let mut rows = column.ordered_rows();
             rows.retain(|row| keeps(column.times[*row]));
             kept.add(column.select(&rows));

@@ -65,7 +65,12 @@ fn parse(name: &str, zone: &TimeZone, now: i64) -> std::result::Result<SeriesRan
     let from = if times.start == i64::MIN { "from the start".to_owned() } else { shown(times.start) };
     let of = instrument.as_ref().map(|id| format!("{id}, ")).unwrap_or_default();
     Ok(SeriesRange {
-        name: format!("{of}{from} to {} {}", shown(times.end.min(now)), zone.iana_name().unwrap_or("UTC")),
+        name: format!(
+            "{of}{from} to {} {}",
+            shown(times.end.min(now)),
+            zone.iana_name()
+                .map_or_else(|| format!("UTC{}", zone.to_offset(Timestamp::UNIX_EPOCH)), str::to_owned)
+        ),
         times,
         instrument,
     })

@@ -5,7 +5,6 @@ use std::sync::atomic::AtomicBool;
 use inquisitor_engine::{Revisions, observed_in};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
-use inquisitor_findings::revisions::{is_calibrated_alike, reads_alike};
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Link;
 use inquisitor_manifest::plan::{Action, Plan};
@@ -49,7 +48,12 @@ pub(super) async fn latest<T: Send + 'static>(
         let rounds = depth.rounds.div_ceil(steps.len());
         let mut attempts = app.conductor.attempts(id, *position, 0..=u32::MAX, rounds, true).await?;
         for (id, before) in &earlier {
-            let is_alike = |id| reads_alike(before, &plan, id) && is_calibrated_alike(before, &plan, id);
+            // All readings are corrected by the present calibration.
+            let is_alike = |id: &str| {
+                let [old, new] =
+                    [before, &plan].map(|plan| plan.instruments.get(id).map(|one| &one.calibrations));
+                old == new
+            };
             let same = before.steps.iter().position(|old| old.name == step.name && old.action == step.action);
             let Some(position) = same.filter(|_| step.action.instrument().is_some_and(is_alike)) else {
                 break;

@@ -216,6 +216,7 @@ impl Delimited {
     }
 
     /// Reads the next record that is neither blank nor repeated, and says whether it is a remark. `None` at the end.
+    #[inline(always)]
     fn next(&mut self, record: &mut Record, follows_remark: bool) -> Result<Option<bool>, SourceError> {
         self.is_apart = follows_remark;
         while self.split(record)? {
@@ -241,7 +242,7 @@ impl Delimited {
     }
 
     /// Reads the next record; false at the end. A comment is an empty record.
-    #[inline]
+    #[inline(always)]
     fn split(&mut self, record: &mut Record) -> Result<bool, SourceError> {
         let Layout { delimiter, comment, .. } = *self.layout;
         record.clear();

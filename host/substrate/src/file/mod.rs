@@ -45,6 +45,7 @@ use self::content::{Content, Store};
 use self::detect::refusal::Refusal;
 use self::dialect::Dialect;
 use self::records::FileRecords;
+use crate::ahead::ReadAhead;
 use crate::batch::{ColumnInfo, Rows, Selection, Source, SourceError};
 use crate::description::Description;
 use crate::error::OpenError;
@@ -126,6 +127,7 @@ pub(crate) fn read(
         description,
         lost: Arc::default(),
         position: Mutex::default(),
+        reads_ahead: Arc::default(),
     }))
 }
 
@@ -139,6 +141,7 @@ struct FileSource {
     lost: Arc<Mutex<Lost>>,
     /// The position of the latest reader in the file.
     position: Mutex<Arc<AtomicU64>>,
+    reads_ahead: Arc<AtomicBool>,
 }
 
 impl Source for FileSource {
@@ -153,7 +156,12 @@ impl Source for FileSource {
         let timeline = Timeline::new(self.lost.clone());
         let records =
             FileRecords::new(rows, self.dialect.clone(), selection, self.description.clone(), timeline);
-        Ok(Box::new(Reader::new(self.columns()?, selection, records)?))
+        let rows: Box<dyn Rows> = Box::new(Reader::new(self.columns()?, selection, records)?);
+        Ok(if selection.where_equal.is_empty() {
+            Box::new(ReadAhead::new(rows, self.reads_ahead.clone()))
+        } else {
+            rows
+        })
     }
 
     fn lost(&self, written: i64) -> Vec<Marker> {

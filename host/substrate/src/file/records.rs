@@ -297,6 +297,7 @@ impl Records for FileRecords {
         Ok(is_match)
     }
 
+    #[inline(always)]
     fn begin(&mut self) -> bool {
         self.time = self.clock.and_then(|clock| {
             let state = &mut self.column_states.get_mut()[clock];
@@ -332,6 +333,7 @@ impl Records for FileRecords {
         true
     }
 
+    #[inline(always)]
     fn gather(&mut self, column: usize, target: &mut Gathering) -> Result<usize, SourceError> {
         let (of, numbers) = (&self.dialect.columns[column], &self.dialect.numbers);
         let kind = of.info.kind;

@@ -60,7 +60,7 @@ impl Shape {
     }
 
     /// A quick test that nearly every row passes, and that no header or trailer passes.
-    #[inline]
+    #[inline(always)]
     pub(super) fn is_plain_row(&self, record: &Record) -> bool {
         let begins_with_letter = record.get(0).first().is_some_and(u8::is_ascii_alphabetic);
         match (self.time, self.number) {

@@ -180,6 +180,8 @@ impl Subset {
 }
 
 fn path<'c>(content: &'c mut Content, parts: &[Vec<Point>]) -> &'c mut Content {
+    // A tenth of a point is finer than a printer's dot, and the lines of charts are much of a file.
+    let rounded = |value: f64| rounded((10.0 * value).round() / 10.0);
     for part in parts {
         let Some((x, y)) = part.first() else { continue };
         content.move_to(rounded(*x), rounded(*y));
