@@ -102,7 +102,7 @@ impl Quotas {
 
     /// Whether the disk has room for `bytes` more. If the system does not tell, it has.
     fn is_on_disk(&self, bytes: u64) -> bool {
-        if self.had_plenty.read().is_some_and(|at| at.elapsed() < PLENTY.1) {
+        if bytes < PLENTY.0 && self.had_plenty.read().is_some_and(|at| at.elapsed() < PLENTY.1) {
             return true;
         }
         let Ok(volume) = Volume::of(&self.data_dir) else { return true };

@@ -51,8 +51,7 @@ use crate::{api, pages};
 
 type Result<T, E = ServerError> = std::result::Result<T, E>;
 
-/// How often unused blobs are deleted.
-/// Each sweep writes the state to its file.
+/// How often unused blobs are deleted. Each sweep writes the state to its file.
 const SWEEP_EVERY: Duration = Duration::from_secs(300);
 /// Tunnels of workers that may wait for the accept loop.
 const WAITING_TUNNELS: usize = 1024;
