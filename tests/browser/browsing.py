@@ -56,3 +56,25 @@ def acknowledge(page: Page, reason: str) -> None:
     page.locator("#alarms").get_by_role("textbox").fill(reason)
     with page.expect_navigation():
         page.get_by_role("button", name="Acknowledge").click()
+
+
+def follow(page: Page, name: str) -> None:
+    with page.expect_navigation():
+        page.get_by_role("main").get_by_role("link", name=name).first.click()
+
+
+def send(page: Page, button: str, answers: dict[str, str] | None = None) -> None:
+    """Fills in the fields with these labels, and presses a button."""
+    page.locator("details").evaluate_all("(all) => all.forEach((details) => (details.open = true))")
+    for label, answer in (answers or {}).items():
+        field = page.get_by_label(label, exact=True)
+        if field.evaluate("(field) => field.tagName") == "SELECT":
+            field.select_option(answer)
+        else:
+            field.fill(answer)
+    with page.expect_navigation():
+        page.get_by_role("button", name=button, exact=True).click()
+
+
+def markup(name: str) -> str:
+    return f"'\"><img data-injected src=x onerror=alert(1)>{name}"

@@ -2,15 +2,17 @@
 
 import itertools
 import secrets
+import socket
 import threading
 from contextlib import ExitStack, contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
+from urllib.parse import quote
 
 import pytest
-from browsing import LOGGERS, check, contents, drop, launch
+from browsing import LOGGERS, check, contents, drop, follow, launch, markup, send
 from fridge import Fridge
-from hosts import PATIENCE, Host
+from hosts import PATIENCE, Host, until
 from playwright.sync_api import expect, sync_playwright
 
 TENANTS = (f"lab-{number}" for number in itertools.count(1))
@@ -72,6 +74,46 @@ def lab(browser, host):
         expect(page.locator("#answer")).to_contain_text("Out of limits")
         lab.shipment = page.url.removeprefix(host.url)
     return lab
+
+
+@pytest.fixture(scope="session")
+def ward(browser, host):
+    """A tenant that was set up in the forms, with markup in every name, and a sensor in alarm. Tests only read it.
+
+    `pages` has the address of each page, and the least role that may send its form.
+    """
+    ward, name = new_tenant(host), markup("name")
+    with watched_page(browser, host, host.key) as page, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        page.goto(f"/receivers/edit?type=slack&tenant={ward.name}")
+        send(page, "Save", {"Name": name, "Address": f"http://127.0.0.1:{closed.getsockname()[1]}/hook"})
+        page.goto("/people")
+        send(page, "Create the link", {"Name": name, "Tenant": ward.name})
+        ward.invitation = page.locator("#invitation").inner_text()
+        page.goto(f"/sensors/new?via=webhook&tenant={ward.name}")
+        send(page, "Continue", {"Name of the watch": name})
+        pick, address = page.url, page.locator("#address").inner_text().removeprefix(host.url)
+        host.api("POST", address, message := {"id": name, name: 20})
+        follow(page, "name 20")
+        limits = page.url
+        send(page, "Start watching", {"Name": name, "Unit": "°C", "Highest value": "8", "Serial number": name})
+        watch, query = page.url.split("?")
+        host.api("POST", address, message)
+        alarm = until(
+            "a failed notice",
+            lambda: [one for one in host.api("GET", "/v1/alarms", key=ward.key)["items"] if "undelivered" in one],
+        )[0]
+        follow(page, "Pause")
+        send(page, "Pause", {"Reason": name})
+        ward.pages = {
+            **dict.fromkeys(["/", "/sensors", f"{watch}?{query}"]),
+            **dict.fromkeys(["/alarms", f"/alarms/{alarm['id']}", f"{watch}/pause?{query}"], "responder"),
+            **dict.fromkeys([limits, f"{watch}/edit?{query}", f"{watch}/retire?{query}", f"{watch}/manifest"], "submitter"),
+            **dict.fromkeys([f"/sensors/new?via=mqtt&replaces={quote(name)}", "/receivers?test=x"], "submitter"),
+            **dict.fromkeys([f"/receivers/edit?receiver={quote(name)}", "/receivers?remove=x"], "operator"),
+            **dict.fromkeys([pick, "/people"], "admin"),
+        }
+        yield ward
 
 
 @contextmanager

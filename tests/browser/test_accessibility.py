@@ -29,7 +29,7 @@ def expect_accessible(page):
     page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
     if excess := page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"):
         faults.append(f"{excess} px too wide for a phone")
-    assert not faults, "\n".join(faults)
+    assert not faults, "\n".join([page.url, *faults])
 
 
 @pytest.mark.parametrize("path", ["/", "/inquiries", "/inquiries?tag=none", "/check", "/plugins", "/host", "/inquiries/none"])
@@ -66,3 +66,12 @@ def test_the_form_of_a_check_with_files_and_all_fields(page):
     expect(page.locator("#result .file")).to_have_count(len(LOGGERS))
     page.locator("details").evaluate_all("(all) => all.forEach((details) => (details.open = true))")
     expect_accessible(page)
+
+
+def test_the_pages_and_forms_of_the_daily_work(visitor, host, ward):
+    page = visitor(host, host.create_key("admin", ward.name)["secret"])
+    ways = [f"/sensors/new?{way}" for way in ["", "via=http", "via=modbus", "plugin=scpi"]]
+    for path in [*ward.pages, ward.invitation, *ways, "/receivers/edit?type=email", "/receivers/edit?type=webhook"]:
+        page.set_viewport_size({"width": 1280, "height": 800})
+        assert page.goto(path).ok, path
+        expect_accessible(page)

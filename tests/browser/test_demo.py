@@ -10,5 +10,5 @@ def test_the_demo_shows_values_and_an_alarm(visitor, tmp_path):
         page.goto("/")
         expect(page.locator(".tile").filter(has_text="Incubator").first.locator(".value")).to_contain_text("°C")
         page.locator(".matters").get_by_role("link", name="Vaccine fridge").click()
-        expect(page.locator("#alarms")).to_contain_text("above 8 °C")
+        expect(page.get_by_role("heading", level=1)).to_contain_text("above 8 °C")
         expect(page.get_by_role("button", name="Acknowledge")).to_be_visible()

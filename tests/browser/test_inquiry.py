@@ -13,7 +13,7 @@ def test_an_alarm_on_now_leads_to_its_acknowledgement(page, fridge):
     page.locator(".matters").locator(f"[href='/alarms/{alarm}']").click()
     acknowledge(page, "The door was open")
 
-    expect(page.locator(f"#alarm-{alarm}")).to_contain_text("The door was open")
+    expect(page.locator("#alarms")).to_contain_text("The door was open")
     expect(page.get_by_role("button", name="Acknowledge")).to_have_count(0)
     signature = fridge.acknowledgement(alarm)
     assert (signature["name"], signature["reason"]) == ("Ada", "The door was open")
@@ -22,8 +22,8 @@ def test_an_alarm_on_now_leads_to_its_acknowledgement(page, fridge):
 def test_the_link_of_a_notice_leads_to_its_alarm(visitor, host, lab):
     page = visitor(host, lab.key)
     page.goto(f"/alarms/{lab.alarm}")
-    expect(page).to_have_url(f"{lab.fridge.path}#alarm-{lab.alarm}")
-    expect(page.locator(f"#alarm-{lab.alarm}")).to_contain_text("12.5 °C")
+    expect(page).to_have_url(f"/alarms/{lab.alarm}")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("12.5 °C")
 
 
 def test_the_running_period_has_its_own_finding_chart_and_report(page, fridge):

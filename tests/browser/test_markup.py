@@ -1,15 +1,11 @@
 """Markup in the words of users and files stays text. The fixtures also fail a test on a dialog or a CSP violation."""
 
 import pytest
-from browsing import acknowledge, check, drop
+from browsing import acknowledge, check, drop, markup
 from fridge import Fridge
 from playwright.sync_api import expect
 
 pytestmark = pytest.mark.slow
-
-
-def markup(name):
-    return f"'\"><img data-injected src=x onerror=alert(1)>{name}"
 
 
 def expect_as_text(part, *texts):
@@ -67,3 +63,10 @@ def test_markup_in_the_name_the_columns_and_the_cells_of_a_file(page):
 def test_markup_in_an_address(page):
     assert page.goto(f"/plugins/{markup('plugin')}").status in (400, 404)
     expect_as_text(page.locator("#problem"), "<img data-injected")
+
+
+def test_markup_in_the_names_of_sensors_receivers_people_and_fields(visitor, host, ward):
+    page = visitor(host, host.create_key("admin", ward.name)["secret"])
+    for path in [*ward.pages, ward.invitation]:
+        assert page.goto(path).ok, path
+        expect_as_text(page.get_by_role("main"), markup("name"))

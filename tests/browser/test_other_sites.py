@@ -29,7 +29,7 @@ def test_a_host_without_a_key_opens_at_once_even_by_a_link_of_another_site(visit
     page = visitor(open_host, also=other_site.url)
     page.goto(other_site.url)
     page.get_by_role("link").click()
-    expect(page.get_by_role("navigation", name="Pages").get_by_role("link")).to_have_count(5)
+    expect(page.get_by_role("navigation", name="Pages").get_by_role("link")).to_have_count(9)
     expect(page).to_have_url("/")
     expect(page.get_by_role("button", name="Sign out")).to_have_count(0)
 
@@ -57,3 +57,10 @@ def test_a_host_without_a_key_refuses_the_scripts_and_forms_of_another_site(visi
     page.evaluate(send, address)
     assert submit(page, address).status == 403
     assert open_host.api("GET", "/v1/inquiries")["items"] == []
+
+
+def test_no_form_takes_the_request_of_another_site(visitor, host, ward):
+    page = visitor(host, host.key)
+    for path in [*filter(ward.pages.get, ward.pages), ward.invitation]:
+        response = page.request.post(path, form={"reason": "Forged"}, headers={"origin": "http://other.example"})
+        assert (response.status, "sent by another site" in response.text()) == (403, True), path

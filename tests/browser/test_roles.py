@@ -5,16 +5,18 @@ from playwright.sync_api import expect
 
 pytestmark = pytest.mark.slow
 
-READ = {"/", "/inquiries", "/plugins"}
+WATCH = {"/", "/sensors", "/alarms", "/inquiries"}
+READ = WATCH | {"/receivers", "/plugins"}
 
 # The role, whether the key belongs to a tenant, its pages, and its other rights.
 KEYS = [
-    ("admin", False, READ | {"/check", "/host"}, {"acknowledge", "upload"}),
+    ("admin", False, READ | {"/people", "/check", "/host"}, {"acknowledge", "upload"}),
     ("operator", False, READ | {"/check", "/host"}, {"acknowledge", "upload"}),
     ("submitter", False, READ | {"/check"}, {"acknowledge"}),
     ("author", False, {"/plugins"}, {"upload"}),
-    ("auditor", False, READ | {"/host"}, set()),
-    ("admin", True, READ | {"/check"}, {"acknowledge", "upload"}),
+    ("auditor", False, READ | {"/people", "/host"}, set()),
+    ("responder", True, WATCH, {"acknowledge"}),
+    ("admin", True, READ | {"/people", "/check"}, {"acknowledge", "upload"}),
 ]
 
 
@@ -29,12 +31,12 @@ def test_a_key_is_offered_what_it_may_do_and_is_refused_the_rest(visitor, host, 
     expect(page).to_have_url("/" if reads_inquiries else "/plugins")
     links = page.get_by_role("navigation", name="Pages", exact=True).get_by_role("link")
     assert {link.get_attribute("href") for link in links.all()} == pages
-    for path in ["/inquiries", "/check", "/host", "/plugins"]:
+    for path in ["/sensors", "/alarms", "/receivers", "/people", "/inquiries", "/check", "/host", "/plugins"]:
         assert page.goto(path).status == (200 if path in pages else 403), path
     expect(page.locator("#upload")).to_have_count(int("upload" in rights))
 
-    assert page.goto("/plugins/table").status == 200
-    expect(page.get_by_role("link", name=lab.fridge.name).first).to_have_count(int(reads_inquiries))
+    assert page.goto("/plugins/table").status == (200 if "/plugins" in pages else 403)
+    expect(page.get_by_role("link", name=lab.fridge.name).first).to_have_count(int(reads_inquiries and "/plugins" in pages))
 
     assert page.goto(lab.fridge.path).status == (200 if reads_inquiries else 403)
     expect(page.get_by_role("button", name="Acknowledge")).to_have_count(int("acknowledge" in rights))
@@ -66,3 +68,23 @@ def test_a_tenant_sees_nothing_of_another_tenant(visitor, host, lab, page, fridg
         page.goto(path)
         assert fridge.id in page.content()
         assert lab.fridge.id not in page.content()
+
+
+def test_each_form_refuses_the_lesser_roles(visitor, host, ward):
+    roles = ["auditor", "responder", "submitter", "operator", "admin"]
+    for position, role in enumerate(roles):
+        page = visitor(host, host.create_key(role, ward.name)["secret"])
+        for path in [path for path, least in ward.pages.items() if least in roles[position + 1 :]]:
+            assert page.request.post(path, form={"reason": "Seen", "length": "1h"}).status == 403, (role, path)
+    server = {"name": "Mine", "url": "http://127.0.0.1:9/hook", "grant": "on"}
+    assert page.request.post("/receivers/edit?type=slack", form=server).status == 403, "a tenant's admin grants no address"
+
+
+def test_no_form_reaches_into_another_tenant(visitor, host, ward, tenant):
+    page = visitor(host, host.create_key("admin", tenant.name)["secret"])
+    named = [f"{path}tenant={ward.name}" for path in ["/receivers?", "/receivers/edit?type=slack&", "/sensors/new?via=webhook&"]]
+    for path in [*named, *(path for path in ward.pages if path.startswith(host.url))]:
+        assert page.request.get(path).status == 404, path
+        assert page.request.post(path, form={}).status in (404, 405), path
+    for path in ["/", "/sensors", "/alarms", "/receivers", "/people"]:
+        assert "data-injected" not in page.request.get(path).text(), path

@@ -273,3 +273,16 @@ def test_a_dashboard_is_laid_out(dashboard: Path) -> None:
 def test_the_provisioning_of_grafana_is_read(path: Path) -> None:
     (text,) = chart.load_all(path.read_text())
     assert text["apiVersion"] == 1 and ("datasources" in text) != ("providers" in text)
+
+
+@DASHBOARDS
+def test_no_tile_stays_green_when_the_host_is_gone(dashboard: Path) -> None:
+    """Without data, Grafana paints a tile in its base colour, unless a mapping gives it another."""
+    tiles = [panel for panel in json.loads(dashboard.read_text())["panels"] if panel["type"] == "stat"]
+    red = {"type": "special", "options": {"match": "null+nan", "result": {"text": "no data", "color": "red"}}}
+    assert tiles
+    for tile in tiles:
+        look = tile["fieldConfig"]["defaults"]
+        if (look.get("color", {}).get("fixedColor") or look["thresholds"]["steps"][0]["color"]) == "green":
+            assert red in look["mappings"], tile["title"]
+            assert all(query["instant"] and "vector(" not in query["expr"] for query in tile["targets"]), tile["title"]

@@ -182,6 +182,6 @@ impl<'o> Asked<'o> {
 }
 
 /// The quantity that a unit measures, if it has a usual name.
-pub(crate) fn quantity_of(unit: &str) -> Option<&'static str> {
+pub fn quantity_of(unit: &str) -> Option<&'static str> {
     QUANTITIES.into_iter().find(|(_, known)| units::is_comparable(unit, known)).map(|(quantity, _)| quantity)
 }

@@ -22,6 +22,7 @@ mod survey;
 use inquisitor_report::printable;
 
 use self::asked::Asked;
+pub use self::asked::quantity_of;
 pub use self::export::{Export, Record};
 pub use self::files::{Input, is_report};
 pub use self::manifest::{Purpose, Written, write};

@@ -20,7 +20,7 @@ pub enum NamedLimits {
 
 impl NamedLimits {
     /// The lowest and the highest temperature, and the highest mean kinetic temperature, in °C.
-    pub(crate) fn range(self) -> (f64, f64, Option<f64>) {
+    pub fn range(self) -> (f64, f64, Option<f64>) {
         match self {
             Self::Refrigerated => (2.0, 8.0, None),
             Self::Frozen => (-25.0, -10.0, None),

@@ -4,6 +4,7 @@ mod cluster;
 mod lineages;
 mod members;
 mod queries;
+mod saved;
 mod signing;
 mod start;
 

@@ -11,7 +11,7 @@ use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::plan::Plan;
 
 use crate::clock::Clock;
-use crate::conclude::{Concluder, Present, Presents};
+use crate::conclude::{Concluder, Present, Presents, UnsavedNotices};
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
@@ -57,6 +57,11 @@ impl Engine {
     /// The executor of this host.
     pub fn executor(&self) -> &Arc<LocalExecutor> {
         &self.driver.concluder.executor
+    }
+
+    /// The notices of verdicts that the journal cannot keep yet.
+    pub fn unsaved_notices(&self) -> Arc<UnsavedNotices> {
+        self.driver.unsaved.clone()
     }
 
     /// The other executors. While there are none, every attempt runs on this host.

@@ -16,7 +16,7 @@
 //! | [`redraw`] | | draws a stored finding again |
 //! | `periods` | `Keeper` | closes each period with a finding and reports, and judges ranges |
 //! | `series` | `Archiver`, [`SeriesReader`] | archives readings, and reads any range of them |
-//! | `conclude` | `Concluder`, `Notifier` | draws findings, delivers reports, and sends notices |
+//! | `conclude` | `Concluder` | draws findings, delivers reports, and queues notices |
 //! | `run` | `Run` | orders the steps of one inquiry, and leases, retries and records each |
 //! | `history` | `History` | holds the readings that a finding is drawn from |
 //! | `basis` | | what a continuous finding was drawn from |
@@ -42,9 +42,8 @@ mod signals;
 mod submit;
 #[cfg(test)]
 mod testing;
-pub mod webhook;
 
-pub use self::conclude::{Present, outcomes};
+pub use self::conclude::{Present, UnsavedNotices, outcomes};
 pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;

@@ -74,7 +74,7 @@ impl Incident {
     }
 
     /// A value with its unit, and as few digits as tell it from the limit.
-    fn shown(&self, value: f64) -> String {
+    pub fn shown(&self, value: f64) -> String {
         let rounded = |digits: usize| format!("{value:.digits$e}").parse().unwrap_or(value);
         let short = (3..16).map(rounded).find(|rounded| ![Some(*rounded), Some(value)].contains(&self.limit));
         format::with_unit(&format::plain(short.unwrap_or(value)), &self.unit)

@@ -8,9 +8,10 @@ use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 use crate::inquiry::{Abort, Token};
 use crate::lineage::{LineageChange, Takeover};
-use crate::policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Tenant};
+use crate::policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
 use crate::readings::MAX_JSON_READINGS;
 use crate::record::StepRecord;
+use crate::saved::{Savable, SavedKind};
 
 /// A change of state. Every wall-clock value is stamped by the proposer, so that applying is deterministic.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -234,15 +235,41 @@ pub enum Command {
         /// Nanoseconds since the Unix epoch.
         at: i64,
     },
+    /// Save, replace or remove a [small value](crate::saved).
+    Save {
+        /// Its owner.
+        tenant: String,
+        /// What it is.
+        kind: SavedKind,
+        /// Its name.
+        name: String,
+        /// `None` removes it.
+        json: Option<String>,
+        /// Nanoseconds since the Unix epoch.
+        at: i64,
+    },
 }
 
 impl Command {
+    /// The command that saves a value now.
+    pub fn save<T: Savable>(tenant: &str, name: &str, value: &T) -> Self {
+        let json = Some(serde_json::json!(value).to_string());
+        Self::Save { tenant: tenant.to_owned(), kind: T::KIND, name: name.to_owned(), json, at: crate::now() }
+    }
+
+    /// The command that removes a saved value.
+    pub fn discard(kind: SavedKind, tenant: &str, name: &str) -> Self {
+        Self::Save { tenant: tenant.to_owned(), kind, name: name.to_owned(), json: None, at: crate::now() }
+    }
+
     /// The oldest format that can carry this command. A command needs a later format if an older member could not read it,
     /// or would act differently because it ignores a field.
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Authorized { change, .. } => change.format(),
-            Self::CreateKey { key, .. } if key.push_to.is_some() => DataFormat::V9,
+            Self::CreateKey { key, .. } if key.push_to.is_some() || key.role == Role::Responder => {
+                DataFormat::V9
+            }
             Self::Submit { plan, .. } if plan.needs_format_9() => DataFormat::V9,
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
                 if !tenant.policy.recordings.is_whole() =>
@@ -250,7 +277,7 @@ impl Command {
                 DataFormat::V8
             }
             Self::Lineage { change, .. } => change.format(),
-            Self::Round { .. } => DataFormat::V9,
+            Self::Round { .. } | Self::Save { .. } => DataFormat::V9,
             Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
             Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
             Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,

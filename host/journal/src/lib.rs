@@ -23,6 +23,7 @@ pub mod recent;
 mod record;
 pub mod recording;
 pub mod rounds;
+pub mod saved;
 pub mod text;
 mod traits;
 

@@ -228,6 +228,43 @@ pub struct Delivery {
     pub is_closed: bool,
 }
 
+/// What a notice says of an alarm.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Notice {
+    /// The alarm has opened.
+    Opened,
+    /// Nobody has acknowledged it.
+    Reminder,
+    /// Somebody has acknowledged it.
+    Acknowledged,
+    /// It has closed.
+    Closed,
+}
+
+impl Notice {
+    /// The name that the API uses.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Opened => "opened",
+            Self::Reminder => "reminder",
+            Self::Acknowledged => "acknowledged",
+            Self::Closed => "closed",
+        }
+    }
+}
+
+/// A notice that a receiver has accepted. It is kept as long as its alarm.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Receipt {
+    /// The receiver in words, without secrets.
+    pub receiver: String,
+    /// What it was told.
+    pub notice: Notice,
+    /// When.
+    pub at: i64,
+}
+
 /// A change of a lineage.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum LineageChange {
@@ -309,6 +346,13 @@ pub enum LineageChange {
         /// By which rule, for the ledger.
         rule: String,
     },
+    /// Keep a receipt. It replaces that of the same notice to the same receiver.
+    Receipt {
+        /// Id of the alarm.
+        alarm: u64,
+        /// The receipt.
+        receipt: Receipt,
+    },
 }
 
 impl LineageChange {
@@ -335,6 +379,7 @@ impl LineageChange {
             Self::Alarm(Transition::GoOn(..))
             | Self::Append { .. }
             | Self::Seal { .. }
+            | Self::Receipt { .. }
             | Self::ExpireSeries { .. } => DataFormat::V9,
             _ if self.chunks().iter().any(|chunk| chunk.span().is_some()) => DataFormat::V9,
             _ => DataFormat::V7,

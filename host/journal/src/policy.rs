@@ -9,6 +9,8 @@ use inquisitor_manifest::spec::{Capabilities, Limits};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::saved::SavedSecrets;
+
 /// The tenant that always exists: inquiries of keys without a tenant, of `inquisitor run` and of declared manifests that name
 /// none belong to it.
 pub const DEFAULT_TENANT: &str = "default";
@@ -36,11 +38,14 @@ pub enum Role {
     Author,
     /// Reads everything of its tenant, keys and policy included, and changes nothing.
     Auditor,
+    /// Reads the inquiries of its tenant, acknowledges their alarms and pauses them.
+    Responder,
 }
 
 impl Role {
     /// All of them.
-    pub const ALL: [Self; 5] = [Self::Admin, Self::Operator, Self::Submitter, Self::Author, Self::Auditor];
+    pub const ALL: [Self; 6] =
+        [Self::Admin, Self::Operator, Self::Submitter, Self::Author, Self::Auditor, Self::Responder];
 
     /// The word in manifests, in the API and in the ledger.
     pub fn as_str(self) -> &'static str {
@@ -50,6 +55,7 @@ impl Role {
             Self::Submitter => "submitter",
             Self::Author => "author",
             Self::Auditor => "auditor",
+            Self::Responder => "responder",
         }
     }
 }
@@ -219,6 +225,9 @@ pub struct Bounds {
     pub tenant: String,
     /// Secrets that the manifest may refer to. `None`: all that the host allows.
     pub secrets: Option<BTreeSet<String>>,
+    /// The saved ones among them. The conductor adds them when it reads the inquiry, and they are never written with it.
+    #[serde(skip)]
+    pub saved_secrets: SavedSecrets,
     /// Authorities that the tenant's policy grants by their IP address. `None`: those that the manifest names by their address.
     /// Only these can lead to the host itself and its cluster.
     #[serde(default)]
@@ -239,6 +248,7 @@ impl Bounds {
         Self {
             tenant: DEFAULT_TENANT.to_owned(),
             secrets: None,
+            saved_secrets: SavedSecrets::default(),
             addresses: None,
             substrate_files: None,
             limits: Limits::default(),

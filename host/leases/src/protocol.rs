@@ -14,6 +14,8 @@ pub(crate) const POLL: &str = "/worker/poll";
 pub(crate) const CLAIM: &str = "/worker/claim/";
 /// The id of an inquiry, answered by the inquiry without the states of its steps.
 pub(crate) const INQUIRY: &str = "/worker/inquiry";
+/// The saved secrets of a leased inquiry.
+pub(crate) const SECRETS: &str = "/worker/secrets";
 /// A digest, answered by the bytes of the blob.
 pub(crate) const BLOB: &str = "/worker/blob";
 /// A [`StepOf`], answered by the batches of rows that were pushed for it, each as a string.
@@ -37,7 +39,7 @@ pub(crate) const MAX_LARGE_PUTS: usize = 2;
 /// The largest body of a request, by path. `None` if the path is unknown.
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
-        STATUS | POLL | INQUIRY | BLOB | PUSHED | FORMAT => Some(64 << 10),
+        STATUS | POLL | INQUIRY | SECRETS | BLOB | PUSHED | FORMAT => Some(64 << 10),
         PUT => Some(MAX_BLOB_BYTES as u64),
         // The stream lasts as long as the attempt. Each of its frames has a limit.
         _ => path.starts_with(CLAIM).then_some(u64::MAX),

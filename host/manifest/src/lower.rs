@@ -16,8 +16,8 @@ use crate::spec::{
     DEFAULT_REMIND, DEFAULT_RISK, DEFAULT_TRANSITION_TIME, DecisionRule, Derived, Destination, Execution,
     Falsification, FileGrant, Instrument, KineticBound, Limits, MAX_HISTORY, MAX_WORKERS, Manifest, Metadata,
     Monitoring, NamedFile, Notice, Parameters, Phase, Protocol, ProtocolKind, Receiver, Reporting,
-    Requirement, SerialPort, StateRange, StatisticalTest, Step, Substrate, Trust, Visualization,
-    WarningLimits,
+    Requirement, Route, SerialPort, StateRange, StatisticalTest, Step, Substrate, Target, Trust,
+    Visualization, WarningLimits,
 };
 use crate::tree::At;
 use crate::units;
@@ -118,18 +118,34 @@ fn notice(at: At<'_>) -> Option<Notice> {
     Some(Notice { url: text(at, "url")?, secret: text(at, "secret"), verdicts: texts(at, "verdicts") })
 }
 
+fn route(at: At<'_>) -> Route {
+    let receiver = Receiver {
+        kind: word_of(at, "type").unwrap_or_default(),
+        url: text(at, "url").unwrap_or_default(),
+        secret: text(at, "secret"),
+        user: text(at, "user"),
+        password: text(at, "password"),
+        from: text(at, "from"),
+        to: texts(at, "to"),
+        body: text(at, "body"),
+        headers: headers(at),
+        certificates: text(at, "certificates"),
+    };
+    let named = text(at, "receiver").map(|receiver| Target::Named { receiver });
+    Route {
+        target: named.unwrap_or_else(|| Target::Inline(Box::new(receiver.normalized()))),
+        after: at.get("after").and_then(read_duration),
+    }
+}
+
 /// Any field about alarms or periods turns monitoring on.
 fn monitoring(body: At<'_>) -> Option<Monitoring> {
     let is_asked = body.get("alarms").or(body.get("period")).is_some()
         || items(body.get("requirements")).any(|at| at.get("alarm").is_some());
-    let receiver = |at| {
-        let kind = word_of(at, "type").unwrap_or_default();
-        Some(Receiver { kind, url: text(at, "url")?, secret: text(at, "secret") })
-    };
     let calendar = word_of(body, "period").zip(text(body, "time_zone"));
     is_asked.then(|| Monitoring {
         remind: body.at(&["alarms", "remind"]).and_then(read_duration).unwrap_or(DEFAULT_REMIND),
-        receivers: items(body.at(&["alarms", "notify"])).filter_map(receiver).collect(),
+        receivers: items(body.at(&["alarms", "notify"])).map(route).collect(),
         calendar: calendar.map(|(length, time_zone)| Calendar { length, time_zone }),
     })
 }
@@ -468,12 +484,13 @@ fn limits(at: Option<At<'_>>) -> Limits {
     }
 }
 
+fn headers(at: At<'_>) -> BTreeMap<String, String> {
+    let entries = at.get("headers").into_iter().flat_map(At::entries);
+    entries.filter_map(|at| Some((at.key_text().to_owned(), at.text()?.to_owned()))).collect()
+}
+
 fn added_headers(at: At<'_>) -> Option<AddedHeaders> {
-    let headers: BTreeMap<String, String> = at
-        .get("headers")?
-        .entries()
-        .filter_map(|at| Some((at.key_text().to_owned(), at.text()?.to_owned())))
-        .collect();
+    let headers = headers(at);
     (!headers.is_empty()).then_some(AddedHeaders { to: text(at, "to")?, headers })
 }
 

@@ -229,6 +229,11 @@ impl Parsed {
         &self.source
     }
 
+    /// The whole document as JSON, without its comments.
+    pub fn json(&self) -> serde_json::Value {
+        self.root().map(At::json).unwrap_or_default()
+    }
+
     fn root(&self) -> Option<At<'_>> {
         Document { source: &self.source, tree: &self.tree }.root()
     }

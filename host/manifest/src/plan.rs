@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use crate::spec::{
     Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
-    Execution, Falsification, Limits, Monitoring, Notice, Parameters, PreflightCheck, Receiver, Reporting,
-    Requirement, SETTLING_ROUNDS, SentContent, Substrate,
+    Execution, Falsification, Limits, Monitoring, Notice, Parameters, PreflightCheck, Reporting, Requirement,
+    Route, SETTLING_ROUNDS, SentContent, Substrate,
 };
 
 /// A compiled inquiry.
@@ -169,6 +169,7 @@ impl Plan {
             || self.requirements.iter().any(|asked| asked.max_mkt.is_some())
             || calibrations.any(|one| one.offset.is_some())
             || of_reports.any(|name| !matches!(name.as_str(), "title" | "time_zone"))
+            || self.receivers().iter().any(Route::needs_format_9)
             || self.sources().any(Substrate::is_of_instrument)
     }
 
@@ -184,8 +185,8 @@ impl Plan {
             .unwrap_or(jiff::tz::TimeZone::UTC)
     }
 
-    /// The systems that get notices of alarms.
-    pub fn receivers(&self) -> &[Receiver] {
+    /// Who gets notices of alarms, and when.
+    pub fn receivers(&self) -> &[Route] {
         self.monitoring.as_ref().map_or(&[], |monitoring| &monitoring.receivers)
     }
 
@@ -278,7 +279,11 @@ impl Plan {
         let source = self.sources().filter_map(|source| Some((source.authority()?, source.is_of_http())));
         let notices = self.notify.iter().filter_map(|notice| Some((notice.authority()?, true)));
         let stores = self.reporting.destinations.iter().filter_map(|store| Some((store.authority()?, true)));
-        let receivers = self.receivers().iter().filter_map(|receiver| Some((receiver.authority()?, true)));
+        let receivers = self
+            .receivers()
+            .iter()
+            .filter_map(Route::inline)
+            .filter_map(|one| Some((one.authority()?, one.is_of_http())));
         for (authority, is_of_http) in source.chain(notices).chain(receivers).chain(stores) {
             let asked = if is_of_http { &mut all.http } else { &mut all.tcp };
             if !asked.contains(&authority) {

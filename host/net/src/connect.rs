@@ -128,15 +128,26 @@ pub async fn connect(
                 }
             }
         }
-        let trust = gate.trust(host, port).unwrap_or_else(public);
-        let name = host.trim_matches(['[', ']']).to_owned();
-        let name = ServerName::try_from(name).map_err(|error| unavailable(error.to_string()))?;
-        let encrypted = TlsConnector::from(trust).connect(name, stream).await;
-        Ok(Box::new(encrypted.map_err(|error| unavailable(error.to_string()))?))
+        encrypt(&gate, authority, stream).await.map_err(|error| unavailable(error.to_string()))
     };
     tokio::time::timeout(timeout, connecting)
         .await
         .map_err(|_| unavailable(format!("no connection within {} s", timeout.as_secs())))?
+}
+
+/// Begins TLS on a connection to `authority`, and checks the server's certificate.
+///
+/// # Errors
+/// If the handshake fails.
+pub async fn encrypt(
+    gate: &Gate,
+    authority: &str,
+    stream: impl Stream + 'static,
+) -> io::Result<Box<dyn Stream>> {
+    let (host, port) = authority.rsplit_once(':').unwrap_or((authority, ""));
+    let trust = gate.trust(host, port.parse().map_err(io::Error::other)?).unwrap_or_else(public);
+    let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned()).map_err(io::Error::other)?;
+    Ok(Box::new(TlsConnector::from(trust).connect(name, stream).await?))
 }
 
 /// Read the first line of a server, byte by byte: the next ones are not for us.

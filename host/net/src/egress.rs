@@ -62,11 +62,18 @@ impl Egress {
         let trust = inquiry.plan.capabilities.trust.iter().map(|trust| secrets.trust(trust));
         Ok(Grants {
             trust: trust.collect::<Result<_, _>>()?,
-            named: inquiry.bounds.addresses.clone().unwrap_or_else(|| named([&authority])),
+            ..self.grants_within(&inquiry.bounds, authority)
+        })
+    }
+
+    /// Grants for one authority, outside an inquiry.
+    pub fn grants_within(&self, bounds: &Bounds, authority: String) -> Grants {
+        Grants {
+            named: bounds.addresses.clone().unwrap_or_else(|| named([&authority])),
             networks: self.networks.clone(),
             http: vec![authority],
             ..Grants::default()
-        })
+        }
     }
 
     /// Sends an HTTP request. `timeout` applies to connecting, to the first byte, and between two bytes.
@@ -97,6 +104,17 @@ impl Egress {
 }
 
 impl Answer {
+    /// The body until it ends, breaks off, or has at least this many bytes.
+    pub async fn beginning(&mut self, bytes: usize) -> Vec<u8> {
+        let mut body = Vec::new();
+        while body.len() < bytes
+            && let Ok(Some(next)) = self.next().await
+        {
+            body.extend_from_slice(&next);
+        }
+        body
+    }
+
     /// The next bytes of the body, or `None` at its end.
     ///
     /// # Errors

@@ -16,7 +16,7 @@ pub mod secrets;
 pub mod serial;
 mod trust;
 
-pub use self::connect::{Encryption, HANDOVER, LookupError, Stream, TlsRequest, connect};
+pub use self::connect::{Encryption, HANDOVER, LookupError, Stream, TlsRequest, connect, encrypt};
 pub use self::egress::{Answer, Egress};
 pub use self::gate::{Gate, Secured};
 pub use self::grants::{Grants, HostHeaders, InvalidHeader};

@@ -152,7 +152,8 @@ impl<'a> Resolver<'a> {
                 name: name.to_owned(),
             });
         }
-        let secret = self.secrets.get(name)?;
+        let secret =
+            self.bounds.saved_secrets.0.get(name).cloned().map_or_else(|| self.secrets.get(name), Ok)?;
         self.used.push(secret.clone());
         Ok(secret)
     }

@@ -9,7 +9,9 @@
 //! - `pages`: what browsers show, from the files in `templates/` and `assets/`.
 //! - `api`: the routes, and their description for `openapi.json`.
 //! - `listen`: sockets, TLS, limits of connections. `duties`: declared manifests, retention, leadership, sampling metrics.
+//! - `setup`: edits the manifest of a watch for the forms, and gets the first messages of a new sensor.
 //! - `admission`: the path from the text of a manifest to an inquiry.
+//! - `notices`: the queue of notices, and the services that receive them.
 //! - `queries`: reads on behalf of a principal, without HTTP.
 //! - `app`: the state that all of these share.
 //! - `gate`: keys, roles, policies, rates. `plugins`, `quota`, `hub` (streams of events), `metrics`,
@@ -27,13 +29,16 @@ mod gate;
 mod hub;
 mod listen;
 mod metrics;
+mod notices;
 mod pages;
 mod plugins;
 mod problem;
 mod queries;
 mod quota;
 mod ready;
+mod saved;
 mod serve;
+mod setup;
 mod systemd;
 mod violation;
 mod worker;
@@ -44,6 +49,7 @@ pub use config::{ServerConfig, TlsFiles};
 pub use cors::{InvalidOrigin, Origin};
 pub use error::ServerError;
 pub use inquisitor_executor::catalogue::PluginFiles;
+pub use notices::send_verdicts;
 pub use problem::Problem;
 pub use serve::{INCOMING, Parts, serve};
 pub use violation::{Cause, Remedy, Violation};

@@ -35,7 +35,7 @@ use crate::app::caches::Caches;
 use crate::app::declared::Declared;
 use crate::app::{App, Backups, Budgets, Execution};
 use crate::config::ServerConfig;
-use crate::duties::{addresses, declared, leadership, readiness, retention};
+use crate::duties::{addresses, declared, expiry, leadership, readiness, retention};
 use crate::error::ServerError;
 use crate::gate::{self, Gate};
 use crate::hub::Hub;
@@ -47,7 +47,7 @@ use crate::ready::Readiness;
 use crate::systemd::{self, notify};
 use crate::workers::{MemberParts, Workers};
 use crate::yielding::Yielding;
-use crate::{api, pages};
+use crate::{api, notices, pages};
 
 type Result<T, E = ServerError> = std::result::Result<T, E>;
 
@@ -193,6 +193,7 @@ fn build(config: ServerConfig, parts: Parts, tunnels: mpsc::Sender<Tunnel>) -> R
         plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
         execution: Execution { engine, executor, dispatcher, leased, workers },
         caches: Caches::default(),
+        listeners: Default::default(),
         declared: Declared::default(),
         backups: Backups::new(&data_dir),
         config,
@@ -238,6 +239,7 @@ impl Host {
         self.spawn(retention::follow(app.clone()));
         self.spawn(every(quota::EVERY, app.clone(), async |app| app.quotas.measure().await));
         self.spawn(every(SWEEP_EVERY, app.clone(), async |app| sweep(&app.conductor).await));
+        self.spawn(every(SWEEP_EVERY, app.clone(), async |app| expiry::run(app).await));
         if let Some(tls) = tls {
             let metrics = app.metrics.clone();
             self.spawn(async move { tls.follow(&metrics).await });
@@ -295,7 +297,7 @@ impl Host {
     }
 
     async fn finish(self, patience: Duration) {
-        let Self { app, server, stop, ended, tasks } = self;
+        let (Self { app, server, stop, ended, tasks }, began) = (self, Instant::now());
         tracing::info!(patience_s = patience.as_secs_f64(), "stopping");
         notify(&[NotifyState::Stopping]);
         app.readiness.stopping();
@@ -320,6 +322,10 @@ impl Host {
         tasks.close();
         if tokio::time::timeout(CLOSING, tasks.wait()).await.is_err() {
             tracing::warn!("something that runs beside the server did not end in time");
+        }
+        if app.conductor.leads_in().is_some() {
+            let left = patience.saturating_sub(began.elapsed());
+            notices::send_verdicts(app.conductor.clone(), &app.execution.engine, left.min(CLOSING)).await;
         }
         if tokio::time::timeout(CLOSING, app.gate.flush()).await.is_err() {
             tracing::warn!("the last refusals could not be recorded");

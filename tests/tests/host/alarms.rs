@@ -1,11 +1,7 @@
 //! Alarms from the reading to the receiver: notices, acknowledgements, pauses, crashes, and a real Alertmanager.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::peers;
@@ -13,57 +9,11 @@ use inquisitor_tests::server::{Server, get};
 use serde_json::{Value, json};
 
 use crate::fridge::{FRIDGE, entries, json, read, submit, succeeded};
-
-/// A webhook that keeps the requests which it accepts.
-struct Hook {
-    address: String,
-    accepts: Arc<AtomicBool>,
-    accepted: Arc<Mutex<Vec<Value>>>,
-}
-
-impl Hook {
-    fn start(accepts: bool) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = listener.local_addr().unwrap().to_string();
-        let hook = Self { address, accepts: Arc::new(accepts.into()), accepted: Arc::default() };
-        let (accepts, accepted) = (hook.accepts.clone(), hook.accepted.clone());
-        let answer = move |stream: std::net::TcpStream| -> Option<()> {
-            let mut reader = BufReader::new(&stream);
-            let head: Vec<String> =
-                reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-            let mut body = vec![
-                0;
-                head.iter().find_map(|line| line
-                    .to_lowercase()
-                    .strip_prefix("content-length: ")?
-                    .parse()
-                    .ok())?
-            ];
-            reader.read_exact(&mut body).ok()?;
-            let status = if accepts.load(Ordering::SeqCst) { 204 } else { 503 };
-            if status == 204 {
-                accepted.lock().unwrap().push(serde_json::from_slice(&body).unwrap());
-            }
-            write!(&stream, "HTTP/1.1 {status} X\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").ok()
-        };
-        std::thread::spawn(move || listener.incoming().flatten().filter_map(answer).count());
-        hook
-    }
-
-    fn of_type(&self, kind: &str) -> Vec<Value> {
-        self.accepted.lock().unwrap().iter().filter(|notice| notice["type"] == kind).cloned().collect()
-    }
-}
-
-fn host_that_reaches(address: &str) -> Server {
-    let server = Server::with(&["--allow-network", "127.0.0.1", "--external-url", "https://lab.example/"]);
-    succeeded(server.run(["tenant", "set", "default", "--allow-http", address]));
-    server
-}
+use crate::hook::{DOWN, Hook, OK, host_that_reaches};
 
 #[test]
 fn an_alarm_opens_reminds_is_acknowledged_and_closes() {
-    let hook = Hook::start(true);
+    let hook = Hook::start(OK);
     let server = host_that_reaches(&hook.address);
     let id = submit(
         &server,
@@ -168,7 +118,7 @@ fn no_alarm_opens_during_a_pause_and_the_report_shows_both() {
 
 #[test]
 fn a_notice_survives_a_receiver_that_is_down_and_the_crash_of_the_leader() {
-    let hook = Hook::start(false);
+    let hook = Hook::start(DOWN);
     let mut cluster = Cluster::prepare(3);
     cluster.add_option("--allow-network=127.0.0.1");
     let mut cluster = cluster.started();
@@ -195,7 +145,7 @@ fn a_notice_survives_a_receiver_that_is_down_and_the_crash_of_the_leader() {
     let other = (old + 1) % 3;
 
     cluster.kill(old);
-    hook.accepts.store(true, Ordering::SeqCst);
+    hook.answer(OK);
     cluster.until("the opening", || hook.of_type("alarm.opened").pop());
     push(&cluster, other, 5.0);
     cluster.until("the closing", || hook.of_type("alarm.closed").pop());
@@ -206,11 +156,11 @@ fn a_notice_survives_a_receiver_that_is_down_and_the_crash_of_the_leader() {
 }
 
 #[test]
-fn alertmanager_fires_and_resolves_an_alarm() {
+fn alertmanager_fires_and_resolves_an_alarm_that_is_shorter_than_its_wait() {
     let Some(program) = peers::installed(&[Path::new("/usr/bin/prometheus-alertmanager")]) else { return };
-    let (hook, folder, port) = (Hook::start(true), tempfile::tempdir().unwrap(), peers::free_port());
+    let (hook, folder, port) = (Hook::start(OK), tempfile::tempdir().unwrap(), peers::free_port());
     let config = json!({
-        "route": { "receiver": "hook", "group_by": ["alarm"], "group_wait": "0s", "group_interval": "1s" },
+        "route": { "receiver": "hook", "group_by": ["alarm"], "group_wait": "4s", "group_interval": "1s" },
         "receivers": [{ "name": "hook", "webhook_configs": [{ "url": format!("http://{}/", hook.address) }] }],
     });
     std::fs::write(folder.path().join("config.yml"), config.to_string()).unwrap();
@@ -230,17 +180,17 @@ fn alertmanager_fires_and_resolves_an_alarm() {
         &format!("{FRIDGE}alarms: {{ notify: [{{ type: alertmanager, url: 'http://{address}' }}] }}"),
         &[],
     );
-    let told =
-        |status: &str| hook.accepted.lock().unwrap().iter().find(|group| group["status"] == status).cloned();
+    let told = |status: &str| hook.bodies("/").into_iter().find(|group| group["status"] == status);
 
     read(&server, &id, 12.0);
+    server.until("the post", || json(&server, "alarm list")[0].get("told").cloned());
+    read(&server, &id, 5.0);
     let firing = server.until("a firing alert", || told("firing"))["alerts"][0].take();
     assert_eq!(firing["annotations"]["summary"], "Vaccine fridge, shelf: temperature 12 °C, above 8 °C");
     assert_eq!(
         json!([firing["labels"]["alertname"], firing["labels"]["inquiry"]]),
         json!(["InquisitorAlarm", "fridge"])
     );
-    read(&server, &id, 5.0);
     assert_eq!(
         server.until("its resolution", || told("resolved"))["alerts"][0]["fingerprint"],
         firing["fingerprint"]

@@ -460,6 +460,8 @@ pub(crate) enum RoleName {
     Author,
     /// Reads everything and changes nothing.
     Auditor,
+    /// Reads inquiries, acknowledges their alarms and pauses them.
+    Responder,
 }
 
 /// The cluster that a host is a member of.

@@ -25,7 +25,7 @@ use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
 use ledger::Ledger;
-use monitoring::{AlarmCommand, PauseCommand, PeriodCommand, Report};
+use monitoring::{AlarmCommand, PauseCommand, PeriodCommand, ReceiverArgs, Report};
 use plugin::Plugin;
 use plugin_sources::PluginSources;
 use proof::{Export, Verify};
@@ -171,6 +171,7 @@ pub(crate) enum Command {
     /// List and acknowledge the alarms of continuous inquiries.
     #[command(subcommand)]
     Alarm(AlarmCommand),
+    Receiver(ReceiverArgs),
     /// Plan times without alarms, such as for cleaning or calibration.
     #[command(subcommand)]
     Pause(PauseCommand),

@@ -1,4 +1,4 @@
-//! The commands for alarms, pauses and periods.
+//! The commands for alarms, receivers, pauses and periods.
 
 use std::path::PathBuf;
 
@@ -41,6 +41,47 @@ pub(crate) struct AlarmList {
     /// Also list those that are closed and acknowledged.
     #[arg(long)]
     pub(crate) all: bool,
+}
+
+/// Keep and test the receivers that are told of alarms.
+#[derive(Debug, Args)]
+pub(crate) struct ReceiverArgs {
+    /// The tenant that keeps them. [default: that of the key]
+    #[arg(long, value_name = "NAME", global = true)]
+    pub(crate) tenant: Option<String>,
+    #[command(subcommand)]
+    pub(crate) command: ReceiverCommand,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ReceiverCommand {
+    /// List the named receivers, and all that fail.
+    List,
+    /// Add or replace a named receiver.
+    #[command(
+        after_help = "Example:\n  echo '{ type: ntfy, url: \"https://ntfy.example.com/lab\" }' | inquisitor receiver set phones -"
+    )]
+    Set {
+        /// The name by which manifests refer to it.
+        name: String,
+        /// YAML or JSON with the fields of an entry of `alarms.notify`; `-` for standard input.
+        #[arg(value_hint = ValueHint::FilePath)]
+        file: PathBuf,
+    },
+    /// Remove a named receiver.
+    Remove {
+        /// Its name.
+        name: String,
+    },
+    /// Send a test. Exits 1 if a receiver does not accept it.
+    Test {
+        /// The name of a receiver.
+        #[arg(required_unless_present = "inquiry")]
+        name: Option<String>,
+        /// Test all receivers of this inquiry's alarms instead.
+        #[arg(long, value_name = "ID", conflicts_with_all = ["name", "tenant"])]
+        inquiry: Option<String>,
+    },
 }
 
 #[derive(Debug, Subcommand)]

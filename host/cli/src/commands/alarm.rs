@@ -95,7 +95,7 @@ fn described(alarm: &Alarm) -> String {
     let signature = alarm.acknowledgement.as_ref();
     let acknowledged =
         signature.map(|signed| format!("{} by {} (key {})", time(&signed.at), signed.name, signed.key));
-    fields(&[
+    let mut all = vec![
         ("alarm", alarm.id.to_string()),
         ("cause", alarm.summary.clone()),
         ("subject", alarm.subject.clone()),
@@ -110,5 +110,13 @@ fn described(alarm: &Alarm) -> String {
                 .unwrap_or_else(|| format!("no; use `inquisitor alarm ack {} --reason TEXT`", alarm.id)),
         ),
         ("reason", signature.map(|signed| signed.reason.clone()).unwrap_or_default()),
-    ])
+    ];
+    all.extend(
+        alarm
+            .told
+            .iter()
+            .map(|one| ("told", format!("{}: {}, {}", one.receiver, one.notice.name(), time(&one.at)))),
+    );
+    all.extend(alarm.undelivered.iter().map(|one| ("not delivered", super::receiver::failure(one))));
+    fields(&all)
 }

@@ -83,6 +83,7 @@ fn of_name(role: RoleName) -> Role {
         RoleName::Submitter => Role::Submitter,
         RoleName::Author => Role::Author,
         RoleName::Auditor => Role::Auditor,
+        RoleName::Responder => Role::Responder,
     }
 }
 

@@ -18,6 +18,7 @@ mod period;
 mod plugin;
 mod policy;
 mod raft;
+mod receiver;
 mod report;
 mod run;
 mod schema;
@@ -56,6 +57,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Submit(submit) => block_on(submit::run(global, settings, remote, submit))?,
         Command::Inquiry(args) => block_on(inquiry::run(global, settings, remote, args))?,
         Command::Alarm(command) => block_on(alarm::run(global, settings, remote, command))?,
+        Command::Receiver(args) => block_on(receiver::run(global, settings, remote, args))?,
         Command::Pause(command) => block_on(pause::run(global, settings, remote, command))?,
         Command::Report(args) => block_on(report::run(global, settings, remote, args))?,
         Command::Period(command) => block_on(period::run(global, settings, remote, command))?,

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
@@ -24,6 +25,9 @@ use crate::commands::{export, validate};
 use crate::new_file::NewFile;
 use crate::settings::Settings;
 use crate::{exit, host, input, ledger_key, print, progress};
+
+/// How long the command waits for the webhooks of its verdict.
+const NOTICES_PATIENCE: Duration = Duration::from_secs(15);
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest)?;
@@ -111,6 +115,7 @@ pub(super) async fn execute(
     let outcome = drive(&host.engine, &host.conductor, submission, args.quiet).await;
     let shown = match outcome {
         Ok(Some(driven)) => {
+            inquisitor_server::send_verdicts(host.conductor.clone(), &host.engine, NOTICES_PATIENCE).await;
             let shown =
                 show(global, artifact_dir.map(PathBuf::as_path), delivery, &host.conductor, &driven).await;
             let steps = outcomes(&driven.inquiry);

@@ -12,6 +12,7 @@
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
 use inquisitor_journal::policy::{Access, PluginRecord};
+use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
 use serde::{Deserialize, Serialize};
@@ -167,6 +168,13 @@ pub(crate) enum Change {
         change: LineageChange,
         at: i64,
     },
+    Save {
+        tenant: String,
+        kind: SavedKind,
+        name: String,
+        json: Option<String>,
+        at: i64,
+    },
 }
 
 impl Proposal {
@@ -314,6 +322,7 @@ impl Change {
             }
             Command::RemoveInquiry { inquiry, rule, at } => Self::RemoveInquiry { inquiry, rule, at },
             Command::RemoveReadings { inquiry, rule, at } => Self::RemoveReadings { inquiry, rule, at },
+            Command::Save { tenant, kind, name, json, at } => Self::Save { tenant, kind, name, json, at },
             Command::CloseRounds { inquiry, at } => Self::CloseRounds { inquiry, at },
             Command::Lineage { inquiry, change, at } => Self::Lineage { inquiry, change, at },
         })
@@ -338,6 +347,7 @@ impl Change {
             | Self::InstallPlugin { at, .. }
             | Self::RemovePlugin { at, .. }
             | Self::Push { at, .. }
+            | Self::Save { at, .. }
             | Self::Lineage { at, .. }
             | Self::RemoveInquiry { at, .. }
             | Self::RemoveReadings { at, .. } => *at,
@@ -364,6 +374,7 @@ impl Change {
             | Self::RemoveTenant { .. }
             | Self::CreateKey { .. }
             | Self::RevokeKey { .. }
+            | Self::Save { .. }
             | Self::InstallPlugin { .. }
             | Self::RemovePlugin { .. } => None,
         }
@@ -409,6 +420,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
         | Command::RemoveTenant { .. }
         | Command::CreateKey { .. }
         | Command::RevokeKey { .. }
+        | Command::Save { .. }
         | Command::RemovePlugin { .. }
         | Command::RemoveInquiry { .. }
         | Command::RemoveReadings { .. }

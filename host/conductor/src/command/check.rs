@@ -1,6 +1,7 @@
 //! Checks commands before they are proposed, since applying one must never fail.
 
 use inquisitor_journal::policy::{MAX_RECORD_BYTES, PluginRecord};
+use inquisitor_journal::saved::MAX_SAVED_BYTES;
 use inquisitor_ledger::{Hash, MAX_ENTRY_BYTES, MAX_SAFE_INTEGER};
 use serde::Serialize;
 
@@ -90,6 +91,10 @@ impl Change {
             Self::Lineage { change, .. } => {
                 change.blobs().into_iter().try_for_each(|blob| check_digest("a blob's digest", blob))?;
             }
+            Self::Save { json: Some(json), kind, .. } if json.len() > MAX_SAVED_BYTES => {
+                refuse(format!("{} take at most {MAX_SAVED_BYTES} bytes each", kind.name()))?;
+            }
+            Self::Save { name, .. } => check_name("a name", name)?,
             Self::InstallPlugin { plugin, .. } => check_plugin(plugin)?,
             Self::Push { rows, .. } if rows.is_empty() || rows.len() > MAX_PUSH_BYTES => {
                 refuse(format!("{} bytes of rows; 1 to {MAX_PUSH_BYTES} are pushed at once", rows.len()))?;
@@ -108,6 +113,7 @@ impl Change {
             | Self::Conclude { finding: json, .. }
             | Self::Abort { reason: json, .. }
             | Self::Push { rows: json, .. } => json.len(),
+            Self::Save { json: Some(json), .. } => json.len(),
             _ => 0,
         }
     }

@@ -150,6 +150,8 @@ impl Change {
                 }
                 ("key-created", body)
             }
+            // This gets no entry.
+            Self::Save { .. } => ("", json!({})),
             Self::RevokeKey { id, .. } => ("key-revoked", json!({ "key": id })),
             Self::InstallPlugin { plugin, .. } => (
                 "plugin-installed",
@@ -246,6 +248,7 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
         LineageChange::Alarm(Transition::GoOn(..))
         | LineageChange::Append { .. }
         | LineageChange::Notified { .. }
+        | LineageChange::Receipt { .. }
         | LineageChange::Settled { .. }
         | LineageChange::Archive { .. }
         | LineageChange::Delivered { .. } => ("", json!({})),

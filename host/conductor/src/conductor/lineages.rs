@@ -5,7 +5,7 @@ use std::ops::Range;
 use async_trait::async_trait;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
-    Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredAlarm, StoredReadings,
+    Chunk, Chunks, Lineage, Link, Period, PeriodFinding, Receipt, SeriesChunk, StoredAlarm, StoredReadings,
 };
 use inquisitor_journal::{Inquiry, InquiryId, JournalError, LineageStore, StepRecord};
 
@@ -25,6 +25,11 @@ impl Conductor {
     /// One alarm.
     pub fn alarm(&self, id: u64) -> Result<Option<StoredAlarm>> {
         self.read_few(|store| lineages::alarm(&View::new(store)?, id))
+    }
+
+    /// The notices of an alarm that receivers have accepted, oldest first.
+    pub fn receipts(&self, alarm: u64) -> Result<Vec<Receipt>> {
+        self.read_few(|store| lineages::receipts(&View::new(store)?, alarm))
     }
 
     /// At most `limit` alarms with ids below `before`, newest first. A page looks at no more than [`crate::MAX_PAGE_SCAN`] alarms.

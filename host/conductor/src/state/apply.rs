@@ -3,7 +3,7 @@
 //! - here: what happens in which order, and the ledger.
 //! - `submission`: taking an inquiry in; `steps`: leases and records; `ending`: findings and ends.
 //! - `gathered`: one ledger entry for many rounds; `removal`: what retention removes.
-//! - `gating`: tenants, keys and uploaded plugins; `once`: commands that may arrive twice; `pushed`: rows that wait for
+//! - `gating`: tenants and what they keep; `once`: commands that may arrive twice; `pushed`: rows that wait for
 //!   instruments; `lineages`: alarms, pauses, periods and takeovers.
 
 mod ending;
@@ -181,6 +181,9 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         Change::UpdateTenant { tenant, .. } => gating::update_tenant(rows, tenant),
         Change::RemoveTenant { tenant, .. } => gating::remove_tenant(rows, tenant),
         Change::CreateKey { key, push_to, .. } => gating::create_key(rows, key, push_to.as_ref()),
+        Change::Save { tenant, kind, name, json, at } => {
+            gating::save(rows, *kind, tenant, name, json.as_deref().map(|json| (*at, json)))
+        }
         Change::RevokeKey { id, at } => gating::revoke_key(rows, id, *at),
         Change::InstallPlugin { plugin, .. } => gating::install_plugin(rows, plugin),
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_deref()),

@@ -5,7 +5,9 @@ use std::ops::Range;
 
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::InquiryId;
-use inquisitor_journal::lineage::{Chunk, Delivery, Lineage, Link, Period, SeriesChunk, StoredAlarm};
+use inquisitor_journal::lineage::{
+    Chunk, Delivery, Lineage, Link, Period, Receipt, SeriesChunk, StoredAlarm,
+};
 use serde::de::DeserializeOwned;
 
 use crate::error::{ConductorError, Result};
@@ -82,6 +84,10 @@ pub(crate) fn all<T: DeserializeOwned>(rows: &impl ReadRows, table: Table, linea
 
 pub(crate) fn alarm(rows: &impl ReadRows, id: u64) -> Result<Option<StoredAlarm>> {
     rows.row(Table::Alarms, &id.to_be_bytes())
+}
+
+pub(crate) fn receipts(rows: &impl ReadRows, alarm: u64) -> Result<Vec<Receipt>> {
+    Ok(rows.row(Table::Receipts, &alarm.to_be_bytes())?.unwrap_or_default())
 }
 
 /// The alarm whose id is the end of a key.

@@ -24,6 +24,7 @@ pub(crate) mod record;
 pub(crate) mod references;
 pub(crate) mod registry;
 pub(crate) mod rows;
+pub(crate) mod saved;
 pub(crate) mod series;
 pub(crate) mod snapshot;
 #[cfg(test)]

@@ -111,7 +111,7 @@ fn defined(view: &View, id: &str, row: InquiryRow, status: Status) -> Result<Inq
         plan: decode_json("a plan", &plan.plan)?,
         manifest: row.manifest,
         base_dir: plan.base_dir,
-        bounds: decode_json("the bounds of an inquiry", &plan.bounds)?,
+        bounds: super::saved::with_secrets(view, decode_json("the bounds of an inquiry", &plan.bounds)?)?,
         origin: row.origin.into(),
         submitted: row.submitted,
         cancel_requested: row.cancel_requested,

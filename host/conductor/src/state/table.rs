@@ -110,6 +110,10 @@ pub(crate) enum Table {
     PeriodReadings = 43,
     /// Archived readings of inquiries without periods; by lineage and number.
     Series = 44,
+    /// Small values of tenants, each with its time; by kind, tenant and name.
+    Saved = 45,
+    /// The notices that receivers have accepted; by alarm.
+    Receipts = 46,
 }
 
 impl Table {

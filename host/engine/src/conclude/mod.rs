@@ -9,7 +9,8 @@ pub(crate) mod reports;
 mod update;
 
 pub(crate) use self::concluder::Concluder;
-pub(crate) use self::notify::{NOTICE_TIMEOUT, News, Notices, Notifier};
+pub(crate) use self::notify::Notices;
+pub use self::notify::UnsavedNotices;
 pub use self::outcomes::outcomes;
 pub use self::present::Present;
 pub(crate) use self::present::Presents;

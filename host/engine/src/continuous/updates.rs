@@ -10,7 +10,7 @@ use inquisitor_journal::events::Event;
 use inquisitor_manifest::plan::Plan;
 use tokio_util::sync::CancellationToken;
 
-use crate::conclude::{Concluder, News, Notices, UpdateOutcome, Updated};
+use crate::conclude::{Concluder, Notices, UpdateOutcome, Updated};
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::history::load::keep_history;
@@ -104,13 +104,21 @@ impl<'a> Updates<'a> {
         };
         self.unseen.clear();
         self.begun = now;
-        self.drawing = Some(Box::pin(self.concluder.update(
+        let update = self.concluder.update(
             self.run.inquiry,
             self.plan.clone(),
             history,
             self.last.clone(),
             self.stop.clone(),
-        )));
+        );
+        let (update, notices) = (Box::pin(update), self.notices);
+        self.drawing = Some(Box::pin(async move {
+            let outcome = update.await?;
+            if let Ok(UpdateOutcome { updated: Some(updated), .. }) = &outcome {
+                notices.queue(Some((updated.verdict, updated.at))).await?;
+            }
+            Ok(outcome)
+        }));
     }
 
     /// Waits until the finding that is being drawn is committed or given up, says so, and takes the history back. `Some` says why
@@ -136,11 +144,10 @@ impl<'a> Updates<'a> {
                 UPDATE_SHARE
             }));
         if let Some(updated) = updated {
-            let (verdict, at) = (updated.verdict, updated.at);
+            let verdict = updated.verdict;
             self.announce(updated.states.clone());
             self.last = Some(updated);
             run.emit(Event::Updated { verdict });
-            self.notices.send(&News { verdict, at, is_last: false }).detach_all();
         }
         let meanwhile = std::mem::replace(&mut progress.history, HistoryLocation::Stored);
         let Some(mut history) = history else { return Ok(None) };

@@ -164,10 +164,8 @@ impl Dispatcher {
     }
 
     /// Stop for good: nothing new is started, and steps that run may be finished and recorded for as long as `deadline`; then
-    /// they are dropped. Everything is driven again after the next start. Notices under way have the same time.
+    /// they are dropped. Everything is driven again after the next start.
     pub async fn stop(&self, deadline: Duration) {
-        let (notifier, began) = (&self.0.engine.driver.notifier, tokio::time::Instant::now());
-        notifier.hurry();
         {
             let mut state = self.0.state();
             state.stage = DispatcherState::Stopped;
@@ -201,7 +199,6 @@ impl Dispatcher {
                 active.task.abort();
             }
         }
-        notifier.finish(deadline.saturating_sub(began.elapsed())).await;
     }
 }
 

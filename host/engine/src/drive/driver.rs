@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::{Ending, Event, Observer};
-use inquisitor_journal::policy::Origin;
 use inquisitor_journal::{Abort, Command, Inquiry, Journal, Status, now};
 use inquisitor_sources::{Leaving, keeps_listening};
 use parking_lot::Mutex;
@@ -15,7 +14,7 @@ use tracing::Instrument as _;
 
 use super::preflight::preflight;
 use crate::commit::{commit, load};
-use crate::conclude::{Concluder, NOTICE_TIMEOUT, News, Notices, Notifier};
+use crate::conclude::{Concluder, Notices, UnsavedNotices};
 use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
@@ -54,18 +53,17 @@ pub(crate) struct Driver {
     /// Has the journal, the executor and the clock.
     pub(crate) concluder: Concluder,
     pub(crate) pool: Arc<Pool>,
-    pub(crate) notifier: Notifier,
+    pub(crate) unsaved: Arc<UnsavedNotices>,
     log_lines: LogLines,
     successions: continuous::Successions,
 }
 
 impl Driver {
     pub(crate) fn new(concluder: Concluder) -> Self {
-        let notifier = Notifier::new(concluder.executor.host());
         Self {
             concluder,
             pool: Arc::default(),
-            notifier,
+            unsaved: Arc::default(),
             log_lines: LogLines::default(),
             successions: Default::default(),
         }
@@ -131,7 +129,12 @@ impl Driver {
         let calls = CancellationToken::new();
         let _ends_calls = calls.clone().drop_guard();
         let _forgets = ForgetsAtEnd { executor, inquiry: &id };
-        let notices = self.notifier.of(&inquiry);
+        let notices = Notices {
+            journal: self.journal(),
+            unsaved: &self.unsaved,
+            inquiry: &inquiry,
+            last: Mutex::default(),
+        };
         let mut run = Run {
             journal: self.journal(),
             executor,
@@ -150,10 +153,13 @@ impl Driver {
             inherited: Default::default(),
         };
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
-            let news = News { verdict: interim.finding.verdict, at: interim.at, is_last: false };
-            notices.send(&news).detach_all();
+            notices.queue(Some((interim.finding.verdict, interim.at))).await?;
         }
-        let (outcome, delivered) = match self.run(&mut run, &mut progress, &notices).await? {
+        let outcome = self.run(&mut run, &mut progress, &notices).await?;
+        if outcome.is_none() {
+            notices.queue(None).await?;
+        }
+        let (outcome, delivered) = match outcome {
             None => match self
                 .concluder
                 .conclude((&id, &inquiry.bounds.tenant), progress.history, continuous, &run.signals)
@@ -175,18 +181,6 @@ impl Driver {
             return delivered.map(|()| inquiry);
         }
         let ended = load(self.journal(), &id).await?;
-        if let Status::Concluded { finding, at, .. } = &ended.status {
-            let news = News { verdict: finding.verdict, at: *at, is_last: true };
-            let mut sending = notices.send(&news);
-            if ended.origin == Origin::Local {
-                // The process ends with a local inquiry, so it must wait for the notices.
-                let _ = tokio::time::timeout(NOTICE_TIMEOUT, async {
-                    while sending.join_next().await.is_some() {}
-                })
-                .await;
-            }
-            sending.detach_all();
-        }
         if let Some(event) = ended_event(&ended) {
             if let Event::Ended { ending, took_ms } = &event {
                 self.log_lines.ended(&ended, ending, *took_ms);

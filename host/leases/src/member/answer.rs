@@ -65,6 +65,18 @@ impl WorkerService {
                 }
                 encode(&inquiry)
             }
+            protocol::SECRETS => {
+                let id: String = decode(body).await?;
+                let store = leased(worker.holds(|lease| lease.inquiry == id))?;
+                encode(
+                    &store
+                        .inquiry(&id)
+                        .await
+                        .map_err(failed)?
+                        .map(|one| one.bounds.saved_secrets)
+                        .unwrap_or_default(),
+                )
+            }
             protocol::BLOB => {
                 let digest: String = decode(body).await?;
                 let store = leased(worker.holds(|lease| lease.scope.blobs.contains(&digest)))?;

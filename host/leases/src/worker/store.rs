@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use inquisitor_journal::saved::SECRET_PREFIX;
 use inquisitor_journal::{AttemptStore, BlobDigest, DataFormat, Inquiry, JournalError, MAX_BLOB_BYTES};
 use inquisitor_peer::{Call, Channel, Class};
 use parking_lot::Mutex;
@@ -73,7 +74,14 @@ impl AttemptStore for LeaderStore {
     }
 
     async fn inquiry(&self, id: &str) -> Result<Option<Inquiry>, JournalError> {
-        decode(&self.ask(protocol::INQUIRY, id).await?)
+        let mut inquiry: Option<Inquiry> = decode(&self.ask(protocol::INQUIRY, id).await?)?;
+        if let Some(Inquiry { bounds, .. }) = &mut inquiry
+            && self.format() >= DataFormat::V9
+            && bounds.secrets.iter().flatten().any(|name| name.starts_with(SECRET_PREFIX))
+        {
+            bounds.saved_secrets = decode(&self.ask(protocol::SECRETS, id).await?)?;
+        }
+        Ok(inquiry)
     }
 
     async fn put_blob(&self, bytes: Vec<u8>) -> Result<BlobDigest, JournalError> {

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, nearest, quote};
 use crate::pattern;
+use crate::spec::header_fault;
 use crate::spec::{Instrument, MAX_INSTRUMENTS, Manifest, Method, Substrate};
 use crate::text_rule::suggest;
 use crate::tree::{At, Path};
@@ -16,29 +17,6 @@ use crate::tree::{At, Path};
 pub const MAX_REPORTS: usize = 64;
 /// All reports go to all destinations at once.
 const MAX_DESTINATIONS: usize = 16;
-
-/// Headers that say how a request is sent and where it ends.
-const OF_THE_REQUEST: [&str; 10] = [
-    "accept-encoding",
-    "connection",
-    "content-length",
-    "expect",
-    "host",
-    "range",
-    "te",
-    "trailer",
-    "transfer-encoding",
-    "upgrade",
-];
-
-/// Why a manifest cannot add a header of this name to a request, as "belongs to …".
-pub fn header_fault(name: &str) -> Option<&'static str> {
-    let is_sign = |byte| b"!#$%&'*+-.^_`|~".contains(&byte);
-    if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || is_sign(byte)) {
-        return Some("is no name of a header");
-    }
-    OF_THE_REQUEST.contains(&name.to_ascii_lowercase().as_str()).then_some("belongs to the request itself")
-}
 
 /// Judges a body.
 pub(crate) struct Rules<'a> {

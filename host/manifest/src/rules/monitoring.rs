@@ -12,6 +12,7 @@ impl Rules<'_> {
                 self.needs_rounds(at, field, path);
             }
         }
+        self.receivers(body, &path.key("alarms").key("notify"));
         let mut complain = |at, code, path: &Path<'_>, message: &str, help: &str| {
             self.push(at, code, path, message.to_owned(), Some(help.to_owned()));
         };
@@ -49,6 +50,28 @@ impl Rules<'_> {
                 format!("an inquiry with periods needs a history of at least {MIN_PERIOD_HISTORY} rounds");
             let help = "leave it out; a period keeps all its readings in any case";
             complain(history, Code::OutOfRange, &path.key("execution").key("history"), &message, help);
+        }
+    }
+
+    fn receivers(&mut self, body: At<'_>, path: &Path<'_>) {
+        let routes = self.manifest.monitoring.iter().flat_map(|monitoring| &monitoring.receivers);
+        let entries = body.at(&["alarms", "notify"]).into_iter().flat_map(At::items);
+        for (index, (at, route)) in entries.zip(routes).enumerate().filter(|(_, (at, _))| at.is_map()) {
+            let others =
+                at.entries().map(At::key_text).filter(|field| !["receiver", "after"].contains(field));
+            let mut faults = match route.inline() {
+                Some(receiver) => receiver.faults(),
+                None => others.map(|field| (field, "has no effect beside `receiver`".to_owned())).collect(),
+            };
+            if at.get("headers").is_some_and(|headers| headers.entries().any(|value| value.text().is_none()))
+            {
+                faults.push(("headers", "has a value that is no text; put it in quotes".to_owned()));
+            }
+            for (field, fault) in faults {
+                let (place, code) =
+                    at.get(field).map_or((at, Code::MissingField), |place| (place, Code::Conflict));
+                self.push(place, code, &path.index(index).key(field), format!("`{field}` {fault}"), None);
+            }
         }
     }
 

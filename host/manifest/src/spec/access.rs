@@ -48,6 +48,29 @@ pub struct Capabilities {
     pub files: Vec<FileGrant>,
 }
 
+/// Headers that say how a request is sent and where it ends.
+const OF_THE_REQUEST: [&str; 10] = [
+    "accept-encoding",
+    "connection",
+    "content-length",
+    "expect",
+    "host",
+    "range",
+    "te",
+    "trailer",
+    "transfer-encoding",
+    "upgrade",
+];
+
+/// Why a manifest cannot add a header of this name to a request, as "belongs to …".
+pub fn header_fault(name: &str) -> Option<&'static str> {
+    let is_sign = |byte| b"!#$%&'*+-.^_`|~".contains(&byte);
+    if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || is_sign(byte)) {
+        return Some("is no name of a header");
+    }
+    OF_THE_REQUEST.contains(&name.to_ascii_lowercase().as_str()).then_some("belongs to the request itself")
+}
+
 impl Capabilities {
     /// Whether these differ from `earlier` only by further addresses and ports.
     pub fn only_add_to(&self, earlier: &Self) -> bool {

@@ -5,6 +5,7 @@
 mod access;
 mod monitoring;
 mod questions;
+mod receivers;
 mod reports;
 mod serial;
 mod sources;
@@ -17,6 +18,7 @@ use serde_json::{Map, Value};
 pub use self::access::*;
 pub use self::monitoring::*;
 pub use self::questions::*;
+pub use self::receivers::*;
 pub use self::reports::*;
 pub use self::serial::*;
 pub use self::sources::*;

@@ -1,4 +1,4 @@
-//! Alarms, their receivers, and the calendar of periods.
+//! Alarms, and the calendar of periods.
 
 use jiff::civil::Date;
 use jiff::fmt::temporal::DateTimeParser;
@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan as _};
 use serde::{Deserialize, Serialize};
 
-use super::{HTTP, authority};
+use super::Route;
 
 /// `alarms.remind` if the manifest does not say, in nanoseconds.
 pub const DEFAULT_REMIND: u64 = 3_600_000_000_000;
@@ -18,8 +18,8 @@ pub const MIN_PERIOD_HISTORY: u32 = 16;
 pub struct Monitoring {
     /// Nanoseconds between two reminders of an alarm that nobody has acknowledged.
     pub remind: u64,
-    /// The systems that get notices of alarms.
-    pub receivers: Vec<Receiver>,
+    /// Who gets notices of alarms, and when.
+    pub receivers: Vec<Route>,
     /// How the record is divided into periods, if it is.
     pub calendar: Option<Calendar>,
 }
@@ -31,36 +31,6 @@ pub struct AlarmRule {
     pub delay: Option<u64>,
     /// How far a value must be back within a limit to close the alarm, in the requirement's unit.
     pub hysteresis: Option<f64>,
-}
-
-/// A system that gets notices of alarms.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Receiver {
-    /// The protocol.
-    #[serde(rename = "type")]
-    pub kind: ReceiverKind,
-    /// The address. It may have secret references.
-    pub url: String,
-    /// The signing key of a webhook, or the bearer token for Alertmanager. It has secret references.
-    pub secret: Option<String>,
-}
-
-impl Receiver {
-    /// `host:port` that the host has to reach.
-    pub fn authority(&self) -> Option<String> {
-        authority(&self.url, HTTP)
-    }
-}
-
-/// The protocol of a receiver.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ReceiverKind {
-    /// Standard Webhooks.
-    #[default]
-    Webhook,
-    /// Version 2 of Alertmanager's API.
-    Alertmanager,
 }
 
 /// Divides time into days, weeks or months.

@@ -74,7 +74,7 @@ pub(crate) async fn acknowledge(
     let change = LineageChange::Acknowledge { alarm: stored.alarm.id, signature };
     app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
     let acknowledged: Option<StoredAlarm> = app.conductor.alarm(stored.alarm.id)?;
-    Ok(acknowledged.unwrap_or(stored).into())
+    Ok(alarms::with_notices(app, principal, vec![acknowledged.unwrap_or(stored)])?.remove(0))
 }
 
 pub(crate) async fn pause(app: &App, principal: &Principal, id: &str, new: NewPause) -> Result<Pause> {

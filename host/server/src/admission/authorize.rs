@@ -2,13 +2,20 @@
 
 use inquisitor_conductor::Usage;
 use inquisitor_executor::catalogue::{Installed, Source};
+use inquisitor_folder::confine::AllowedBy;
+use inquisitor_journal::Command;
 use inquisitor_journal::policy::{Bounds, Origin, Tenant};
+use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
+use inquisitor_manifest::spec::{ReceiverKind, Route};
 
 use crate::app::App;
+use crate::clock::now;
+use crate::gate::policy::Address;
 use crate::gate::{Action, Permit, Principal, find_tenant, policy};
 use crate::problem::Result;
 use crate::quota;
+use crate::saved::NamedReceiver;
 use crate::violation::{Obstacle, Obstacles};
 
 /// Decide whether an inquiry may be submitted for `tenant`. Checks the role, then the tenant's policy (kind, plugins,
@@ -25,10 +32,7 @@ pub(super) async fn admit(
 ) -> Result<(Permit, Bounds)> {
     let action = Action::InquirySubmit;
     let permit = app.gate.permit(principal, action, &plan.manifest_id, Some(tenant)).await?;
-    let registry = app.conductor.registry();
-    let found = find_tenant(&registry, tenant)?;
-    app.quotas.measure_if_full(found).await;
-    let obstacles = obstacles(app, found, plan, bytes as u64);
+    let (found, obstacles) = examine(app, tenant, plan, bytes).await?;
     if !obstacles.violations.is_empty() {
         let reasons: Vec<String> = obstacles.violations.iter().map(ToString::to_string).collect();
         let detail = format!("not allowed by {}: {}", obstacles.who(tenant), reasons.join("; "));
@@ -63,14 +67,71 @@ pub(crate) async fn admit_bytes(
 
 /// What [`admit`] would refuse in a plan, for clients that ask before they submit.
 pub(super) async fn review(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<Obstacles> {
-    let registry = app.conductor.registry();
-    let found = find_tenant(&registry, tenant)?;
-    app.quotas.measure_if_full(found).await;
-    Ok(obstacles(app, found, plan, bytes as u64))
+    Ok(examine(app, tenant, plan, bytes).await?.1)
 }
 
-/// What the tenant's policy and the operator of this host do not allow.
-fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64) -> Obstacles {
+/// The tenant, and all obstacles. Its policy also allows each saved secret of the plan, for the use that it was saved for.
+async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(Tenant, Obstacles)> {
+    let (mut found, mut saved) = (find_tenant(&app.conductor.registry(), tenant)?.clone(), Vec::new());
+    app.quotas.measure_if_full(&found).await;
+    for name in policy::saved_secrets_of(plan) {
+        match app.conductor.saved::<SavedSecret>(tenant, &name)?.map(|secret| secret.holder) {
+            Some(SecretHolder::Server(to)) => found.policy.secrets.insert(format!("{name}@{to}")),
+            Some(SecretHolder::Plugin(plugin)) => {
+                found.policy.plugin_secrets.entry(plugin).or_default().insert(name.clone())
+            }
+            None => continue,
+        };
+        saved.push(name);
+    }
+    let mut all = obstacles(app, &found, plan, bytes as u64, &saved);
+    for name in plan.receivers().iter().filter_map(Route::name) {
+        if app
+            .conductor
+            .saved::<NamedReceiver>(tenant, name)?
+            .is_none_or(|named| named.receiver.kind == ReceiverKind::Heartbeat)
+        {
+            let message = format!(
+                "the tenant has no receiver `{name}` for alarms; add it on the page Receivers, or with `inquisitor receiver set`"
+            );
+            all.push(Obstacle { rule: "alarms.notify".to_owned(), message, allowed_by: AllowedBy::Nobody });
+        }
+    }
+    Ok((found, Obstacles::of(tenant, all)))
+}
+
+/// Checks that a tenant may connect to these addresses. With `grants`, the missing ones are added to its policy.
+pub(crate) async fn admit_addresses(
+    app: &App,
+    principal: &Principal,
+    action: Action,
+    tenant: &str,
+    addresses: &[Address],
+    grants: bool,
+) -> Result<Bounds> {
+    let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
+    let missing =
+        Vec::from_iter(addresses.iter().filter(|one| !one.violations(&found.policy).is_empty()).cloned());
+    if !missing.is_empty() && !grants {
+        let obstacles =
+            Obstacles::of(tenant, missing.iter().flat_map(|one| one.violations(&found.policy)).collect());
+        let listed = Vec::from_iter(missing.into_iter().map(|one| one.authority)).join(", ");
+        let detail = format!("the policy of the tenant `{tenant}` does not allow connections to {listed}");
+        return Err(app.gate.refuse(principal, action, "", Some(tenant), detail, obstacles).await);
+    }
+    if !missing.is_empty() {
+        let permit = app.gate.permit(principal, Action::TenantManage, tenant, Some(tenant)).await?;
+        for Address { authority, is_of_http } in missing {
+            let allowed = &mut found.policy.capabilities;
+            if is_of_http { &mut allowed.http } else { &mut allowed.tcp }.push(authority);
+        }
+        app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(found.clone()), at: now() }).await?;
+    }
+    Ok(policy::bounds(tenant, &found.policy))
+}
+
+/// What the tenant's policy and the operator of this host do not allow. The `saved` secrets are not the operator's.
+fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[String]) -> Vec<Obstacle> {
     let mut found = policy::violations(plan, &tenant.policy);
     let stored = app.quotas.of(&tenant.name);
     found.extend(quota::obstacles(Usage { bytes: stored.bytes + bytes, ..stored }, tenant));
@@ -82,7 +143,9 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64) -> Obstacles {
     let engine = &app.execution.engine;
     found.extend(policy::beyond_the_host(
         plan,
-        |secret| engine.executor().host().egress.allows_secret(secret),
+        |secret| {
+            saved.iter().any(|name| name == secret) || engine.executor().host().egress.allows_secret(secret)
+        },
         |host| engine.executor().host().egress.networks().allow(host),
     ));
     // With this origin, the engine takes `base_dir` as it is. It is the right folder for every plan.
@@ -91,7 +154,7 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64) -> Obstacles {
     found.extend(
         engine.check_files(plan, &origin, &bounds, app.config.base_dir()).into_iter().map(Obstacle::from),
     );
-    Obstacles::of(&tenant.name, found)
+    found
 }
 
 /// Whether an instrument uses a tenant's own plugin under a name or alias of one that all tenants have.

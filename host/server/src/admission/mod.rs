@@ -7,12 +7,14 @@
 pub(crate) mod alarms;
 mod authorize;
 mod files;
+pub(crate) mod keys;
+pub(crate) mod receivers;
 mod submit;
 mod takeover;
 mod validate;
 
-pub(crate) use authorize::admit_bytes;
+pub(crate) use authorize::{admit_addresses, admit_bytes};
 pub(crate) use files::SentFiles;
-pub(crate) use submit::{Submitted, cancel, report, submit};
+pub(crate) use submit::{Submitted, cancel, report, submit, until_ended};
 pub(crate) use takeover::Replaces;
 pub(crate) use validate::{Draft, Validation, validate};

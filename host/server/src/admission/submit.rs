@@ -1,7 +1,9 @@
 //! Submits a validated manifest, or reports what would happen to it. Also cancels inquiries.
 
 use std::path::Path;
+use std::time::Duration;
 
+use inquisitor_conductor::SummaryStage;
 use inquisitor_engine::Submission;
 use inquisitor_journal::policy::Origin;
 use inquisitor_journal::{AttemptStore as _, Command, InquiryId};
@@ -24,6 +26,25 @@ pub(crate) enum Submitted {
     Created(Box<InquirySummary>, Option<Predecessor>),
     /// The idempotency key has created this inquiry before.
     Earlier(InquiryId),
+}
+
+impl Submitted {
+    pub(crate) fn id(self) -> InquiryId {
+        match self {
+            Self::Created(inquiry, _) => inquiry.id,
+            Self::Earlier(id) => id,
+        }
+    }
+}
+
+/// Waits for the end of an inquiry that was just submitted, at most for `patience`.
+pub(crate) async fn until_ended(app: &App, id: &str, patience: Duration) {
+    let mut ledger = app.conductor.subscribe();
+    let has_ended = async || matches!(app.conductor.summary(id).await, Ok(Some(one)) if one.stage != SummaryStage::Running);
+    let _ = tokio::time::timeout(patience, async {
+        while !has_ended().await && ledger.changed().await.is_ok() {}
+    })
+    .await;
 }
 
 /// Commit the inquiry. The leader finds it in the ledger and runs it. If the idempotency key was used for the same manifest and

@@ -16,8 +16,8 @@ pub(crate) enum Replaces {
     Nothing,
     /// The one that runs under the same manifest id.
     Running,
-    /// The one of a declared file that has changed.
-    Declared(InquiryId),
+    /// This one, whose declared file has changed or whose manifest was edited.
+    Inquiry(InquiryId),
 }
 
 pub(super) async fn takeover(
@@ -28,7 +28,7 @@ pub(super) async fn takeover(
 ) -> Result<Option<Takeover>> {
     let predecessor = match replaces {
         Replaces::Nothing => return refuse_twin(app, tenant, plan).await.map(|()| None),
-        Replaces::Declared(inquiry) => inquiry,
+        Replaces::Inquiry(inquiry) => inquiry,
         Replaces::Running => running(app, tenant, plan).await?,
     };
     let after = plan.clone();

@@ -11,13 +11,12 @@ use super::json::Json;
 use super::problems::OfSomething;
 use crate::admission;
 use crate::app::App;
-use crate::gate::Action;
 use crate::problem::{Problem, Result};
 use crate::queries::alarms::{self, ListQuery};
 use crate::queries::page::Page;
 
 pub use crate::admission::alarms::NewAcknowledgement;
-pub use crate::queries::alarms::{Alarm, Signature};
+pub use crate::queries::alarms::{Alarm, Signature, Told};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(show)).routes(routes!(acknowledge))
@@ -48,8 +47,7 @@ async fn show(
     Path(id): Path<String>,
     _: NoQuery,
 ) -> Result<axum::Json<Alarm>> {
-    let (stored, _permit) = alarms::look_up(&app, &principal, Action::InquiryRead, &id).await?;
-    Ok(axum::Json(stored.into()))
+    alarms::show(&app, &principal, &id).await.map(axum::Json)
 }
 
 /// Acknowledge an alarm.

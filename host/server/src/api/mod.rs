@@ -29,6 +29,7 @@ pub mod plugins;
 mod problems;
 pub mod raft;
 pub mod readings;
+pub mod receivers;
 pub mod roles;
 pub mod rows;
 pub mod signed;
@@ -81,6 +82,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(bundles::routes())
         .merge(alarms::routes())
         .merge(pauses::routes())
+        .merge(receivers::routes())
         .merge(periods::routes())
         .merge(events::routes())
         .merge(ledger::routes())
@@ -246,7 +248,7 @@ fn operation_id(method: &str, path: &str) -> String {
     tags(
         (name = "plugins", description = "Components that measure."),
         (name = "inquiries", description = "Questions, and what became of them."),
-        (name = "monitoring", description = "Alarms, pauses and periods of continuous inquiries."),
+        (name = "monitoring", description = "Alarms, their receivers, pauses and periods of continuous inquiries."),
         (name = "ledger", description = "The record of everything that was decided, with proofs."),
         (name = "manifests", description = "The directory of declared manifests."),
         (name = "tenants", description = "Those who share the host, and what each may do."),

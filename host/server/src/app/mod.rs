@@ -8,6 +8,7 @@ mod budgets;
 pub(crate) mod caches;
 pub(crate) mod declared;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use caches::Caches;
@@ -17,6 +18,7 @@ use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::Dispatcher;
 use inquisitor_executor::{LeaseWorker, LocalExecutor};
 use inquisitor_resources::blocking::spawn_blocking;
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::config::ServerConfig;
 use crate::gate::{Gate, Principal};
@@ -46,6 +48,8 @@ pub(crate) struct App {
     pub(crate) caches: Caches,
     pub(crate) declared: Declared,
     pub(crate) backups: Backups,
+    /// The tasks that listen to brokers for sensors that are being added, the newest first.
+    pub(crate) listeners: parking_lot::Mutex<VecDeque<AbortOnDropHandle<()>>>,
 }
 
 /// The parts that run inquiries.

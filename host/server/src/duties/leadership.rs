@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use super::notices;
 use crate::app::App;
+use crate::notices;
 
 /// Ledger entries read at once.
 const SLICE: usize = 500;

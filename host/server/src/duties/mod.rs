@@ -2,8 +2,8 @@
 
 pub(crate) mod addresses;
 pub(crate) mod declared;
+pub(crate) mod expiry;
 pub(crate) mod leadership;
 pub(crate) mod metrics;
-mod notices;
 pub(crate) mod readiness;
 pub(crate) mod retention;

@@ -19,6 +19,10 @@ pub(crate) enum Action {
     AlarmAcknowledge,
     /// Planning a pause of alarms, and ending one.
     AlarmPause,
+    ReceiverRead,
+    /// Sending a test to a receiver.
+    ReceiverTest,
+    ReceiverManage,
     LedgerRead,
     ManifestRead,
     TenantRead,
@@ -34,7 +38,7 @@ pub(crate) enum Action {
 }
 
 use Action::*;
-use Role::{Admin, Auditor, Author, Operator, Submitter};
+use Role::{Admin, Auditor, Author, Operator, Responder, Submitter};
 
 impl Action {
     pub(crate) const ALL: &[Self] = Self::VARIANTS;
@@ -52,6 +56,9 @@ impl Action {
             InquiryPush => "inquiry.push",
             AlarmAcknowledge => "alarm.acknowledge",
             AlarmPause => "alarm.pause",
+            ReceiverRead => "receiver.read",
+            ReceiverTest => "receiver.test",
+            ReceiverManage => "receiver.manage",
             LedgerRead => "ledger.read",
             ManifestRead => "manifest.read",
             TenantRead => "tenant.read",
@@ -69,13 +76,12 @@ impl Action {
         match self {
             PluginRead => &[Admin, Operator, Submitter, Author, Auditor],
             PluginUpload | PluginRemove => &[Admin, Operator, Author],
-            InquiryRead => &[Admin, Operator, Submitter, Auditor],
+            InquiryRead => &[Admin, Operator, Submitter, Responder, Auditor],
             InquiryValidate => &[Admin, Operator, Submitter, Author],
-            InquirySubmit | InquiryCancel | InquiryPush | AlarmAcknowledge | AlarmPause => {
-                &[Admin, Operator, Submitter]
-            }
-            InquiryRemove => &[Admin, Operator],
-            LedgerRead => &[Admin, Operator, Submitter, Auditor],
+            AlarmAcknowledge | AlarmPause => &[Admin, Operator, Submitter, Responder],
+            InquirySubmit | InquiryCancel | InquiryPush | ReceiverTest => &[Admin, Operator, Submitter],
+            InquiryRemove | ReceiverManage => &[Admin, Operator],
+            LedgerRead | ReceiverRead => &[Admin, Operator, Submitter, Auditor],
             ManifestRead => &[Admin, Operator, Auditor],
             TenantRead | KeyRead => &[Admin, Auditor],
             TenantManage | KeyManage | HostBackup => &[Admin],
@@ -96,6 +102,8 @@ impl Action {
                 | InquiryPush
                 | AlarmAcknowledge
                 | AlarmPause
+                | ReceiverTest
+                | ReceiverManage
                 | TenantManage
                 | KeyManage
                 | HostManage

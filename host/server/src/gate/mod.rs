@@ -74,6 +74,10 @@ pub(crate) struct Permit {
 }
 
 impl Permit {
+    pub(crate) fn access(&self) -> &Access {
+        &self.access
+    }
+
     pub(crate) fn into_access(self) -> Access {
         self.access
     }

@@ -5,8 +5,9 @@ use std::path::{Component, Path};
 
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_journal::policy::{Bounds, Policy};
+use inquisitor_journal::saved::SECRET_PREFIX;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
-use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Substrate};
+use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Receiver, Route, Substrate};
 use inquisitor_manifest::{secret, show_duration as duration, show_size as size};
 use inquisitor_net::networks::{is_reserved, named};
 use serde_json::Value;
@@ -25,6 +26,7 @@ pub(crate) fn bounds(tenant: &str, policy: &Policy) -> Bounds {
                 .map(|entry| secret_entry(entry).0.to_owned())
                 .collect(),
         ),
+        saved_secrets: Default::default(),
         addresses: Some(named(policy.capabilities.http.iter().chain(&policy.capabilities.tcp))),
         substrate_files: Some(policy.substrate_files.clone()),
         limits: policy.limits.clone(),
@@ -41,8 +43,7 @@ pub(crate) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
         plugin(instrument, policy, &mut found);
     }
     let (asked, allowed) = (plan.asked(), &policy.capabilities);
-    authorities("capabilities.http", "--allow-http", &asked.http, &allowed.http, &mut found);
-    authorities("capabilities.tcp", "--allow-tcp", &asked.tcp, &allowed.tcp, &mut found);
+    found.0.extend(Address::all(plan).iter().flat_map(|address| address.violations(policy)));
     for name in asked.serial.iter().filter(|name| !allowed.serial.contains(name)) {
         let asked = format!("the serial port `{name}`");
         found.add("capabilities.serial", &asked, &listed(&allowed.serial), by("--allow-serial", name));
@@ -91,9 +92,7 @@ pub(crate) fn beyond_the_host(
     allows_host: impl Fn(&str) -> bool,
 ) -> Vec<Obstacle> {
     let mut found = Found::default();
-    let given = secrets_of_plugins(plan).into_iter().map(|(_, name)| name);
-    let used = secrets_of_the_host(plan).into_iter().map(|(name, _)| name);
-    for name in used.chain(given).filter(|name| !allows_secret(name)) {
+    for name in all_secrets(plan).filter(|name| !allows_secret(name)) {
         let message = format!("this host lets no manifest refer to the secret `{name}`");
         found.push("secrets", message, AllowedBy::Operator("--allow-secret", name));
     }
@@ -242,15 +241,60 @@ pub(crate) fn borrowed_names(
     found.0
 }
 
-fn authorities(rule: &str, option: &'static str, asked: &[String], allowed: &[String], found: &mut Found) {
-    for authority in asked {
+/// A server that the host or an instrument connects to.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Address {
+    /// `host:port`.
+    pub(crate) authority: String,
+    pub(crate) is_of_http: bool,
+}
+
+impl Address {
+    pub(crate) fn of_receiver(receiver: &Receiver) -> Self {
+        Self { authority: receiver.authority().unwrap_or_default(), is_of_http: receiver.is_of_http() }
+    }
+
+    pub(crate) fn all(plan: &Plan) -> Vec<Self> {
+        let (asked, mut seen) = (plan.asked(), BTreeSet::new());
+        let all = asked
+            .http
+            .into_iter()
+            .map(|one| (one, true))
+            .chain(asked.tcp.into_iter().map(|one| (one, false)));
+        all.filter(|one| seen.insert(one.clone()))
+            .map(|(authority, is_of_http)| Self { authority, is_of_http })
+            .collect()
+    }
+
+    /// Empty if the policy allows it.
+    pub(crate) fn violations(&self, policy: &Policy) -> Vec<Obstacle> {
+        let (authority, mut found) = (&self.authority, Found::default());
+        let (rule, option, allowed) = match self.is_of_http {
+            true => ("capabilities.http", "--allow-http", &policy.capabilities.http),
+            false => ("capabilities.tcp", "--allow-tcp", &policy.capabilities.tcp),
+        };
         if !allowed.iter().any(|pattern| authority_matches(pattern, authority)) {
             let of_host = authority.rsplit_once(':').is_some_and(|(host, _)| is_reserved(host));
             let note = if of_host { "; `*` does not stand for the host's own addresses" } else { "" };
-            let allowed = format!("{}{note}", listed(allowed));
-            found.add(rule, &format!("`{authority}`"), &allowed, by(option, authority));
+            found.add(
+                rule,
+                &format!("`{authority}`"),
+                &format!("{}{note}", listed(allowed)),
+                by(option, authority),
+            );
         }
+        found.0
     }
+}
+
+/// The secrets of a plan that are named like saved ones.
+pub(crate) fn saved_secrets_of(plan: &Plan) -> BTreeSet<String> {
+    all_secrets(plan).filter(|name| name.starts_with(SECRET_PREFIX)).collect()
+}
+
+fn all_secrets(plan: &Plan) -> impl Iterator<Item = String> {
+    let given = secrets_of_plugins(plan).into_iter().map(|(_, name)| name);
+    secrets_of_the_host(plan).into_iter().map(|(name, _)| name).chain(given)
 }
 
 /// Whether a pattern `host:port` matches an authority. Either part may be `*`, but a host of `*` does not match the host's
@@ -354,9 +398,11 @@ fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
         add(names_in_text(&notice.url), notice.authority());
         add(names_in_text(notice.secret.as_deref().unwrap_or_default()), notice.authority());
     }
-    for receiver in plan.receivers() {
-        add(names_in_text(&receiver.url), receiver.authority());
-        add(names_in_text(receiver.secret.as_deref().unwrap_or_default()), receiver.authority());
+    for receiver in plan.receivers().iter().filter_map(Route::inline) {
+        add(
+            receiver.clone().secret_texts().flat_map(|text| names_in_text(text)).collect(),
+            receiver.authority(),
+        );
     }
     for artifact in &plan.reporting.artifacts {
         add(secret::names_in(&artifact.parameters), None);

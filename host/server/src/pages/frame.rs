@@ -17,6 +17,7 @@ use super::assets::VERSION;
 use crate::app::App;
 use crate::clock::now;
 use crate::gate::{Action, Principal, cookie};
+pub(super) use crate::problem::cut;
 use crate::problem::{Problem, Result};
 
 /// The cookie in which a script notes the browser's time zone.
@@ -24,11 +25,15 @@ const ZONE_COOKIE: &str = "inquisitor-zone";
 const SECOND: i64 = 1_000_000_000;
 
 /// Each page of the navigation: its path, its name, and the action that a key needs for it.
-const SECTIONS: [(&str, &str, Action); 5] = [
+const SECTIONS: [(&str, &str, Action); 9] = [
     ("/", "Now", Action::InquiryRead),
+    ("/sensors", "Sensors", Action::InquiryRead),
+    ("/alarms", "Alarms", Action::InquiryRead),
+    ("/receivers", "Receivers", Action::ReceiverRead),
     ("/inquiries", "Inquiries", Action::InquiryRead),
     ("/check", "Check files", Action::InquirySubmit),
     ("/plugins", "Plugins", Action::PluginRead),
+    ("/people", "People", Action::KeyRead),
     ("/host", "Host", Action::HostRead),
 ];
 
@@ -42,7 +47,10 @@ pub(super) struct Frame {
     /// The name of the key; `None` if the host asks for no key.
     pub(super) key_name: Option<String>,
     pub(super) is_cut_off: bool,
-    path: String,
+    /// With its query.
+    pub(super) path: String,
+    /// The address of the host as the sender of a form knows it.
+    pub(super) origin: String,
     zone: Option<TimeZone>,
     pub(super) times: Times,
     /// When the page was asked for, in nanoseconds since the Unix epoch.
@@ -61,7 +69,15 @@ impl FromRequestParts<Arc<App>> for Frame {
 
     async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
         let zone = cookie(&parts.headers, ZONE_COOKIE).and_then(time_zone_named);
-        let frame = Self::new(app, parts.extensions.get().cloned(), parts.uri.path(), zone);
+        let path = parts.uri.path_and_query().map_or("/", http::uri::PathAndQuery::as_str);
+        let mut frame = Self::new(app, parts.extensions.get().cloned(), path, zone);
+        let origin = parts
+            .headers
+            .get(http::header::ORIGIN)
+            .and_then(|origin| url::Url::parse(origin.to_str().ok()?).ok());
+        if let Some(origin) = origin.filter(|_| app.config.external_url.is_none()) {
+            frame.origin = origin.origin().ascii_serialization();
+        }
         Ok(Self { is_cut_off: parts.extensions.get::<CutOff>().is_some(), ..frame })
     }
 }
@@ -76,6 +92,7 @@ impl Frame {
             principal,
             is_cut_off: false,
             path: path.to_owned(),
+            origin: app.config.link(""),
             times: Times::of(&[], zone.clone()),
             zone,
             now: now(),
@@ -87,8 +104,13 @@ impl Frame {
         Times::of(steps, self.zone.clone())
     }
 
+    /// The name of the browser's time zone.
+    pub(super) fn zone_name(&self) -> &str {
+        self.zone.as_ref().and_then(TimeZone::iana_name).unwrap_or("UTC")
+    }
+
     pub(super) fn links(&self) -> impl Iterator<Item = Link> {
-        let section = self.path.split('/').nth(1);
+        let section = self.path.split(['/', '?']).nth(1);
         let offered = SECTIONS.into_iter().filter(|(.., action)| self.may(*action));
         offered.map(move |(path, name, _)| Link { path, name, is_current: section == path.get(1..) })
     }
@@ -175,13 +197,30 @@ pub(super) fn duration(nanoseconds: u64) -> String {
     format!("{} {unit}", format::significant(nanoseconds as f64 / size, 3))
 }
 
-/// The beginning of a text, with an ellipsis if there is more.
-pub(super) fn cut(text: &str, bytes: usize) -> String {
-    if text.len() <= bytes {
-        text.to_owned()
-    } else {
-        format!("{}…", &text[..text.floor_char_boundary(bytes)])
-    }
+/// A path with those parts of a query that have a value.
+pub(super) fn link(path: &str, query: &[(&str, &str)]) -> String {
+    let query = url::form_urlencoded::Serializer::new(String::new())
+        .extend_pairs(query.iter().filter(|(_, value)| !value.is_empty()))
+        .finish();
+    if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
+}
+
+/// The folder of the API that has the reports and the readings of a period or a range.
+pub(super) fn period_folder(inquiry: &str, period: &str) -> String {
+    format!(
+        "/v1/inquiries/{inquiry}/periods/{}",
+        String::from_iter(url::form_urlencoded::byte_serialize(period.as_bytes())).replace('+', "%20")
+    )
+}
+
+/// The tenants that a host-wide key can choose from.
+pub(super) fn tenants(app: &App, principal: &Principal) -> Vec<String> {
+    app.conductor
+        .registry()
+        .tenants()
+        .filter(|_| principal.sees().is_none())
+        .map(|tenant| tenant.name.clone())
+        .collect()
 }
 
 pub(super) fn render(page: &impl Template) -> Result<Response> {

@@ -9,7 +9,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::{HeaderName, HeaderValue, StatusCode, header};
 
-use super::frame::{CutOff, Frame, render};
+use super::frame::{CutOff, Frame, link, render};
 use crate::api::auth;
 use crate::app::App;
 use crate::gate::{Cookies, Principal, is_from_other_site};
@@ -89,8 +89,7 @@ pub(super) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
     match auth::pass(&app, Cookies::Accepted, request, next).await {
         Err(problem) if problem.status == StatusCode::UNAUTHORIZED && app.gate.asks_for_key() => {
             let back = uri.path_and_query().map_or("/", http::uri::PathAndQuery::as_str);
-            let back: String = url::form_urlencoded::byte_serialize(back.as_bytes()).collect();
-            Ok(Redirect::to(&format!("/sign-in?back={back}")).into_response())
+            Ok(Redirect::to(&link("/sign-in", &[("back", back)])).into_response())
         }
         passed => passed,
     }

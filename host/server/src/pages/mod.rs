@@ -3,6 +3,7 @@
 //! A handler calls the same `queries` and `admission` as the API, and fills a template. Templates escape every value. A page is
 //! complete without JavaScript. The scripts in `assets/` fetch it again to keep it live, and draw the chart.
 
+mod alarms;
 mod assets;
 mod badge;
 mod chart;
@@ -15,18 +16,25 @@ mod inquiries;
 mod inquiry;
 mod now;
 mod pace;
+mod parameters;
+mod people;
 mod plugins;
+mod receivers;
+mod sensors;
 mod sign_in;
 
 use std::sync::Arc;
 
 use axum::Router;
 use axum::middleware::from_fn_with_state;
-use axum::routing::{get, post};
+use axum::routing::{MethodFilter, get, on, post};
 use tower::ServiceBuilder;
 
 use crate::app::App;
 use crate::listen;
+
+/// For a page whose forms are sent to its own address.
+const FORM: MethodFilter = MethodFilter::GET.or(MethodFilter::POST);
 
 pub(crate) fn routes(app: &Arc<App>) -> Router<Arc<App>> {
     let guards = ServiceBuilder::new()
@@ -40,13 +48,27 @@ pub(crate) fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/inquiries/{id}", get(inquiry::page))
         .route("/inquiries/{id}/chart.json", get(chart::json))
         .route("/inquiries/{id}/chart.svg", get(chart::svg))
-        .route("/alarms/{id}", get(inquiry::alarms::show).post(inquiry::alarms::acknowledge))
+        .route("/alarms", get(alarms::list).post(alarms::acknowledge_several))
+        .route("/alarms/{id}", get(alarms::one).post(alarms::acknowledge))
+        .route("/sensors", get(sensors::list::page))
+        .route("/sensors/new", on(FORM, sensors::add::connect))
+        .route("/sensors/new/{draft}", on(FORM, sensors::add::pick))
+        .route("/sensors/new/{draft}/limits", on(FORM, sensors::add::finish))
+        .route("/sensors/{id}", get(sensors::one::page))
+        .route("/sensors/{id}/edit", on(FORM, sensors::change::edit))
+        .route("/sensors/{id}/pause", on(FORM, sensors::change::pause))
+        .route("/sensors/{id}/retire", on(FORM, sensors::change::retire))
+        .route("/sensors/{id}/manifest", on(FORM, sensors::manifest::page))
+        .route("/receivers", on(FORM, receivers::list))
+        .route("/receivers/edit", on(FORM, receivers::edit::page))
+        .route("/people", on(FORM, people::page))
         .route("/check", get(check::page).post(check::submit))
         .route("/plugins", get(plugins::list).post(plugins::upload::form).put(plugins::upload::raw))
         .route("/plugins/{plugin}", get(plugins::one))
         .route("/host", get(host::page))
         .route_layer(guards)
         .route("/sign-in", get(sign_in::page).post(sign_in::sign_in))
+        .route("/join", on(FORM, sign_in::join))
         .route("/sign-out", post(sign_in::sign_out))
         .route_layer(from_fn_with_state(app.clone(), guard::protect))
         .route("/assets/{name}", get(assets::serve))

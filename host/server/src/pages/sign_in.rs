@@ -1,21 +1,19 @@
-//! Turns a key into a cookie, and removes the cookie.
+//! Turns a key or an invitation into a cookie, and removes the cookie.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use askama::Template;
-use axum::body::Body;
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::{HeaderMap, StatusCode, header};
-use serde::Deserialize;
 
 use super::form::Form;
 use super::frame::{Frame, render};
-use crate::api::extract::Query;
+use crate::admission::keys;
 use crate::app::App;
 use crate::gate::SESSION_COOKIE;
-use crate::problem::{Kind, Problem, Result};
+use crate::problem::Result;
 
 /// How long a cookie lasts, unless the browser is closed before.
 const SHIFT: Duration = Duration::from_secs(12 * 3600);
@@ -30,38 +28,48 @@ struct SignIn<'a> {
     is_refused: bool,
 }
 
-#[derive(Deserialize)]
-pub(super) struct Back {
-    #[serde(default)]
-    back: String,
+#[derive(Template)]
+#[template(path = "join.html")]
+struct Join {
+    frame: Frame,
+    name: String,
 }
 
-pub(super) async fn page(
-    State(app): State<Arc<App>>,
-    frame: Frame,
-    Query(query): Query<Back>,
-) -> Result<Response> {
+pub(super) async fn page(State(app): State<Arc<App>>, frame: Frame, form: Form) -> Result<Response> {
     if !app.gate.asks_for_key() {
         return Ok(Redirect::to("/").into_response());
     }
-    render(&SignIn { frame, back: own_path(&query.back), is_refused: false })
+    render(&SignIn { frame, back: form.back("/"), is_refused: false })
 }
 
 pub(super) async fn sign_in(
     State(app): State<Arc<App>>,
     frame: Frame,
     headers: HeaderMap,
-    body: Body,
+    form: Form,
 ) -> Result<Response> {
-    let form = tokio::time::timeout(app.config.header_timeout, Form::plain(body)).await;
-    let form = form.map_err(|_| Problem::new(Kind::Timeout, "the form did not arrive in time"))??;
-    let (back, stays) = (own_path(form.get("back")), !form.get("stay").is_empty());
+    let (back, stays) = (form.back("/"), !form.get("stay").is_empty());
     let Some(value) = app.gate.sign_in(form.get("key"), if stays { YEAR } else { SHIFT }) else {
         return Ok(
             (StatusCode::FORBIDDEN, render(&SignIn { frame, back, is_refused: true })?).into_response()
         );
     };
     Ok(with_cookie(&value, stays.then_some(YEAR), &headers, back))
+}
+
+/// Mail programs open links by themselves, so only the button of this page uses an invitation up.
+pub(super) async fn join(
+    State(app): State<Arc<App>>,
+    frame: Frame,
+    headers: HeaderMap,
+    form: Form,
+) -> Result<Response> {
+    if !form.is_sent {
+        return render(&Join { frame, name: keys::invitation(&app, form.get("code"))?.value.key.name });
+    }
+    let secret = keys::accept(&app, form.get("code")).await?;
+    app.conductor.linearize().await?;
+    Ok(with_cookie(&app.gate.sign_in(&secret, YEAR).unwrap_or_default(), Some(YEAR), &headers, "/"))
 }
 
 pub(super) async fn sign_out(headers: HeaderMap) -> Response {
@@ -77,25 +85,4 @@ fn with_cookie(value: &str, max_age: Option<Duration>, request: &HeaderMap, loca
     // With `Strict`, the link in the notice of an alarm would lead to the form for signing in.
     let cookie = format!("{SESSION_COOKIE}={value}; Path=/; HttpOnly; SameSite=Lax{secure}{max_age}");
     ([(header::SET_COOKIE, cookie)], Redirect::to(location)).into_response()
-}
-
-/// The path, if a browser takes it for one of this host. Otherwise the first page.
-fn own_path(path: &str) -> &str {
-    let is_plain = path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
-    if is_plain && path.starts_with('/') && !path.starts_with("//") { path } else { "/" }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn signing_in_never_leads_to_another_site() {
-        assert_eq!(own_path("/inquiries?tag=a%20b"), "/inquiries?tag=a%20b");
-        for foreign in
-            ["", "https://a.example", "//a.example", "/\\a.example", "/\t/a.example", "javascript:1"]
-        {
-            assert_eq!(own_path(foreign), "/", "{foreign}");
-        }
-    }
 }

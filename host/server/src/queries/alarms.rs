@@ -2,16 +2,18 @@
 
 use inquisitor_conductor::AlarmFilter;
 use inquisitor_findings::alarm::{self, AlarmCause};
-use inquisitor_journal::lineage::StoredAlarm;
+use inquisitor_journal::lineage::{Notice, Receipt, StoredAlarm};
 use inquisitor_ledger::rfc3339;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::inquiries;
 use super::page::{self, Page};
+use super::receivers::FailingReceiver;
 use crate::app::App;
 use crate::gate::{Action, Permit, Principal};
 use crate::problem::{Problem, Result, shortened};
+use crate::saved::{Failure, Outage};
 
 /// The most pages that [`unsettled`] reads.
 const UNSETTLED_PAGES: usize = 20;
@@ -63,6 +65,52 @@ pub struct Alarm {
     pub closing_value: Option<f64>,
     /// `null` until somebody acknowledges it.
     pub acknowledgement: Option<Signature>,
+    /// Who was told, oldest first. Of a receiver's reminders, only the latest is listed. Absent if nobody was told.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub told: Vec<Told>,
+    /// The receivers that have not accepted a notice of this alarm. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub undelivered: Vec<FailingReceiver>,
+    /// The end of the host's outage that caused this silence. Absent for any other alarm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outage: Option<String>,
+}
+
+/// A notice that a receiver has accepted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Told {
+    /// The receiver in words.
+    pub receiver: String,
+    /// What it was told.
+    pub notice: Notice,
+    /// When (RFC 3339).
+    pub at: String,
+}
+
+/// Alarms with what became of their notices.
+pub(crate) fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
+    let failures = app.conductor.all_saved::<Failure>(principal.sees())?;
+    let outages = app.conductor.all_saved::<Outage>(principal.sees())?;
+    let one = |stored: StoredAlarm| {
+        let told = |Receipt { receiver, notice, at }| Told { receiver, notice, at: rfc3339(at) };
+        let failing =
+            failures.iter().map(|one| &one.value).filter(|one| one.alarms.contains(&stored.alarm.id));
+        Ok(Alarm {
+            told: app.conductor.receipts(stored.alarm.id)?.into_iter().map(told).collect(),
+            undelivered: failing.map(Into::into).collect(),
+            outage: outages
+                .iter()
+                .rfind(|one| one.value.explains(&stored.alarm))
+                .map(|one| rfc3339(one.value.until)),
+            ..stored.into()
+        })
+    };
+    alarms.into_iter().map(one).collect()
+}
+
+pub(crate) async fn show(app: &App, principal: &Principal, id: &str) -> Result<Alarm> {
+    let (stored, _permit) = look_up(app, principal, Action::InquiryRead, id).await?;
+    Ok(with_notices(app, principal, vec![stored])?.remove(0))
 }
 
 /// Who did something, when and why.
@@ -108,6 +156,9 @@ impl From<StoredAlarm> for Alarm {
             until: alarm.closing.map(|closing| rfc3339(closing.until)),
             closing_value: alarm.closing.and_then(|closing| closing.value),
             acknowledgement: alarm.acknowledgement.map(Into::into),
+            told: Vec::new(),
+            undelivered: Vec::new(),
+            outage: None,
         }
     }
 }
@@ -145,10 +196,7 @@ pub(crate) async fn list(app: &App, principal: &Principal, mut query: ListQuery)
     let tenant = query.tenant.or_else(|| principal.tenant.clone());
     let filter = AlarmFilter { tenant, inquiry: query.inquiry, all: query.all == Some(true) };
     let page = app.conductor.alarms(filter, before, limit).await?;
-    Ok(Page {
-        items: page.items.into_iter().map(Into::into).collect(),
-        next: page.next.map(|id| id.to_string()),
-    })
+    Ok(Page { items: with_notices(app, principal, page.items)?, next: page.next.map(|id| id.to_string()) })
 }
 
 /// The alarms that are open or unacknowledged, of one inquiry or of all. Open ones come first, and among them those that nobody has

@@ -2,6 +2,7 @@
 
 use inquisitor_conductor::Registry;
 use inquisitor_journal::policy::{KeyRecord, Role};
+use inquisitor_journal::saved::Saved;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -10,6 +11,7 @@ use crate::app::App;
 use crate::clock::now;
 use crate::gate::{Action, Principal, still_good};
 use crate::problem::{Problem, Result};
+use crate::saved::Invitation;
 
 pub(crate) const MAX_NAME: usize = 100;
 
@@ -58,12 +60,12 @@ impl Key {
 pub(crate) struct ListQuery {
     /// Only keys of this tenant.
     #[param(max_length = 63)]
-    tenant: Option<String>,
+    pub(crate) tenant: Option<String>,
     /// Keys on a page.
     #[param(minimum = 1, maximum = 500, default = 50)]
-    limit: Option<usize>,
+    pub(crate) limit: Option<usize>,
     /// Where to go on: `next` of the page before.
-    cursor: Option<String>,
+    pub(crate) cursor: Option<String>,
 }
 
 /// A page of keys, oldest first.
@@ -96,4 +98,19 @@ pub(crate) fn find(registry: &Registry, principal: &Principal, id: &str) -> Resu
     key.ok_or_else(|| {
         Problem::not_found(format!("there is no key {}", id.chars().take(MAX_NAME).collect::<String>()))
     })
+}
+
+/// The invitations that can still be accepted.
+pub(crate) fn open_invitations(app: &App) -> Result<Vec<Saved<Invitation>>> {
+    let (mut all, registry) = (app.conductor.all_saved::<Invitation>(None)?, app.conductor.registry());
+    all.retain(|one| now() < one.value.expires && registry.key(&one.value.key.id).is_none());
+    Ok(all)
+}
+
+/// Those of them that the principal sees.
+pub(crate) fn invitations(app: &App, principal: &Principal) -> Result<Vec<Saved<Invitation>>> {
+    Ok(open_invitations(app)?
+        .into_iter()
+        .filter(|one| principal.sees_of(one.value.key.tenant.as_deref()))
+        .collect())
 }

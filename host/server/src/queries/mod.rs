@@ -21,6 +21,8 @@ pub(crate) mod plugin_use;
 pub(crate) mod plugins;
 pub(crate) mod range;
 pub(crate) mod readings;
+pub(crate) mod receivers;
 mod recent;
 pub(crate) mod status;
 pub(crate) mod tenants;
+pub(crate) mod watches;

@@ -60,7 +60,7 @@ pub(crate) async fn all(app: &App, principal: &Principal) -> Result<Arc<BTreeMap
 async fn read(app: &App, principal: &Principal) -> Result<BTreeMap<String, PluginUse>> {
     let filter = InquiryFilter { tenant: principal.tenant.clone(), ..InquiryFilter::default() };
     let latest = app.conductor.inquiries(&filter, None, LATEST).await?.items;
-    let running = inquiries::running(app, principal).await?.0.into_iter().filter(|one| !one.queued);
+    let running = inquiries::running_of(app, principal.sees()).await?.0.into_iter().filter(|one| !one.queued);
     let looked_at: BTreeMap<u64, Summary> = running.chain(latest).map(|one| (one.sequence, one)).collect();
     let mut uses: BTreeMap<String, PluginUse> = BTreeMap::new();
     for inquiry in looked_at.into_values().rev().map(Arc::new) {

@@ -23,7 +23,7 @@ pub fn range_name(from: &str, until: &str, instrument: &str) -> String {
 }
 
 /// The range, and the inquiries of the lineage that cover it.
-pub(super) async fn find(app: &App, id: &str, name: &str) -> Result<(Revisions, SeriesRange)> {
+pub(crate) async fn find(app: &App, id: &str, name: &str) -> Result<(Revisions, SeriesRange)> {
     let newest = app.conductor.lineage(id).await?.1.newest;
     let plan = recent::plan(app, &newest).await?;
     if !plan.is_continuous() {

@@ -28,13 +28,7 @@ pub fn retry_after(headers: &HeaderMap) -> Option<Duration> {
 
 /// The status of an error answer, with the beginning of its body. Of an S3 error, only the code and the message are shown.
 pub async fn error_text(answer: &mut Answer, redactor: &Redactor) -> String {
-    let mut body = Vec::new();
-    // What came until it broke off says enough.
-    while body.len() < MAX_READ
-        && let Ok(Some(bytes)) = answer.next().await
-    {
-        body.extend_from_slice(&bytes);
-    }
+    let mut body = answer.beginning(MAX_READ).await;
     // Before the text is cut, which could leave a part of a secret.
     redactor.redact_bytes(&mut body);
     let (status, text) = (answer.head.status(), summary(&String::from_utf8_lossy(&body)));

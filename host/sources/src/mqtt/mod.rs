@@ -8,17 +8,19 @@ mod values;
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use inquisitor_findings::loss::Loss;
 use inquisitor_journal::Failure;
-use inquisitor_manifest::spec::Parameters;
+use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
 
 use self::client::Client;
 use crate::connector::Registration;
+use crate::context::Host;
 use crate::failure::unavailable;
-use crate::shared::broker::{Broker, NAME, listen_once};
+use crate::shared::broker::{Broker, NAME, Viewer, listen_once, preview};
 
 inventory::submit!(Registration::of::<Broker<Client>>());
 
@@ -36,4 +38,18 @@ pub async fn listen_for_instrument(
     let opened = Opened::new(file, NAME, Origin::Live);
     let rows = inquisitor_substrate::read(opened, &asked.decoder.file_parameters(), None);
     Ok((rows.map_err(unavailable)?, losses))
+}
+
+/// Subscribes to a source whose secrets are resolved. The inner future gives the topic and the payload of each message to `viewer`,
+/// until the connection breaks.
+///
+/// # Errors
+/// If the parameters are wrong, or the broker does not accept the subscription.
+pub fn preview_mqtt<'a>(
+    host: &'a Host,
+    source: &'a Substrate,
+    grants: Grants,
+    viewer: Viewer,
+) -> BoxFuture<'a, Result<BoxFuture<'static, ()>, Failure>> {
+    Box::pin(preview::<Client>(host, source, grants, viewer))
 }

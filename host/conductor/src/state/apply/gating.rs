@@ -1,18 +1,20 @@
-//! Tenants, keys and uploaded plugins.
+//! Tenants, and their keys, uploaded plugins and saved values.
 
 use inquisitor_journal::policy::{Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord};
+use inquisitor_journal::saved::{MAX_SAVED, SavedKind};
 use inquisitor_journal::{Applied, Refusal};
 
-use super::outcome::{Outcome, already_done, done, refused};
+use super::outcome::{Outcome, already_done, done, done_without_entry, refused};
 use super::submission::tenant_use;
 use crate::command::entry::Note;
 use crate::command::facts::TenantFacts;
 use crate::command::key::{KeyFacts, KeyRow};
 use crate::command::parts::digest;
-use crate::error::Result;
+use crate::error::{ConductorError, Result};
 use crate::state::keys::{plugin_key, plugin_use_prefix, text_key};
 use crate::state::record::{TenantRow, TenantUseRow};
 use crate::state::rows::{ReadRows, RowWriter};
+use crate::state::saved;
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
@@ -89,6 +91,11 @@ pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Outcom
         let plugin: PluginRecord = decode("a plugin", bytes)?;
         rows.delete(Table::Plugins, key)?;
         rows.delete(Table::Versions, &version_key(plugin.tenant.as_deref(), &plugin))?;
+    }
+    for (key, _) in rows.starting_with(Table::Saved, &[], usize::MAX)? {
+        if saved::place(&key).0 == tenant {
+            rows.delete(Table::Saved, &key)?;
+        }
     }
     rows.delete(Table::Tenants, tenant.as_bytes())?;
     rows.delete(Table::TenantUse, tenant.as_bytes())?;
@@ -201,4 +208,31 @@ pub(super) fn remove_plugin(
     rows.delete(Table::Plugins, &key)?;
     rows.delete(Table::Versions, &version_key(tenant, &plugin))?;
     done()
+}
+
+/// Saves JSON with its time, or removes it.
+pub(super) fn save(
+    rows: &mut RowWriter,
+    kind: SavedKind,
+    tenant: &str,
+    name: &str,
+    row: Option<(i64, &str)>,
+) -> Result<Outcome> {
+    let key = text_key(&[kind.name(), tenant, name]);
+    let is_full = || {
+        Ok::<_, ConductorError>(
+            rows.starting_with(Table::Saved, &text_key(&[kind.name(), tenant]), MAX_SAVED)?.len()
+                == MAX_SAVED,
+        )
+    };
+    match (row, rows.has(Table::Saved, &key)?) {
+        (None, false) => return already_done(),
+        (None, true) => rows.delete(Table::Saved, &key)?,
+        (Some(_), false) if tenant_use(rows, tenant)?.is_none() => return no_such_tenant(tenant),
+        (Some(_), false) if is_full()? => {
+            return refused(Refusal::TooMany { what: kind.name().into(), limit: MAX_SAVED });
+        }
+        (Some(row), _) => rows.put_row(Table::Saved, &key, &row)?,
+    }
+    done_without_entry()
 }

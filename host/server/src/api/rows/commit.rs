@@ -25,7 +25,7 @@ use crate::queries::plan::from_plan;
 const _: () = assert!(message::MAX_BYTES <= MAX_PUSH_BYTES);
 
 /// The result of pushing rows.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Pushed {
     /// Rows that were taken.
     pub rows: usize,

@@ -4,15 +4,16 @@ use inquisitor_journal::{AttemptStore as _, Outline};
 
 use super::commit::{Pushed, Sent, keep};
 use crate::app::App;
-use crate::gate::{Action, Principal};
+use crate::gate::{Action, Permit, Principal};
 use crate::problem::{Kind, Problem, Result, shortened};
+use crate::setup::samples;
 
 /// Recent inquiries that are searched for one of the manifest.
 const LOOKED_AT: usize = 100;
 /// Seconds until the manifest may have a running inquiry again.
 const RETRY_AFTER: u64 = 10;
 
-/// `sent` is awaited only if the principal may push to the manifest and an inquiry of it runs.
+/// `sent` is awaited only if the principal may push to the manifest and somebody takes the rows.
 pub(super) async fn push(
     app: &App,
     principal: &Principal,
@@ -21,27 +22,49 @@ pub(super) async fn push(
 ) -> Result<Pushed> {
     app.gate.may_push_to(principal, manifest).await?;
     let tenant = app.gate.tenant_of(principal, tenant)?;
-    let mut permit = app.gate.permit(principal, Action::InquiryPush, manifest, Some(&tenant)).await?;
-    let mut running = app.conductor.running_of(&tenant, manifest)?;
+    let permit = app.gate.permit(principal, Action::InquiryPush, manifest, Some(&tenant)).await?;
+    let Some(channel) = samples::awaited(&app.conductor, &tenant, manifest)? else {
+        return give(app, principal, permit, (&tenant, manifest), sent).await;
+    };
+    let sent = sent.await?;
+    let (body, pushed) =
+        (sent.body.clone(), give(app, principal, permit, (&tenant, manifest), async { Ok(sent) }).await);
+    let shown = samples::keep_message(&app.conductor, &tenant, &channel, None, body).await;
+    // Gateways turn a webhook off if it fails.
+    if pushed.as_ref().is_err_and(|problem| matches!(problem.status, 404 | 409)) {
+        let detail = "the page “Add a sensor” shows this message; no sensor records it yet";
+        return shown.map(|()| Pushed { detail: Some(detail.to_owned()), ..Pushed::default() });
+    }
+    pushed
+}
+
+async fn give(
+    app: &App,
+    principal: &Principal,
+    mut permit: Permit,
+    (tenant, manifest): (&str, &str),
+    sent: impl Future<Output = Result<Sent>>,
+) -> Result<Pushed> {
+    let mut running = app.conductor.running_of(tenant, manifest)?;
     if running.is_none() {
-        return Err(not_running(app, &tenant, manifest).await?);
+        return Err(not_running(app, tenant, manifest).await?);
     }
     let sent = sent.await?;
     let is_ending = |outline: Outline| outline.cancel_requested || !outline.running;
     while let Some(inquiry) = running {
-        let kept = keep(app, principal, permit, (&tenant, &inquiry), sent.clone()).await;
+        let kept = keep(app, principal, permit, (tenant, &inquiry), sent.clone()).await;
         if !kept.as_ref().is_err_and(|problem| problem.status == 409) {
             return kept;
         }
         // A successor may have taken over in the meantime. A gateway does not send its rows again.
         app.conductor.linearize().await?;
-        running = app.conductor.running_of(&tenant, manifest)?.filter(|newest| *newest != inquiry);
+        running = app.conductor.running_of(tenant, manifest)?.filter(|newest| *newest != inquiry);
         if running.is_none() && !app.conductor.outline(&inquiry).await?.is_some_and(is_ending) {
             return kept;
         }
-        permit = app.gate.permit(principal, Action::InquiryPush, manifest, Some(&tenant)).await?;
+        permit = app.gate.permit(principal, Action::InquiryPush, manifest, Some(tenant)).await?;
     }
-    Err(not_running(app, &tenant, manifest).await?)
+    Err(not_running(app, tenant, manifest).await?)
 }
 
 /// Clients drop rows after a 404 and send them again after a 503, so only an unknown manifest is a 404.

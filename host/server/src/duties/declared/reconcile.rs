@@ -287,7 +287,7 @@ impl Reconciler {
             let (after, replaces) = match standing {
                 Standing::Due { after } => (after, Replaces::Nothing),
                 Standing::Replacing(predecessor) => {
-                    (Some(predecessor.clone()), Replaces::Declared(predecessor))
+                    (Some(predecessor.clone()), Replaces::Inquiry(predecessor))
                 }
                 _ => continue,
             };

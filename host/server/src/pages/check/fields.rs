@@ -6,130 +6,114 @@ use clap::error::ContextKind;
 use clap::{Args as _, Command, FromArgMatches as _};
 use inquisitor_check::Options;
 
-use crate::pages::form::Form;
+use crate::pages::form::{Field, Form, Group, Kind};
 
-pub(super) struct Field {
-    pub(super) name: &'static str,
-    pub(super) hint: &'static str,
-    pub(super) kind: Kind,
+fn text(name: &str, hint: &str) -> Field {
+    Field::new(name, label_of(name), hint)
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
-    Text,
-    /// One value in each line.
-    Lines,
-    Checkbox,
-    /// One of these values, each with its words, or none.
-    Choice(&'static [(&'static str, &'static str)]),
+/// One value in each line.
+fn lines(name: &str, hint: &str) -> Field {
+    text(name, hint).of(Kind::Lines)
 }
 
-const fn text(name: &'static str, hint: &'static str) -> Field {
-    Field { name, hint, kind: Kind::Text }
+fn checkbox(name: &str, hint: &str) -> Field {
+    text(name, hint).of(Kind::Checkbox)
 }
 
-const fn lines(name: &'static str, hint: &'static str) -> Field {
-    Field { name, hint, kind: Kind::Lines }
-}
-
-const fn checkbox(name: &'static str, hint: &'static str) -> Field {
-    Field { name, hint, kind: Kind::Checkbox }
-}
-
-const NAMED_LIMITS: Kind = Kind::Choice(&[
+const NAMED_LIMITS: [(&str, &str); 4] = [
+    ("", ""),
     ("refrigerated", "Fridge, 2 to 8 °C"),
     ("frozen", "Frozen, -25 to -10 °C"),
     ("controlled-room-temperature", "Controlled room temperature"),
-]);
-const LOGGERS: Kind =
-    Kind::Choice(&[("one", "All files are of one logger"), ("separate", "Each file is a logger")]);
-
-/// The fields that are always shown.
-pub(super) const LIMITS: &[Field] = &[
-    text("min", "Such as 2"),
-    text("max", "Such as 8"),
-    text("unit", "°C, °F, %RH. Empty: as in the files"),
-    text("accuracy", "The ± of the data sheet. Empty: readings count as shown"),
-    Field { name: "limits", hint: "After USP <659>, in place of typed limits", kind: NAMED_LIMITS },
 ];
+const LOGGERS: [(&str, &str); 3] =
+    [("", ""), ("one", "All files are of one logger"), ("separate", "Each file is a logger")];
 
-/// The other fields, in groups that the reader opens.
-pub(super) const GROUPS: [(&str, &[Field]); 6] = [
-    (
-        "Permitted excursions",
-        &[
-            text("allow-per-excursion", "Such as 30min"),
-            text("allow-in-total", "Such as 2h"),
-            text("allow-up-to", "The highest value of an excursion"),
-            text("allow-down-to", "The lowest value of an excursion"),
-            text("max-mkt", "A limit on the mean kinetic temperature of the whole period"),
-        ],
-    ),
-    (
-        "Humidity",
-        &[
-            text("humidity-min", "In percent"),
-            text("humidity-max", "In percent, such as 60"),
-            text("humidity-accuracy", "The ± of the data sheet"),
-            lines("humidity-column", "One column’s name or number in each line"),
-        ],
-    ),
-    (
-        "Period",
-        &[
-            text("from", "On the loggers’ clock, such as 2026-03-02 08:00. Empty: the first reading"),
-            text("until", "On the loggers’ clock. Empty: the last reading"),
-            text("max-gap", "Such as 30min. Empty: three intervals"),
-            text("max-loss", "Accepts unreadable rows, such as 20min. Empty: none is accepted"),
-        ],
-    ),
-    (
-        "Loggers and their calibration",
-        &[
-            Field {
-                name: "loggers",
-                hint: "Empty: files with the same serial number are of one logger",
-                kind: LOGGERS,
-            },
-            lines("sensor", "Judges only these. One name in each line"),
-            lines("offset", "Added to each reading, such as -0.2. For one file: a.csv=-0.2"),
-            lines("calibrated", "Such as 2026-01-15. For one file: a.csv=2026-01-15"),
-            text("stuck", "A value that stays the same for this long is missing, such as 2h"),
-            checkbox("on-change", "The sensors write a row only when their value changes"),
-            checkbox("consensus", "The loggers measure the same thing: judge their combined value"),
-            text("max-faulty", "How many loggers of a consensus may be wrong"),
-        ],
-    ),
-    (
-        "How to read the files",
-        &[
-            text("time-zone", "Of the loggers’ clocks, such as Europe/Berlin"),
-            text("date-order", "dmy, mdy or ymd"),
-            text("time-column", "The name of the column with the times"),
-            text("time-format", "Such as %d.%m.%Y %H:%M, or minutes"),
-            lines("column", "One name or number in each line"),
-            lines("ignore-column", "One name or number in each line"),
-            lines("file-unit", "The unit of files that state none. For one file: a.csv=°F"),
-            lines("null-value", "One text in each line, such as ERR"),
-            text("sheet", "Of a workbook"),
-            lines("skip", "One name in each line"),
-            lines("read", "One in each line, such as decimal=comma"),
-        ],
-    ),
-    (
-        "Report",
-        &[
-            text("author", "Who did the check"),
-            text("shipment", "Its number or name"),
-            text("room", "The room, fridge or freezer"),
-            text("product", "What was stored"),
-            text("note", "For the first page"),
-        ],
-    ),
-];
+pub(super) fn groups() -> [Group; 7] {
+    [
+        Group::open(
+            "2. Limits",
+            [
+                text("min", "Such as 2"),
+                text("max", "Such as 8"),
+                text("unit", "°C, °F, %RH. Empty: as in the files"),
+                text("accuracy", "The ± of the data sheet. Empty: readings count as shown"),
+                text("limits", "After USP <659>, in place of typed limits").choice(NAMED_LIMITS),
+            ],
+        ),
+        Group::folded(
+            "Permitted excursions",
+            [
+                text("allow-per-excursion", "Such as 30min"),
+                text("allow-in-total", "Such as 2h"),
+                text("allow-up-to", "The highest value of an excursion"),
+                text("allow-down-to", "The lowest value of an excursion"),
+                text("max-mkt", "A limit on the mean kinetic temperature of the whole period"),
+            ],
+        ),
+        Group::folded(
+            "Humidity",
+            [
+                text("humidity-min", "In percent"),
+                text("humidity-max", "In percent, such as 60"),
+                text("humidity-accuracy", "The ± of the data sheet"),
+                lines("humidity-column", "One column’s name or number in each line"),
+            ],
+        ),
+        Group::folded(
+            "Period",
+            [
+                text("from", "On the loggers’ clock, such as 2026-03-02 08:00. Empty: the first reading"),
+                text("until", "On the loggers’ clock. Empty: the last reading"),
+                text("max-gap", "Such as 30min. Empty: three intervals"),
+                text("max-loss", "Accepts unreadable rows, such as 20min. Empty: none is accepted"),
+            ],
+        ),
+        Group::folded(
+            "Loggers and their calibration",
+            [
+                text("loggers", "Empty: files with the same serial number are of one logger").choice(LOGGERS),
+                lines("sensor", "Judges only these. One name in each line"),
+                lines("offset", "Added to each reading, such as -0.2. For one file: a.csv=-0.2"),
+                lines("calibrated", "Such as 2026-01-15. For one file: a.csv=2026-01-15"),
+                text("stuck", "A value that stays the same for this long is missing, such as 2h"),
+                checkbox("on-change", "The sensors write a row only when their value changes"),
+                checkbox("consensus", "The loggers measure the same thing: judge their combined value"),
+                text("max-faulty", "How many loggers of a consensus may be wrong"),
+            ],
+        ),
+        Group::folded(
+            "How to read the files",
+            [
+                text("time-zone", "Of the loggers’ clocks, such as Europe/Berlin"),
+                text("date-order", "dmy, mdy or ymd"),
+                text("time-column", "The name of the column with the times"),
+                text("time-format", "Such as %d.%m.%Y %H:%M, or minutes"),
+                lines("column", "One name or number in each line"),
+                lines("ignore-column", "One name or number in each line"),
+                lines("file-unit", "The unit of files that state none. For one file: a.csv=°F"),
+                lines("null-value", "One text in each line, such as ERR"),
+                text("sheet", "Of a workbook"),
+                lines("skip", "One name in each line"),
+                lines("read", "One in each line, such as decimal=comma"),
+            ],
+        ),
+        Group::folded(
+            "Report",
+            [
+                text("author", "Who did the check"),
+                text("shipment", "Its number or name"),
+                text("room", "The room, fridge or freezer"),
+                text("product", "What was stored"),
+                text("note", "For the first page"),
+            ],
+        ),
+    ]
+}
 
-fn all() -> impl Iterator<Item = &'static Field> {
-    LIMITS.iter().chain(GROUPS.iter().flat_map(|(_, fields)| *fields))
+fn all() -> Vec<Field> {
+    groups().into_iter().flat_map(|group| group.fields).collect()
 }
 
 /// The options that a form gives.
@@ -137,11 +121,12 @@ fn all() -> impl Iterator<Item = &'static Field> {
 /// # Errors
 /// What is wrong with a field.
 pub(super) fn options(form: &Form) -> Result<Options, String> {
-    let arguments = all().flat_map(|field| {
-        let values = form.get(field.name).lines().map(str::trim).filter(|value| !value.is_empty());
+    let all = all();
+    let arguments = all.iter().flat_map(|field| {
+        let values = form.get(&field.name).lines().map(str::trim).filter(|value| !value.is_empty());
         values.map(|value| match field.kind {
             Kind::Checkbox => format!("--{}", field.name),
-            Kind::Text | Kind::Lines | Kind::Choice(_) => format!("--{}={value}", field.name),
+            _ => format!("--{}={value}", field.name),
         })
     });
     let matches =
@@ -183,7 +168,7 @@ mod tests {
     fn the_form_has_a_field_for_each_option() {
         let command = Options::augment_args(Command::new("check"));
         let options: BTreeSet<&str> = command.get_arguments().filter_map(clap::Arg::get_long).collect();
-        assert_eq!(all().map(|field| field.name).collect::<BTreeSet<_>>(), options);
+        assert_eq!(all().iter().map(|field| field.name.as_str()).collect::<BTreeSet<_>>(), options);
         assert!(options.iter().all(|option| label_of(option) != *option));
     }
 

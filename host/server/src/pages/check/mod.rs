@@ -13,15 +13,14 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use inquisitor_check::{Files, Options, Question};
-use inquisitor_conductor::SummaryStage;
 use inquisitor_journal::policy::Origin;
 use inquisitor_report::{Audience, Times};
 
-use self::fields::{Field, GROUPS, Kind, LIMITS, label_of};
+use self::fields::{groups, label_of};
 use self::reading::Reading;
 use super::form::Form;
 use super::frame::{Frame, render, size};
-use crate::admission::{self, Draft, Replaces, SentFiles, Submitted};
+use crate::admission::{self, Draft, Replaces, SentFiles};
 use crate::api::auth::Caller;
 use crate::app::App;
 use crate::gate::{Action, Principal};
@@ -141,14 +140,8 @@ async fn run(
     let validation = admission::validate(app, principal, draft).await?;
     app.metrics.validation(validation.validated.plan.is_some());
     let origin = Origin::Key { key: principal.key.clone() };
-    let id = match admission::submit(app, principal, validation, origin, None, Replaces::Nothing).await? {
-        Submitted::Created(inquiry, _) => inquiry.id,
-        Submitted::Earlier(id) => id,
-    };
-    let mut ledger = app.conductor.subscribe();
-    let runs = async || matches!(app.conductor.summary(&id).await, Ok(Some(one)) if one.stage == SummaryStage::Running);
-    let _ = tokio::time::timeout(PATIENCE, async { while runs().await && ledger.changed().await.is_ok() {} })
-        .await;
+    let id = admission::submit(app, principal, validation, origin, None, Replaces::Nothing).await?.id();
+    admission::until_ended(app, &id, PATIENCE).await;
     Ok(Redirect::to(&format!("/inquiries/{id}")).into_response())
 }
 
@@ -156,9 +149,5 @@ impl Check {
     /// A message of `inquisitor check`, with the label of a field in place of each option.
     fn in_words(text: &str) -> String {
         Audience::Form.words(text)
-    }
-
-    fn has_values(&self, fields: &[Field]) -> bool {
-        fields.iter().any(|field| !self.form.get(field.name).is_empty())
     }
 }

@@ -1,6 +1,5 @@
 //! The page of one inquiry, or of one of its periods: the answer, the chart, and what both rest on.
 
-pub(super) mod alarms;
 mod instruments;
 mod log;
 mod steps;
@@ -15,8 +14,8 @@ use self::instruments::Instrument;
 use self::log::Log;
 use self::steps::Timeline;
 use super::badge::Badge;
-use super::check;
-use super::frame::{Frame, cut, nanoseconds, render};
+use super::frame::{Frame, cut, nanoseconds, period_folder, render};
+use super::{alarms, check};
 use crate::api::auth::{Caller, Named};
 use crate::api::extract::Query;
 use crate::app::App;
@@ -122,7 +121,7 @@ pub(super) async fn page(
         answer,
         last_entry,
         empty_push: app.caches.empty_pushes.of(&id).map(|(at, why)| (inquisitor_ledger::rfc3339(at), why)),
-        alarms: alarms::of(&app, &principal, &id).await?,
+        alarms: alarms::of(&app, &principal, Some(&id), None).await?,
         pauses: coming_pauses(&app, &principal, &frame, &id).await?,
         periods: periods::list(&app, &principal, &id, older).await?,
         instruments: instruments::of(&frame, &details, own.as_ref()),
@@ -198,10 +197,6 @@ impl Inquiry {
         }
     }
 
-    fn may_acknowledge(&self) -> bool {
-        self.frame.may(Action::AlarmAcknowledge)
-    }
-
     /// The worst present state, if the page is about the present.
     fn state(&self) -> Option<State> {
         self.frame.present(self.details.inquiry.state).filter(|_| self.is_running() && self.period.is_none())
@@ -220,14 +215,7 @@ impl Inquiry {
     fn reports(&self) -> (String, Vec<&String>) {
         let inquiry = format!("/v1/inquiries/{}", self.details.inquiry.id);
         let (folder, names) = match &self.period {
-            Some(period) => (
-                format!(
-                    "{inquiry}/periods/{}",
-                    String::from_iter(url::form_urlencoded::byte_serialize(period.name.as_bytes()))
-                        .replace('+', "%20")
-                ),
-                &period.artifacts,
-            ),
+            Some(period) => (period_folder(&self.details.inquiry.id, &period.name), &period.artifacts),
             None => (inquiry, &self.details.artifacts),
         };
         let mut names: Vec<&String> = names.iter().collect();

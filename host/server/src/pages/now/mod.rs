@@ -2,6 +2,7 @@
 
 mod sparkline;
 
+use std::collections::HashSet;
 use std::ops::RangeFrom;
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ use crate::gate::{Action, Principal};
 use crate::problem::Result;
 use crate::queries::alarms::{self, Alarm};
 use crate::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, STUCK_AFTER};
+use crate::queries::receivers;
 
 /// The most matters that are listed.
 const MAX_MATTERS: usize = 100;
@@ -79,14 +81,20 @@ pub(super) async fn page(
     render(&Now { frame, board, matters, has_more, page: page.into(), pages })
 }
 
-/// Open alarms, silent instruments and stuck inquiries, then closed alarms that nobody has acknowledged.
+/// Failing receivers, open alarms, silent instruments and stuck inquiries, then closed alarms that nobody has acknowledged.
 async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board) -> Result<Vec<Matter>> {
     let unsettled = alarms::unsettled(app, principal, None).await?;
     let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
-    let mut matters = Vec::new();
-    for alarm in open.iter().take(MAX_MATTERS + 1) {
-        matters.push(of_alarm(app, frame, alarm).await?);
-    }
+    let mut matters =
+        Vec::from_iter(receivers::failing(app, principal.sees())?.into_iter().map(|one| Matter {
+            badge: Badge::new("bad", "Not told"),
+            inquiry: one.receiver,
+            link: if frame.may(Action::ReceiverRead) { "/receivers" } else { "/alarms" }.to_owned(),
+            text: cut(&format!("gets no notices: {}", one.why), MAX_TEXT),
+            age: Some(frame.age(nanoseconds(&one.since))),
+            action: None,
+        }));
+    add_alarms(app, frame, open, &mut matters).await?;
     for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
         let is_told = |alarm: &Alarm| {
             (alarm.cause, &alarm.tenant, &alarm.manifest_id, &alarm.subject)
@@ -111,10 +119,31 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
             action: None,
         }
     }));
-    for alarm in closed.iter().take((MAX_MATTERS + 1).saturating_sub(matters.len())) {
-        matters.push(of_alarm(app, frame, alarm).await?);
-    }
+    add_alarms(app, frame, closed, &mut matters).await?;
     Ok(matters)
+}
+
+/// The alarms of one outage are one matter.
+async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Vec<Matter>) -> Result<()> {
+    let mut outages = HashSet::new();
+    for alarm in alarms {
+        if matters.len() > MAX_MATTERS || alarm.outage.as_ref().is_some_and(|outage| !outages.insert(outage))
+        {
+            continue;
+        }
+        let mut matter = of_alarm(app, frame, alarm).await?;
+        if let Some(until) = &alarm.outage {
+            let names = Vec::from_iter(
+                alarms.iter().filter(|one| one.outage == alarm.outage).map(|one| one.subject.as_str()),
+            )
+            .join(", ");
+            let state = if alarm.until.is_some() { "a gap in the readings" } else { "still no reading" };
+            matter.text = cut(&format!("until {}: {state} of {names}", frame.time(until)), MAX_TEXT);
+            (matter.inquiry, matter.link) = ("The host was down".to_owned(), "/alarms".to_owned());
+        }
+        matters.push(matter);
+    }
+    Ok(())
 }
 
 async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
@@ -152,7 +181,7 @@ impl Now {
 
     /// The name that tells a tile from the others comes first.
     fn titles<'g>(&self, gauge: &'g Gauge) -> (&'g str, &'g str) {
-        if gauge.is_one_of_several {
+        if gauge.goes_by_subject {
             (&gauge.subject, &gauge.inquiry.name)
         } else {
             (&gauge.inquiry.name, &gauge.subject)

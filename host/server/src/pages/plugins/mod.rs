@@ -1,6 +1,5 @@
 //! The page "Plugins", and the page of one plugin.
 
-mod parameters;
 pub(super) mod upload;
 
 use std::cmp::Reverse;
@@ -13,9 +12,9 @@ use inquisitor_conductor::SummaryStage;
 use semver::Version;
 use serde::Deserialize;
 
-use self::parameters::Parameter;
 use super::badge::Badge;
 use super::frame::{Frame, duration, render, size};
+use super::parameters::{self, Parameter};
 use crate::api::auth::Caller;
 use crate::api::extract::{Path, Query};
 use crate::gate::{Action, Principal};

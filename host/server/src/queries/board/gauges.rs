@@ -24,8 +24,9 @@ pub(crate) struct Gauge {
     /// The id of the instrument, `consensus`, or the name of a derived quantity.
     pub(crate) subject: String,
     pub(crate) quantity: String,
-    /// Whether the inquiry has other gauges of this quantity.
-    pub(crate) is_one_of_several: bool,
+    /// Whether the subject tells it from others: it has a requirement of its own name, or the inquiry has other gauges of this quantity.
+    pub(crate) goes_by_subject: bool,
+    pub(crate) is_paused: bool,
     /// `None` for a value that has no limits and is not missing.
     pub(crate) state: Option<State>,
     /// Whether the finding is too old to say anything about the present.
@@ -75,7 +76,8 @@ pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64
             state: is_silent.then_some(State::NoData),
             notes: Vec::from_iter(is_unwatched.then(|| "No requirement covers it".to_owned())),
             is_outdated: false,
-            is_one_of_several: false,
+            goes_by_subject: false,
+            is_paused: false,
             value: latest.usable.map(|spot| {
                 (reading_in_words(finding, &latest.quantity, spot.value), format::unit(&latest.unit))
             }),
@@ -90,7 +92,7 @@ pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64
     }
     let mut counts: HashMap<String, usize> = HashMap::new();
     gauges.iter().for_each(|gauge| *counts.entry(gauge.quantity.clone()).or_default() += 1);
-    gauges.iter_mut().for_each(|gauge| gauge.is_one_of_several = counts[&gauge.quantity] > 1);
+    gauges.iter_mut().for_each(|gauge| gauge.goes_by_subject |= counts[&gauge.quantity] > 1);
     gauges
 }
 
@@ -130,7 +132,8 @@ fn watched(
             .chain(ahead.map(|ahead| format!("Clock is {} ahead", format::elapsed(ahead))))
             .collect(),
         is_outdated: false,
-        is_one_of_several: false,
+        goes_by_subject: asked.id == subject.subject,
+        is_paused,
         value: subject.latest.map(|value| (scale.number(value), format::unit(scale.unit()))),
         read: subject.latest_time.or(read.max()),
         limits: Some(answer::limits(asked)),

@@ -54,24 +54,17 @@ pub(crate) async fn board(app: &App, principal: &Principal, page: u16) -> Result
 }
 
 async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
-    let (running, is_cut) = inquiries::running(app, principal).await?;
+    let (running, is_cut) = inquiries::running_of(app, principal.sees()).await?;
     let mut board = Board { running: running.len(), is_cut, ..Board::default() };
     let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
     for inquiry in begun.into_iter().rev().map(Arc::new) {
-        let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else {
+        let Some((gauges, silent, drawn)) = present(app, inquiry.clone()).await? else {
             board.others.push(inquiry);
             continue;
         };
-        let own = inquiry.clone();
-        let read = off_thread(move || {
-            let mut finding: Finding = serde_json::from_slice(&stored.json)?;
-            finding.silent = overdue(&finding, own.submitted, now());
-            Ok((gauges::of(&own, &finding, stored.at, now()), finding.silent))
-        });
-        let (gauges, silent) = read.await?.map_err(|error: serde_json::Error| Problem::internal(&error))?;
         board.silent.extend(silent.into_iter().map(|silence| (inquiry.clone(), silence)));
         if gauges.iter().any(|gauge| gauge.is_outdated) {
-            board.waiting.push(Waiting::for_update(inquiry.clone(), stored.at));
+            board.waiting.push(Waiting::for_update(inquiry.clone(), drawn));
         }
         board.others.extend(gauges.is_empty().then_some(inquiry));
         board.gauges.extend(gauges);
@@ -89,6 +82,20 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
     Ok(board)
 }
 
+/// The gauges and the silent instruments in an inquiry's latest finding, and the time of that finding.
+pub(crate) async fn present(
+    app: &App,
+    inquiry: Arc<Summary>,
+) -> Result<Option<(Vec<Gauge>, Vec<Silence>, i64)>> {
+    let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else { return Ok(None) };
+    let read = off_thread(move || {
+        let mut finding: Finding = serde_json::from_slice(&stored.json)?;
+        finding.silent = overdue(&finding, inquiry.submitted, now());
+        Ok(Some((gauges::of(&inquiry, &finding, stored.at, now()), finding.silent, stored.at)))
+    });
+    read.await?.map_err(|error: serde_json::Error| Problem::internal(&error))
+}
+
 /// The instruments whose silence is longer than their requirements tolerate. A logger may push less often than it is observed.
 pub(crate) fn overdue(finding: &Finding, submitted: i64, now: i64) -> Vec<Silence> {
     let is_overdue = |silence: &&Silence| {
@@ -101,7 +108,7 @@ pub(crate) fn overdue(finding: &Finding, submitted: i64, now: i64) -> Vec<Silenc
 }
 
 /// A key that sorts `fridge 2` before `Fridge 10`.
-fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
+pub(crate) fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
     let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
     parts
         .map(|part| {

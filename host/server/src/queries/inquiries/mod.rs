@@ -141,10 +141,10 @@ pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> 
     Ok(Page { items, next: page.next.map(|sequence| sequence.to_string()) })
 }
 
-/// The running inquiries that the principal sees, newest first, and whether there are more than these.
-pub(super) async fn running(app: &App, principal: &Principal) -> Result<(Vec<Summary>, bool)> {
+/// The running inquiries of one tenant or of all, newest first, and whether there are more than these.
+pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<Summary>, bool)> {
     let filter = InquiryFilter {
-        tenant: principal.tenant.clone(),
+        tenant: tenant.map(str::to_owned),
         state: Some(InquiryStatus::Running),
         ..Default::default()
     };

@@ -8,6 +8,7 @@ mod inbox;
 mod listen;
 mod listener;
 mod parameters;
+mod preview;
 mod protocol;
 mod subscription;
 mod window;
@@ -21,4 +22,5 @@ pub(crate) use self::listen::listen_once;
 pub(crate) use self::parameters::{
     MAX_MESSAGE, MAX_QUEUED, MAX_ROWS, NAME, Topics, WRONG_WILDCARD, is_filter,
 };
+pub(crate) use self::preview::{Viewer, preview};
 pub(crate) use self::protocol::{Delivery, Incoming, MAX_EARLY, Message, Protocol};

@@ -278,6 +278,45 @@ fn read_rows(
     }
 }
 
+/// The first rows of a message, so that a person can choose a column. Each has the names and the texts of its cells.
+pub fn preview(body: &[u8]) -> Vec<Vec<(String, String)>> {
+    let value = Parameters::from_iter([("types".to_owned(), serde_json::json!({ VALUE: "number" }))]);
+    let (Ok(decoder), Ok(body)) = (Decoder::new(&value), unpacked(body)) else { return Vec::new() };
+    let named =
+        |notation| (Syntax::Named { notation, skip_rows: 0, members: Members::new(None, None) }, Vec::new());
+    let mut content = Content::of(&body);
+    let (syntax, header) = match decoder.format(&body, None) {
+        None => {
+            return vec![vec![(VALUE.to_owned(), decoded(body.trim_ascii()).trim_matches('"').to_owned())]];
+        }
+        Some(TextFormat::Json) => named(Notation::Json { is_growing: false }),
+        Some(TextFormat::LineProtocol) => named(Notation::Points { unit: None }),
+        format @ Some(TextFormat::Delimited) => {
+            let options = Options { format, ..decoder.schema.options };
+            let Ok(dialect) =
+                detect::dialect(&mut content, &options, Origin::Live, &mut Description::default())
+            else {
+                return Vec::new();
+            };
+            (dialect.syntax, dialect.columns.into_iter().map(|column| column.info.name).collect())
+        }
+    };
+    let (Ok(mut rows), mut record, mut found) = (syntax.rows(content.open()), Record::default(), Vec::new())
+    else {
+        return Vec::new();
+    };
+    while found.len() < MAX_FIELDS && rows.read(&mut record, &[]) == Ok(true) {
+        let cells = rows.members().map_or(&header, |members| &members.names).iter().enumerate();
+        found.push(
+            cells
+                .map(|(at, name)| (name.clone(), record.text(at).into_owned()))
+                .filter(|(_, text)| !text.is_empty())
+                .collect(),
+        );
+    }
+    found
+}
+
 /// Whether a body is compressed, and so may grow to [`MAX_BYTES`] when it is decoded.
 pub fn is_packed(body: &[u8]) -> bool {
     body.starts_with(&GZIP)

@@ -1,7 +1,7 @@
 //! Opens, closes and acknowledges alarms, and plans pauses.
 
 use inquisitor_findings::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
-use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, StoredAlarm};
+use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, Receipt, StoredAlarm};
 use inquisitor_journal::{Applied, Refusal};
 
 use crate::command::entry::Note;
@@ -134,6 +134,10 @@ pub(super) fn remove(rows: &mut RowWriter, lineage: &str, passes: impl Fn(&Alarm
         for table in [Table::Alarms, Table::Attention, Table::Outbox] {
             rows.delete(table, &alarm.id.to_be_bytes())?;
         }
+        // Any deletion enters the state's hash, which members of older releases must share.
+        if rows.has(Table::Receipts, &alarm.id.to_be_bytes())? {
+            rows.delete(Table::Receipts, &alarm.id.to_be_bytes())?;
+        }
     }
     Ok(alarms.len())
 }
@@ -149,6 +153,16 @@ pub(super) fn notified(
     };
     row.insert(receiver.to_owned(), delivery);
     rows.put_row(Table::Outbox, &alarm.to_be_bytes(), &row)?;
+    done_without_entry()
+}
+
+pub(super) fn keep_receipt(rows: &mut RowWriter, alarm: u64, receipt: &Receipt) -> Result<Outcome> {
+    if rows.has(Table::Alarms, &alarm.to_be_bytes())? {
+        let mut all = lineages::receipts(rows, alarm)?;
+        all.retain(|one| (&one.receiver, one.notice) != (&receipt.receiver, receipt.notice));
+        all.push(receipt.clone());
+        rows.put_row(Table::Receipts, &alarm.to_be_bytes(), &all)?;
+    }
     done_without_entry()
 }
 

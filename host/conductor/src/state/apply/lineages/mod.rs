@@ -34,6 +34,7 @@ pub(super) fn change(
         LineageChange::Notified { alarm, receiver, delivery } => {
             return alarms::notified(rows, *alarm, receiver, *delivery);
         }
+        LineageChange::Receipt { alarm, receipt } => return alarms::keep_receipt(rows, *alarm, receipt),
         LineageChange::Settled { alarm } => return alarms::settle(rows, *alarm),
         LineageChange::ExpireSeries { before, .. } => return series::expire(rows, inquiry, *before),
         _ => {}
@@ -66,6 +67,7 @@ pub(super) fn change(
         }
         LineageChange::Acknowledge { .. }
         | LineageChange::Notified { .. }
+        | LineageChange::Receipt { .. }
         | LineageChange::ExpireSeries { .. }
         | LineageChange::Settled { .. } => already_done(),
     }

@@ -18,6 +18,8 @@ pub(super) struct Parameter {
     /// Its types or its values, such as `number or "auto"`.
     pub(super) accepts: String,
     pub(super) is_required: bool,
+    /// Whether the schema marks it as a password.
+    pub(super) is_secret: bool,
     pub(super) default: Option<String>,
     pub(super) description: String,
 }
@@ -37,6 +39,7 @@ pub(super) fn of(schema: &Map<String, Value>) -> Vec<Parameter> {
             name: cut(name, MAX_TEXT),
             accepts: if accepts.is_empty() { "any".to_owned() } else { cut(&accepts.join(" or "), MAX_TEXT) },
             is_required: required.is_some_and(|required| required.iter().any(|one| one == name)),
+            is_secret: property["writeOnly"] == true || property["format"] == "password",
             default: property
                 .get("default")
                 .filter(|value| !value.is_null())

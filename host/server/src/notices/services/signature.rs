@@ -1,13 +1,9 @@
-//! Builds requests in the form of [Standard Webhooks](https://github.com/standard-webhooks/standard-webhooks).
+//! Signs requests in the form of [Standard Webhooks](https://github.com/standard-webhooks/standard-webhooks).
 
 use base64::Engine as _;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use base64::prelude::BASE64_STANDARD;
-use bytes::Bytes;
 use hmac::{Hmac, KeyInit as _, Mac as _};
-use http::Request;
-use http::header::{CONTENT_TYPE, USER_AGENT};
-use inquisitor_journal::Failure;
 use sha2::Sha256;
 
 /// Decodes keys as the reference library for Python does, with or without padding.
@@ -18,27 +14,9 @@ const KEY_BASE64: GeneralPurpose = GeneralPurpose::new(
         .with_decode_allow_trailing_bits(true),
 );
 
-/// A POST of a JSON body, signed if there is a key. Each attempt at the same notice has the same `id`, which has no dots.
-///
-/// # Errors
-/// If the address or the key is malformed.
-pub fn request(url: &str, key: Option<&str>, id: &str, body: Bytes) -> Result<Request<Bytes>, Failure> {
-    let invalid = |message| Failure::Failed { message };
-    let now = jiff::Timestamp::now().as_second();
-    let mut request = Request::post(url)
-        .header(CONTENT_TYPE, "application/json")
-        .header(USER_AGENT, concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
-        .header("webhook-id", id)
-        .header("webhook-timestamp", now);
-    if let Some(key) = key {
-        request = request.header("webhook-signature", signature(key, id, now, &body).map_err(invalid)?);
-    }
-    request.body(body).map_err(|error| invalid(error.to_string()))
-}
-
 /// The signatures of a notice. After the prefix `whsec_`, a key is in Base64. Without the prefix, some receivers take the key as it
 /// is and the reference libraries decode it, so the notice is signed in both ways. A receiver accepts any signature that matches.
-fn signature(key: &str, id: &str, at: i64, body: &[u8]) -> Result<String, String> {
+pub(super) fn signature(key: &str, id: &str, at: i64, body: &[u8]) -> Result<String, String> {
     let decode = |key: &str| KEY_BASE64.decode(key.split_whitespace().collect::<String>());
     if let Some(key) = key.strip_prefix("whsec_") {
         return sign(&decode(key).map_err(|_| "the key behind `whsec_` is no Base64")?, id, at, body);

@@ -1,0 +1,210 @@
+//! Words alarms for people, as plain text. A person can act on the subject alone. Pure.
+
+use std::sync::Arc;
+
+use inquisitor_conductor::Unsettled;
+use inquisitor_findings::alarm::{Alarm, AlarmCause};
+use inquisitor_findings::format::{counted, elapsed, plain, with_unit};
+use inquisitor_journal::Inquiry;
+use inquisitor_journal::lineage::Notice;
+use inquisitor_report::printable;
+use jiff::Timestamp;
+
+use crate::saved::Outage;
+
+/// The alarms that a subject names, and those that a text describes.
+const MAX_NAMED: usize = 6;
+const MAX_DESCRIBED: usize = 20;
+
+/// An alarm, with the notices that one recipient lacks.
+#[derive(Clone)]
+pub(super) struct Item {
+    pub(super) one: Unsettled,
+    /// The newest inquiry of its lineage.
+    pub(super) inquiry: Arc<Inquiry>,
+    pub(super) notices: Vec<Notice>,
+    /// Whether it is sent only together with others.
+    pub(super) can_wait: bool,
+    pub(super) is_escalated: bool,
+    pub(super) outage: Option<Outage>,
+}
+
+pub(super) struct Message {
+    /// One line.
+    pub(super) subject: String,
+    pub(super) text: String,
+    pub(super) link: String,
+    pub(super) status: Status,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub(super) enum Status {
+    Open,
+    Closed,
+    Test,
+}
+
+impl Message {
+    pub(super) fn test(by: &str, pages: &str) -> Self {
+        let text = format!(
+            "{} has sent this test. Notices of alarms will reach you in the same way.\n{pages}/",
+            printable(by)
+        );
+        Self {
+            subject: "Test from Inquisitor".to_owned(),
+            text,
+            link: format!("{pages}/"),
+            status: Status::Test,
+        }
+    }
+
+    /// One message about at least one alarm. Open alarms come first, and among them the new ones.
+    pub(super) fn of(items: &[Item], pages: &str, now: i64) -> Self {
+        let mut items = Vec::from_iter(items);
+        items.sort_by_key(|item| {
+            (
+                !item.is_open(),
+                item.outage.is_some(),
+                item.notices.first(),
+                item.alarm().incident.limit.is_none(),
+            )
+        });
+        let first = items[0];
+        let mut text =
+            Vec::from_iter(items.iter().take(MAX_DESCRIBED).map(|item| item.paragraph(pages, now)));
+        let link = if items.len() == 1 { first.page(pages) } else { format!("{pages}/alarms") };
+        text.extend((items.len() > 1).then(|| format!("All {} alarms: {link}", items.len())));
+        let prefix = match first.notices.first() {
+            Some(Notice::Reminder) => "Reminder: ",
+            Some(Notice::Opened) if first.is_escalated => "Not acknowledged: ",
+            _ => "",
+        };
+        let status = if first.is_open() { Status::Open } else { Status::Closed };
+        Self { subject: format!("{prefix}{}", subject(&items, now)), text: text.join("\n\n"), link, status }
+    }
+}
+
+fn subject(items: &[&Item], now: i64) -> String {
+    let first = items[0];
+    let alike = Vec::from_iter(items.iter().filter(|item| item.is_open() == first.is_open()));
+    let names = |skipped: usize| {
+        let more = alike.len().checked_sub(MAX_NAMED + 1).map(|more| format!("and {} more", more + 1));
+        Vec::from_iter(alike.iter().take(MAX_NAMED).skip(skipped).map(|item| item.name()).chain(more))
+            .join(", ")
+    };
+    match first.outage.map(|outage| first.clock(outage.until, now)) {
+        Some(until) if first.is_open() => {
+            format!("The host was down until {until}; still no reading of {}", names(0))
+        }
+        Some(until) => format!(
+            "The host was down until {until}; the gap in the readings of {} has ended",
+            counted(alike.len(), "sensor")
+        ),
+        None if alike.len() == 1 => first.headline(now),
+        None => format!(
+            "{} alarms{}. {}; also {}",
+            alike.len(),
+            if first.is_open() { "" } else { " ended" },
+            first.headline(now),
+            names(1)
+        ),
+    }
+}
+
+impl Item {
+    pub(super) fn alarm(&self) -> &Alarm {
+        &self.one.stored.alarm
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        self.alarm().closing.is_none()
+    }
+
+    pub(super) fn page(&self, pages: &str) -> String {
+        format!("{pages}/alarms/{}", self.alarm().id)
+    }
+
+    /// A sensor with a requirement of its own name stands for itself. Any other is a part of its inquiry.
+    pub(super) fn name(&self) -> String {
+        let (topic, watch) = (&self.alarm().incident.topic, &self.inquiry.plan.name);
+        let is_own = [&topic.requirement, watch].contains(&&topic.subject);
+        printable(&if is_own { topic.subject.clone() } else { format!("{watch}, {}", topic.subject) })
+            .to_string()
+    }
+
+    /// A time in the zone of the periods. It has a date unless it is of today.
+    fn clock(&self, time: i64, now: i64) -> String {
+        let plan = &self.inquiry.plan;
+        let [time, now] = [time, now].map(|time| {
+            plan.time_zone().to_datetime(Timestamp::from_nanosecond(time.into()).unwrap_or_default())
+        });
+        let zone =
+            if plan.calendar().is_none_or(|calendar| calendar.time_zone == "UTC") { " UTC" } else { "" };
+        format!("{}{zone}", time.strftime(if time.date() == now.date() { "%H:%M" } else { "%-d %b %H:%M" }))
+    }
+
+    fn headline(&self, now: i64) -> String {
+        let (alarm, incident) = (self.alarm(), &self.alarm().incident);
+        let (cause, since) = (incident.topic.cause, self.clock(incident.since, now));
+        let state = incident.limit.map_or_else(
+            || "no reading".to_owned(),
+            |limit| format!("{} {}", cause.name(), incident.shown(limit)),
+        );
+        let what = match (alarm.closing, alarm.readings()) {
+            (None, None) => format!("{state} since {since}"),
+            (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause == AlarmCause::Above) => {
+                format!("{}, {state} since {since}", incident.shown(seen.latest))
+            }
+            (None, Some(seen)) => format!("{}, near or {state} since {since}", incident.shown(seen.latest)),
+            (Some(closing), seen) => {
+                let end = closing.value.map_or_else(
+                    || "no longer watched".to_owned(),
+                    |value| format!("back at {}", incident.shown(value)),
+                );
+                let peak =
+                    seen.map(|seen| format!(", peak {}", incident.shown(seen.peak))).unwrap_or_default();
+                let length = elapsed(closing.until.abs_diff(incident.since).next_multiple_of(1_000_000_000));
+                format!("{end}; {state} for {length} from {since}{peak}")
+            }
+        };
+        // The unit of a temperature tells the quantity.
+        let quantity = if incident.quantity == "temperature" {
+            String::new()
+        } else {
+            format!(" ({})", printable(&incident.quantity))
+        };
+        format!("{}{quantity}: {what}", self.name())
+    }
+
+    fn limits(&self) -> Option<String> {
+        let incident = &self.alarm().incident;
+        let asked =
+            self.inquiry.plan.requirements.iter().find(|asked| asked.id == incident.topic.requirement)?;
+        let range = match (asked.min.map(plain), asked.max.map(plain)) {
+            (Some(min), Some(max)) => format!("{min} to {max}"),
+            (Some(min), None) => format!("at least {min}"),
+            (None, max) => format!("at most {}", max?),
+        };
+        Some(with_unit(&range, asked.unit.as_ref().unwrap_or(&incident.unit)))
+    }
+
+    fn paragraph(&self, pages: &str, now: i64) -> String {
+        let (alarm, incident) = (self.alarm(), &self.alarm().incident);
+        let peak = alarm
+            .readings()
+            .map(|seen| ("Peak", seen.peak))
+            .or(incident.value.map(|last| ("Last reading before", last)));
+        let lines = [
+            Some(self.headline(now)),
+            self.limits().map(|limits| format!("Limits: {limits}")),
+            peak.map(|(name, value)| format!("{name}: {}", incident.shown(value))),
+            Some(format!("Watch: {}", printable(&self.inquiry.plan.name))),
+            Some(match &alarm.acknowledgement {
+                Some(signed) => format!("Acknowledged by {}: {}", printable(&signed.name), self.page(pages)),
+                None => format!("Acknowledge: {}", self.page(pages)),
+            }),
+        ];
+        Vec::from_iter(lines.into_iter().flatten()).join("\n")
+    }
+}

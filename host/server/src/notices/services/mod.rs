@@ -1,0 +1,28 @@
+//! The services that receive notices. Each builds one request, in which users' text stays text.
+
+pub(super) mod alertmanager;
+mod channel;
+mod chats;
+mod email;
+pub(super) mod pagerduty;
+mod signature;
+pub(super) mod webhook;
+
+use inquisitor_manifest::spec::ReceiverKind;
+
+pub(super) use self::channel::{Channel, Sent, Undelivered};
+use super::message::Message;
+
+/// Sends a message. Services that get alarms as data take it as a test.
+pub(super) async fn tell(channel: &Channel, message: &Message) -> Sent {
+    match channel.receiver.kind {
+        ReceiverKind::Email => Box::pin(email::send(channel, message)).await,
+        ReceiverKind::Slack => chats::slack(channel, message).await,
+        ReceiverKind::Teams => chats::teams(channel, message).await,
+        ReceiverKind::Ntfy => chats::ntfy(channel, message).await,
+        ReceiverKind::Webhook => webhook::tell(channel, message).await,
+        ReceiverKind::Alertmanager => alertmanager::test(channel, message).await,
+        ReceiverKind::Pagerduty => pagerduty::test(channel, message).await,
+        ReceiverKind::Heartbeat => channel.get(&channel.receiver.url).await.map(drop),
+    }
+}

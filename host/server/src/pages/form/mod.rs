@@ -1,0 +1,9 @@
+//! Forms: their fields, the values that browsers send, and the page that consists of one form.
+
+mod field;
+mod page;
+mod values;
+
+pub(super) use self::field::{Field, Group, Kind};
+pub(super) use self::page::FormPage;
+pub(super) use self::values::Form;

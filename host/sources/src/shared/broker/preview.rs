@@ -1,0 +1,67 @@
+//! Shows the messages of a broker as they are, before a manifest says how to read them.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use inquisitor_journal::Failure;
+use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_net::{Grants, Trust};
+use tokio::sync::mpsc;
+
+use super::decode::{Decode, Rows};
+use super::endpoint::Endpoint;
+use super::parameters::Topics;
+use super::protocol::{Message, Protocol};
+use super::subscription::Subscription;
+use crate::connector::scheme;
+use crate::context::Host;
+use crate::failure::{invalid, problems};
+
+/// Larger messages, in bytes, are not shown.
+const MAX_SHOWN: usize = 32 << 10;
+
+/// Gets the topic and the payload of each message. Messages are dropped while it is full.
+pub(crate) type Viewer = mpsc::Sender<(String, Bytes)>;
+
+impl Decode for Viewer {
+    fn decode(&self, message: &Message, _: i64) -> Result<Rows, String> {
+        if let Some(payload) = &message.payload {
+            let _ = self.try_send((message.topic.clone(), payload.clone()));
+        }
+        Ok(Rows::default())
+    }
+
+    fn file_parameters(&self) -> Parameters {
+        Parameters::new()
+    }
+}
+
+/// Subscribes. The returned future listens until the connection breaks.
+pub(crate) async fn preview<P: Protocol>(
+    host: &Host,
+    source: &Substrate,
+    mut grants: Grants,
+    viewer: Viewer,
+) -> Result<BoxFuture<'static, ()>, Failure> {
+    let (mut parameters, authority) = (source.parameters().clone(), source.authority().unwrap_or_default());
+    parameters.insert("types".to_owned(), serde_json::json!({ "value": "number" }));
+    let (asked, tls) = Topics::of_source(&parameters).map_err(problems)?;
+    grants.trust.extend(
+        tls.certificates.map(|own| Trust::new(authority.clone(), &own, None)).transpose().map_err(invalid)?,
+    );
+    let endpoint = Endpoint {
+        url: source.url().unwrap_or_default().to_owned(),
+        authority,
+        encryption: P::encryption(scheme(source)),
+        grants,
+        threads: host.threads.clone(),
+    };
+    let mut subscription = Subscription::<P>::open(
+        &endpoint,
+        &Topics { decoder: Arc::new(viewer), max_message: MAX_SHOWN, ..asked },
+        None,
+    )
+    .await?;
+    Ok(Box::pin(async move { while subscription.next().await.is_ok() {} }))
+}

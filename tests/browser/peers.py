@@ -1,0 +1,102 @@
+"""A real mail server, a real MQTT broker and real devices, all on loopback."""
+
+import email
+import email.policy
+import shutil
+import socket
+import ssl
+import subprocess
+import sys
+from contextlib import contextmanager
+
+import pytest
+from aiosmtpd.controller import Controller
+from aiosmtpd.smtp import AuthResult
+from hosts import PATIENCE, REPOSITORY, until
+
+USER, PASSWORD = "lab", "open ${sesame "
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+def answers(port):
+    with socket.socket() as client:
+        return client.connect_ex(("127.0.0.1", port)) == 0
+
+
+@contextmanager
+def running(command, *ports):
+    with subprocess.Popen(command) as process:
+        try:
+            until(command[0], lambda: all(map(answers, ports)))
+            yield
+        finally:
+            process.kill()
+
+
+class MailServer:
+    """Takes mail only after TLS and a login. It knows no mailbox `nobody`."""
+
+    def __init__(self, folder, scheme="smtp"):
+        key, certificate, port = folder / "key.pem", folder / "certificate.pem", free_port()
+        request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=mail"]
+        subprocess.run([*request, "-keyout", key, "-out", certificate], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate, key)
+        options = (
+            {"ssl_context": tls, "auth_require_tls": False}
+            if scheme == "smtps"
+            else {"tls_context": tls, "require_starttls": True}
+        )
+        self.controller = Controller(
+            self, "127.0.0.1", port, server_hostname="mail", ready_timeout=PATIENCE, authenticator=self.log_in, **options
+        )
+        self.url, self.certificate, self.mails = f"{scheme}://127.0.0.1:{port}", certificate.read_text(), []
+
+    def __enter__(self):
+        self.controller.start()
+        return self
+
+    def __exit__(self, *_):
+        self.controller.stop()
+
+    def log_in(self, *arguments):
+        return AuthResult(success=tuple(arguments[-1]) == (USER.encode(), PASSWORD.encode()), handled=False)
+
+    async def handle_DATA(self, server, session, envelope):
+        if not session.authenticated or envelope.rcpt_tos[0].startswith("nobody@"):
+            return "550 No such user"
+        self.mails.append(email.message_from_bytes(envelope.content, policy=email.policy.default))
+        return "250 OK"
+
+    def next(self):
+        return until("an e-mail", lambda: self.mails).pop(0)
+
+
+@contextmanager
+def broker(folder):
+    """Gives the address of a Mosquitto that asks for a login."""
+    if not shutil.which("mosquitto_passwd"):
+        pytest.skip("Mosquitto is not installed")
+    port, users, config = free_port(), folder / "users", folder / "mosquitto.conf"
+    subprocess.run(["mosquitto_passwd", "-c", "-b", users, USER, PASSWORD], check=True)
+    config.write_text(f"listener {port} 127.0.0.1\npassword_file {users}\nuser {folder.owner()}\n")
+    with running([shutil.which("mosquitto") or "/usr/sbin/mosquitto", "-c", config], port):
+        yield f"127.0.0.1:{port}"
+
+
+def publish(address, topic, message):
+    subprocess.run(
+        ["curl", "-sS", "--noproxy", "*", "-u", f"{USER}:{PASSWORD}", f"mqtt://{address}/{topic}", "-d", message], check=True
+    )
+
+
+@contextmanager
+def devices(folder):
+    """Gives the addresses of a Modbus device, a meter, and a web server for `folder`."""
+    ports = [free_port() for _ in range(3)]
+    with running([sys.executable, "-B", REPOSITORY / "tests/devices/devices.py", *map(str, ports), folder], *ports):
+        yield [f"127.0.0.1:{port}" for port in ports]
