@@ -1,6 +1,7 @@
 """Each way to a sensor, and the changes that it sees in its life."""
 
 import json
+from urllib.parse import urlparse
 
 import pytest
 import yaml
@@ -61,16 +62,17 @@ def test_the_life_of_two_fridges_behind_one_gateway(visitor, host, tenant):
         send(page, "Start watching", {"Name": f"Fridge {number}", "Usual limits": "Fridge", "Accuracy": "0.3"})
         sensor = page.url
         follow(page, "Add another")
-    follow(page, "temperature 4.1")
+    follow(page, "temperature 4.1 Watched as Fridge 1")
     send(page, "Start watching", {"Name": "Fridge 3", "Usual limits": "Fridge"})
     expect(page.locator("#problem")).to_contain_text("“Fridge 1” already reads this value")
 
     uplink("0001", 16)
     uplink("0002", 0.5)
     until("both alarms", lambda: len(host.api("GET", "/v1/alarms", key=tenant.key)["items"]) == 2)
+    page.goto("/")
+    assert sorted(page.locator(".matters b").all_inner_texts()) == ["Fridge 1", "Fridge 2"]
     page.goto("/alarms")
-    for box in page.get_by_role("checkbox").all():
-        box.check()
+    follow(page, "Tick all")
     send(page, "Acknowledge the ticked alarms", {"What happened, and what was done?": "Power cut"})
     expect(page.get_by_text("Power cut")).to_have_count(2)
 
@@ -100,6 +102,17 @@ def test_the_life_of_two_fridges_behind_one_gateway(visitor, host, tenant):
         "max_gap": "30min",
         "max_loss": "30min",
     }
+
+    watch = urlparse(page.url).path.replace("/sensors/", "/inquiries/")
+    reports = [
+        page.request.get(f"/v1{watch}/periods/1d..@Fridge {number}/artifacts/compliance_report.html").text() for number in [1, 2]
+    ]
+    assert [("Compliance report" in one, "8 → 7" in one, "was stopped" in one) for one in reports] == [
+        (True, False, False),
+        (True, True, False),
+    ]
+    assert "since the last edit" in page.request.get(watch).text()
+    assert "consensus" not in page.request.get(f"{watch}/chart.json?period=1d..&quantity=temperature").text()
 
     follow(page, "Pause")
     send(page, "Pause", {"Reason": "Cleaning"})

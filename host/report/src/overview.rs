@@ -96,9 +96,15 @@ impl Overview {
         }
         remarks.extend(finding.remarks.iter().map(|remark| local(&audience.words(remark))));
         let requirements = verdict::worst_first(finding);
-        let advice = requirements
-            .iter()
-            .flat_map(|asked| asked.advice.iter().map(|one| audience.settling(finding, asked, one, times)));
+        let advice = requirements.iter().flat_map(|asked| {
+            let named = if requirements.len() > 1 && audience == Audience::Manifest {
+                format!("for {}, ", asked.id)
+            } else {
+                String::new()
+            };
+            let lines = asked.advice.iter().map(|one| audience.settling(finding, asked, one, times));
+            lines.map(move |(line, condition)| (line, format!("{named}{condition}")))
+        });
         let file = |files::Account { path, summary, facts, notes, .. }| FileOverview {
             path: path.to_owned(),
             summary: facts.into_iter().fold(summary, |all, (name, text)| format!("{all}. {name}: {text}")),

@@ -177,3 +177,21 @@ fn a_crash_loses_no_verdict_and_is_one_incident() {
         "{message}"
     );
 }
+
+#[test]
+fn the_first_message_about_a_past_excursion_is_no_all_clear() {
+    let hook = Hook::start(DOWN);
+    let server = host_that_reaches(&hook.address);
+    keep(&server, &hook, "ntfy", "");
+    let id = submit(&server, &format!("{FRIDGE}alarms: {{ notify: [{{ receiver: ntfy }}] }}"), &[]);
+    [12.0, 1.0, 5.0].into_iter().for_each(|value| read(&server, &id, value));
+    let message = server.until("a message about both", || {
+        hook.requests("/")
+            .pop()
+            .map(|one| one.body)
+            .filter(|body| text(&body["message"]).contains("back at 5"))
+    });
+    let title = text(&message["title"]);
+    assert!(title.starts_with("2 alarms. Vaccine fridge, shelf: was above 8 °C for "), "{title}");
+    assert!(title.contains("back at 1 °C, which is out of limits") && message["priority"] == 5, "{message}");
+}

@@ -11,6 +11,7 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::{Leaving, keeps_listening};
 
+use crate::commit::STOPPED;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
@@ -24,9 +25,6 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 const LAST_FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// Most last rounds of a step. It needs more than one if the rows that wait are too many for one.
 const MAX_DRAIN_ROUNDS: usize = 5;
-
-/// Why a step is skipped at the end.
-const STOPPED: &str = "the inquiry was stopped before it ended";
 
 /// `None` means that every step has its record, and the inquiry can conclude.
 /// The steps at the positions in `passed` have left their connections to a successor.

@@ -123,7 +123,7 @@ pub(super) async fn draw(
             Default::default()
         }
     };
-    let edits = remarks::edits(journal.lineages()?, &span).await?;
+    let edits = remarks::edits(journal.lineages()?, &span, &question.plan).await?;
     // A range is not in the ledger, and has no bundle.
     let (checkpoint, signer) =
         (journal.checkpoint().await?, journal.verifier_key().filter(|_| open.is_some()));

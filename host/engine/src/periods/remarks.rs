@@ -1,5 +1,6 @@
 //! The remarks that tell a reader what the bounds of a period mean for its finding.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use inquisitor_findings::finding::Finding;
@@ -8,17 +9,30 @@ use inquisitor_journal::LineageStore;
 use inquisitor_journal::archive::Archive;
 use inquisitor_journal::lineage::Takeover;
 use inquisitor_journal::policy::Origin;
+use inquisitor_manifest::plan::Plan;
 
 use super::spans::Span;
 use crate::error::EngineError;
 
-/// Lists the edits within the span, and says so if one begins or ends it.
-pub(super) async fn edits(store: &dyn LineageStore, span: &Span) -> Result<Vec<String>, EngineError> {
-    let mut remarks = Vec::new();
+/// Lists the edits within the span, and says so if one begins or ends it. `judged` may be narrowed to one instrument.
+pub(super) async fn edits(
+    store: &dyn LineageStore,
+    span: &Span,
+    judged: &Plan,
+) -> Result<Vec<String>, EngineError> {
+    let (mut remarks, own) = (Vec::new(), Vec::from_iter(entries(judged)));
+    let all = BTreeSet::from_iter(span.revisions.iter().flat_map(|one| entries(&one.plan)));
+    let names = |entry: &String, change: &str| {
+        change.strip_prefix(entry).is_some_and(|rest| rest.starts_with(['.', ':']))
+    };
+    let concerns = |change: &String| {
+        own.iter().any(|entry| names(entry, change)) || !all.iter().any(|entry| names(entry, change))
+    };
     for (number, inquiry) in span.revisions.iter().enumerate() {
         let (link, _) = store.lineage(&inquiry.id).await?;
         if let Some(Takeover { predecessor, changes }) =
             link.takeover.filter(|_| inquiry.submitted >= span.from)
+            && (number == 0 || changes.is_empty() || changes.iter().any(concerns))
         {
             let changes = if changes.is_empty() { "no change".to_owned() } else { changes.join("; ") };
             let who = match &inquiry.origin {
@@ -40,6 +54,12 @@ pub(super) async fn edits(store: &dyn LineageStore, span: &Span) -> Result<Vec<S
         }
     }
     Ok(remarks)
+}
+
+/// The instruments and requirements, as a change names them.
+fn entries(plan: &Plan) -> impl Iterator<Item = String> {
+    let instruments = plan.instruments.keys().map(|id| format!("instruments.{id}"));
+    instruments.chain(plan.requirements.iter().map(|asked| format!("requirements.{}", asked.id)))
 }
 
 /// Explains an excursion that begins before the period.

@@ -9,6 +9,7 @@ use inquisitor_journal::{AttemptStore, DataFormat, Inquiry, Journal};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 
+use crate::commit::STOPPED;
 use crate::error::EngineError;
 use crate::history::counts;
 use crate::history::load::outcome;
@@ -65,6 +66,8 @@ pub(super) async fn collect(
                         previous = Some(all).filter(|all| !all.is_empty());
                     }
                     Ok(observed) => round.add_round(observed, provenance, false),
+                    Err(_) if matches!(&record.result, inquisitor_journal::StepResult::Skipped { reason } if reason == STOPPED) =>
+                        {}
                     Err(message) => {
                         let instrument = step.action.instrument().unwrap_or_default();
                         round.add_failure(instrument, &step.name, record.started, bounded(message));

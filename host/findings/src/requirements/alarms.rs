@@ -8,7 +8,7 @@ use super::limits::{Limits, SideLimits};
 use super::sample::Sample;
 use super::tally::Recent;
 use crate::alarm::{AlarmCause, Closing, Incident, Pause, Progress, Standing, Topic, Transition, Watch};
-use crate::finding::RequirementFinding;
+use crate::finding::{Present, RequirementFinding, State};
 use crate::trace::INTERVALS_SEEN;
 use crate::units::Converter;
 
@@ -212,6 +212,27 @@ impl Followed<'_> {
             self.transitions.extend(closing.filter(|_| !self.standing.is_open));
         }
         self.transitions
+    }
+}
+
+/// A gap ends an excursion, so its allowance begins again. The state stays `alarm` while the alarm of that excursion is open.
+pub(super) fn hold_states(asked: &Requirement, finding: &mut RequirementFinding, watch: &Watch) {
+    // An alarm with a delay of its own says nothing about the allowance.
+    if asked.alarm.is_some_and(|rule| rule.delay.is_some()) {
+        return;
+    }
+    for one in
+        finding.subjects.iter_mut().filter(|one| one.present.is_some_and(|now| now.state == State::Warning))
+    {
+        let cause = match one.latest {
+            Some(value) if finding.max.is_some_and(|max| value > max) => AlarmCause::Above,
+            Some(value) if finding.min.is_some_and(|min| value < min) => AlarmCause::Below,
+            _ => continue,
+        };
+        let topic = Topic { requirement: asked.id.clone(), subject: one.subject.clone(), cause };
+        if let Some(open) = watch.standings.get(&topic).filter(|standing| standing.is_open) {
+            one.present = Some(Present { state: State::Alarm, since: open.at });
+        }
     }
 }
 

@@ -85,6 +85,9 @@ pub(crate) fn judge(
         for subject in &mut finding.subjects {
             subject.present = is_running.then(|| subject.present.unwrap_or(never_read));
         }
+        if let Some(watch) = &carryover.watch {
+            alarms::hold_states(asked, &mut finding, watch);
+        }
         let new: Vec<String> = own.into_iter().filter(|remark| !remarks.contains(remark)).collect();
         remarks.extend(new);
         findings.push(finding);

@@ -95,7 +95,9 @@ impl Telling<'_, '_, '_> {
                 let (what, unit) =
                     if is_total { ("excursions", "in total") } else { ("an excursion", "per excursion") };
                 let lasted = match is_certain {
-                    true if least == most => elapsed_beside(least, permitted),
+                    true if least == most && self.judged.tally.gaps.listed().next().is_none() => {
+                        elapsed_beside(least, permitted)
+                    }
                     true => format!("at least {}", elapsed_beside(least, permitted)),
                     false => between((least, most), permitted),
                 };

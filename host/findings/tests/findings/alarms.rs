@@ -335,3 +335,14 @@ fn the_headline_names_the_worst_excursion_outside_pauses() {
     let both = headline(&record(60, &[cleaning, real]), &record(60, &[]));
     assert!(both.contains("°C outside pauses; in all") && both.contains(" to 11"), "{both}");
 }
+
+#[test]
+fn a_gap_in_an_excursion_neither_calms_its_state_nor_limits_its_length() {
+    let door =
+        Allowance { up_to: Some(15.0), per_excursion: Some(10 * MINUTE as u64), ..Allowance::default() };
+    let values = record(32, &[(0, 20, 11.0), (20, 10, f64::NAN), (30, 2, 11.0)]);
+    let finding = Fridge::new(Requirement { allow: vec![door], ..fridge() }).reads(&values).finding.unwrap();
+    let subject = &finding.requirements[0].subjects[0];
+    assert_eq!(subject.present.unwrap().state, State::Alarm);
+    assert!(subject.reasons[0].contains("lasted at least 19 min"), "{:?}", subject.reasons);
+}

@@ -131,7 +131,9 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
 
     /// The estimate, unless each of several places is asked about. A common course then says nothing.
     pub(super) fn common_estimate(&self) -> Option<&'a Estimate> {
-        self.estimate.filter(|_| self.requirements.iter().all(|asked| asked.subjects.len() <= 1))
+        let mut subjects = self.requirements.iter().flat_map(|asked| &asked.subjects).map(|one| &one.subject);
+        let first = subjects.next();
+        self.estimate.filter(|_| subjects.all(|other| Some(other) == first))
     }
 
     /// Whether a subject of a requirement belongs in the chart. A consensus and a formula always do.

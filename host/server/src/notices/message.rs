@@ -7,6 +7,7 @@ use inquisitor_findings::alarm::{Alarm, AlarmCause};
 use inquisitor_findings::format::{counted, elapsed, plain, with_unit};
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Notice;
+use inquisitor_manifest::spec::Requirement;
 use inquisitor_report::printable;
 use jiff::Timestamp;
 
@@ -48,7 +49,7 @@ pub(super) enum Status {
 impl Message {
     pub(super) fn test(by: &str, pages: &str) -> Self {
         let text = format!(
-            "{} has sent this test. Notices of alarms will reach you in the same way.\n{pages}/",
+            "This test was sent with the key “{}”. Notices of alarms will reach you in the same way.\n{pages}/",
             printable(by)
         );
         Self {
@@ -59,11 +60,12 @@ impl Message {
         }
     }
 
-    /// One message about at least one alarm. Open alarms come first, and among them the new ones.
+    /// One message about at least one alarm. Bad news comes first: open alarms, and among them the new ones.
     pub(super) fn of(items: &[Item], pages: &str, now: i64) -> Self {
         let mut items = Vec::from_iter(items);
         items.sort_by_key(|item| {
             (
+                !item.is_bad_news(),
                 !item.is_open(),
                 item.outage.is_some(),
                 item.notices.first(),
@@ -80,14 +82,14 @@ impl Message {
             Some(Notice::Opened) if first.is_escalated => "Not acknowledged: ",
             _ => "",
         };
-        let status = if first.is_open() { Status::Open } else { Status::Closed };
+        let status = if first.is_bad_news() { Status::Open } else { Status::Closed };
         Self { subject: format!("{prefix}{}", subject(&items, now)), text: text.join("\n\n"), link, status }
     }
 }
 
 fn subject(items: &[&Item], now: i64) -> String {
     let first = items[0];
-    let alike = Vec::from_iter(items.iter().filter(|item| item.is_open() == first.is_open()));
+    let alike = Vec::from_iter(items.iter().filter(|item| item.is_bad_news() == first.is_bad_news()));
     let names = |skipped: usize| {
         let more = alike.len().checked_sub(MAX_NAMED + 1).map(|more| format!("and {} more", more + 1));
         Vec::from_iter(alike.iter().take(MAX_NAMED).skip(skipped).map(|item| item.name()).chain(more))
@@ -105,7 +107,7 @@ fn subject(items: &[&Item], now: i64) -> String {
         None => format!(
             "{} alarms{}. {}; also {}",
             alike.len(),
-            if first.is_open() { "" } else { " ended" },
+            if first.is_bad_news() { "" } else { " ended" },
             first.headline(now),
             names(1)
         ),
@@ -119,6 +121,11 @@ impl Item {
 
     pub(super) fn is_open(&self) -> bool {
         self.alarm().closing.is_none()
+    }
+
+    /// Late readings may show an excursion that is already over. Its first notice is no all-clear.
+    fn is_bad_news(&self) -> bool {
+        self.is_open() || (self.alarm().incident.limit.is_some() && self.notices.contains(&Notice::Opened))
     }
 
     pub(super) fn page(&self, pages: &str) -> String {
@@ -160,12 +167,19 @@ impl Item {
             (Some(closing), seen) => {
                 let end = closing.value.map_or_else(
                     || "no longer watched".to_owned(),
-                    |value| format!("back at {}", incident.shown(value)),
+                    |value| {
+                        format!(
+                            "{} {}",
+                            if seen.is_some() { "back at" } else { "reads again, at" },
+                            incident.shown(value)
+                        ) + self.breach(value)
+                    },
                 );
                 let peak =
                     seen.map(|seen| format!(", peak {}", incident.shown(seen.peak))).unwrap_or_default();
                 let length = elapsed(closing.until.abs_diff(incident.since).next_multiple_of(1_000_000_000));
-                format!("{end}; {state} for {length} from {since}{peak}")
+                let past = format!("{state} for {length} from {since}{peak}");
+                if self.is_bad_news() { format!("was {past}; {end}") } else { format!("{end}; {past}") }
             }
         };
         // The unit of a temperature tells the quantity.
@@ -177,10 +191,24 @@ impl Item {
         format!("{}{quantity}: {what}", self.name())
     }
 
+    fn requirement(&self) -> Option<&Requirement> {
+        self.inquiry
+            .plan
+            .requirements
+            .iter()
+            .find(|asked| asked.id == self.alarm().incident.topic.requirement)
+    }
+
+    /// The reading that ends an alarm may be beyond another limit.
+    fn breach(&self, value: f64) -> &'static str {
+        let is_outside = |asked: &Requirement| {
+            asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)
+        };
+        if self.requirement().is_some_and(is_outside) { ", which is out of limits" } else { "" }
+    }
+
     fn limits(&self) -> Option<String> {
-        let incident = &self.alarm().incident;
-        let asked =
-            self.inquiry.plan.requirements.iter().find(|asked| asked.id == incident.topic.requirement)?;
+        let (incident, asked) = (&self.alarm().incident, self.requirement()?);
         let range = match (asked.min.map(plain), asked.max.map(plain)) {
             (Some(min), Some(max)) => format!("{min} to {max}"),
             (Some(min), None) => format!("at least {min}"),

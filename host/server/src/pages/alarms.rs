@@ -25,6 +25,7 @@ const LATEST: usize = 20;
 #[template(path = "alarms/all.html")]
 struct List {
     frame: Frame,
+    ticks_all: bool,
     unacknowledged: Vec<Alarm>,
     alarms: Vec<Alarm>,
 }
@@ -59,12 +60,12 @@ pub(super) async fn of(
     Ok(listed)
 }
 
-pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
+pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
     let (unacknowledged, alarms) = of(&app, &principal, None, None)
         .await?
         .into_iter()
         .partition(|alarm| alarm.acknowledgement.is_none());
-    render(&List { frame, unacknowledged, alarms })
+    render(&List { frame, ticks_all: form.get("tick") == "all", unacknowledged, alarms })
 }
 
 /// Notices link here.

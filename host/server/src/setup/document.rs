@@ -3,6 +3,8 @@
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
+use crate::saved::Sample;
+
 const LISTS: [&str; 2] = ["instruments", "requirements"];
 /// The keys that come first, in this order.
 const ORDER: [&str; 14] = [
@@ -127,6 +129,18 @@ impl Sensor {
 
     pub(crate) fn reading_mut(&mut self) -> Option<&mut Value> {
         self.instrument.pointer_mut(self.reading()?)
+    }
+
+    /// Whether it takes its value from this cell of a message.
+    pub(crate) fn reads(&self, sample: &Sample, cell: &str) -> bool {
+        let own = &self.instrument["parameters"];
+        own["value"] == cell
+            && self.instrument["source"]["parameters"]["topics"][0].as_str() == sample.topic.as_deref()
+            && own["where"]
+                .as_object()
+                .into_iter()
+                .flatten()
+                .all(|(name, text)| sample.text(name) == text.as_str())
     }
 
     /// Whether both would take the same value from some message.

@@ -47,7 +47,7 @@ struct Now {
 /// Something that needs somebody.
 struct Matter {
     badge: Badge,
-    inquiry: String,
+    title: String,
     link: String,
     text: String,
     age: Option<Age>,
@@ -88,7 +88,7 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
     let mut matters =
         Vec::from_iter(receivers::failing(app, principal.sees())?.into_iter().map(|one| Matter {
             badge: Badge::new("bad", "Not told"),
-            inquiry: one.receiver,
+            title: one.receiver,
             link: if frame.may(Action::ReceiverRead) { "/receivers" } else { "/alarms" }.to_owned(),
             text: cut(&format!("gets no notices: {}", one.why), MAX_TEXT),
             age: Some(frame.age(nanoseconds(&one.since))),
@@ -102,7 +102,7 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
         };
         matters.extend((!open.iter().any(is_told)).then(|| Matter {
             badge: Badge::new("unknown", "Silent"),
-            inquiry: inquiry.name.clone(),
+            title: inquiry.name.clone(),
             link: format!("/inquiries/{}#instruments", inquiry.id),
             text: format!("{} gives no readings", silence.instrument),
             age: Some(frame.age(silence.since.unwrap_or(inquiry.submitted))),
@@ -112,7 +112,7 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
     matters.extend(board.waiting.iter().filter(|one| frame.now - one.since > STUCK_AFTER).map(|one| {
         Matter {
             badge: Badge::new("warn", "Stuck"),
-            inquiry: one.inquiry.name.clone(),
+            title: one.inquiry.name.clone(),
             link: format!("/inquiries/{}", one.inquiry.id),
             text: cut(&one.why, MAX_TEXT),
             age: Some(frame.age(one.since)),
@@ -139,7 +139,7 @@ async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Ve
             .join(", ");
             let state = if alarm.until.is_some() { "a gap in the readings" } else { "still no reading" };
             matter.text = cut(&format!("until {}: {state} of {names}", frame.time(until)), MAX_TEXT);
-            (matter.inquiry, matter.link) = ("The host was down".to_owned(), "/alarms".to_owned());
+            (matter.title, matter.link) = ("The host was down".to_owned(), "/alarms".to_owned());
         }
         matters.push(matter);
     }
@@ -150,11 +150,16 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
     let name = app.conductor.summary(&alarm.inquiry).await?.map(|inquiry| inquiry.name);
     let ended =
         alarm.until.as_deref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
+    // A sensor with a requirement of its own name stands for itself.
+    let (title, part) = match alarm.requirement == alarm.subject {
+        true => (alarm.subject.clone(), String::new()),
+        false => (name.unwrap_or_else(|| alarm.manifest_id.clone()), format!("{}: ", alarm.subject)),
+    };
     Ok(Matter {
         badge: Badge::of_alarm(alarm),
-        inquiry: name.unwrap_or_else(|| alarm.manifest_id.clone()),
+        title,
         link: format!("/alarms/{}", alarm.id),
-        text: format!("{}: {}{ended}", alarm.subject, alarm.summary),
+        text: format!("{part}{}{ended}", alarm.summary),
         age: alarm.until.is_none().then(|| frame.age(nanoseconds(&alarm.since))),
         action: (alarm.acknowledgement.is_none() && frame.may(Action::AlarmAcknowledge))
             .then_some("Acknowledge"),

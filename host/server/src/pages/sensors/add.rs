@@ -49,6 +49,14 @@ struct Pick {
     samples: Vec<Saved<Sample>>,
     /// The secret of the key that was just created for a gateway.
     key: Option<String>,
+    /// Those that the watch already has on this connection.
+    sensors: Vec<Sensor>,
+}
+
+impl Pick {
+    fn reader(&self, sample: &Sample, cell: &str) -> Option<String> {
+        self.sensors.iter().find(|one| one.reads(sample, cell)).map(|one| text(&one.instrument["id"]))
+    }
 }
 
 fn title(replaces: Option<&str>) -> String {
@@ -196,7 +204,12 @@ pub(in crate::pages) async fn pick(
         };
         key = Some(keys::create(&app, &principal, new).await?.secret);
     }
-    render(&Pick { frame, title: title(draft.value.replaces.as_deref()), draft, samples, key })
+    let (_, document) = watch(&app, &principal, &frame, &draft.tenant, &draft.value.watch).await?;
+    let sensors = document
+        .sensors()
+        .filter(|one| one.instrument["source"]["url"] == draft.value.instrument["source"]["url"])
+        .collect();
+    render(&Pick { sensors, frame, title: title(draft.value.replaces.as_deref()), draft, samples, key })
 }
 
 pub(in crate::pages) async fn finish(
@@ -227,9 +240,10 @@ pub(in crate::pages) async fn finish(
     }));
     fields.extend(picked.fields(&sensor, document.time_zone(), &mut form));
     let mut intro = format!(
-        "Step 3 of 3. The value is {} = {}. Days and times are those of {}.",
+        "Step 3 of 3. The value is {} = {}{}. Days and times are those of {}.",
         picked.cell,
         shown(&picked.sample.value, &picked.cell),
+        picked.sample.value.topic.as_ref().map(|topic| format!(" in {topic}")).unwrap_or_default(),
         document.time_zone()
     );
     if let Some(old) = &old {
@@ -240,7 +254,9 @@ pub(in crate::pages) async fn finish(
             "door",
             if picked.sample.value.unit(&picked.cell).starts_with('°') { "15 min" } else { "" },
         );
-        form.suggest("silence", "30 min");
+        // Sensors of one watch tend to be of one make. Their limits differ, so a person must choose those.
+        let last = document.sensors().last().map(|last| text(&last.requirement["max_gap"]));
+        form.suggest("silence", last.unwrap_or_else(|| "30 min".to_owned()));
     }
     let groups =
         [Group::open("Sensor", fields)].into_iter().chain(limits::groups(&sensor, old.is_none())).collect();

@@ -43,8 +43,11 @@ impl Picked {
             (!others.is_empty())
                 .then(|| field.choice([(String::new(), none.to_owned())].into_iter().chain(others)))
         };
-        let device =
-            Field::new("device", "Its messages have", "The field that tells this sensor from others");
+        let device = Field::new(
+            "device",
+            "Its messages have",
+            "The field that tells this sensor from others that send here",
+        );
         let time = Field::new(
             "time",
             "Time of a reading",
@@ -52,11 +55,7 @@ impl Picked {
         );
         let fields = [
             Some(Field::new("unit", "Unit", "In which the sensor sends, such as °C, °F or %").required(true)),
-            choice(
-                device,
-                "Anything: no other sensor sends here",
-                sample.cells.iter().filter(|_| is_table).collect(),
-            ),
+            choice(device, "Anything", sample.cells.iter().filter(|_| is_table).collect()),
             choice(time, "When it arrives", sample.times(is_table).collect()),
         ];
         fields.into_iter().flatten().collect()
