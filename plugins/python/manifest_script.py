@@ -1,11 +1,10 @@
 """The instrument is a script that stands in the manifest: compiled when it is opened, run when it is first used.
 
-What is imported here is what scripts can import. A component has no other files.
+What is imported here costs a script no time.
 """
 
 import encodings
 import logging
-import os
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from importlib import import_module
@@ -15,15 +14,15 @@ from typing import Any
 
 import pymodbus.client
 import pyvisa
+import staged_project
 from inquisitor import Step, Unavailable, script
 from pymodbus.exceptions import ModbusException
 from pyvisa.errors import VisaIOError
-from pyvisa_py.tcpip import TCPIPSocketSession
 
 STANDARD_LIBRARY = """
 argparse array ast asyncio base64 binascii bisect calendar cmath codecs collections concurrent.futures configparser contextlib copy csv
 dataclasses datetime decimal difflib email.message email.mime.multipart email.mime.text email.utils enum errno fractions functools glob gzip hashlib heapq hmac html.parser http.client
-http.cookiejar http.cookies imaplib importlib.resources inspect io ipaddress itertools json locale logging.handlers math mimetypes numbers operator optparse os pathlib
+http.cookiejar http.cookies imaplib importlib.resources inspect io ipaddress itertools json locale logging.handlers math mimetypes netrc numbers operator optparse os pathlib
 pickle platform plistlib poplib pprint queue random re sched secrets select selectors shlex shutil smtplib socket socketserver sqlite3 stat
 statistics string struct sys tarfile tempfile textwrap threading time timeit tomllib traceback types typing unicodedata urllib.error
 urllib.parse urllib.request urllib.robotparser uuid warnings wave weakref xml.dom.minidom xml.etree.ElementTree xml.sax xmlrpc.client
@@ -37,33 +36,7 @@ for codec in iter_modules(encodings.__path__):
         import_module(f"encodings.{codec.name}")
 
 # Loads the only backend that there is here, which nothing imports by itself, and which scripts then need not name.
-os.environ["PYVISA_LIBRARY"] = "@py"
 pyvisa.ResourceManager().close()
-
-
-class _Connection:
-    """A socket that says when the device hangs up. pyvisa would ask it on, without a pause, until the sandbox ends it."""
-
-    def __init__(self, connected: Any) -> None:
-        self._socket = connected
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._socket, name)
-
-    def recv(self, size: int) -> bytes:
-        received: bytes = self._socket.recv(size)
-        if not received:
-            raise Unavailable("the device closed the connection in the middle of an answer")
-        return received
-
-
-def _connect(session: Any, connect: Any = TCPIPSocketSession._connect) -> Any:
-    status = connect(session)
-    session.interface = _Connection(session.interface)
-    return status
-
-
-TCPIPSocketSession._connect = _connect
 
 _code: CodeType
 _script: ModuleType
@@ -72,8 +45,6 @@ _parameters: dict[str, Any]
 
 def open(parameters: dict[str, Any]) -> None:
     global _code, _parameters
-    # Not kept from the build: the environment is the host's.
-    os.environ["PYVISA_LIBRARY"] = "@py"
     _code = script.compiled("script", parameters["script"])
     _parameters = {name: value for name, value in parameters.items() if name != "script"}
 
@@ -107,5 +78,7 @@ def _explained() -> Iterator[None]:
     except (VisaIOError, ModbusException) as error:
         raise Unavailable(str(error)).with_traceback(error.__traceback__) from None
     except ModuleNotFoundError as error:
-        hint = "a script has most of the standard library, pyvisa and pymodbus; a plugin has what you build into it"
+        if ";" in str(error):
+            raise
+        hint = "a script has most of the standard library, requests, pyserial, minimalmodbus, pyvisa and pymodbus; a plugin has what you build into it"
         raise ModuleNotFoundError(f"{error}; {hint}").with_traceback(error.__traceback__) from None

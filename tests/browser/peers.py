@@ -100,3 +100,14 @@ def devices(folder):
     ports = [free_port() for _ in range(3)]
     with running([sys.executable, "-B", REPOSITORY / "tests/devices/devices.py", *map(str, ports), folder], *ports):
         yield [f"127.0.0.1:{port}" for port in ports]
+
+
+@contextmanager
+def registry(folder):
+    """Gives the address of an OCI registry."""
+    if not shutil.which("docker-registry"):
+        pytest.skip("docker-registry is not installed")
+    port, config = free_port(), folder / "registry.yaml"
+    config.write_text(f"version: 0.1\nstorage: {{ inmemory: {{}} }}\nhttp: {{ addr: '127.0.0.1:{port}' }}")
+    with running(["docker-registry", "serve", config], port):
+        yield f"127.0.0.1:{port}"

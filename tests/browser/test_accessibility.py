@@ -32,7 +32,9 @@ def expect_accessible(page):
     assert not faults, "\n".join([page.url, *faults])
 
 
-@pytest.mark.parametrize("path", ["/", "/inquiries", "/inquiries?tag=none", "/check", "/plugins", "/host", "/inquiries/none"])
+@pytest.mark.parametrize(
+    "path", ["/", "/inquiries", "/inquiries?tag=none", "/check", "/plugins", "/pull", "/host", "/inquiries/none"]
+)
 def test_a_page_of_an_empty_host(visitor, open_host, path):
     page = visitor(open_host)
     page.goto(path)

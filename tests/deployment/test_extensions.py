@@ -14,7 +14,7 @@ from test_objects import members, workloads
 # What values.yaml has gained since the first release of the chart.
 NEWER = ["envFrom", "probes", "sidecars", "initContainers", "shrinkHook", "api", "backup", "restore", "jobs", "httpRoute"]
 NEWER += ["commonLabels", "extraObjects", "enabled", "global", "manifests.data", "manifests.binaryData"]
-NEWER += ["secrets.previousApiKey", "raft.previousClusterSecret", "ledger"]
+NEWER += ["secrets.previousApiKey", "raft.previousClusterSecret", "ledger", "plugins.references", "plugins.pullSecret"]
 
 
 def test_the_readme_has_every_value():
@@ -158,3 +158,13 @@ def test_contradictions_are_refused_with_the_remedy():
         "restore.existingClaim",
     ):
         assert words in message, message
+
+
+def test_members_pull_plugins_with_the_logins_of_a_secret():
+    objects = rendered("everything-on")
+    [container, *_], volumes = members(objects)["containers"], members(objects)["volumes"]
+    assert container["args"] == ["--plugin=oci://registry.example.org/meter:1"]
+    [folder] = {item["data"].get("DOCKER_CONFIG") for item in chart.of_kind(objects, "ConfigMap")} - {None}
+    [name] = [mount["name"] for mount in container["volumeMounts"] if mount["mountPath"] == folder]
+    [secret] = [volume["secret"] for volume in volumes if volume["name"] == name]
+    assert (secret["secretName"], secret["items"]) == ("logins", [{"key": ".dockerconfigjson", "path": "config.json"}])

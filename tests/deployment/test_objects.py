@@ -220,6 +220,7 @@ def test_no_variable_is_set_twice(objects: list[dict]) -> None:
 def test_every_variable_is_one_that_the_host_reads(objects: list[dict]) -> None:
     known = chart.environment()
     given = {"RUST_BACKTRACE"}  # Of values/everything-on.yaml: entries of a user's own are passed on.
+    given.add("DOCKER_CONFIG")  # Docker's own variable, which is no option of the host.
     assert set(environment(objects)) - given <= set(known)
 
 

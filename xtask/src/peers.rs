@@ -46,6 +46,8 @@ pub(crate) const CURL: Program = Program { name: "/usr/bin/curl", package: "curl
 /// Creates a key in a tutorial.
 pub(crate) const OPENSSL: Program = Program { name: "/usr/bin/openssl", package: "openssl" };
 
+/// Stores plugins.
+pub(crate) const REGISTRY: Program = Program { name: "/usr/bin/docker-registry", package: "docker-registry" };
 /// A database server.
 pub(crate) const MARIADB: Program = Program { name: "/usr/sbin/mariadbd", package: "mariadb-server" };
 

@@ -18,7 +18,7 @@ use inquisitor_runtime::{Runtime, RuntimeConfig};
 
 use crate::args::plugin_sources::PluginSources;
 use crate::settings::{self, Settings};
-use crate::{print, shipped};
+use crate::{print, registry, shipped};
 
 /// Name of the only member when a command runs without a server.
 const LOCAL: &str = "local";
@@ -26,23 +26,32 @@ const LOCAL: &str = "local";
 /// Loading plugins is reported only if it takes longer than this.
 const SILENCE: Duration = Duration::from_secs(2);
 
-/// The sandbox. Options or configuration name its cache.
+/// The sandbox for a command that somebody waits for. Options or configuration name its cache.
 ///
 /// # Errors
 /// If the cache folder cannot be used, or the engine does not start on this machine.
 pub(crate) fn runtime(cache_dir: Option<&Path>, settings: &Settings) -> anyhow::Result<Runtime> {
-    let cache = cache_dir
+    let mut config = runtime_config(cache_dir, settings);
+    config.compile_limits.spare_cores = 0;
+    Ok(Runtime::new(config)?)
+}
+
+fn cache(named: Option<&Path>, settings: &Settings) -> PathBuf {
+    named
         .map(Path::to_owned)
         .or_else(|| settings.cache_dir.clone())
-        .unwrap_or_else(settings::default_cache_dir);
-    let mut config = RuntimeConfig::new(cache.join("compiled"));
+        .unwrap_or_else(settings::default_cache_dir)
+}
+
+pub(crate) fn runtime_config(cache_dir: Option<&Path>, settings: &Settings) -> RuntimeConfig {
+    let mut config = RuntimeConfig::new(cache(cache_dir, settings).join("compiled"));
     config.shipped_code =
         shipped::beside_binary("../lib/inquisitor/compiled").filter(|folder| folder.is_dir());
     config.memory_budget = settings.max_memory.map(|size| size.0);
     if let Some(size) = settings.max_describe_memory {
         config.describe_memory = size.0;
     }
-    Ok(Runtime::new(config)?)
+    config
 }
 
 /// Every plugin that manifests can use. Built-in and large plugins wait for [`load_used`]. Files that are not plugins are reported on standard error.
@@ -54,11 +63,20 @@ pub(crate) async fn catalogue(
     sources: &PluginSources,
     settings: &Settings,
 ) -> anyhow::Result<Arc<Catalogue>> {
-    let catalogue = Catalogue::load(runtime, &plugin_files(sources, settings)).await;
+    let mut files = plugin_files(sources, settings);
+    for file in &mut files.files {
+        if let Some(reference) = registry::reference(file)? {
+            let name =
+                format!("pulled/{}.wasm", inquisitor_manifest::digest(reference.to_string().as_bytes()));
+            *file = cache(sources.cache_dir.as_deref(), settings).join(name);
+            inquisitor_component_build::write_if_changed(file, &registry::pull(reference).await?)?;
+        }
+    }
+    let catalogue = Catalogue::load(runtime, &files).await;
     for broken in catalogue.broken() {
         // Fail here: otherwise an installed plugin could silently take the place of the one from the command line.
         let named = |paths: &[PathBuf]| paths.iter().any(|path| broken.source.path() == Some(path));
-        if named(&sources.plugin) || named(&sources.plugin_dir) {
+        if named(&files.files) || named(&sources.plugin_dir) {
             anyhow::bail!("cannot use {} for plugins: {}", broken.name, broken.message);
         }
         print::note(&format!("warning: {} is left out: {}", broken.name, broken.message));
@@ -86,7 +104,11 @@ pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl 
 
 /// Wait for work that may have to compile these plugins. Says so if it takes long.
 pub(crate) async fn compiling<T>(plugins: &str, work: impl Future<Output = T>) -> T {
-    noting_if_slow(&format!("note: compiling {plugins}; this takes a minute or two, once"), work).await
+    noting_if_slow(
+        &format!("note: compiling {plugins}; this happens once, and a large plugin takes a minute"),
+        work,
+    )
+    .await
 }
 
 /// Waits for work, and prints a note if it takes long.
@@ -113,7 +135,8 @@ pub(crate) fn plugin_files(sources: &PluginSources, settings: &Settings) -> Plug
         built_in = shipped::BUILT_IN;
         folders.extend(shipped::folder());
     }
-    PluginFiles { files: sources.plugin.clone(), built_in, folders }
+    let expected_folder = shipped::folder_to_install_in().filter(|_| !built_in.is_empty());
+    PluginFiles { expected_folder, files: sources.plugin.clone(), built_in, folders }
 }
 
 /// The serial ports that a plan grants. For each name, an option wins over the manifest, and that over the configuration file.

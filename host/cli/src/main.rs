@@ -16,6 +16,7 @@ mod new_file;
 mod print;
 mod progress;
 mod quantity;
+mod registry;
 mod role;
 mod secret;
 mod settings;

@@ -60,11 +60,14 @@ pub(crate) fn beside_binary(path: &str) -> Option<PathBuf> {
     })
 }
 
-/// Read a component, given by its file or by the name of a shipped plugin.
+/// Read a component, given by its file, by a reference to a registry, or by the name of a shipped plugin.
 ///
 /// # Errors
 /// If there is no such file or plugin, or the file cannot be read.
-pub(crate) fn component(file: &Path) -> anyhow::Result<Cow<'static, [u8]>> {
+pub(crate) async fn component(file: &Path) -> anyhow::Result<Cow<'static, [u8]>> {
+    if let Some(reference) = crate::registry::reference(file)? {
+        return crate::registry::pull(reference).await.map(Cow::Owned);
+    }
     let read = |file: &Path| read_component(file).map(Cow::Owned).map_err(anyhow::Error::msg);
     if file.is_file() || file.components().count() != 1 {
         return read(file);

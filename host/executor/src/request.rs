@@ -119,6 +119,7 @@ impl RequestBuilder {
                 },
                 limits: self.limits.of_call(inquiry, data.as_ref().map_or(0, |data| data.bytes)),
                 grants: Grants {
+                    tap: None,
                     named: match &inquiry.bounds.addresses {
                         Some(addresses) => addresses.clone(),
                         None => named(capabilities.http.iter().chain(&capabilities.tcp)),

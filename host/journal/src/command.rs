@@ -270,6 +270,12 @@ impl Command {
             Self::CreateKey { key, .. } if key.push_to.is_some() || key.role == Role::Responder => {
                 DataFormat::V9
             }
+            Self::InstallPlugin { plugin, .. } if plugin.pulled.is_some() => DataFormat::V9,
+            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
+                if !tenant.policy.signers.is_empty() =>
+            {
+                DataFormat::V9
+            }
             Self::Submit { plan, .. } if plan.needs_format_9() => DataFormat::V9,
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
                 if !tenant.policy.recordings.is_whole() =>
@@ -395,7 +401,7 @@ pub enum Refusal {
     },
     /// Another component has this name and version.
     #[error(
-        "{name} {version} is another component, {digest}; a new component needs a new version, or `inquisitor plugin push --replace` while you write it"
+        "{name} {version} exists already as another component, {digest}; a new component needs a new version, or `inquisitor plugin push --replace` while you write it"
     )]
     VersionTaken {
         /// The plugin's name.

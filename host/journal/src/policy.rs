@@ -82,6 +82,9 @@ pub struct Policy {
     pub kinds: Option<BTreeSet<String>>,
     /// Allowed plugins, as `name`, `name@version` or `sha256:…`. `None`: any that the tenant can see.
     pub plugins: Option<BTreeSet<String>>,
+    /// Public keys in PEM, by the name of their owner. If there is any, uploaded plugins must be signed with one, and scripts are refused.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub signers: BTreeMap<String, String>,
     /// What manifests may grant to instruments. A host of `*` is any host, a port of `*` any port; a folder stands for all in it.
     pub capabilities: Capabilities,
     /// Folders and files of the host's substrate folder that file substrates may read, relative to it; `.` is all of it.
@@ -216,6 +219,31 @@ pub struct PluginRecord {
     pub uploaded_by: String,
     /// When, in nanoseconds since the Unix epoch.
     pub uploaded: i64,
+    /// Since data format 9. The log and the state store it after their older fields.
+    #[serde(skip)]
+    pub pulled: Option<Pulled>,
+}
+
+/// Where in a registry a plugin came from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pulled {
+    /// The reference, without a digest.
+    pub reference: String,
+    /// The digest of its OCI manifest, as `sha256:…`.
+    pub manifest: String,
+    /// The signatures that speak of this manifest. They are kept, because a policy may get its keys later.
+    pub signatures: Vec<PluginSignature>,
+    /// The signers that a policy knew at that time, for the ledger.
+    pub signers: Vec<String>,
+}
+
+/// A signature whose key is not known yet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PluginSignature {
+    /// The signed bytes.
+    pub message: Vec<u8>,
+    /// ECDSA, in DER.
+    pub signature: Vec<u8>,
 }
 
 /// The tenant of an inquiry, and what that tenant allowed when it was submitted.

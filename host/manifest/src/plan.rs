@@ -170,6 +170,7 @@ impl Plan {
             || calibrations.any(|one| one.offset.is_some())
             || of_reports.any(|name| !matches!(name.as_str(), "title" | "time_zone"))
             || self.receivers().iter().any(Route::needs_format_9)
+            || self.instruments.values().any(|one| one.signer.is_some())
             || self.sources().any(Substrate::is_of_instrument)
     }
 
@@ -303,6 +304,9 @@ pub struct PlannedInstrument {
     pub version: String,
     /// SHA-256 of the component, lower-case hex.
     pub digest: String,
+    /// The signer whose key the host found on the plugin, if the tenant's policy asks for one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signer: Option<String>,
     /// Its own source, which replaces [`Plan::substrate`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<Substrate>,

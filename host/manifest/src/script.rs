@@ -29,7 +29,7 @@ pub struct Script<'a> {
 
 impl ParametersSchema {
     /// The parameter that is a script, if any.
-    pub(crate) fn script(&self) -> Option<&str> {
+    pub fn script(&self) -> Option<&str> {
         let is_script = |schema: &serde_json::Value| {
             schema.get("contentMediaType")?.as_str().map(|media_type| media_type.starts_with(MEDIA_TYPE))
         };

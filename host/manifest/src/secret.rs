@@ -204,6 +204,33 @@ fn resolve_string(
     Ok(resolved)
 }
 
+/// Whether the name of a field, such as `api_key`, suggests that its value is secret.
+pub fn is_sensitive(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    [
+        "password",
+        "pass",
+        "passwd",
+        "pwd",
+        "passphrase",
+        "secret",
+        "token",
+        "key",
+        "auth",
+        "appid",
+        "app_id",
+        "sig",
+        "cookie",
+    ]
+    .iter()
+    .any(|word| name.ends_with(word))
+}
+
+/// Whether a JSON Schema marks its value as secret.
+pub fn is_marked(schema: &serde_json::Value) -> bool {
+    schema["writeOnly"] == true || schema["format"] == "password"
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

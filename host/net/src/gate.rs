@@ -160,6 +160,18 @@ impl Gate {
         self.grants.serial.get(usize::try_from(index).ok()?).cloned()
     }
 
+    /// What the guest calls the device at an address: the name of a serial port, or `host:port`.
+    pub fn device_at(&self, address: SocketAddr) -> String {
+        let state = self.state();
+        let resolved =
+            state.resolved.iter().rfind(|(name, known)| *known == canonical(address) && !name.contains(':'));
+        match (self.serial_port_at(address.ip()), resolved) {
+            (Some(port), _) => port.name().to_owned(),
+            (_, Some((name, _))) => format!("{name}:{}", address.port()),
+            _ => address.to_string(),
+        }
+    }
+
     /// Whether this name may be looked up: it is the host of a granted address.
     pub fn allows_lookup(&self, name: &str) -> bool {
         let name = normal(name);

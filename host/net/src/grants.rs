@@ -5,6 +5,7 @@ use std::sync::Arc;
 use http::{HeaderName, HeaderValue};
 use inquisitor_folder::confine::FolderGrant;
 
+use crate::conversation::Tap;
 use crate::http::KeepAlive;
 use crate::networks::Networks;
 use crate::redact::Redactor;
@@ -35,6 +36,8 @@ pub struct Grants {
     pub serial: Vec<Arc<Port>>,
     /// Directories.
     pub files: Vec<FolderGrant>,
+    /// Records the conversation with devices, or stands in for them.
+    pub tap: Option<Tap>,
 }
 
 impl Grants {
@@ -45,7 +48,7 @@ impl Grants {
 
     /// Whether a session may open connections of its own, by TCP or to a serial port.
     pub fn may_connect(&self) -> bool {
-        !self.tcp.is_empty() || !self.serial.is_empty()
+        !self.tcp.is_empty() || !self.serial.is_empty() || self.tap.is_some()
     }
 }
 

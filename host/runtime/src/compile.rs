@@ -44,9 +44,8 @@ pub(crate) async fn compile(
             LoadError::io("cannot find the running program, which is the compiler too", error)
         })?,
     };
-    // One thread less than there are cores, so that the machine keeps serving.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let threads = cores.saturating_sub(1).clamp(1, MAX_THREADS);
+    let threads = cores.saturating_sub(limits.spare_cores).clamp(1, MAX_THREADS);
     let mut child = Command::new(&program)
         .args(&command.arguments)
         // Nothing of the host's environment: it holds secrets.
@@ -153,6 +152,7 @@ mod tests {
 
     const LIMITS: CompileLimits = CompileLimits {
         cpu_seconds: 7,
+        spare_cores: 1,
         memory_bytes: 1000,
         data_bytes: 2000,
         wall: std::time::Duration::from_secs(9),

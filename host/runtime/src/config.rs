@@ -89,12 +89,20 @@ pub struct CompileLimits {
     pub data_bytes: u64,
     /// Time until the child is killed.
     pub wall: Duration,
+    /// Cores that the compiler leaves to others, so that the machine keeps serving.
+    pub spare_cores: usize,
 }
 
 impl Default for CompileLimits {
     fn default() -> Self {
         // A Python component of 18 MB takes 6 to 13 seconds of CPU and 360 MiB. The wall time is long, because the child yields
         // to everything else: on a busy machine it took ten times its CPU time.
-        Self { cpu_seconds: 90, memory_bytes: 2 << 30, data_bytes: 2 << 30, wall: Duration::from_secs(600) }
+        Self {
+            cpu_seconds: 90,
+            memory_bytes: 2 << 30,
+            data_bytes: 2 << 30,
+            wall: Duration::from_secs(600),
+            spare_cores: 1,
+        }
     }
 }

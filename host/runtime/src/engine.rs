@@ -73,12 +73,11 @@ impl PoolSize {
 pub(crate) fn code_settings() -> Config {
     let mut config = Config::new();
     // Only what toolchains emit by default. The fewer features, the less of the compiler a hostile component can reach.
+    // QuickJS needs tail calls, and the parts of a composed component need multiple memories to call each other.
     for feature in [
         WasmFeatures::THREADS,
         WasmFeatures::MEMORY64,
-        WasmFeatures::TAIL_CALL,
         WasmFeatures::RELAXED_SIMD,
-        WasmFeatures::MULTI_MEMORY,
         WasmFeatures::CUSTOM_PAGE_SIZES,
         WasmFeatures::WIDE_ARITHMETIC,
         WasmFeatures::STACK_SWITCHING,

@@ -66,6 +66,12 @@ pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
                     count(&mut items)?;
                 }
             }
+            // The feature is on only for the adapters between components, which define no memory.
+            Payload::MemorySection(section) if section.count() > 1 => {
+                return Err(LoadError::CompileFailed {
+                    message: "a core module defines several memories, and may have only one".to_owned(),
+                });
+            }
             Payload::MemorySection(section) => {
                 for memory in section {
                     let pages = memory.map_err(malformed)?.initial;

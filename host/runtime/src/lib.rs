@@ -40,6 +40,7 @@ mod guest;
 mod handles;
 mod inspect;
 mod kept;
+pub mod label;
 mod limiter;
 mod linking;
 mod loaded;

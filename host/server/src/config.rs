@@ -35,6 +35,8 @@ pub struct ServerConfig {
     pub substrate_dir: Option<PathBuf>,
     /// Further names of this host or its cluster. Instruments are kept away from their addresses.
     pub own_names: Vec<String>,
+    /// Plugins that the leader installs for all tenants, unless they are installed.
+    pub pulled_plugins: Vec<inquisitor_registry::Reference>,
     /// The address at which people reach this host or its cluster. Notices of alarms link to it.
     pub external_url: Option<url::Url>,
     /// Origins whose pages may call this host from a browser.
@@ -86,6 +88,7 @@ impl ServerConfig {
             artifact_dir: None,
             substrate_dir: None,
             own_names: Vec::new(),
+            pulled_plugins: Vec::new(),
             external_url: None,
             origins: Vec::new(),
             max_plugin_bytes: 64 << 20,

@@ -58,6 +58,7 @@ pub fn thermometer(digest: &str) -> PlannedInstrument {
         version: "1.0.0".into(),
         digest: digest.into(),
         parameters: Default::default(),
+        signer: None,
         script_line: None,
         probe_interval: None,
         calibrations: Vec::new(),

@@ -26,9 +26,12 @@ pub enum Error {
         /// What is missing, or the message of the failed step.
         message: String,
     },
-    /// The Python builder failed. The reason is on standard error.
+    /// The builder for Python or TypeScript failed. The reason is on standard error.
     #[error("the component could not be built; the messages are above")]
-    PythonFailed,
+    BuilderFailed,
+    /// Node.js is not installed.
+    #[error("building an instrument in TypeScript takes Node.js 20 or later, and npm")]
+    NoNode,
     /// A program could not be run.
     #[error("cannot run `{program}`: {source}")]
     Run {

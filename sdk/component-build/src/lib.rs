@@ -7,7 +7,7 @@
 //! It is not a package manager: if there is no suitable toolchain, the error says which commands to type. It does not
 //! know the contract with instruments either: the host checks whether a component is an instrument.
 //!
-//! Where to start reading: [`build`], then the module `toolchain`; [`Python`] for instruments in Python.
+//! Where to start reading: [`build`], then the module `toolchain`; [`Python`] and [`typescript`] for the other languages.
 
 /// Makes pairs of a path and its text, for files in a folder that is relative to the calling file.
 macro_rules! files {
@@ -21,13 +21,17 @@ mod encode;
 mod error;
 mod python;
 mod rust;
+mod templates;
 mod toolchain;
+pub mod typescript;
 
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 pub use error::Error;
 pub use python::{PLUGIN as PYTHON_PLUGIN, Python, SDK as PYTHON_SDK};
 pub use rust::SDK as RUST_SDK;
+pub use templates::template;
 pub use toolchain::Toolchain;
 
 /// What to build.
@@ -92,6 +96,36 @@ pub fn build_to_file(
         .ok_or_else(|| Error::NoCdylib { crate_dir: crate_dir.to_path_buf() })?;
     write_if_changed(output, &bytes)?;
     Ok(bytes)
+}
+
+/// The files of a project that may change its component, in order. Those that tools and editors write are left out.
+///
+/// # Errors
+/// If a folder cannot be read.
+pub fn source_files(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+    const OTHERS: [&str; 6] = ["target", "tests", "__pycache__", "venv", "node_modules", "package-lock.json"];
+    let mut files = Vec::new();
+    for entry in folder.read_dir().map_err(|source| Error::io("read", folder, source))?.flatten() {
+        let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+        let is_output = ["~", ".lock", ".log", ".out", ".wasm"].iter().any(|ending| name.ends_with(ending));
+        if !(name.starts_with('.') || is_output || OTHERS.contains(&name.as_str())) {
+            files.extend(if path.is_dir() {
+                source_files(&path)?
+            } else {
+                Vec::from_iter(path.is_file().then_some(path))
+            });
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+/// All that a builder says goes to standard error.
+fn run_builder(command: &mut Command) -> Result<(), Error> {
+    let status = command.stdin(Stdio::null()).stdout(std::io::stderr()).status();
+    let status = status
+        .map_err(|source| Error::Run { program: command.get_program().display().to_string(), source })?;
+    status.success().then_some(()).ok_or(Error::BuilderFailed)
 }
 
 /// Write bytes to a file and create its folder, unless the file has the same bytes already. Returns whether it wrote.

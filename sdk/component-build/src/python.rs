@@ -8,7 +8,7 @@ use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::{Error, write_if_changed};
+use crate::{Error, source_files, write_if_changed};
 
 /// The SDK's files. An author needs them beside the instrument for the editor, the tests and the build.
 pub const SDK: &[(&str, &str)] = files!("../../python/":
@@ -26,8 +26,17 @@ pub const SDK: &[(&str, &str)] = files!("../../python/":
     "inquisitor/_component/wit/world.wit"
     "inquisitor/_errors.py"
     "inquisitor/_host.py"
+    "inquisitor/_packages.py"
     "inquisitor/_reading.py"
+    "inquisitor/_sandbox/__init__.py"
+    "inquisitor/_sandbox/files.py"
+    "inquisitor/_sandbox/http_socket.py"
+    "inquisitor/_sandbox/libraries.py"
+    "inquisitor/_sandbox/offline.py"
+    "inquisitor/_sandbox/serial_port.py"
+    "inquisitor/_sandbox/stand_ins.py"
     "inquisitor/_session.py"
+    "inquisitor/_sources.py"
     "inquisitor/_step.py"
     "inquisitor/build-requirements.txt"
     "inquisitor/build.py"
@@ -39,16 +48,13 @@ pub const SDK: &[(&str, &str)] = files!("../../python/":
 
 /// The sources of the plugin `python`, which runs the scripts in manifests.
 pub const PLUGIN: &[(&str, &str)] = files!("../../../plugins/python/":
-    "manifest_script.py" "pyproject.toml" "requirements.txt"
+    "manifest_script.py" "pyproject.toml" "requirements.txt" "staged_project.py"
 );
 
 /// The contract that components implement.
-const WIT: &[(&str, &str)] = files!("../../../wit/1.0.0/":
+pub(crate) const WIT: &[(&str, &str)] = files!("../../../wit/1.0.0/":
     "context.wit" "instrument.wit" "state.wit" "substrate.wit" "types.wit"
 );
-
-/// Folders of a project that do not belong to the component's sources.
-const NO_SOURCES: [&str; 4] = ["target", "tests", "__pycache__", "venv"];
 
 /// A Python environment that builds components.
 #[derive(Debug)]
@@ -101,58 +107,43 @@ impl Python {
         let name = project.canonicalize().map_err(|source| Error::io("find", project, source))?;
         let mut hash = DefaultHasher::new();
         (SDK, WIT).hash(&mut hash);
-        sources(&name, &mut hash)?;
+        for file in source_files(&name)? {
+            (&file, read(&file)?).hash(&mut hash);
+        }
         let made_of = format!("{:016x}", hash.finish());
-        let work = self.folder.join("work").join(name.file_name().unwrap_or_default());
-        let note = work.join("made-of.txt");
+        let note = self.work(&name).join("made-of.txt");
         if output.is_file() && std::fs::read_to_string(&note).is_ok_and(|before| before == made_of) {
             return Ok(false);
         }
-        let mut command = Command::new(self.program());
-        command.args(["-m", "inquisitor.build"]).arg(project);
-        for (option, path) in
-            [("--wit", &self.folder.join("wit")), ("--work", &work), ("--out", &output.to_path_buf())]
-        {
-            command.arg(option).arg(path);
-        }
-        // Use the project's own SDK if it has one, because its tests ran with that. Write no caches beside the sources.
+        // Use the project's own SDK if it has one, because its tests ran with that.
         let has_sdk = project.join("inquisitor/build.py").is_file();
         let sdk = if has_sdk { name.clone() } else { self.folder.join("sdk") };
-        command.env("PYTHONPATH", sdk).env("PYTHONDONTWRITEBYTECODE", "1");
-        let status = command
-            .status()
-            .map_err(|source| Error::Run { program: self.program().display().to_string(), source })?;
-        if !status.success() {
-            return Err(Error::PythonFailed);
-        }
+        crate::run_builder(self.builder(&name, &sdk).arg("--out").arg(output))?;
         write_if_changed(&note, made_of.as_bytes())?;
         Ok(true)
     }
-}
 
-/// Hash every file that may become part of the component.
-fn sources(folder: &Path, hash: &mut DefaultHasher) -> Result<(), Error> {
-    let unreadable = |source| Error::io("read", folder, source);
-    let mut paths = folder
-        .read_dir()
-        .map_err(unreadable)?
-        .map(|entry| entry.map(|entry| entry.path()))
-        .collect::<Result<Vec<_>, _>>()
-        .map_err(unreadable)?;
-    paths.sort();
-    for path in paths {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        if name.starts_with('.') || NO_SOURCES.contains(&name.as_ref()) {
-            continue;
-        }
-        name.hash(hash);
-        if path.is_dir() {
-            sources(&path, hash)?;
-        } else {
-            read(&path)?.hash(hash);
-        }
+    /// Prepares a project for the plugin `python`, which runs it without a build. Returns the folder that has `staged.json`.
+    ///
+    /// # Errors
+    /// As for [`Python::build`].
+    pub fn stage(&self, project: &Path) -> Result<PathBuf, Error> {
+        let project = project.canonicalize().map_err(|source| Error::io("find", project, source))?;
+        crate::run_builder(&mut self.builder(&project, &self.folder.join("sdk")))
+            .map(|()| self.work(&project))
     }
-    Ok(())
+
+    fn work(&self, project: &Path) -> PathBuf {
+        self.folder.join("work").join(project.file_name().unwrap_or_default())
+    }
+
+    /// It writes no caches beside the sources, and takes no module from the current folder.
+    fn builder(&self, project: &Path, sdk: &Path) -> Command {
+        let mut command = Command::new(self.program());
+        command.args(["-B", "-P", "-m", "inquisitor.build"]).arg(project).env("PYTHONPATH", sdk);
+        command.arg("--wit").arg(self.folder.join("wit")).arg("--work").arg(self.work(project));
+        command
+    }
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, Error> {

@@ -2,9 +2,11 @@
 
 import re
 import tomllib
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
+
+from ._reading import Reading
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +30,14 @@ class About:
     """Access that it would like: `http` and `tcp`, each a list of `host:port`; `*` where the parameters decide."""
     more_parameters: bool = False
     """Whether it takes parameters that are not listed."""
+    data: list[str] = field(default_factory=list)
+    """Patterns of further files that go into the component."""
+
+    def declared(self, reading: Reading) -> Reading:
+        """The reading with its declared unit, as the host sees it."""
+        if reading.quantity not in self.quantities and "*" not in self.quantities:
+            raise ValueError(f"pyproject.toml declares no quantity `{reading.quantity}`; a host refuses the reading")
+        return replace(reading, unit=reading.unit or self.quantities.get(reading.quantity, {"unit": "1"})["unit"])
 
     def defaults(self) -> dict[str, Any]:
         """Values of parameters that a manifest may leave out."""
@@ -60,7 +70,7 @@ def read(folder: Path) -> About:
     if not quantities:
         raise ValueError(f'{file}: name what it measures under [tool.inquisitor.quantities], as `voltage = "V"`')
     module = given.pop("module", re.sub(r"[-.]+", "_", project["name"]))
-    known = {"aliases", "parameters", "step_parameters", "capabilities", "more_parameters"}
+    known = {"aliases", "parameters", "step_parameters", "capabilities", "more_parameters", "data"}
     if unknown := given.keys() - known:
         raise ValueError(f"{file}: [tool.inquisitor] has no {', '.join(sorted(unknown))}; it has {', '.join(sorted(known))}")
     return About(

@@ -11,7 +11,7 @@ SCRIPT = "<script>"
 LONGEST_WAIT = 86_400.0 * 365
 """Seconds."""
 
-OWN_MODULES = {"inquisitor", "instrument"}
+OWN_MODULES = {"inquisitor", "instrument", "importlib", "contextlib", "manifest_script", "staged_project"}
 """Modules whose frames say nothing to an author: this package, and what the component begins with."""
 
 
@@ -44,7 +44,8 @@ class InvalidParameter(Exception):
 
 def is_transient(error: BaseException) -> bool:
     """Whether something outside was not there, so that another attempt may succeed."""
-    return isinstance(error, (Unavailable, OSError, EOFError))
+    of_drivers = any(kind.__name__ in ("VisaIOError", "ModbusException") for kind in type(error).__mro__)
+    return of_drivers or isinstance(error, (Unavailable, OSError, EOFError))
 
 
 def explain(error: BaseException) -> str:

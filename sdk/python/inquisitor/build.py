@@ -3,17 +3,16 @@
 import argparse
 import json
 import os
-import re
+import shutil
 import subprocess
 import sys
-from importlib.metadata import distributions
+from dataclasses import asdict
 from pathlib import Path
 
+from . import _packages, _sources
 from ._about import About, read
 
 OWN = Path(__file__).parent
-PYTHON = "3.14"
-"""The Python that componentize-py 0.25.1 puts into components."""
 
 
 def main() -> int:
@@ -21,12 +20,17 @@ def main() -> int:
     parser.add_argument("folder", type=Path, help="has pyproject.toml")
     parser.add_argument("--wit", type=Path, required=True, help="the contract's folder")
     parser.add_argument("--work", type=Path, required=True, help="for what is made on the way")
-    parser.add_argument("--out", type=Path, required=True, help="the component")
+    parser.add_argument("--out", type=Path, help="the component; without it, the project is staged for the plugin `python`")
     given = parser.parse_args()
     try:
         about = read(given.folder)
+        if given.out is None:
+            stage(given.folder.resolve(), about, given.work.resolve())
+            return 0
         build(given.folder.resolve(), about, given.wit.resolve(), given.work.resolve(), given.out.resolve())
-    except (OSError, ValueError, subprocess.CalledProcessError) as error:
+    except subprocess.CalledProcessError:
+        return 1
+    except (OSError, ValueError) as error:
         print(f"error: {error}", file=sys.stderr)
         return 1
     return 0
@@ -34,51 +38,31 @@ def main() -> int:
 
 def build(folder: Path, about: About, wit: Path, work: Path, out: Path) -> None:
     """Build it. `work` is the builder's own."""
-    packages = install(about.dependencies, folder, work)
-    (work / "app").mkdir(parents=True, exist_ok=True)
-    modules = [module for path in packages for module in named(about.dependencies, path)]
-    (work / "app/inquisitor_about.py").write_text(described(about, modules), encoding="utf-8")
+    compiled, files = _packages.install(about.dependencies, folder, work / "packages"), _sources.included(folder, about.data)
+    if data := [name for name in files if not name.endswith(".py")]:
+        print(f"note: the plugin includes {', '.join(data)}", file=sys.stderr)
+    # componentize-py searches its folders for compiled modules, so it must not see the project's `target`.
+    _sources.copy(folder, sorted({*_sources.listed(folder), *files}), work / "project")
+    shutil.copytree(OWN, work / "app/inquisitor", dirs_exist_ok=True)
+    contents = {"MODULES": _packages.modules(about.dependencies, work / "packages"), "COMPILED": compiled, "FILES": files}
+    (work / "app/inquisitor_about.py").write_text(described(about, contents), encoding="utf-8")
     world = worlds(wit, work)
     out.parent.mkdir(parents=True, exist_ok=True)
     command = [str(Path(sys.executable).with_name("componentize-py")), "--quiet", "--wit-path", str(world), "--world", "python"]
     command += ["componentize", "inquisitor_component", "--output", str(out)]
-    for path in (work / "app", OWN / "_component", folder, OWN.parent, *packages):
+    for path in (work / "app", OWN / "_component", work / "project", work / "packages"):
         command += ["--python-path", str(path)]
     subprocess.run(command, check=True, env={"PATH": os.environ.get("PATH", "")})
 
 
-def install(dependencies: list[str], folder: Path, work: Path) -> list[Path]:
-    """Packages that are Python alone: a component has no place for compiled ones. Pinned ones where there is requirements.txt."""
-    pinned = folder / "requirements.txt"
-    wanted = ["--no-deps", "--requirement", str(pinned)] if pinned.is_file() else dependencies
-    if not wanted:
-        return []
-    target = work / "packages"
-    done, key = target / "installed.json", json.dumps([wanted, pinned.read_text() if pinned.is_file() else ""])
-    if not done.is_file() or done.read_text() != key:
-        pip = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--target", str(target)]
-        pip += ["--upgrade", "--no-compile", "--only-binary=:all:", "--python-version", PYTHON, "--platform", "any"]
-        subprocess.run([*pip, *wanted], check=True)
-        done.write_text(key)
-    return [target]
-
-
-def named(dependencies: list[str], packages: Path) -> list[str]:
-    """The modules of the packages that the project names. Some are imported only while the instrument runs, as `pyvisa_py` by pyvisa."""
-    names = {canonical(re.split(r"[^\w.-]", dependency.strip())[0]) for dependency in dependencies}
-    modules = {
-        file.parts[0].removesuffix(".py")
-        for distribution in distributions(path=[str(packages)])
-        if canonical(distribution.name) in names
-        for file in distribution.files or []
-        if file.suffix == ".py" and len(file.parts) <= 2
-    }
-    return sorted(module for module in modules if module.isidentifier())
-
-
-def canonical(name: str) -> str:
-    """A package's name as PyPI compares it (PEP 503)."""
-    return re.sub(r"[-_.]+", "-", name).lower()
+def stage(folder: Path, about: About, work: Path) -> None:
+    """Puts the same files as a component would have into `work`, with their description."""
+    compiled, files = _packages.install(about.dependencies, folder, work / "packages"), _sources.included(folder, about.data)
+    _sources.copy(folder, files, work / "staged")
+    schemas = [about.schema(about.parameters), about.schema(about.step_parameters)]
+    needs_build = any((work / "packages").rglob("*.so"))
+    staged = {"about": asdict(about), "compiled": compiled, "files": files, "schemas": schemas, "needs_build": needs_build}
+    (work / "staged.json").write_text(json.dumps(staged), encoding="utf-8")
 
 
 def worlds(wit: Path, work: Path) -> Path:
@@ -96,11 +80,12 @@ def worlds(wit: Path, work: Path) -> Path:
     return folder
 
 
-def described(about: About, modules: list[str]) -> str:
+def described(about: About, contents: dict[str, list[str]]) -> str:
     """The description as a module, for the component has no file to read it from."""
     kinds = {"http": "Http", "tcp": "Tcp", "read-files": "ReadFiles", "write-files": "WriteFiles"}
     values = {
-        "MODULES": modules,
+        **contents,
+        "MODULE": about.module,
         "NAME": about.name,
         "VERSION": about.version,
         "SUMMARY": about.summary,
@@ -113,7 +98,7 @@ def described(about: About, modules: list[str]) -> str:
         "CAPABILITIES": [(kinds[kind], target) for kind, targets in about.capabilities.items() for target in targets],
     }
     lines = [f"{name} = {value!r}" for name, value in values.items()]
-    return "\n".join([f"import {about.module} as module", *lines, ""])
+    return "\n".join([*lines, ""])
 
 
 if __name__ == "__main__":

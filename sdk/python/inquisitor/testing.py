@@ -76,10 +76,7 @@ class Bench:
 
     def _declared(self, reading: Reading) -> Reading:
         """With the declared unit, as the host sees it."""
-        known = self._about.quantities if self._about else {"*": {"unit": "1"}}
-        if reading.quantity not in known and "*" not in known:
-            raise ValueError(f"pyproject.toml declares no quantity `{reading.quantity}`; a host refuses the reading")
-        return replace(reading, unit=reading.unit or known.get(reading.quantity, {"unit": "1"})["unit"])
+        return self._about.declared(reading) if self._about else replace(reading, unit=reading.unit or "1")
 
     # What `inquisitor._host.Host` asks for.
 

@@ -28,7 +28,7 @@ manifests:
     hello.yaml: |
       manifest: {id: hello}
     other.json: {manifest: {id: other}}
-plugins: {image: "registry.example.org/plugins:1"}
+plugins: {image: "registry.example.org/plugins:1", references: ["oci://registry.example.org/meter:1"], pullSecret: logins}
 substrate: {existingClaim: measurements}
 telemetry: {otlpEndpoint: "http://otel-collector.observability:4318"}
 shutdown: {timeoutSeconds: 60}

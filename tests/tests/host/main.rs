@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod alarms;
+mod authors;
 mod awkward;
 mod backup;
 mod check;

@@ -10,7 +10,9 @@ use crate::peers::{self, Program};
 use crate::process::succeeds;
 
 /// Tests that skip themselves if a program is missing.
-const NEED_A_PROGRAM: [(&str, &Program); 9] = [
+const NEED_A_PROGRAM: [(&str, &Program); 11] = [
+    ("plugins in a registry", &peers::REGISTRY),
+    ("plugins in TypeScript", &peers::NPM),
     ("metrics checked by promtool", &peers::PROMTOOL),
     ("metrics scraped by Prometheus", &peers::PROMETHEUS),
     ("MySQL sources", &peers::MARIADB),

@@ -121,7 +121,9 @@ fn prepare(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
 
 fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()> {
     prepare(repository, left_out)?;
-    let is_complete = left_out.can_run_all_tests()?;
+    let has_cosign = plugins::target_dir(repository).join("kubernetes/bin/cosign").exists();
+    let is_complete = left_out.can_run_all_tests()?
+        & left_out.can_run("signed plugins", (!has_cosign).then(|| "it needs cosign and oras".to_owned()))?;
     let has_browser = left_out.can_run("pages in a browser", pages::no_browser())?;
     side_by_side(
         || {
@@ -187,7 +189,7 @@ fn slow_tier(repository: &Path, left_out: &LeftOut, is_complete: bool) -> anyhow
     let is_complete = left_out.can_run_slow_tests(repository)? && is_complete;
     let mut slow = vec!["--ignored"];
     if !left_out.can_run("template of an instrument", no_target.clone())? {
-        slow.extend(["--skip", "a_new_instrument_passes_its_tests_and_has_no_lints"]);
+        slow.extend(["--skip", "new_projects_in_rust"]);
     }
     part("slow tests", || rust::tests(repository, is_complete, &slow))?;
     part("cluster under faults", || {

@@ -194,8 +194,12 @@ manifests:
   # -- Your own claim with manifests and data files (ReadOnlyMany or ReadWriteMany).
   existingClaim: ""
 
-# At most one of the three. Plugins that are uploaded over the API need none of this.
+# At most one of `image`, `existingClaim` and `existingConfigMap`. Plugins that are uploaded over the API need none of this.
 plugins:
+  # -- Plugins that the cluster installs once for all tenants, as `oci://REGISTRY/NAME:TAG`. Add the registry to `networkPolicy.egress`.
+  references: []
+  # -- Secret of the type `kubernetes.io/dockerconfigjson` with the logins for registries.
+  pullSecret: ""
   # -- OCI image with additional `*.wasm` files in its root folder. It needs image volumes.
   image: ""
   # -- Claim with additional plugins (ReadOnlyMany or ReadWriteMany).

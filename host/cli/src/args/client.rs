@@ -300,6 +300,9 @@ pub(crate) struct PolicyOptions {
     /// Plugins that it may use: `name`, `name@version` or `sha256:…`. Repeatable.
     #[arg(long, value_name = "PLUGIN", value_delimiter = ',')]
     pub(crate) plugins: Option<Vec<String>>,
+    /// Accept only plugins that this public key of cosign has signed, and no scripts. Repeatable. Without a value: accept any.
+    #[arg(long, value_name = "NAME=FILE", num_args = 0..=1, value_parser = signer)]
+    pub(crate) signer: Option<Vec<(String, String)>>,
     /// Where its instruments may speak HTTP: `host:port`, `*` for any. Repeatable.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub(crate) allow_http: Option<Vec<String>>,
@@ -555,4 +558,12 @@ Examples:
     },
     /// Have this host make a snapshot, after which it purges its log.
     Snapshot,
+}
+
+/// The key is checked here, so that a private one never leaves this machine.
+fn signer(text: &str) -> Result<(String, String), String> {
+    let (name, file) = text.split_once('=').ok_or("name the signer and the file, as lab=cosign.pub")?;
+    let pem = std::fs::read_to_string(file).map_err(|error| format!("cannot read {file}: {error}"))?;
+    pem.parse::<inquisitor_registry::PublicKey>().map_err(|error| error.to_string())?;
+    Ok((name.to_owned(), pem))
 }

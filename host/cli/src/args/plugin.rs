@@ -17,8 +17,20 @@ pub(crate) enum Plugin {
     Compile(PluginCompile),
     Inspect(PluginInspect),
     Call(Box<PluginCall>),
+    Dev(Box<PluginDev>),
+    Test(PluginTest),
+    Publish(PluginPublish),
     List(Box<PluginList>),
     Push(PluginPush),
+    /// Move the running inquiries that use an older version of a plugin to this one. Exits 1 if one cannot move.
+    #[command(after_help = "Example:\n  inquisitor plugin rollout ph-meter")]
+    Rollout {
+        /// The plugin: `name` for its newest version, `name@version`, or its digest.
+        reference: String,
+        /// Only the inquiries of this tenant.
+        #[arg(long, value_name = "NAME")]
+        tenant: Option<String>,
+    },
     /// Take a plugin off a host. Refused while an inquiry that has not ended uses it.
     #[command(after_help = "Example:\n  inquisitor plugin rm ph-meter@1.2.0")]
     Rm {
@@ -44,22 +56,27 @@ pub(crate) struct PluginList {
 }
 
 /// Put a component on a host.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(after_help = "\
 Examples:
   inquisitor plugin push target/ph-meter.wasm
   inquisitor plugin push target/ph-meter.wasm --tenant lab-a
+  inquisitor plugin push oci://registry.example.com/lab/ph-meter:1.2.0
   inquisitor plugin push target/ph-meter.wasm --replace      # while you write it: no new version each time")]
 pub(crate) struct PluginPush {
-    /// The component.
+    /// The component, or a reference from which the host pulls it.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
     /// The tenant that it is for. [default: the key's; with a key above tenants: everybody]
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,
-    /// Take the place of the uploaded one with the same name and version.
+    /// Take the place of the uploaded one with the same name and version, and accept a tag that has moved.
     #[arg(long)]
     pub(crate) replace: bool,
+    /// Send your login for the registry to the host, which uses it once.
+    #[arg(long)]
+    pub(crate) with_login: bool,
+
     /// Do not wait until the host has compiled it: print where its status is.
     #[arg(long = "async")]
     pub(crate) in_background: bool,
@@ -80,6 +97,10 @@ pub(crate) struct PluginNew {
     /// What it is written in.
     #[arg(long, value_enum, default_value_t = Language::Rust)]
     pub(crate) language: Language,
+    /// What it reads.
+    #[arg(long, value_enum, default_value_t = Template::Device)]
+    pub(crate) template: Template,
+
     /// Where to make the folder. [default: here]
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) path: Option<PathBuf>,
@@ -95,13 +116,25 @@ pub(crate) enum Language {
     Rust,
     /// A folder with a pyproject.toml.
     Python,
+    /// A folder with a package.json.
+    #[value(alias = "javascript")]
+    Typescript,
 }
 
-/// Build an instrument, in Rust or in Python, to a component.
+/// The instrument that a new project begins with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Template {
+    /// Asks a device over TCP or a serial port, and comes with its simulator.
+    Device,
+    /// Reads a column of the inquiry's data.
+    Table,
+}
+
+/// Build an instrument, in Rust, Python or TypeScript, to a component.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  inquisitor plugin build plugins/echo --out echo.wasm")]
 pub(crate) struct PluginBuild {
-    /// The crate, or the folder with its pyproject.toml.
+    /// The folder with its Cargo.toml, pyproject.toml or package.json.
     #[arg(default_value = ".", value_hint = ValueHint::DirPath)]
     pub(crate) dir: PathBuf,
     /// Where to write the component. [default: target/NAME.wasm in the instrument's folder]
@@ -183,9 +216,68 @@ pub(crate) struct PluginInspect {
   inquisitor plugin call probe.wasm --substrate '{"type": "synthetic", "generator": "gaussian", "parameters": {"samples": 10}}'
   inquisitor plugin call modbus.wasm --params @modbus.json --allow-tcp 10.0.0.5:502"#)]
 pub(crate) struct PluginCall {
-    /// The component's file, the name of a shipped plugin, as `table`, or a script in Python that stands in for one in a manifest.
+    /// A component's file or reference, a project's folder, the name of a shipped plugin, as `table`, or a script in Python that stands in for one in a manifest.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
+    /// Write the conversation with devices and the readings to this file, for `plugin test`.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["allow_read", "allow_write"])]
+    pub(crate) record: Option<PathBuf>,
+
+    #[command(flatten)]
+    pub(crate) options: CallOptions,
+}
+
+/// Call a project on each save, and show its readings and logs.
+///
+/// If a server or a context is named, each save also replaces the plugin on that host.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  inquisitor plugin dev --allow-tcp 127.0.0.1:5025")]
+pub(crate) struct PluginDev {
+    /// The project's folder.
+    #[arg(default_value = ".", value_hint = ValueHint::DirPath)]
+    pub(crate) dir: PathBuf,
+
+    #[command(flatten)]
+    pub(crate) options: CallOptions,
+}
+
+/// Replay what `plugin call --record` has recorded, and show where bytes or readings differ. Exits 1 if any do.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  inquisitor plugin test\n  inquisitor plugin test target/ph-meter.wasm bench.yaml"
+)]
+pub(crate) struct PluginTest {
+    /// The plugin, as for `plugin call`, and then the recordings. [default: the project here, and its tests/*.yaml]
+    #[arg(value_hint = ValueHint::AnyPath)]
+    pub(crate) paths: Vec<PathBuf>,
+
+    /// Where compiled code is kept between runs.
+    #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) cache_dir: Option<PathBuf>,
+}
+
+/// Put a component into an OCI registry, with the login that `docker login` has stored.
+///
+/// Prints the reference with its digest, as cosign takes it.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Example:\n  inquisitor plugin publish target/ph-meter.wasm oci://registry.example.com/lab/ph-meter:1.2.0"
+)]
+pub(crate) struct PluginPublish {
+    /// The component.
+    #[arg(value_hint = ValueHint::FilePath)]
+    pub(crate) file: PathBuf,
+
+    /// Where it goes: `oci://REGISTRY/NAME:TAG`.
+    pub(crate) reference: inquisitor_registry::Reference,
+
+    /// Where compiled code is kept between runs.
+    #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) cache_dir: Option<PathBuf>,
+}
+
+#[derive(Debug, Default, Args)]
+pub(crate) struct CallOptions {
     /// Parameters of the instrument: JSON, or `@FILE`.
     #[arg(long, value_name = "JSON", default_value = "{}")]
     pub(crate) params: String,

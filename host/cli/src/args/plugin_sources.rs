@@ -9,6 +9,8 @@ use clap::{Args, ValueHint};
 #[derive(Debug, Clone, Args)]
 pub(crate) struct PluginSources {
     /// A component to use beside the installed ones. Takes precedence over an installed plugin of the same name. Repeatable.
+    ///
+    /// It may be a reference, as `oci://REGISTRY/NAME:TAG`. `serve` installs that once for all tenants, as `plugin push` does.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) plugin: Vec<PathBuf>,
 

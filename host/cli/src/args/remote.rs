@@ -61,6 +61,8 @@ const ASK_NOBODY: &[&[&str]] = &[
     &["plugin", "check"],
     &["plugin", "inspect"],
     &["plugin", "call"],
+    &["plugin", "test"],
+    &["plugin", "publish"],
     &["ledger", "verify"],
     &["backup", "verify"],
     &["backup", "restore"],

@@ -100,6 +100,11 @@ pub(super) async fn send(
     if !submitted.warnings.is_empty() {
         print::note(&rendered(manifest, submitted.warnings, print::color_stderr(global)));
     }
+    if let Some(other) = submitted.also_running {
+        print::note(&printable(&format!(
+            "warning: inquiry {other} has the same manifest id, and both run now; cancel one, and use --replace to take over next time"
+        )));
+    }
     if let Some(predecessor) = submitted.predecessor.filter(|_| !quiet) {
         print::note(&printable(&format!("took over from inquiry {}", predecessor.id)));
         predecessor.changes.iter().for_each(|change| print::note(&printable(&format!("  {change}"))));

@@ -126,6 +126,10 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
             policy.plugin_secrets.entry(plugin.clone()).or_default().insert(name.clone());
         }
     }
+    if let Some(given) = &options.signer {
+        policy.signers.retain(|_, _| add);
+        policy.signers.extend(given.iter().cloned());
+    }
     policy.limits.memory = options.memory.map(|size| size.to_string()).or(policy.limits.memory);
     policy.limits.wall = options.wall.map(|period| period.to_string()).or(policy.limits.wall);
     policy.limits.fuel = options.fuel.or(policy.limits.fuel);

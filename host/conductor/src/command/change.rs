@@ -11,7 +11,7 @@
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
-use inquisitor_journal::policy::{Access, PluginRecord};
+use inquisitor_journal::policy::{Access, PluginRecord, Pulled};
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
@@ -135,6 +135,9 @@ pub(crate) enum Change {
     InstallPlugin {
         plugin: PluginRecord,
         at: i64,
+        /// Since data format 9.
+        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+        pulled: Option<Pulled>,
     },
     RemovePlugin {
         digest: String,
@@ -315,7 +318,9 @@ impl Change {
                 Self::CreateKey { key, at, push_to }
             }
             Command::RevokeKey { id, at } => Self::RevokeKey { id, at },
-            Command::InstallPlugin { plugin, at } => Self::InstallPlugin { plugin: *plugin, at },
+            Command::InstallPlugin { mut plugin, at } => {
+                Self::InstallPlugin { pulled: plugin.pulled.take(), plugin: *plugin, at }
+            }
             Command::RemovePlugin { digest, tenant, at } => Self::RemovePlugin { digest, tenant, at },
             Command::Push { inquiry, rows, at } => {
                 Self::Push { inquiry, count: rows.lines().count() as u64, rows: rows.into(), at }
@@ -510,6 +515,7 @@ mod tests {
             },
             Change::RevokeKey { id: "k".into(), at: 5 },
             Change::InstallPlugin {
+                pulled: None,
                 plugin: PluginRecord {
                     digest: "ab".into(),
                     name: "echo".into(),
@@ -518,6 +524,7 @@ mod tests {
                     tenant: None,
                     uploaded_by: "k".into(),
                     uploaded: 1,
+                    pulled: None,
                 },
                 at: 6,
             },

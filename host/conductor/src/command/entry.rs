@@ -153,17 +153,21 @@ impl Change {
             // This gets no entry.
             Self::Save { .. } => ("", json!({})),
             Self::RevokeKey { id, .. } => ("key-revoked", json!({ "key": id })),
-            Self::InstallPlugin { plugin, .. } => (
-                "plugin-installed",
-                json!({
+            Self::InstallPlugin { plugin, pulled, .. } => {
+                let mut body = json!({
                     "plugin": plugin.digest,
                     "name": plugin.name,
                     "version": plugin.version,
                     "size": plugin.size,
                     "tenant": plugin.tenant,
                     "by": plugin.uploaded_by,
-                }),
-            ),
+                });
+                if let Some(pulled) = pulled {
+                    body["reference"] = json!(format!("{}@{}", pulled.reference, pulled.manifest));
+                    body["signers"] = json!(pulled.signers);
+                }
+                ("plugin-installed", body)
+            }
             Self::RemovePlugin { digest, tenant, .. } => {
                 ("plugin-removed", json!({ "plugin": digest, "tenant": tenant }))
             }

@@ -185,7 +185,7 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
             gating::save(rows, *kind, tenant, name, json.as_deref().map(|json| (*at, json)))
         }
         Change::RevokeKey { id, at } => gating::revoke_key(rows, id, *at),
-        Change::InstallPlugin { plugin, .. } => gating::install_plugin(rows, plugin),
+        Change::InstallPlugin { plugin, pulled, .. } => gating::install_plugin(rows, plugin, pulled.clone()),
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_deref()),
         Change::Push { inquiry, rows: pushed, .. } => pushed::push(rows, inquiry, pushed, progress.format),
         Change::Lineage { inquiry, change, at } => {

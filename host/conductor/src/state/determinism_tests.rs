@@ -36,6 +36,7 @@ fn plugin(number: u8, tenant: Option<String>) -> PluginRecord {
         tenant,
         uploaded_by: "k".into(),
         uploaded: 1,
+        pulled: None,
     }
 }
 
@@ -132,7 +133,7 @@ fn change() -> impl Strategy<Value = Change> {
         }),
         1 => (0..3_u8).prop_map(|key| Change::RevokeKey { id: key.to_string(), at: 1 }),
         2 => (0..3_u8, owner())
-            .prop_map(|(number, tenant)| Change::InstallPlugin { plugin: plugin(number, tenant), at: 1 }),
+            .prop_map(|(number, tenant)| Change::InstallPlugin { pulled: None, plugin: plugin(number, tenant), at: 1 }),
         1 => (0..3_u8, owner())
             .prop_map(|(number, tenant)| Change::RemovePlugin { digest: digest(number), tenant, at: 1 }),
     ]
@@ -257,7 +258,7 @@ async fn there_are_no_more_tenants_and_plugins_than_there_may_be() {
         let mut plugin = plugin(0, None);
         plugin.digest = Hash::digest(&number.to_be_bytes()).to_string();
         plugin.version = number.to_string();
-        Proposal::Plain(Change::InstallPlugin { plugin, at: 1 }).encode().unwrap()
+        Proposal::Plain(Change::InstallPlugin { pulled: None, plugin, at: 1 }).encode().unwrap()
     });
     let answers = machine.apply([entry(1, 0, tenants), entry(1, 1, plugins.collect())]).await.unwrap();
     for (answers, what, limit) in

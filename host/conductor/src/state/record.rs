@@ -1,5 +1,6 @@
 //! The rows of the applied state that are not plain JSON: small, typed, in postcard.
 
+use inquisitor_journal::policy::{PluginRecord, Pulled};
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -217,6 +218,15 @@ pub(crate) struct RecordRow {
     pub(crate) blobs: Vec<Digest>,
     /// JSON of the record.
     pub(crate) json: Bytes,
+}
+
+/// A row of the table of plugins. Its beginning also decodes as a [`PluginRecord`].
+#[derive(Serialize, Deserialize)]
+pub(crate) struct PluginRow {
+    pub(crate) plugin: PluginRecord,
+    /// Since data format 9.
+    #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+    pub(crate) pulled: Option<Pulled>,
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use inquisitor_journal::policy::{DEFAULT_TENANT, KeyRecord, PluginRecord, Policy
 
 use crate::command::key::KeyRow;
 use crate::error::{ConductorError, Result};
-use crate::state::record::TenantRow;
+use crate::state::record::{PluginRow, TenantRow};
 use crate::state::rows::{RegistryChange, View};
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, decode_json};
@@ -82,7 +82,10 @@ impl Registry {
                 Table::Plugins => {
                     let plugins = Arc::make_mut(&mut next.plugins);
                     match value {
-                        Some(value) => plugins.insert(key, Arc::new(decode("a plugin", &value)?)),
+                        Some(value) => {
+                            let PluginRow { plugin, pulled } = decode("a plugin", &value)?;
+                            plugins.insert(key, Arc::new(PluginRecord { pulled, ..plugin }))
+                        }
                         None => plugins.remove(&key),
                     };
                 }

@@ -142,6 +142,7 @@ fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
         plan.probe_interval(step)?;
         let instrument = plan.instruments.get(step.action.instrument()?)?.clone();
         let instrument = PlannedInstrument {
+            signer: None,
             script_line: None,
             probe_interval: None,
             calibrations: Vec::new(),

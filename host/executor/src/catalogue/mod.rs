@@ -118,6 +118,20 @@ impl Catalogue {
         }
     }
 
+    /// Looks for large components that were installed or replaced since the folders were read. Returns whether there are any.
+    pub fn find_large(&self) -> bool {
+        let (known, mut is_changed) = (self.now(), false);
+        for path in known.folders.iter().flat_map(|folder| files::components(folder).unwrap_or_default()) {
+            if let Some(modified) =
+                shipped::large_since(&path).filter(|at| known.large.get(&path) != Some(at))
+            {
+                self.change(|plugins| plugins.add_large(path, modified));
+                is_changed = true;
+            }
+        }
+        is_changed
+    }
+
     /// Names of the large components that are not loaded.
     pub fn unloaded(&self) -> Vec<String> {
         self.now().unloaded_names().map(str::to_owned).collect()
@@ -126,6 +140,16 @@ impl Catalogue {
     /// A catalogue of one plugin.
     pub fn of(plugin: Plugin, path: PathBuf) -> Self {
         Self::of_all([(plugin, path)])
+    }
+
+    /// A catalogue of one plugin with these schemas for its parameters and those of a step. So an interpreter can stand in for a project.
+    pub fn standing_in(plugin: Plugin, [parameters, of_step]: [serde_json::Value; 2]) -> Self {
+        let (mut plugins, mut installed) =
+            (Plugins::default(), Installed::new(plugin, Source::File(PathBuf::new())));
+        let info = Arc::make_mut(&mut installed.info);
+        (info.parameters_schema, info.step_parameters_schema) = (parameters.into(), of_step.into());
+        plugins.files.push(installed);
+        Self::from(plugins)
     }
 
     /// A catalogue of these plugins.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use inquisitor_journal::policy::PluginRecord;
 use inquisitor_manifest::{PluginInfo, Quantity, WantedCapability};
@@ -18,11 +19,14 @@ pub(super) type UploadKey = (String, Option<String>);
 #[derive(Default, Clone)]
 pub(super) struct Plugins {
     /// In order of precedence.
-    files: Vec<Installed>,
+    pub(super) files: Vec<Installed>,
     /// Files that are no good plugins.
     pub(super) broken: Vec<Broken>,
     /// Large components that nobody has asked for.
     pub(super) unloaded: Vec<PathBuf>,
+    /// When each large component was written, and the folders in which others may appear.
+    pub(super) large: HashMap<PathBuf, SystemTime>,
+    pub(super) folders: Vec<PathBuf>,
     /// Built-in plugins that nobody has asked for.
     pub(super) deferred: Vec<&'static BuiltIn>,
     uploads: BTreeMap<UploadKey, Installed>,
@@ -62,10 +66,16 @@ impl Plugins {
 
     /// Take the files of another set, and what is wrong with them.
     pub(super) fn replace_files(&mut self, other: Self) {
-        self.files = other.files;
-        self.broken = other.broken;
-        self.unloaded = other.unloaded;
-        self.deferred = other.deferred;
+        *self = Self { uploads: std::mem::take(&mut self.uploads), ..other };
+    }
+
+    /// Notes a large component, and forgets what its file held before.
+    pub(super) fn add_large(&mut self, path: PathBuf, modified: SystemTime) {
+        if self.large.insert(path.clone(), modified) != Some(modified) && !self.unloaded.contains(&path) {
+            self.files.retain(|one| one.source.path() != Some(&path));
+            self.broken.retain(|one| one.source.path() != Some(&path));
+            self.unloaded.push(path);
+        }
     }
 
     /// Names of the plugins in `unloaded`: their files are named after them.

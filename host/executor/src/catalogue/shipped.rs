@@ -1,6 +1,7 @@
 //! Loads the plugins that ship with a host: named files, built-in plugins and folders.
 
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use inquisitor_journal::text::bounded;
 use inquisitor_runtime::{Plugin, Runtime};
@@ -26,6 +27,8 @@ pub struct PluginFiles {
     pub built_in: &'static [BuiltIn],
     /// Folders of components.
     pub folders: Vec<PathBuf>,
+    /// A folder that `plugin install` may create later.
+    pub expected_folder: Option<PathBuf>,
 }
 
 /// When the built-in plugins are compiled.
@@ -56,9 +59,9 @@ pub(super) async fn load(
             plugins.broken.push(Broken::file(path, message));
         }
     }
-    let is_large = |path: &mut PathBuf| path.metadata().is_ok_and(|about| about.len() >= LARGE_COMPONENT);
-    plugins.unloaded = paths.extract_if(.., is_large).collect();
-
+    plugins.folders = sources.folders.iter().chain(&sources.expected_folder).cloned().collect();
+    paths
+        .retain(|path| large_since(path).map(|modified| plugins.add_large(path.clone(), modified)).is_none());
     let before_folders = sources.files.len() + sources.built_in.len();
     let of = before_folders + paths.len();
     for (done, path) in sources.files.iter().enumerate() {
@@ -90,6 +93,11 @@ pub(super) async fn load(
     }
     tell(of, of);
     plugins
+}
+
+/// When a large component was written; `None` for any other file.
+pub(super) fn large_since(path: &Path) -> Option<SystemTime> {
+    path.metadata().ok().filter(|about| about.len() >= LARGE_COMPONENT)?.modified().ok()
 }
 
 pub(super) async fn load_file(runtime: &Runtime, path: &Path) -> Result<Plugin, Broken> {

@@ -18,6 +18,7 @@ fn record(digest: &str, tenant: Option<&str>) -> PluginRecord {
         tenant: tenant.map(str::to_owned),
         uploaded_by: "key".into(),
         uploaded: 7,
+        pulled: None,
     }
 }
 

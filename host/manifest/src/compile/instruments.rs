@@ -61,6 +61,7 @@ impl<'a> Compiler<'a> {
                     digest: plugin.digest.clone(),
                     source: broker.clone().or_else(|| member.source.clone()),
                     parameters: instrument.parameters.clone(),
+                    signer: None,
                     script_line: script.and_then(|parameter| self.parsed.script_line(index, parameter)),
                     probe_interval: instrument.probe_interval,
                     calibrations: instrument.calibrations.clone(),

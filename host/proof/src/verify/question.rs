@@ -37,6 +37,12 @@ pub(super) async fn check(
     for (path, sent) in plan.sent_files() {
         audit.pinned(&layout::input(&sent.sha256, &path), &sent.sha256, PLAN)?;
     }
+    let signed = BTreeSet::from_iter(
+        plan.instruments.values().filter_map(|one| Some((&one.plugin, one.signer.as_ref()?))),
+    );
+    audit.found.not_proved.extend(signed.into_iter().map(|(plugin, signer)| {
+        format!("That the plugin {plugin} was signed by {signer}. The host states that it checked this.")
+    }));
     let mut plugins = BTreeMap::new();
     for digest in plan.instruments.values().map(|instrument| &instrument.digest) {
         if !plugins.contains_key(digest) {
@@ -74,6 +80,7 @@ pub(super) async fn check(
 
 /// The plan without the digests of the files that came with the submission. The manifest does not have them.
 fn unsent(mut plan: Plan) -> Plan {
+    plan.instruments.values_mut().for_each(|instrument| instrument.signer = None);
     for source in plan.sources_mut() {
         let mut files = source.files();
         if !files.is_empty() {

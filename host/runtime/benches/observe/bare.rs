@@ -55,13 +55,7 @@ pub(crate) struct Warm {
 
 fn same() -> Config {
     let mut config = Config::new();
-    for feature in [
-        WasmFeatures::THREADS,
-        WasmFeatures::MEMORY64,
-        WasmFeatures::TAIL_CALL,
-        WasmFeatures::RELAXED_SIMD,
-        WasmFeatures::MULTI_MEMORY,
-    ] {
+    for feature in [WasmFeatures::THREADS, WasmFeatures::MEMORY64, WasmFeatures::RELAXED_SIMD] {
         config.wasm_features(feature, false);
     }
     config.concurrency_support(false);

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use ::http::{Request, Response};
-use http_body_util::{BodyExt, Limited};
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full, Limited};
+use inquisitor_net::conversation::{Data, Exchange, Tap};
 use inquisitor_net::http::{Body, HttpError, Timeouts, send};
 use inquisitor_net::{Gate, LookupError};
 use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpHooks};
@@ -46,6 +48,12 @@ impl WasiHttpHooks for HttpGate {
             first_byte: first_byte_timeout,
             between_bytes: between_bytes_timeout,
         };
+        if let Some(tap) = self.gate.grants().tap.clone() {
+            let answer = tapped(tap, Arc::clone(&self.gate), request, timeouts);
+            return Box::new(async move {
+                Ok((answer.await?, Box::new(async { Ok(()) }) as Box<dyn Future<Output = _> + Send>))
+            });
+        }
         let sending = send(Arc::clone(&self.gate), request, timeouts);
         Box::new(async move {
             let (response, connection) = sending.map_err(error_code)?.await.map_err(error_code)?;
@@ -58,6 +66,60 @@ impl WasiHttpHooks for HttpGate {
     fn p2_outgoing_body_chunk_size(&mut self) -> usize {
         CHUNK
     }
+}
+
+/// Records or plays a request. Both bodies are read whole.
+async fn tapped(
+    tap: Tap,
+    gate: Arc<Gate>,
+    request: Request<WasiBody>,
+    timeouts: Timeouts,
+) -> Result<Response<WasiBody>, Error> {
+    const OF_TRANSPORT: [&str; 6] =
+        ["connection", "content-length", "date", "keep-alive", "server", "transfer-encoding"];
+    let (mut head, body) = request.into_parts();
+    let body = body.collect().await?.to_bytes();
+    let mut exchange = Exchange {
+        request: format!("{} {}", head.method, head.uri),
+        send: Data(body.to_vec()),
+        ..Exchange::default()
+    };
+    let response: Response<Bytes> = match tap {
+        Tap::Player(player) => {
+            let Some(Exchange { status: Some(status), headers, receive, .. }) = player.answer(exchange)
+            else {
+                return Err(Error::ConnectionRefused);
+            };
+            let head = headers
+                .into_iter()
+                .fold(Response::builder().status(status), |head, (name, value)| head.header(name, value));
+            head.body(receive.0.into()).map_err(|error| Error::InternalError(Some(error.to_string())))?
+        }
+        Tap::Recorder(recorder) => {
+            // Nobody could read a compressed body, or find a secret in it.
+            head.headers.remove(::http::header::ACCEPT_ENCODING);
+            let whole = async {
+                let sending =
+                    send(gate, Request::from_parts(head, Full::new(body)), timeouts).map_err(error_code)?;
+                let (response, _connection) = sending.await.map_err(error_code)?;
+                let (head, body) = response.into_parts();
+                Ok::<_, Error>(Response::from_parts(head, bounded(body).collect().await?.to_bytes()))
+            };
+            let response = whole.await;
+            if let Ok(response) = &response {
+                let kept =
+                    response.headers().iter().filter(|(name, _)| !OF_TRANSPORT.contains(&name.as_str()));
+                exchange.headers = kept
+                    .map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into()))
+                    .collect();
+                (exchange.status, exchange.receive) =
+                    (Some(response.status().as_u16()), Data(response.body().to_vec()));
+            }
+            recorder.exchange(exchange);
+            response?
+        }
+    };
+    Ok(response.map(|body| Full::new(body).map_err(|never| match never {}).boxed_unsync()))
 }
 
 fn error_code(error: HttpError) -> Error {

@@ -12,6 +12,7 @@ mod serial;
 mod socket_gate;
 mod sockets;
 pub(crate) mod state;
+mod tap;
 mod tls;
 
 use wasmtime_wasi::{WasiCtxView, WasiView};

@@ -10,6 +10,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use inquisitor_net::Secured;
+use inquisitor_net::conversation::{Tap, Turn};
 use tokio::time::timeout;
 use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::network::ErrorCode;
@@ -21,6 +22,7 @@ use wasmtime_wasi::p2::{
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
 use super::serial::{self, Streams};
+use super::tap::Recorded;
 use super::tls;
 use crate::guest::Guest;
 
@@ -31,9 +33,24 @@ const AHEAD: usize = 16 << 10;
 const TLS_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) async fn finish_connect(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<Streams> {
-    if guest.wasi.serial_sockets.contains_key(&socket.rep()) {
-        return serial::finish_connect(guest, &socket);
+    let (input, output) = match guest.wasi.serial_sockets.contains_key(&socket.rep()) {
+        true => serial::finish_connect(guest, &socket)?,
+        false => finish_tcp(guest, Resource::new_borrow(socket.rep())).await?,
+    };
+    if let Some(Tap::Recorder(recorder)) = guest.wasi.gate.grants().tap.clone() {
+        let address = serial::remote_address(guest, socket)?;
+        let device = guest.wasi.gate.device_at(address.into());
+        recorder.event(&device, Turn { connect: true, ..Turn::default() });
+        let inner = std::mem::replace(guest.table.get_mut(&input)?, Box::new(ClosedInputStream));
+        *guest.table.get_mut(&input)? =
+            Box::new(Recorded { inner, recorder: recorder.clone(), device: device.clone() });
+        let inner = std::mem::replace(guest.table.get_mut(&output)?, Box::new(ClosedOutputStream));
+        *guest.table.get_mut(&output)? = Box::new(Recorded { inner, recorder, device });
     }
+    Ok((input, output))
+}
+
+async fn finish_tcp(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketResult<Streams> {
     let same = Resource::new_borrow(socket.rep());
     let (input, output) = guest.sockets().finish_connect(socket)?;
     let address = guest.sockets().remote_address(same)?.into();

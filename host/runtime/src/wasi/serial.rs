@@ -2,6 +2,7 @@
 //!
 //! The lookup gives an address that no network uses. The socket that a guest connects to this address stays unconnected in the
 //! system, so it is always ready and takes every option. The methods that would show this are replaced here.
+//! The devices of a played recording are reached in the same way.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use inquisitor_net::Gate;
+use inquisitor_net::conversation::Tap;
 use inquisitor_net::serial::{Line, PortError};
 use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::network::{ErrorCode, IpSocketAddress, Network};
@@ -19,7 +21,8 @@ use wasmtime_wasi::p2::{
 };
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
-use super::state::SerialSocket;
+use super::state::{Peer, SerialSocket};
+use super::tap;
 use crate::guest::Guest;
 
 /// What a guest is told about its own end of the connection.
@@ -38,27 +41,39 @@ pub(super) fn start_connect(
         return Err(ErrorCode::InvalidState.into());
     }
     let asked = SocketAddr::from(address);
-    let Some(port) = guest.wasi.gate.serial_port_at(asked.ip()) else {
-        return guest.sockets().start_connect(socket, network, address);
+    let gate = &guest.wasi.gate;
+    if let Some(Tap::Recorder(recorder)) = &gate.grants().tap {
+        recorder.silence(&gate.device_at(asked));
+    }
+    let peer = match (&gate.grants().tap, gate.serial_port_at(asked.ip())) {
+        (Some(Tap::Player(player)), _) => Peer::Player(player.clone()),
+        (_, Some(port)) => Peer::Port(port),
+        _ => return guest.sockets().start_connect(socket, network, address),
     };
-    guest.wasi.serial_sockets.insert(socket.rep(), SerialSocket { address: asked, connecting: Some(port) });
+    guest.wasi.serial_sockets.insert(socket.rep(), SerialSocket { address: asked, connecting: Some(peer) });
     Ok(())
 }
 
 /// Opens the port of a socket in `serial_sockets`.
 pub(super) fn finish_connect(guest: &mut Guest, socket: &Resource<TcpSocket>) -> SocketResult<Streams> {
-    let port = guest.wasi.serial_sockets.get_mut(&socket.rep()).and_then(|serial| serial.connecting.take());
-    let line = match port.ok_or(ErrorCode::NotInProgress)?.connect() {
-        Ok(line) => line,
-        Err(error) => {
-            guest.wasi.serial_sockets.remove(&socket.rep());
-            guest.wasi.gate.fail_connection(&error.to_string());
-            return Err(ErrorCode::ConnectionRefused.into());
+    let (serial, gate) =
+        (guest.wasi.serial_sockets.get_mut(&socket.rep()).ok_or(ErrorCode::NotInProgress)?, &guest.wasi.gate);
+    let streams = match serial.connecting.take().ok_or(ErrorCode::NotInProgress)? {
+        Peer::Player(player) => player.connect(serial.address).map(|device| tap::played(player, device)),
+        Peer::Port(port) => {
+            port.connect().inspect_err(|error| gate.fail_connection(&error.to_string())).ok().map(|line| {
+                let stream = SerialStream { line, gate: Arc::clone(gate) };
+                (
+                    Box::new(Reader(stream.clone())) as DynInputStream,
+                    Box::new(Writer(stream)) as DynOutputStream,
+                )
+            })
         }
     };
-    let stream = SerialStream { line, gate: Arc::clone(&guest.wasi.gate) };
-    let input: DynInputStream = Box::new(Reader(stream.clone()));
-    let output: DynOutputStream = Box::new(Writer(stream));
+    let Some((input, output)) = streams else {
+        guest.wasi.serial_sockets.remove(&socket.rep());
+        return Err(ErrorCode::ConnectionRefused.into());
+    };
     Ok((guest.table.push_child(input, socket)?, guest.table.push_child(output, socket)?))
 }
 

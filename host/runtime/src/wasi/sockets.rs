@@ -1,6 +1,7 @@
 //! `wasi:sockets`: TCP to what was granted, names of what was granted, and no UDP. A guest can always make a socket.
 //! The refusal comes when it connects, and so can name the address.
 
+use inquisitor_net::conversation::Tap;
 use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::ip_name_lookup::{self, ResolveAddressStream};
 use wasmtime_wasi::p2::bindings::sockets::network::{self, ErrorCode, IpAddress, IpAddressFamily, Network};
@@ -62,7 +63,11 @@ impl ip_name_lookup::Host for Guest {
         network: Resource<Network>,
         name: String,
     ) -> SocketResult<Resource<ResolveAddressStream>> {
-        if let Some(address) = self.wasi.gate.serial_address(&name) {
+        let stand_in = match &self.wasi.gate.grants().tap {
+            Some(Tap::Player(player)) => Some(player.resolve(&name)),
+            _ => self.wasi.gate.serial_address(&name),
+        };
+        if let Some(address) = stand_in {
             // wasmtime resolves an address to itself, without asking a name server.
             return ip_name_lookup::Host::resolve_addresses(
                 &mut self.sockets(),
@@ -70,7 +75,8 @@ impl ip_name_lookup::Host for Guest {
                 address.to_string(),
             );
         }
-        if !self.wasi.gate.allows_lookup(&name) {
+        // An address is refused when the guest connects, so that the refusal can name the port.
+        if !self.wasi.gate.allows_lookup(&name) && name.parse::<std::net::IpAddr>().is_err() {
             self.wasi.gate.deny(&format!("lookup {name}"));
             return Err(ErrorCode::AccessDenied.into());
         }

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use inquisitor_folder::confine::FolderGrant;
+use inquisitor_net::conversation::Player;
 use inquisitor_net::serial::Port;
 use inquisitor_net::{Gate, Grants};
 use wasmtime_wasi::WasiCtx;
@@ -16,11 +17,16 @@ use super::socket_gate;
 /// Bytes of the headers of one request that a guest makes. They are held by the host.
 const MAX_HEADER_BYTES: usize = 16 << 10;
 
-/// A socket that the guest has connected to a serial port.
+/// A socket that the guest has connected to a serial port, or to a device of a recording.
 pub(super) struct SerialSocket {
     pub(super) address: SocketAddr,
-    /// The port, until the guest has finished connecting.
-    pub(super) connecting: Option<Arc<Port>>,
+    /// Until the guest has finished connecting.
+    pub(super) connecting: Option<Peer>,
+}
+
+pub(super) enum Peer {
+    Port(Arc<Port>),
+    Player(Arc<Player>),
 }
 
 /// The WASI state of one session.

@@ -100,7 +100,6 @@ async fn features_that_are_not_needed_are_off() {
         "(core module (memory 1 1 shared))",
         "(core module (memory i64 1))",
         "(core module (memory 1) (memory 1))",
-        "(core module (func $f return_call $f))",
     ] {
         let error = refused_wat(&empty_instrument(module)).await;
         assert!(

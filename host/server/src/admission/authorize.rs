@@ -12,7 +12,7 @@ use inquisitor_manifest::spec::{ReceiverKind, Route};
 use crate::app::App;
 use crate::clock::now;
 use crate::gate::policy::Address;
-use crate::gate::{Action, Permit, Principal, find_tenant, policy};
+use crate::gate::{Action, Permit, Principal, find_tenant, policy, signers};
 use crate::problem::Result;
 use crate::quota;
 use crate::saved::NamedReceiver;
@@ -133,6 +133,12 @@ pub(crate) async fn admit_addresses(
 /// What the tenant's policy and the operator of this host do not allow. The `saved` secrets are not the operator's.
 fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[String]) -> Vec<Obstacle> {
     let mut found = policy::violations(plan, &tenant.policy);
+    found.extend(signers::violations(
+        plan,
+        &app.conductor.registry(),
+        tenant,
+        &app.plugins.catalogue.everything(),
+    ));
     let stored = app.quotas.of(&tenant.name);
     found.extend(quota::obstacles(Usage { bytes: stored.bytes + bytes, ..stored }, tenant));
     if tenant.policy.plugins.is_some() || !tenant.policy.plugin_secrets.is_empty() {

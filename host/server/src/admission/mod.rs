@@ -8,6 +8,7 @@ pub(crate) mod alarms;
 mod authorize;
 mod files;
 pub(crate) mod keys;
+pub(crate) mod plugins;
 pub(crate) mod receivers;
 mod submit;
 mod takeover;

@@ -9,7 +9,7 @@ use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
 
 use super::files::SentFiles;
 use crate::app::{App, off_thread};
-use crate::gate::{Principal, find_tenant};
+use crate::gate::{Principal, find_tenant, signers};
 use crate::plugins::LOAD_TIMEOUT;
 use crate::problem::{Kind, Problem, Result};
 use crate::queries::inquiries::BroughtFile;
@@ -60,7 +60,11 @@ pub(crate) async fn validate(app: &Arc<App>, principal: &Principal, draft: Draft
     let compile = move || compile(&shared, &own, &draft);
     let (mut tenant, mut validated) =
         if is_slow { app.in_turn(principal, compile.clone()).await? } else { compile() }?;
-    if validated.diagnostics.has(Code::PluginNotLoaded) {
+    // `plugin install` may have added or replaced an interpreter while the host runs.
+    let catalogue = &app.plugins.catalogue;
+    let may_be_new =
+        validated.plan.is_none() || !validated.parsed.scripts(&catalogue.visible_to(&tenant)).is_empty();
+    if (may_be_new && catalogue.find_large()) || validated.diagnostics.has(Code::PluginNotLoaded) {
         app.plugins.load_large(timeout).await?;
         (tenant, validated) = app.in_turn(principal, compile).await??;
     }
@@ -99,12 +103,14 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, V
     let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
     let name = app.gate.tenant_of(principal, named)?;
     let registry = app.conductor.registry();
-    let allowed = &find_tenant(&registry, &name)?.policy.substrate_files;
+    let tenant = find_tenant(&registry, &name)?;
+    let allowed = &tenant.policy.substrate_files;
     let parsed = parsed.with_files(|folder| match draft.files.names_in(folder) {
         none if none.is_empty() => readable_files(folder, app.config.base_dir(), allowed),
         names => names,
     });
-    let validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name));
+    let mut validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name));
+    validated.plan.iter_mut().for_each(|plan| signers::name_in(plan, &registry, tenant));
     Ok((name, validated))
 }
 

@@ -36,6 +36,7 @@ pub(crate) async fn follow(app: Arc<App>) {
             () = follow_ledger(&app, &mut next), if leading => {}
             () = app.conductor.follow_executors(app.execution.engine.pool().as_ref()), if leading => {}
             () = app.execution.workers.lead(), if leading => {}
+            () = super::declared::plugins::follow(&app), if leading => {}
             () = notices::follow(&app), if leading => {}
         }
     }

@@ -15,6 +15,7 @@ mod principal;
 mod rates;
 mod refusals;
 mod session;
+pub(crate) mod signers;
 mod site;
 
 use std::sync::Arc;

@@ -39,7 +39,7 @@ pub(super) fn of(schema: &Map<String, Value>) -> Vec<Parameter> {
             name: cut(name, MAX_TEXT),
             accepts: if accepts.is_empty() { "any".to_owned() } else { cut(&accepts.join(" or "), MAX_TEXT) },
             is_required: required.is_some_and(|required| required.iter().any(|one| one == name)),
-            is_secret: property["writeOnly"] == true || property["format"] == "password",
+            is_secret: inquisitor_manifest::secret::is_marked(property),
             default: property
                 .get("default")
                 .filter(|value| !value.is_null())

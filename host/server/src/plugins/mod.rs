@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use crate::problem::{Kind, Problem, Result};
 use crate::ready::Readiness;
 
-pub use types::{Plugin, PluginCapability, PluginDetails, PluginQuantity, PluginSource};
+pub use types::{Outdated, Plugin, PluginCapability, PluginDetails, PluginQuantity, PluginSource};
 pub(crate) use uploads::Uploads;
 pub use uploads::{Upload, UploadStatus};
 
@@ -55,7 +55,8 @@ impl Plugins {
     /// # Errors
     /// 503 while one is being compiled, which takes a minute or two the first time.
     pub(crate) async fn load_large(&self, timeout: Duration) -> Result<()> {
-        let unloaded = self.loaded()?.unloaded();
+        self.loaded()?.find_large();
+        let unloaded = self.catalogue.unloaded();
         if unloaded.is_empty() {
             return Ok(());
         }

@@ -1,9 +1,12 @@
 //! Plugins as clients see them.
 
+use inquisitor_conductor::Registry;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_runtime::Capability;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::gate::signers;
 
 pub use inquisitor_runtime::Quantity as PluginQuantity;
 
@@ -48,6 +51,32 @@ pub struct Plugin {
     /// Id of the key that uploaded it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uploaded_by: Option<String>,
+    /// Where in a registry it came from, with the digest of its OCI manifest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// Those of the policy's `signers` who have signed it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub signers: Vec<String>,
+    /// In the answer to an upload: the running inquiries that use an older version.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outdated: Vec<Outdated>,
+}
+
+/// A continuous inquiry that uses an older version of a plugin.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Outdated {
+    /// Its id.
+    pub inquiry: String,
+    /// Its name.
+    pub name: String,
+    /// The version that it uses.
+    pub version: String,
+    /// After a rollout: the inquiry that has taken over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub successor: Option<String>,
+    /// After a rollout: why it keeps its version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
 }
 
 /// Access that a plugin would like.
@@ -83,8 +112,8 @@ pub struct PluginDetails {
 
 impl Plugin {
     /// Describe an installed plugin. For one that ships with the host this reads its file's size, so do not call it on async
-    /// threads.
-    pub(crate) fn of(installed: &Installed) -> Self {
+    /// threads. `sees` is the tenant whose policy names the signers.
+    pub(crate) fn of(installed: &Installed, registry: &Registry, sees: Option<&str>) -> Self {
         let description = installed.plugin.description();
         let (source, tenant, size, uploaded, by) = match &installed.source {
             Source::BuiltIn(built_in) => {
@@ -100,7 +129,16 @@ impl Plugin {
                 (PluginSource::Uploaded, tenant.clone(), Some(*size), Some(uploaded), Some(by))
             }
         };
+        let pulled = registry
+            .plugins()
+            .find(|one| one.digest == installed.info.digest && one.tenant == tenant)
+            .and_then(|one| one.pulled.as_ref());
         Self {
+            reference: pulled.map(|pulled| format!("{}@{}", pulled.reference, pulled.manifest)),
+            signers: pulled
+                .map(|pulled| signers::known(registry, sees.or(tenant.as_deref()), pulled))
+                .unwrap_or_default(),
+            outdated: Vec::new(),
             name: description.name.clone(),
             version: description.version.clone(),
             digest: installed.plugin.digest().to_owned(),

@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use inquisitor_conductor::{InquiryFilter, Summary, SummaryStage};
 use inquisitor_manifest::plan::{Action as StepAction, Plan};
+use semver::Version;
 
-use super::inquiries;
 use super::plan::from_plan;
+use super::{inquiries, watches};
 use crate::app::App;
 use crate::gate::{Action, Principal};
+use crate::plugins::{Outdated, Plugin};
 use crate::problem::Result;
 
 /// The latest inquiries that are looked at, beside the running ones.
@@ -95,4 +97,29 @@ fn steps_by_plugin(Plan { instruments, steps, .. }: Plan) -> BTreeMap<String, Ve
         }
     }
     by_plugin
+}
+
+/// The continuous inquiries that run an older version of a plugin, and could have this one. A key that may not read inquiries gets none.
+pub(crate) async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Result<Vec<Outdated>> {
+    let mut found = Vec::new();
+    if !principal.may(Action::InquiryRead) {
+        return Ok(found);
+    }
+    for Summary { id, name, .. } in
+        watches::running(app, principal.sees().or(plugin.tenant.as_deref())).await?
+    {
+        let mut used = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default().into_values();
+        let older = used.find(|one| {
+            one.plugin == plugin.name
+                && Version::parse(&one.version).ok() < Version::parse(&plugin.version).ok()
+        });
+        found.extend(older.map(|one| Outdated {
+            inquiry: id,
+            name,
+            version: one.version,
+            successor: None,
+            error: None,
+        }));
+    }
+    Ok(found)
 }

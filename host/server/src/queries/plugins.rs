@@ -49,6 +49,7 @@ pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> 
     // An error does not matter: `loading` lists what is still being compiled.
     let _ = app.plugins.load_large(LOAD_TIMEOUT).await;
     let (installed, loading) = (app.plugins.loaded()?.installed(), app.plugins.loaded()?.unloaded());
+    let registry = app.conductor.registry();
     let page = off_thread(move || {
         let mut found: Vec<(Position, &Installed)> = installed
             .iter()
@@ -57,8 +58,12 @@ pub(crate) async fn list(app: &App, principal: &Principal, query: ListQuery) -> 
             .filter(|(position, _)| after.as_ref().is_none_or(|after| position > after))
             .collect();
         found.sort_by(|(a, _), (b, _)| a.cmp(b));
-        let Page { items, next } =
-            page::of(&found, limit, |(_, one)| Plugin::of(one), |(position, _)| cursor_of(position));
+        let Page { items, next } = page::of(
+            &found,
+            limit,
+            |(_, one)| Plugin::of(one, &registry, sees.as_deref()),
+            |(position, _)| cursor_of(position),
+        );
         PluginPage { items, next, loading }
     });
     page.await
@@ -70,7 +75,12 @@ pub(crate) async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>
     let _ = app.plugins.load_large(std::time::Duration::ZERO).await;
     let (mut installed, loading) = (app.plugins.loaded()?.installed(), app.plugins.loaded()?.unloaded());
     installed.retain(|one| is_visible(one, principal.sees()));
-    Ok((off_thread(move || installed.iter().map(Plugin::of).collect()).await?, loading))
+    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
+    Ok((
+        off_thread(move || installed.iter().map(|one| Plugin::of(one, &registry, sees.as_deref())).collect())
+            .await?,
+        loading,
+    ))
 }
 
 /// The tenant that a request names, or else the principal's own. `None` stands for all tenants.
@@ -131,10 +141,11 @@ pub(crate) async fn details(
     tenant: Option<&str>,
 ) -> Result<PluginDetails> {
     let installed = readable(app, principal, reference, tenant).await?;
+    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
     let details = off_thread(move || {
         let description = installed.plugin.description();
         PluginDetails {
-            plugin: Plugin::of(&installed),
+            plugin: Plugin::of(&installed, &registry, sees.as_deref()),
             parameters: description.parameters_schema.clone(),
             step_parameters: description.step_parameters_schema.clone(),
             calibrates: description.lifecycle.calibrate,

@@ -117,6 +117,7 @@ async fn a_manifest_waits_for_an_uploaded_plugin_that_this_member_has_not_loaded
         tenant: None,
         uploaded_by: "test".to_owned(),
         uploaded: 0,
+        pulled: None,
     });
     assert_eq!(
         host.conductor.propose(Command::InstallPlugin { plugin, at: 0 }).await.unwrap(),

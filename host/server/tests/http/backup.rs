@@ -52,6 +52,7 @@ async fn one_backup_is_made_at_a_time() {
         tenant: None,
         uploaded_by: "test".into(),
         uploaded: 1,
+        pulled: None,
     };
     let command = inquisitor_journal::Command::InstallPlugin { plugin: Box::new(plugin), at: 1 };
     inquisitor_journal::Journal::propose(&*host.conductor, command).await.unwrap();

@@ -140,7 +140,7 @@ impl Setup {
         Parts {
             conductor: Arc::new(conductor),
             runtime,
-            plugins: PluginFiles { files, built_in: &[], folders: self.folders.clone() },
+            plugins: PluginFiles { files, folders: self.folders.clone(), ..PluginFiles::default() },
             executor: ExecutorConfig::new("test"),
             data_dir,
             on_listening: None,

@@ -1,5 +1,5 @@
 """The component's own description, from what the builder found in pyproject.toml. The builder names this module to
-componentize-py, which runs it once: only what is imported then is in the component."""
+componentize-py, which runs it once and keeps a snapshot of its memory."""
 
 import logging
 import os
@@ -10,6 +10,7 @@ import event_loop
 import no_tls
 import time_zones
 import wasi_http
+from inquisitor._sandbox import files, libraries, offline, stand_ins
 from wit_world import exports
 from wit_world.exports import metadata
 
@@ -28,14 +29,29 @@ time_zones.install()
 wasi_http.install()
 sys.modules["ssl"] = no_tls
 
-import inquisitor_about as about  # noqa: E402  Written by the builder; imports the author's module.
+import inquisitor_about as about  # noqa: E402  Written by the builder.
+
+# componentize-py numbers the folders that the builder gives it.
+PROJECT, PACKAGES = "/2", "/3"
+
+files.install()
+files.include_project(PROJECT, about.FILES)
+libraries.install()
+offline.install()
+stand_ins.install(PACKAGES, about.COMPILED)
+with offline.importing():
+    about.module = import_module(about.MODULE)
+    for name in about.MODULES:
+        try:
+            import_module(name)
+        except Exception as error:
+            print(f"note: the component has no `{name}`, for it cannot be imported here: {error!r}", file=sys.stderr)
+
 from instrument import HostLog  # noqa: E402
 
-for name in about.MODULES:
-    try:
-        import_module(name)
-    except Exception as error:
-        print(f"note: the component has no `{name}`, for it cannot be imported here: {error!r}", file=sys.stderr)
+for folder in (PACKAGES, os.path.dirname(logging.__path__[0])):
+    files.include_libraries(folder)
+sys.dont_write_bytecode = True
 
 logging.basicConfig(level=logging.INFO, format="%(message)s", handlers=[HostLog()])
 

@@ -23,6 +23,9 @@ class SSLContext:
 
 
 create_default_context = _create_default_https_context = SSLContext
+OPENSSL_VERSION = "OpenSSL is not here: the host speaks TLS"
+OPENSSL_VERSION_INFO = (3, 0, 0, 0, 0)
+"""Libraries refuse to be imported with a version that is older than the host's TLS."""
 
 
 def __getattr__(name: str) -> Any:

@@ -64,6 +64,9 @@ MAX_STEPS: {{ int .Values.api.maxStepsOnMembers | quote }}
 {{- if or .image .existingClaim .existingConfigMap }}
 INQUISITOR_PLUGIN_DIR: "/usr/local/lib/inquisitor/plugins:/app/plugins"
 {{- end }}
+{{- if .pullSecret }}
+DOCKER_CONFIG: /app/registries
+{{- end }}
 {{- end }}
 {{- if .Values.raft.tls.existingSecret }}
 RAFT_TLS_CA: "/app/raft-tls/ca.crt"

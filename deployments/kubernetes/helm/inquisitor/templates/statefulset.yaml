@@ -64,6 +64,12 @@ spec:
         - name: inquisitor
           {{- include "inquisitor.containerBasics" . | nindent 10 }}
           command: [/usr/local/bin/inquisitor, serve]
+          {{- with .Values.plugins.references }}
+          args:
+            {{- range . }}
+            - {{ printf "--plugin=%s" . | quote }}
+            {{- end }}
+          {{- end }}
           ports:
             - name: http
               containerPort: 8000
@@ -108,6 +114,11 @@ spec:
               mountPath: /app/plugins
               readOnly: true
             {{- end }}
+            {{- if .pullSecret }}
+            - name: registries
+              mountPath: /app/registries
+              readOnly: true
+            {{- end }}
             {{- end }}
             {{- if .Values.raft.tls.existingSecret }}
             - name: raft-tls
@@ -122,6 +133,13 @@ spec:
         {{- with .Values.plugins }}
         {{- if or .image .existingClaim .existingConfigMap }}
         {{- include "inquisitor.volume" (dict "name" "plugins" "source" .) | nindent 8 }}
+        {{- end }}
+        {{- with .pullSecret }}
+        - name: registries
+          secret:
+            secretName: {{ . | quote }}
+            defaultMode: 0440
+            items: [{key: .dockerconfigjson, path: config.json}]
         {{- end }}
         {{- end }}
         {{- with .Values.raft.tls.existingSecret }}

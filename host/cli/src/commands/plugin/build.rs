@@ -4,37 +4,20 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_component_build::Python;
+use inquisitor_component_build::{Python, typescript, write_if_changed};
+use inquisitor_runtime::label;
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::args::Global;
-use crate::args::plugin::PluginBuild;
+use crate::args::plugin::{Language, PluginBuild};
 use crate::print;
 
 /// Cargo profile of components, which the template sets up for size.
 const PROFILE: &str = "release";
 
 pub(crate) fn run(global: &Global, args: &PluginBuild) -> anyhow::Result<ExitCode> {
-    let target = match std::env::var_os("CARGO_TARGET_DIR") {
-        Some(folder) => std::path::absolute(folder).context("CARGO_TARGET_DIR")?,
-        None => args.dir.join("target"),
-    };
-    let is_python = !args.dir.join("Cargo.toml").is_file() && args.dir.join("pyproject.toml").is_file();
-    let out = match &args.out {
-        Some(out) => out.clone(),
-        None => target.join(format!("{}.wasm", package_name(&args.dir, is_python)?)),
-    };
-    let bytes = if is_python {
-        let python = Python::prepare(&target)?;
-        python.build(&args.dir, &out)?;
-        std::fs::read(&out).with_context(|| format!("cannot read {}", out.display()))?
-    } else {
-        let components = target.join("components");
-        inquisitor_component_build::build_to_file(&args.dir, &components, PROFILE, &out, &mut |line| {
-            print::note(line);
-        })?
-    };
+    let (out, bytes) = Project::find(&args.dir)?.build(args.out.clone())?;
     let path = shown(&out);
     let digest = inquisitor_manifest::digest(&bytes);
     let document = json!({ "path": path.display().to_string(), "size": bytes.len(), "digest": digest });
@@ -54,15 +37,75 @@ struct ProjectFile {
 #[derive(Deserialize)]
 struct Package {
     name: String,
+    /// A crate may take it from its workspace.
+    #[serde(default)]
+    version: serde_json::Value,
 }
 
-fn package_name(dir: &Path, is_python: bool) -> anyhow::Result<String> {
-    let file = dir.join(if is_python { "pyproject.toml" } else { "Cargo.toml" });
-    let text = std::fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
-    let manifest: ProjectFile =
-        toml::from_str(&text).with_context(|| format!("{} is not valid", file.display()))?;
-    let package = manifest.package.with_context(|| format!("{} names no package", file.display()))?;
-    Ok(package.name)
+/// The folder of an instrument.
+#[derive(Clone)]
+pub(super) struct Project {
+    dir: PathBuf,
+    pub(super) language: Language,
+    /// The file that names it.
+    file: PathBuf,
+    pub(super) target: PathBuf,
+}
+
+impl Project {
+    pub(super) fn find(dir: &Path) -> anyhow::Result<Self> {
+        let files = [
+            ("Cargo.toml", Language::Rust),
+            ("pyproject.toml", Language::Python),
+            ("package.json", Language::Typescript),
+        ];
+        let (file, language) = files.into_iter().find(|(file, _)| dir.join(file).is_file()).with_context(|| {
+            format!("{} has no Cargo.toml, pyproject.toml or package.json; `inquisitor plugin new` starts a project", dir.display())
+        })?;
+        let target = match std::env::var_os("CARGO_TARGET_DIR") {
+            Some(folder) => std::path::absolute(folder).context("CARGO_TARGET_DIR")?,
+            None => dir.join("target"),
+        };
+        Ok(Self { dir: dir.to_owned(), language, file: dir.join(file), target })
+    }
+
+    fn package(&self) -> anyhow::Result<Package> {
+        let text = std::fs::read_to_string(&self.file)?;
+        match self.language {
+            Language::Typescript => Ok(serde_json::from_str(&text)?),
+            _ => toml::from_str::<ProjectFile>(&text)?.package.context("it names no package"),
+        }
+    }
+
+    /// The component's file and its bytes.
+    pub(super) fn build(&self, out: Option<PathBuf>) -> anyhow::Result<(PathBuf, Vec<u8>)> {
+        let Package { name, version } =
+            self.package().with_context(|| format!("cannot use {}", self.file.display()))?;
+        let (out, work) =
+            (out.unwrap_or_else(|| self.target.join(format!("{name}.wasm"))), self.target.join("components"));
+        let unlabelled = work.join(format!("{name}.wasm"));
+        std::fs::create_dir_all(&work).with_context(|| format!("cannot make {}", work.display()))?;
+        match self.language {
+            // A crate gets no label, because its code decides the name. A host compiles it in a moment.
+            Language::Rust => {
+                let bytes = inquisitor_component_build::build_to_file(
+                    &self.dir,
+                    &work,
+                    PROFILE,
+                    &out,
+                    &mut print::note,
+                )?;
+                return Ok((out, bytes));
+            }
+            Language::Python => drop(Python::prepare(&self.target)?.build(&self.dir, &unlabelled)?),
+            Language::Typescript => typescript::build(&self.dir, &unlabelled)?,
+        }
+        let mut bytes =
+            std::fs::read(&unlabelled).with_context(|| format!("cannot read {}", unlabelled.display()))?;
+        label::append(&mut bytes, &name, version.as_str().unwrap_or_default());
+        write_if_changed(&out, &bytes)?;
+        Ok((out, bytes))
+    }
 }
 
 /// The path without a leading `./`, which comes from the default folder.

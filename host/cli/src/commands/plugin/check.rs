@@ -3,20 +3,19 @@
 use std::fmt::Write as _;
 use std::process::ExitCode;
 
-use inquisitor_executor::catalogue::read_component;
 use inquisitor_runtime::{CheckReport, Severity};
 
 use crate::args::Global;
 use crate::args::plugin::PluginCheck;
 use crate::settings::Settings;
-use crate::{exit, host, print};
+use crate::{exit, host, print, shipped};
 
 pub(crate) async fn run(
     global: &Global,
     settings: &Settings,
     args: &PluginCheck,
 ) -> anyhow::Result<ExitCode> {
-    let bytes = read_component(&args.file).map_err(anyhow::Error::msg)?;
+    let bytes = shipped::component(&args.file).await?;
     let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
     let report = runtime.check(&bytes).await;
     print::result(global.output, &report, || text(&report))?;

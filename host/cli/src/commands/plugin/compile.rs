@@ -3,16 +3,15 @@
 use std::process::ExitCode;
 
 use anyhow::{Context as _, anyhow};
-use inquisitor_executor::catalogue::read_component;
 
 use crate::args::plugin::PluginCompile;
-use crate::print;
+use crate::{print, shipped};
 
-pub(crate) fn run(args: &PluginCompile) -> anyhow::Result<ExitCode> {
+pub(crate) async fn run(args: &PluginCompile) -> anyhow::Result<ExitCode> {
     std::fs::create_dir_all(&args.out)
         .with_context(|| format!("cannot make the folder {}", args.out.display()))?;
     for file in &args.files {
-        let component = read_component(file).map_err(anyhow::Error::msg)?;
+        let component = shipped::component(file).await?;
         let (name, code) = inquisitor_runtime::compile_ahead(&component)
             .map_err(|message| anyhow!("{} does not compile: {message}", file.display()))?;
         let path = args.out.join(name);

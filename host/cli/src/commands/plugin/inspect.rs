@@ -24,7 +24,7 @@ pub(crate) async fn run(
     settings: &Settings,
     args: &PluginInspect,
 ) -> anyhow::Result<ExitCode> {
-    let bytes = shipped::component(&args.file)?;
+    let bytes = shipped::component(&args.file).await?;
     let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
     let plugin = runtime.load(&bytes).await?;
     let document =

@@ -1,6 +1,7 @@
 //! `inquisitor plugin install`: builds a plugin from the sources in this binary, and puts it where the binary finds it.
 
 use std::process::ExitCode;
+use std::time::Instant;
 
 use anyhow::Context as _;
 use inquisitor_component_build::{PYTHON_PLUGIN, Python, write_if_changed};
@@ -33,16 +34,23 @@ pub(crate) async fn run(
     })?;
     let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
 
-    print::note(&format!("building {name}; this downloads packages with pip and takes a minute"));
+    let began = Instant::now();
+    let step = |number: u8, what: &str| {
+        print::note(&format!("[{number}/3, {} s] {what}", began.elapsed().as_secs()));
+    };
+    step(1, "downloading the builder with pip");
     let work = tempfile::tempdir().context("cannot make a temporary folder")?;
     let (project, built) = (work.path().join(name), work.path().join("built.wasm"));
     for (path, text) in sources {
         write_if_changed(&project.join(path), text.as_bytes())?;
     }
-    Python::prepare(work.path())?.build(&project, &built)?;
+    let python = Python::prepare(work.path())?;
+    step(2, "building the component, for about half a minute");
+    python.build(&project, &built)?;
+    step(3, "compiling it for this machine, for about a minute");
     let bytes = read_component(&built).map_err(anyhow::Error::msg)?;
     // Loading checks the component before it replaces an installed one, and fills the cache for the first run.
-    let plugin = host::compiling(name, runtime.load(&bytes)).await?;
+    let plugin = runtime.load(&bytes).await?;
     write_if_changed(&file, &bytes)?;
 
     let (path, version) = (file.display().to_string(), &plugin.description().version);

@@ -2,13 +2,19 @@
 
 mod build;
 mod call;
+mod callable;
 mod check;
 mod compile;
+mod dev;
 mod inspect;
 mod install;
 mod list;
 mod new;
+mod outcome;
+mod publish;
 mod push;
+mod recording;
+mod test;
 
 use std::process::ExitCode;
 
@@ -29,7 +35,13 @@ pub(crate) fn run(
         Plugin::Build(args) => build::run(global, args),
         Plugin::Install(args) => block_on(install::run(global, settings, args))?,
         Plugin::Check(args) => block_on(check::run(global, settings, args))?,
-        Plugin::Compile(args) => compile::run(args),
+        Plugin::Compile(args) => block_on(compile::run(args))?,
+        Plugin::Dev(args) => block_on(dev::run(global, settings, remote, args))?,
+        Plugin::Test(args) => block_on(test::run(global, settings, args))?,
+        Plugin::Publish(args) => block_on(publish::run(global, settings, args))?,
+        Plugin::Rollout { reference, tenant } => {
+            block_on(push::roll_out(global, settings, remote, reference, tenant.clone()))?
+        }
         Plugin::Inspect(args) => block_on(inspect::run(global, settings, args))?,
         Plugin::Call(args) => block_on(call::run(global, settings, args))?,
         Plugin::List(args) if remote.is_named() => block_on(push::list(global, settings, remote, args))?,

@@ -4,60 +4,66 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use inquisitor_component_build::{PYTHON_SDK, RUST_SDK};
+use inquisitor_component_build::{PYTHON_SDK, RUST_SDK, template, typescript};
 use serde_json::json;
 use toml::Table;
 
 use crate::args::Global;
-use crate::args::plugin::{Language, PluginNew};
+use crate::args::plugin::{Language, PluginNew, Template};
 use crate::print;
-
-/// The template's files: path and content. Their `.template` ending keeps cargo from building them in this repository.
-const TEMPLATE: &[(&str, &str)] = &[
-    ("Cargo.toml", include_str!("../../../../../sdk/rust/template/Cargo.toml.template")),
-    ("src/lib.rs", include_str!("../../../../../sdk/rust/template/src/lib.rs.template")),
-    ("README.md", include_str!("../../../../../sdk/rust/template/README.md.template")),
-    (".gitignore", include_str!("../../../../../sdk/rust/template/gitignore.template")),
-];
-
-/// The template for Python. Contains the SDK, because editors and pytest cannot get it anywhere else.
-const PYTHON_TEMPLATE: &[(&str, &str)] = &[
-    ("pyproject.toml", include_str!("../../../../../sdk/python/template/pyproject.toml.template")),
-    ("probe.py", include_str!("../../../../../sdk/python/template/probe.py.template")),
-    ("tests/test_probe.py", include_str!("../../../../../sdk/python/template/tests/test_probe.py.template")),
-    ("README.md", include_str!("../../../../../sdk/python/template/README.md.template")),
-    (".gitignore", include_str!("../../../../../sdk/python/template/gitignore.template")),
-];
 
 /// Longest name of an instrument, as the contract has it.
 const MAX_NAME: usize = 64;
 
 pub(crate) fn run(global: &Global, args: &PluginNew) -> anyhow::Result<ExitCode> {
-    let is_python = args.language == Language::Python;
-    check_name(&args.name, if is_python { "" } else { RESERVED })?;
+    check_name(&args.name, if args.language == Language::Rust { RESERVED } else { "" })?;
     let parent = args.path.clone().unwrap_or_else(|| PathBuf::from("."));
     let folder = parent.join(&args.name);
     if folder.exists() {
         bail!("{} exists already", folder.display());
     }
-    let files: Vec<(&str, String)> = if is_python {
-        let own = PYTHON_TEMPLATE.iter().map(|(name, text)| (*name, text.replace("{{name}}", &args.name)));
-        own.chain(PYTHON_SDK.iter().map(|(name, text)| (*name, (*text).to_owned()))).collect()
-    } else {
-        let path = match &args.sdk {
-            Some(folder) => checked_sdk(folder)?,
-            None => "sdk/rust".to_owned(),
-        };
-        let dependency = format!("inquisitor-sdk = {{ path = {} }}", toml::Value::String(path));
-        let fill = |text: &str| text.replace("{{name}}", &args.name).replace("{{sdk}}", &dependency);
-        let mut files: Vec<(&str, String)> =
-            TEMPLATE.iter().map(|(name, text)| (*name, fill(text))).collect();
-        if args.sdk.is_none() {
-            files.push(("sdk/rust/Cargo.toml", sdk_manifest()?));
-            files.extend(RUST_SDK.iter().map(|(name, text)| (*name, (*text).to_owned())));
-        }
-        files
+    let [language, source, test, simulator] = match args.language {
+        Language::Rust => ["rust", "src/lib.rs", "cargo test", "cargo run --example simulator"],
+        Language::Python => ["python", "probe.py", "python3 -m pytest", "python3 simulator.py"],
+        Language::Typescript => ["typescript", "probe.ts", "npm install && npm test", "node simulator.mjs"],
     };
+    let (kind, next) = match args.template {
+        Template::Device => {
+            ("device", format!("{simulator} &\n  inquisitor plugin dev --allow-tcp 127.0.0.1:5025"))
+        }
+        Template::Table => ("table", "inquisitor plugin build".to_owned()),
+    };
+    // Each project has a copy of its SDK, because editors and tests cannot get it anywhere else.
+    let (manifest, mut sdk_path) = (sdk_manifest()?, "sdk/rust".to_owned());
+    let owned = |files: &[(&str, &'static str)]| {
+        Vec::from_iter(files.iter().map(|(name, text)| ((*name).to_owned(), *text)))
+    };
+    let sdk: Vec<(String, &str)> = match (args.language, &args.sdk) {
+        (Language::Rust, Some(folder)) => {
+            sdk_path = checked_sdk(folder)?;
+            Vec::new()
+        }
+        (Language::Rust, None) => {
+            [owned(RUST_SDK), vec![("sdk/rust/Cargo.toml".to_owned(), manifest.as_str())]].concat()
+        }
+        (Language::Python, _) => owned(PYTHON_SDK),
+        (Language::Typescript, _) => typescript::sdk(),
+    };
+    let dependency = format!("inquisitor-sdk = {{ path = {} }}", toml::Value::String(sdk_path));
+    let values = [
+        ("{{name}}", args.name.as_str()),
+        ("{{sdk}}", &dependency),
+        ("{{source}}", source),
+        ("{{test}}", test),
+        ("{{simulator}}", simulator),
+    ];
+    let filled = |(name, text): (String, &str)| {
+        (name, values.iter().fold(text.to_owned(), |text, (mark, value)| text.replace(mark, value)))
+    };
+    let files = template(language, kind)
+        .into_iter()
+        .map(filled)
+        .chain(sdk.into_iter().map(|(name, text)| (name, text.to_owned())));
     for (name, text) in files {
         let file = folder.join(name);
         let written =
@@ -65,9 +71,8 @@ pub(crate) fn run(global: &Global, args: &PluginNew) -> anyhow::Result<ExitCode>
         written.with_context(|| format!("cannot write {}", file.display()))?;
     }
     let path = folder.display().to_string();
-    let test = if is_python { "python3 -m pytest" } else { "cargo test" };
     print::result(global.output, &json!({ "name": args.name, "path": path }), || {
-        Ok(format!("made {path}\n\nNext:\n  cd {path}\n  {test}\n  inquisitor plugin build"))
+        Ok(format!("made {path}\n\nNext:\n  cd {path}\n  {test}\n  {next}"))
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,11 +1,13 @@
-//! `inquisitor plugin push`, `rm`, and `list` for a host.
+//! `inquisitor plugin push`, `rollout`, `rm`, and `list` for a host.
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
-use inquisitor_server::api::plugins::{Plugin, PluginSource};
+use inquisitor_registry::Login;
+use inquisitor_report::printable;
+use inquisitor_server::api::plugins::{Outdated, Plugin, PluginSource, Rollout};
 use inquisitor_server::api::uploads::Upload;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderName};
 use reqwest::{Method, StatusCode};
@@ -13,11 +15,11 @@ use reqwest::{Method, StatusCode};
 use crate::args::Global;
 use crate::args::plugin::{PluginList, PluginPush};
 use crate::args::remote::Remote;
-use crate::client::Client;
-use crate::print;
+use crate::client::{Answer, Client, Request};
 use crate::progress::{of_bytes, style};
 use crate::settings::Settings;
 use crate::table::Table;
+use crate::{exit, host, print, registry};
 
 /// Time limit of an upload, including compiling on the host.
 const PATIENCE: Duration = Duration::from_secs(1800);
@@ -34,30 +36,32 @@ pub(crate) async fn push(
     if args.replace {
         query.push(("replace", "true".to_owned()));
     }
-    let cannot_read = || format!("cannot read {}", args.file.display());
-    let file = tokio::fs::File::open(&args.file).await.with_context(cannot_read)?;
-    let length = file.metadata().await.with_context(cannot_read)?.len();
+    let reference = registry::reference(&args.file)?;
+    query.extend(reference.iter().map(|reference| ("from", reference.to_string())));
     // A host that still loads its plugins refuses uploads, which cannot be retried. So first retry this request until
     // it is ready.
     client.answer(&client.request(Method::GET, &["v1", "plugins"], &[("limit", "1".to_owned())])?).await?;
-    let mut request = client
-        .request(Method::POST, &["v1", "plugins"], &query)?
-        .header(CONTENT_TYPE, "application/wasm")?
-        .header(CONTENT_LENGTH, &length.to_string())?;
+    let mut request = client.request(Method::POST, &["v1", "plugins"], &query)?;
     if args.in_background {
         request = request.header(HeaderName::from_static("prefer"), "respond-async")?;
     }
-    let bar = of_bytes(&args.file, length, args.quiet);
-    let counting = bar.clone();
-    let pieces = tokio_util::io::ReaderStream::new(file).inspect_ok(move |piece| {
-        counting.inc(piece.len() as u64);
-        if counting.position() >= length {
-            counting.set_style(style("{spinner} {prefix}  sent; the host checks and compiles it  {elapsed}"));
-            counting.enable_steady_tick(Duration::from_millis(100));
-        }
-    });
-    let answer = client.upload(request, reqwest::Body::wrap_stream(pieces), PATIENCE).await;
-    bar.finish_and_clear();
+    if args.with_login {
+        let login = Login::stored(
+            reference.as_ref().context("--with-login needs a reference, as oci://REGISTRY/NAME:TAG")?,
+        )
+        .await?;
+        let login = login.context("there is no login for this registry; store one with `docker login`")?;
+        request = request.header(HeaderName::from_static("registry-authorization"), &login.basic())?;
+    }
+    let answer = match reference {
+        Some(_) => host::noting_if_slow(
+            "note: the host pulls and compiles it",
+            client.upload(request, "".into(), PATIENCE),
+        )
+        .await
+        .map_err(Into::into),
+        None => send_file(&client, request, args).await,
+    };
     let answer = answer.with_context(|| format!("cannot install {}", args.file.display()))?;
     if answer.status == StatusCode::ACCEPTED {
         let upload: Upload = answer.typed()?;
@@ -75,9 +79,77 @@ pub(crate) async fn push(
     print::result(global.output, &answer.value, || {
         let whose =
             plugin.tenant.as_deref().map_or("everybody".to_owned(), |tenant| format!("tenant {tenant}"));
-        Ok(format!("{} {} {what} for {whose} (sha256:{})", plugin.name, plugin.version, plugin.digest))
+        let mut text =
+            format!("{} {} {what} for {whose} (sha256:{})\n", plugin.name, plugin.version, plugin.digest);
+        text.extend(plugin.reference.iter().map(|reference| format!("  from {}\n", printable(reference))));
+        text.extend(plugin.signers.iter().map(|signer| format!("  signed by {}\n", printable(signer))));
+        if !plugin.outdated.is_empty() {
+            let tenant = args.tenant.as_ref().map(|tenant| format!(" --tenant {tenant}")).unwrap_or_default();
+            text += &format!(
+                "\n{}\nTo move them: inquisitor plugin rollout {}@{}{tenant}",
+                users(&plugin.outdated),
+                plugin.name,
+                plugin.version
+            );
+        }
+        Ok(text)
     })?;
     Ok(ExitCode::SUCCESS)
+}
+
+async fn send_file(client: &Client, request: Request, args: &PluginPush) -> anyhow::Result<Answer> {
+    let cannot_read = || format!("cannot read {}", args.file.display());
+    let file = tokio::fs::File::open(&args.file).await.with_context(cannot_read)?;
+    let length = file.metadata().await.with_context(cannot_read)?.len();
+    let request =
+        request.header(CONTENT_TYPE, "application/wasm")?.header(CONTENT_LENGTH, &length.to_string())?;
+    let bar = of_bytes(&args.file, length, args.quiet);
+    let counting = bar.clone();
+    let pieces = tokio_util::io::ReaderStream::new(file).inspect_ok(move |piece| {
+        counting.inc(piece.len() as u64);
+        if counting.position() >= length {
+            counting.set_style(style("{spinner} {prefix}  sent; the host checks and compiles it  {elapsed}"));
+            counting.enable_steady_tick(Duration::from_millis(100));
+        }
+    });
+    let answer = client.upload(request, reqwest::Body::wrap_stream(pieces), PATIENCE).await;
+    bar.finish_and_clear();
+    Ok(answer?)
+}
+
+pub(crate) async fn roll_out(
+    global: &Global,
+    settings: &Settings,
+    remote: &Remote,
+    reference: &str,
+    tenant: Option<String>,
+) -> anyhow::Result<ExitCode> {
+    let (client, query) =
+        (Client::new(remote, settings)?, Vec::from_iter(tenant.map(|tenant| ("tenant", tenant))));
+    let answer = client
+        .answer(&client.request(Method::POST, &["v1", "plugins", reference, "rollout"], &query)?)
+        .await?;
+    let Rollout { items } = answer.typed()?;
+    print::result(global.output, &answer.value, || Ok(users(&items)))?;
+    Ok(if items.iter().all(|one| one.error.is_none()) {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::from(exit::ERROR)
+    })
+}
+
+fn users(all: &[Outdated]) -> String {
+    let line = |Outdated { inquiry, name, version, successor, error }: &Outdated| match (successor, error) {
+        (Some(successor), _) => {
+            format!("{name} has moved from {version}, and goes on as inquiry {successor}")
+        }
+        (_, Some(why)) => format!("{name} ({inquiry}) stays on {version}: {why}"),
+        _ => format!("{name} ({inquiry}) still runs {version}"),
+    };
+    let lines = all.iter().map(|one| printable(&line(one)).to_string());
+    lines
+        .reduce(|all, next| format!("{all}\n{next}"))
+        .unwrap_or("no running inquiry uses an older version".to_owned())
 }
 
 pub(crate) async fn remove(

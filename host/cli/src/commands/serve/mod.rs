@@ -49,7 +49,14 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         return Ok(ExitCode::SUCCESS);
     }
     let worker_credentials = cluster::worker_credentials(&mut effective)?;
-    let mut server = ServerConfig { worker_credentials, is_data_ephemeral, ..config::server(&effective)? };
+    let pulled_plugins = args
+        .sources
+        .plugin
+        .iter()
+        .filter_map(|file| crate::registry::reference(file).transpose())
+        .collect::<Result<_, _>>()?;
+    let mut server =
+        ServerConfig { pulled_plugins, worker_credentials, is_data_ephemeral, ..config::server(&effective)? };
     // The ports outlive a restart within this process, so that they are not opened twice.
     let serial_ports = Ports::new(effective.serial_port.iter().cloned())?;
     if !is_worker {
@@ -57,7 +64,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
     }
 
     let mut signals = Signals::new().context("cannot listen for signals")?;
-    let runtime = host::runtime(None, &effective)?;
+    let runtime = Runtime::new(host::runtime_config(None, &effective))?;
     let address_file = effective.address_file.clone().map(AddressFile);
     let (stop, stopping) = watch::channel(false);
     let watching = tokio::spawn(async move {
@@ -187,13 +194,15 @@ fn on_listening(
 
 /// Where the plugins are. They are loaded only after the host listens, so obvious mistakes are reported here.
 fn plugins(sources: &PluginSources, effective: &Settings) -> anyhow::Result<PluginFiles> {
-    if let Some(missing) = sources.plugin.iter().find(|path| !path.exists()) {
+    let mut plugins = host::plugin_files(sources, effective);
+    plugins.files.retain(|file| matches!(crate::registry::reference(file), Ok(None)));
+    if let Some(missing) = plugins.files.iter().find(|path| !path.exists()) {
         anyhow::bail!("cannot use {} for plugins: there is no such file", missing.display());
     }
     for folder in sources.plugin_dir.iter().filter(|folder| !crate::shipped::is_meant_by(folder)) {
         std::fs::read_dir(folder).with_context(|| format!("cannot use {} for plugins", folder.display()))?;
     }
-    Ok(host::plugin_files(sources, effective))
+    Ok(plugins)
 }
 
 fn print_config(global: &Global, effective: &Settings) -> anyhow::Result<()> {

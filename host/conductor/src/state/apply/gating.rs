@@ -1,6 +1,8 @@
 //! Tenants, and their keys, uploaded plugins and saved values.
 
-use inquisitor_journal::policy::{Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord};
+use inquisitor_journal::policy::{
+    Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled,
+};
 use inquisitor_journal::saved::{MAX_SAVED, SavedKind};
 use inquisitor_journal::{Applied, Refusal};
 
@@ -12,7 +14,7 @@ use crate::command::key::{KeyFacts, KeyRow};
 use crate::command::parts::digest;
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{plugin_key, plugin_use_prefix, text_key};
-use crate::state::record::{TenantRow, TenantUseRow};
+use crate::state::record::{PluginRow, TenantRow, TenantUseRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::saved;
 use crate::state::table::Table;
@@ -146,24 +148,40 @@ pub(super) fn revoke_key(rows: &mut RowWriter, id: &str, at: i64) -> Result<Outc
     done()
 }
 
-pub(super) fn install_plugin(rows: &mut RowWriter, plugin: &PluginRecord) -> Result<Outcome> {
+pub(super) fn install_plugin(
+    rows: &mut RowWriter,
+    plugin: &PluginRecord,
+    pulled: Option<Pulled>,
+) -> Result<Outcome> {
     if let Some(tenant) = &plugin.tenant
         && tenant_use(rows, tenant)?.is_none()
     {
         return no_such_tenant(tenant);
+    }
+    // Pulling the same component again brings the signatures that were added since.
+    let key = plugin_key(plugin.tenant.as_deref(), &plugin.digest);
+    if let Some(there) = rows
+        .row::<PluginRow>(Table::Plugins, &key)?
+        .filter(|there| pulled.is_some() && there.pulled != pulled)
+    {
+        rows.put_row(Table::Plugins, &key, &PluginRow { pulled, ..there })?;
+        return done();
     }
     // A tenant sees its own plugins and those for everybody. A plugin for everybody is only compared with the latter.
     let seen = match plugin.tenant.as_deref() {
         None => vec![None],
         own => vec![own, None],
     };
-    for tenant in &seen {
+    // A tenant keeps its own signatures, also of a plugin that everybody has.
+    for tenant in seen.iter().take(if pulled.is_some() { 1 } else { 2 }) {
         if rows.has(Table::Plugins, &plugin_key(*tenant, &plugin.digest))? {
             return already_done();
         }
     }
     for tenant in &seen {
-        if let Some(digest) = rows.get(Table::Versions, &version_key(*tenant, plugin))? {
+        if let Some(digest) = rows.get(Table::Versions, &version_key(*tenant, plugin))?
+            && digest != plugin.digest.as_bytes()
+        {
             return refused(Refusal::VersionTaken {
                 name: plugin.name.clone(),
                 version: plugin.version.clone(),
@@ -175,7 +193,7 @@ pub(super) fn install_plugin(rows: &mut RowWriter, plugin: &PluginRecord) -> Res
         return refused(Refusal::TooMany { what: "uploaded plugins".into(), limit: MAX_PLUGINS });
     }
     let tenant = plugin.tenant.as_deref();
-    rows.put_row(Table::Plugins, &plugin_key(tenant, &plugin.digest), plugin)?;
+    rows.put_row(Table::Plugins, &key, &PluginRow { plugin: plugin.clone(), pulled })?;
     rows.put(Table::Versions, &version_key(tenant, plugin), plugin.digest.as_bytes())?;
     done()
 }

@@ -187,6 +187,7 @@ pub fn plugin(digest: &str, version: &str, tenant: Option<&str>) -> PluginRecord
         tenant: tenant.map(str::to_owned),
         uploaded_by: "k".into(),
         uploaded: 800_000_000,
+        pulled: None,
     }
 }
 

@@ -25,6 +25,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         version: "1.0.0".to_owned(),
         digest: "0".repeat(64),
         parameters: Parameters::new(),
+        signer: None,
         script_line: None,
         probe_interval: None,
         calibrations: Vec::new(),

@@ -103,6 +103,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         version: "1.2.0".into(),
         digest: "ab".repeat(32),
         parameters: Parameters::new(),
+        signer: None,
         script_line: None,
         probe_interval: None,
         calibrations: Vec::new(),

@@ -100,6 +100,12 @@ pub(super) async fn submit(
     let files: Vec<_> = validation.files.iter().map(|(_, file)| file.clone()).collect();
     let origin = Origin::Key { key: principal.key.clone() };
     let replaces = if query.replace == Some(true) { Replaces::Running } else { Replaces::Nothing };
+    let continuous =
+        validation.validated.plan.as_ref().filter(|plan| plan.is_continuous() && query.replace != Some(true));
+    let running = continuous
+        .map(|plan| app.conductor.running_of(&validation.tenant, &plan.manifest_id))
+        .transpose()?
+        .flatten();
     let (status, replayed, inquiry, predecessor) =
         match admission::submit(&app, &principal, validation, origin, idempotency_key, replaces).await? {
             Submitted::Created(inquiry, predecessor) => (StatusCode::CREATED, None, *inquiry, predecessor),
@@ -111,7 +117,14 @@ pub(super) async fn submit(
             }
         };
     let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];
-    let submitted = SubmittedInquiry { inquiry, predecessor, warnings, file: files.first().cloned(), files };
+    let submitted = SubmittedInquiry {
+        also_running: running.filter(|_| replayed.is_none()),
+        inquiry,
+        predecessor,
+        warnings,
+        file: files.first().cloned(),
+        files,
+    };
     Ok((status, location, replayed, Json(submitted)).into_response())
 }
 

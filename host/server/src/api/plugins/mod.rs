@@ -10,7 +10,7 @@ use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use inquisitor_executor::catalogue::{Source, read_component};
 use inquisitor_journal::AttemptStore as _;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -20,11 +20,13 @@ use super::binary::Binary;
 use super::extract::{Path, Query, has_already};
 use super::large;
 use super::problems::OfSomething;
+use crate::admission::plugins::rollout;
 use crate::app::{App, off_thread};
+use crate::gate::Principal;
 use crate::problem::{Problem, Result};
 use crate::queries::plugins::{self, ListQuery, OneQuery, PluginPage};
 
-pub use crate::plugins::{Plugin, PluginCapability, PluginDetails, PluginQuantity, PluginSource};
+pub use crate::plugins::{Outdated, Plugin, PluginCapability, PluginDetails, PluginQuantity, PluginSource};
 
 use remove::{__path_remove, remove};
 use upload::{__path_upload, upload};
@@ -35,6 +37,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(details, remove))
         .routes(routes!(component))
         .routes(routes!(schema))
+        .routes(routes!(roll_out))
 }
 
 /// List plugins.
@@ -68,6 +71,34 @@ async fn details(
     Query(query): Query<OneQuery>,
 ) -> Result<Json<PluginDetails>> {
     plugins::details(&app, &principal, &reference, query.tenant.as_deref()).await.map(Json)
+}
+
+/// What became of a rollout.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Rollout {
+    /// The inquiries that used an older version.
+    pub items: Vec<Outdated>,
+}
+
+/// Move running inquiries to this version.
+///
+/// Each continuous inquiry that uses an older version is submitted again, and takes over from itself.
+#[utoipa::path(
+    post,
+    path = "/v1/plugins/{ref}/rollout",
+    tag = "plugins",
+    params(("ref" = String, Path, description = "Digest, `name@version`, or a name or alias."), OneQuery),
+    responses((status = 200, description = "Each inquiry with its successor, or with the reason why it has none.", body = Rollout), OfSomething)
+)]
+async fn roll_out(
+    Caller(app, principal): Caller,
+    Path(reference): Path<String>,
+    Query(query): Query<OneQuery>,
+) -> Result<Json<Rollout>> {
+    let principal =
+        Principal { tenant: plugins::scope(&app, &principal, query.tenant.as_deref())?, ..principal };
+    let plugin = plugins::details(&app, &principal, &reference, None).await?.plugin;
+    Ok(Json(Rollout { items: rollout::run(&app, &principal, &plugin).await? }))
 }
 
 /// The bytes of a plugin.

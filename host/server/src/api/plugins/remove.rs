@@ -3,9 +3,9 @@
 use http::StatusCode;
 use inquisitor_journal::policy::PluginRecord;
 
+use crate::admission::plugins::install::uninstall;
 use crate::api::auth::Caller;
 use crate::api::extract::{Path, Query};
-use crate::api::install::uninstall;
 use crate::api::problems::OfSomething;
 use crate::gate::Action;
 use crate::problem::{Problem, Result, shortened};

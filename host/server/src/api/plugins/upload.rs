@@ -4,17 +4,22 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderName, StatusCode, header};
+use inquisitor_registry::Login;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
+use crate::admission::plugins::install::Installation;
+use crate::admission::plugins::pull::Pull;
 use crate::api::auth::Caller;
 use crate::api::binary::Binary;
 use crate::api::extract::Query;
-use crate::api::install::Installation;
 use crate::api::problems::Usual;
-use crate::app::off_thread;
+use crate::api::receive;
+use crate::app::{App, off_thread};
+use crate::gate::Principal;
 use crate::plugins::{Plugin, Upload};
 use crate::problem::{Problem, Result};
+use crate::queries::plugin_use;
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -29,6 +34,8 @@ pub(super) struct UploadQuery {
     #[serde(default)]
     #[param(default = false)]
     replace: bool,
+    /// A reference, `oci://REGISTRY/NAME:TAG` or `…@sha256:DIGEST`. The host pulls the plugin with its signatures, and the body is empty.
+    from: Option<String>,
 }
 
 /// Upload a plugin.
@@ -42,6 +49,7 @@ pub(super) struct UploadQuery {
     tag = "plugins",
     params(
         UploadQuery,
+        ("Registry-Authorization" = Option<String>, Header, description = "With `from`: a login for the registry, as for Basic authentication. It is not kept."),
         ("Prefer" = Option<String>, Header, description = "`respond-async`: do not wait for the compiler.", example = "respond-async"),
     ),
     request_body(
@@ -58,8 +66,8 @@ pub(super) struct UploadQuery {
             ("Location" = String, description = "Path of the upload's status."),
             ("Preference-Applied" = String, description = "`respond-async`"),
         )),
-        (status = 404, description = "There is no such tenant.", body = Problem, content_type = "application/problem+json"),
-        (status = 409, description = "The name and version belong to other bytes.", body = Problem, content_type = "application/problem+json"),
+        (status = 404, description = "There is no such tenant, or no such reference.", body = Problem, content_type = "application/problem+json"),
+        (status = 409, description = "The name and version belong to other bytes, the tag has moved, or the registry fails.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The component is larger than this host takes.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is said to be no component.", body = Problem, content_type = "application/problem+json"),
         (status = 422, description = "The component cannot be installed; `errors` has what `inquisitor plugin check` prints.", body = Problem, content_type = "application/problem+json"),
@@ -72,12 +80,24 @@ pub(super) async fn upload(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response> {
-    let installation =
-        Installation::begin(&app, principal, query.tenant.as_deref(), query.replace, &headers, body).await?;
+    let (tenant, replace) = (query.tenant.as_deref(), query.replace);
+    let receive = async {
+        let Some(reference) = &query.from else { return receive::component(&app, &headers, body).await };
+        axum::body::to_bytes(body, 0)
+            .await
+            .map_err(|_| Problem::bad_request("send either a component or `from`"))?;
+        let login =
+            headers.get("registry-authorization").map(|value| value.to_str().ok().and_then(Login::of_basic));
+        let login = login.map(|login| {
+            login.ok_or_else(|| {
+                Problem::bad_request("Registry-Authorization is `Basic`, then USER:PASSWORD in Base64")
+            })
+        });
+        Pull { reference, login: login.transpose()?, tenant, replace }.receive(&app, &principal).await
+    };
+    let installation = Installation::begin(&app, &principal, tenant, replace, receive).await?;
     if !wants_no_wait(&headers) {
-        let outcome = installation.run().await?;
-        let plugin = off_thread(move || Plugin::of(&outcome.plugin)).await?;
-        let status = if outcome.is_new { StatusCode::CREATED } else { StatusCode::OK };
+        let (status, plugin) = install(&app, &principal, installation).await?;
         return Ok((status, [(header::LOCATION, plugin.location())], Json(plugin)).into_response());
     }
     let Installation { tenant, received, .. } = &installation;
@@ -85,10 +105,7 @@ pub(super) async fn upload(
     let location = format!("/v1/uploads/{id}");
     let upload = app.plugins.uploads.get(&id).map(|(_, upload)| upload);
     tokio::spawn(async move {
-        let result = match installation.run().await {
-            Ok(outcome) => off_thread(move || Plugin::of(&outcome.plugin)).await,
-            Err(problem) => Err(problem),
-        };
+        let result = install(&app, &principal, installation).await.map(|(_, plugin)| plugin);
         app.plugins.uploads.finish(&id, result);
     });
     let headers = [
@@ -96,6 +113,18 @@ pub(super) async fn upload(
         (HeaderName::from_static("preference-applied"), "respond-async".to_owned()),
     ];
     Ok((StatusCode::ACCEPTED, headers, Json(upload)).into_response())
+}
+
+async fn install(
+    app: &App,
+    principal: &Principal,
+    installation: Installation,
+) -> Result<(StatusCode, Plugin)> {
+    let outcome = installation.run().await?;
+    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
+    let plugin = off_thread(move || Plugin::of(&outcome.plugin, &registry, sees.as_deref())).await?;
+    let status = if outcome.is_new { StatusCode::CREATED } else { StatusCode::OK };
+    Ok((status, Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin }))
 }
 
 /// Whether the client asks not to wait (RFC 7240).

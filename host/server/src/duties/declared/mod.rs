@@ -10,6 +10,7 @@ mod check;
 mod files;
 mod history;
 mod plan;
+pub(super) mod plugins;
 mod reconcile;
 mod scan;
 mod watch;

@@ -17,6 +17,7 @@ fn plan() -> Plan {
         version: "1.2.0".into(),
         digest: "ab".repeat(32),
         parameters: Parameters::from_iter([("token".into(), json!("${TOKEN}"))]),
+        signer: None,
         script_line: None,
         probe_interval: None,
         calibrations: Vec::new(),
@@ -120,6 +121,7 @@ fn a_secret_goes_only_to_addresses_that_the_policy_names() {
 fn fitting() -> Policy {
     let names = |name: &str| BTreeSet::from([name.to_owned()]);
     Policy {
+        signers: Default::default(),
         kinds: Some(names("measurement")),
         plugins: Some(names("thermal-probe@1.2.0")),
         capabilities: plan().capabilities,

@@ -10,15 +10,16 @@ use askama::Template;
 use axum::response::Response;
 use inquisitor_conductor::SummaryStage;
 use semver::Version;
-use serde::Deserialize;
 
 use super::badge::Badge;
+use super::form::Form;
 use super::frame::{Frame, duration, render, size};
 use super::parameters::{self, Parameter};
+use crate::admission::plugins::rollout;
 use crate::api::auth::Caller;
-use crate::api::extract::{Path, Query};
+use crate::api::extract::Path;
 use crate::gate::{Action, Principal};
-use crate::plugins::{Plugin, PluginDetails};
+use crate::plugins::{Outdated, Plugin, PluginDetails};
 use crate::problem::Result;
 use crate::queries::plugin_use::{self, LATEST, PluginUse};
 use crate::queries::{inquiries, plugins};
@@ -50,12 +51,7 @@ struct One {
     versions: Vec<Plugin>,
     uses: Uses,
     is_new: bool,
-}
-
-#[derive(Deserialize)]
-pub(in crate::pages) struct Arrival {
-    /// Present after an upload.
-    installed: Option<String>,
+    outdated: Vec<Outdated>,
 }
 
 pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
@@ -65,18 +61,31 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result
     render(&List { frame, plugins, loading, uses: plugin_use::all(&app, &principal).await?, upload })
 }
 
+/// The only form of this page moves running inquiries to this version.
 pub(super) async fn one(
     Caller(app, principal): Caller,
     frame: Frame,
     Path(reference): Path<String>,
-    Query(arrival): Query<Arrival>,
+    form: Form,
 ) -> Result<Response> {
     let details = plugins::details(&app, &principal, &reference, None).await?;
+    let outdated = match form.is_sent {
+        true => rollout::run(&app, &principal, &details.plugin).await?,
+        false => plugin_use::outdated(&app, &principal, &details.plugin).await?,
+    };
     let (mut versions, _) = plugins::all(&app, &principal).await?;
     versions.retain(|one| one.name == details.plugin.name);
     sort(&mut versions);
     let uses = plugin_use::all(&app, &principal).await?;
-    render(&One { frame, principal, details, versions, uses, is_new: arrival.installed.is_some() })
+    render(&One {
+        frame,
+        principal,
+        details,
+        versions,
+        uses,
+        outdated,
+        is_new: form.all("installed").next().is_some(),
+    })
 }
 
 /// Uploaded plugins come first. Each name has its newest version first.

@@ -1,18 +1,22 @@
-//! Uploads a plugin from the page.
+//! Installs a plugin from the page, as a file or by reference.
 
 use std::sync::Arc;
 
 use axum::body::Body;
-use axum::response::Redirect;
+use axum::response::{Redirect, Response};
 use http::HeaderMap;
+use inquisitor_registry::Login;
 use serde::Deserialize;
 
+use crate::admission::plugins::install::Installation;
+use crate::admission::plugins::pull::Pull;
 use crate::api::auth::Caller;
 use crate::api::extract::Query;
-use crate::api::install::Installation;
+use crate::api::receive;
 use crate::app::App;
 use crate::gate::{Action, Principal};
-use crate::pages::form::Form;
+use crate::pages::form::{Field, Form, FormPage, Group, Kind};
+use crate::pages::frame::Frame;
 use crate::problem::{Problem, Result};
 
 /// The most tenants that the form offers.
@@ -80,7 +84,59 @@ async fn install(
     body: Body,
 ) -> Result<Redirect> {
     let tenant = Some(fields.tenant.as_str()).filter(|tenant| !tenant.is_empty());
-    let installation =
-        Installation::begin(app, principal, tenant, !fields.replace.is_empty(), headers, body).await?;
-    Ok(Redirect::to(&format!("/plugins/{}?installed", installation.run().await?.plugin.plugin.digest())))
+    let installation = Installation::begin(
+        app,
+        &principal,
+        tenant,
+        !fields.replace.is_empty(),
+        receive::component(app, headers, body),
+    )
+    .await?;
+    Ok(Redirect::to(&page_after(installation).await?))
+}
+
+async fn page_after(installation: Installation) -> Result<String> {
+    Ok(format!("/plugins/{}?installed", installation.run().await?.plugin.plugin.digest()))
+}
+
+pub(in crate::pages) async fn pull(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    form: Form,
+) -> Result<Response> {
+    app.gate.require(&principal, Action::PluginUpload).await?;
+    let tenants = Offer::to(&app, &principal).tenants;
+    let choices =
+        [("", "All tenants")].into_iter().chain(tenants.iter().map(|name| (name.as_str(), name.as_str())));
+    let fields = [
+        Some(
+            Field::new("reference", "Reference", "Such as oci://registry.example.com/lab/meter:1.2.0")
+                .required(true),
+        ),
+        (tenants.len() > 1).then(|| Field::new("tenant", "For", "").choice(choices)),
+        Some(
+            Field::new("replace", "Replace", "Accepts a moved tag, and other bytes of the same version")
+                .of(Kind::Checkbox),
+        ),
+    ];
+    let login = [
+        Field::new("user", "User name", ""),
+        Field::new("password", "Password", "It is used once, and not kept").of(Kind::Password),
+    ];
+    let page = FormPage {
+        title: "Install from a registry".to_owned(),
+        intro: "The host pulls the plugin with its signatures, and keeps it by its digest. Compiling may take a minute.".to_owned(),
+        groups: vec![Group::open("Plugin", fields.into_iter().flatten()), Group::folded("Login", login)],
+        button: "Install",
+        back: "/plugins".to_owned(),
+        warning: None,
+    };
+    let install = async {
+        let (tenant, replace) = (form.filled("tenant"), form.filled("replace").is_some());
+        let login = form.filled("user").map(|user| Login(user.to_owned(), form.raw("password").to_owned()));
+        let pull =
+            Pull { reference: form.get("reference"), login, tenant, replace }.receive(&app, &principal);
+        page_after(Installation::begin(&app, &principal, tenant, replace, pull).await?).await
+    };
+    page.answer(&frame, &form, install).await
 }

@@ -2,7 +2,7 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use inquisitor_journal::saved::SecretHolder;
-use inquisitor_manifest::secret::escape;
+use inquisitor_manifest::secret::{escape, is_sensitive};
 use inquisitor_manifest::show_duration;
 use serde_json::{Value, json};
 use url::Url;
@@ -12,8 +12,8 @@ use crate::pages::form::{Field, Form, Group, Kind};
 use crate::pages::parameters::{self, Parameter};
 use crate::plugins::PluginDetails;
 use crate::problem::{Problem, Result};
+use crate::setup::Document;
 use crate::setup::sampling::NewSecrets;
-use crate::setup::{Document, leaf};
 
 /// The value of `via`, the title and the explanation of each built-in way.
 pub(super) const WAYS: [(&str, &str, &str); 4] = [
@@ -213,12 +213,6 @@ fn device(form: &Form, name: &str) -> Result<(&'static str, String)> {
     }
 }
 
-fn is_secret(name: &str) -> bool {
-    ["password", "pass", "passwd", "pwd", "passphrase", "secret", "token", "key", "auth", "appid", "sig"]
-        .iter()
-        .any(|word| leaf(name).ends_with(word))
-}
-
 fn broker(form: &Form, document: &Document, secrets: &mut NewSecrets) -> Result<Value> {
     let (url, authority) = address(form, "url", &[("mqtt", 1883), ("mqtts", 8883)])?;
     let url = format!("{}://{authority}", url.scheme());
@@ -266,7 +260,7 @@ fn without_secrets(url: &Url, plugin: &str, secrets: &mut NewSecrets) -> Result<
         .unwrap_or_default()
         .split('&')
         .filter_map(|pair| pair.split_once('='))
-        .filter(|(name, _)| is_secret(name));
+        .filter(|(name, _)| is_sensitive(name));
     let mut found = query
         .map(|(name, key)| (format!("{name}="), key))
         .chain(url.password().map(|word| (format!("{}:", url.username()), word)));
@@ -296,7 +290,7 @@ fn field_name(parameter: &Parameter) -> String {
 }
 
 fn holds_secret(parameter: &Parameter) -> bool {
-    parameter.accepts == "string" && (parameter.is_secret || is_secret(&parameter.name))
+    parameter.accepts == "string" && (parameter.is_secret || is_sensitive(&parameter.name))
 }
 
 fn parameter_field(parameter: &Parameter) -> Field {

@@ -74,6 +74,9 @@ pub struct SubmittedInquiry {
     /// The inquiry.
     #[serde(flatten)]
     pub inquiry: InquirySummary,
+    /// An earlier inquiry with the same manifest id that goes on beside it. `replace=true` would have taken over from it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub also_running: Option<String>,
     /// The inquiry that it took over from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub predecessor: Option<Predecessor>,

@@ -34,6 +34,9 @@ pub struct Policy {
     pub kinds: Option<BTreeSet<String>>,
     /// Plugins, as `name`, `name@version` or `sha256:…`; null: any that the tenant can see.
     pub plugins: Option<BTreeSet<String>>,
+    /// Public keys in PEM, by the name of their owner. If there is any, uploaded plugins must be signed with one, and scripts are refused.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub signers: BTreeMap<String, String>,
     /// What manifests may grant to instruments.
     pub capabilities: Capabilities,
     /// Folders and files of the host's substrate folder that file substrates may read, relative to it; `.` is all of it.
@@ -189,6 +192,13 @@ impl Policy {
     }
 
     fn find_mistakes(&self, mistakes: &mut Vec<Value>) {
+        for (name, pem) in &self.signers {
+            if name.trim().is_empty() || name.len() > 100 || name.contains(char::is_control) {
+                add(mistakes, "signers", "each name has 1 to 100 bytes on one line");
+            } else if let Err(error) = pem.parse::<inquisitor_registry::PublicKey>() {
+                add(mistakes, format!("signers.{name}"), &error.to_string());
+            }
+        }
         let authorities = [("http", &self.capabilities.http), ("tcp", &self.capabilities.tcp)];
         for (name, patterns) in authorities {
             for (at, pattern) in patterns.iter().enumerate() {

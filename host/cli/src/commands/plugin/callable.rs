@@ -1,0 +1,323 @@
+//! Calls a component, a script or a project once, in the real sandbox.
+
+use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, bail};
+use inquisitor_component_build::Python;
+use inquisitor_executor::catalogue::{BuiltIn, Catalogue};
+use inquisitor_findings::loss::MAX_WHY;
+use inquisitor_folder::confine::open_grant;
+use inquisitor_journal::text::escape;
+use inquisitor_journal::{LogLevel, LogLine};
+use inquisitor_manifest::Severity;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{self, FileGrant, Parameters};
+use inquisitor_net::conversation::Tap;
+use inquisitor_net::networks::named;
+use inquisitor_net::serial::Ports;
+use inquisitor_net::{Grants, Trust};
+use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
+use inquisitor_runtime::{Plugin, Runtime, Tape};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio_util::sync::CancellationToken;
+
+use super::build::Project;
+use crate::args::plugin::{CallOptions, Language};
+use crate::{host, input, shipped};
+
+/// The plugin that runs scripts and staged projects.
+const PYTHON: &str = "python";
+
+pub(super) struct Callable {
+    plugin: Plugin,
+    /// Those of its parameters, and of a step's.
+    pub(super) schemas: [Value; 2],
+    /// The file of its component; `None` for a staged project.
+    pub(super) file: Option<PathBuf>,
+    script: Option<String>,
+    /// The folder of a project in Python. The plugin also keeps compiled modules there.
+    staged: Option<FileGrant>,
+}
+
+/// The part of `staged.json` that the host needs.
+#[derive(Deserialize)]
+struct Staged {
+    schemas: [Value; 2],
+    /// A compiled module can only be linked into a component.
+    needs_build: bool,
+}
+
+/// The parameters of the instrument, and those of the step.
+pub(super) fn parameters(options: &CallOptions) -> anyhow::Result<[Parameters; 2]> {
+    Ok([input::parameters("--params", &options.params)?, input::parameters("--step", &options.step)?])
+}
+
+impl Callable {
+    pub(super) async fn load(runtime: &Runtime, path: &Path) -> anyhow::Result<Self> {
+        let is_shipped = shipped::BUILT_IN
+            .iter()
+            .flat_map(BuiltIn::names)
+            .chain([PYTHON])
+            .any(|name| path.as_os_str() == name);
+        if path.is_dir() && !is_shipped {
+            Self::of_project(runtime, path).await
+        } else if path.extension().is_some_and(|ending| ending == "py") {
+            let python = Self::of_component(runtime, Path::new(PYTHON)).await?;
+            let script = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
+            Ok(Self { script: Some(script), ..python })
+        } else {
+            Self::of_component(runtime, path).await
+        }
+    }
+
+    async fn of_component(runtime: &Runtime, path: &Path) -> anyhow::Result<Self> {
+        let bytes = shipped::component(path).await?;
+        let plugin = host::compiling(&path.display().to_string(), runtime.load(&bytes)).await?;
+        let schemas = [
+            json!(plugin.description().parameters_schema),
+            json!(plugin.description().step_parameters_schema),
+        ];
+        Ok(Self { plugin, schemas, file: Some(path.to_owned()), script: None, staged: None })
+    }
+
+    pub(super) async fn of_project(runtime: &Runtime, dir: &Path) -> anyhow::Result<Self> {
+        let project = Project::find(dir)?;
+        if project.language == Language::Python {
+            let python = Self::of_component(runtime, Path::new(PYTHON)).await?;
+            let folder = Python::prepare(&project.target)?.stage(dir)?.canonicalize()?;
+            if let Staged { schemas, needs_build: false } =
+                serde_json::from_slice(&std::fs::read(folder.join("staged.json"))?)?
+            {
+                let path = folder.display().to_string();
+                let script = format!(
+                    "import sys\n\
+                assert 'staged_project' in sys.modules, 'the plugin `python` is too old; run `inquisitor plugin install python`'\n\
+                project = sys.modules['staged_project'].Project({})\n\
+                open, calibrate, observe = project.open, project.calibrate, project.observe",
+                    json!(path)
+                );
+                return Ok(Self {
+                    schemas,
+                    script: Some(script),
+                    file: None,
+                    staged: Some(FileGrant { path, read_only: false }),
+                    ..python
+                });
+            }
+        }
+        Self::of_component(runtime, &project.build(None)?.0).await
+    }
+
+    pub(super) async fn call(
+        &self,
+        args: &CallOptions,
+        [own, step]: [Parameters; 2],
+        tap: Option<Tap>,
+    ) -> anyhow::Result<Report> {
+        let (plugin, mut parameters) = (&self.plugin, own.clone());
+        parameters.extend(self.script.clone().map(|script| ("script".to_owned(), script.into())));
+        let checked = if self.staged.is_some() { &own } else { &parameters };
+        let manifest = manifest(args, plugin.digest(), &plugin.description().name, checked, &step)?;
+        let mut plan = plan(&manifest, &Catalogue::standing_in(plugin.clone(), self.schemas.clone()))?;
+        plan.capabilities.files.extend(self.staged.clone());
+        let substrate = match &plan.substrate {
+            None => None,
+            Some(source) => {
+                let current = std::env::current_dir().context("the current folder is gone")?;
+                Some(
+                    inquisitor_sources::open_local(source, Some(&current), seed(args.seed))
+                        .context("--substrate")?,
+                )
+            }
+        };
+        let folders = &plan.capabilities.files;
+        let files = folders.iter().map(|grant| open_grant(grant, folders)).collect::<Result<_, _>>()?;
+        let ports = Ports::new(args.serial_port.iter().cloned())?;
+        let serial = args.serial_port.iter().filter_map(|port| ports.get(&port.name).cloned()).collect();
+        let request = SessionRequest {
+            parameters,
+            facts: Facts {
+                inquiry: MANIFEST_ID.to_owned(),
+                step: STEP.to_owned(),
+                instrument: INSTRUMENT.to_owned(),
+                attempt: 1,
+                started: i64::try_from(jiff::Timestamp::now().as_nanosecond()).unwrap_or(i64::MAX),
+            },
+            limits: limits(&plan),
+            grants: Grants {
+                named: named(plan.capabilities.http.iter().chain(&plan.capabilities.tcp)),
+                http: plan.capabilities.http,
+                tcp: plan.capabilities.tcp,
+                trust: trusted(&plan.capabilities.trust)?,
+                tls: trusted(&plan.capabilities.tls)?,
+                serial,
+                files,
+                tap,
+                ..Grants::default()
+            },
+            substrate,
+            state: None,
+            seed: Some(seed(args.seed)),
+            tape: Tape::default(),
+            tapes_rows: false,
+            cancel: CancellationToken::new(),
+            listener: None,
+        };
+        let own_source = plan.instruments.get(INSTRUMENT).and_then(|one| one.source.as_ref());
+        match own_source.filter(|source| source.is_of_instrument()).and_then(spec::Substrate::url) {
+            Some(_) if request.grants.tap.is_some() => bail!(
+                "the host listens to the broker for this plugin, so there is no conversation to record or replay"
+            ),
+            Some(broker) => Ok(run_on_messages(plugin, broker, request, &step).await),
+            None => Ok(plugin.run(request, &step).await),
+        }
+    }
+}
+
+/// Listens to the broker that the plugin's parameters name, and calls the plugin with the messages. The log shows their losses.
+async fn run_on_messages(
+    plugin: &Plugin,
+    broker: &str,
+    mut request: SessionRequest,
+    step: &Parameters,
+) -> Report {
+    let heard =
+        inquisitor_sources::listen_for_instrument(broker, &request.parameters, request.grants.clone());
+    let (rows, losses) = match heard.await {
+        Ok(heard) => heard,
+        Err(failure) => return Report::failed(failure),
+    };
+    request.substrate = Some(rows);
+    let mut report = plugin.run(request, step).await;
+    report.logs.extend(losses.iter().map(|loss| LogLine {
+        level: LogLevel::Warn,
+        message: escape(&format!("messages may be missing: {}", loss.why), MAX_WHY),
+        attributes: Vec::new(),
+    }));
+    report
+}
+
+fn seed(number: u64) -> [u8; 32] {
+    let mut seed = [0; 32];
+    seed[..8].copy_from_slice(&number.to_le_bytes());
+    seed
+}
+
+const MANIFEST_ID: &str = "plugin-call";
+const INSTRUMENT: &str = "instrument";
+const STEP: &str = "call";
+
+/// The call as an inquiry of one step. So its options are checked, and work, as in a manifest.
+fn manifest(
+    args: &CallOptions,
+    digest: &str,
+    name: &str,
+    parameters: &Parameters,
+    step: &Parameters,
+) -> anyhow::Result<serde_json::Value> {
+    let mut manifest = json!({
+        "version": "1.0",
+        "id": MANIFEST_ID,
+        "name": "One call of a plugin",
+        "metadata": { "author": "inquisitor plugin call" },
+        "protocol": { "type": "sequential", "phases": [{ "name": "execution", "steps": [
+            { "name": STEP, "type": "measurement", "instrument": INSTRUMENT, "parameters": step },
+        ] }] },
+        "instruments": [{ "type": format!("{name}@sha256:{digest}"), "id": INSTRUMENT, "parameters": parameters }],
+        "limits": {},
+    });
+    if let Some(given) = &args.substrate {
+        let source = if given.trim_start().starts_with('{') {
+            serde_json::from_str(given).context("--substrate: not valid JSON")?
+        } else {
+            json!({ "type": "file", "path": given })
+        };
+        manifest["substrate"] = json!({ "source": source });
+    }
+    if let Some(memory) = &args.memory {
+        manifest["limits"]["memory"] = json!(memory);
+    }
+    if let Some(wall) = &args.wall {
+        manifest["limits"]["wall"] = json!(wall);
+    }
+    if let Some(fuel) = args.fuel {
+        manifest["limits"]["fuel"] = json!(fuel);
+    }
+    let reads = args.allow_read.iter().map(|path| folder(path, true));
+    let writes = args.allow_write.iter().map(|path| folder(path, false));
+    let files = reads.chain(writes).collect::<anyhow::Result<Vec<_>>>()?;
+    let certificates = args
+        .trust
+        .as_ref()
+        .map(|file| std::fs::read_to_string(file).with_context(|| format!("--trust: {}", file.display())));
+    let certificates = certificates.transpose()?;
+    let granted = |to: &String, is_tcp: bool| match &certificates {
+        Some(trust) if !is_tcp || args.tls => json!({ "to": to, "trust": trust }),
+        None if is_tcp && args.tls => json!({ "to": to, "tls": true }),
+        _ => json!(to),
+    };
+    let http: Vec<_> = args.allow_http.iter().map(|to| granted(to, false)).collect();
+    let tcp: Vec<_> = args.allow_tcp.iter().map(|to| granted(to, true)).collect();
+    manifest["capabilities"] = json!({ "http": http, "tcp": tcp, "files": files });
+    Ok(manifest)
+}
+
+fn trusted(named: &[spec::Trust]) -> anyhow::Result<Vec<Trust>> {
+    let trust = named.iter().map(|one| Trust::new(one.to.clone(), &one.certificates, None));
+    trust.collect::<Result<_, _>>().map_err(anyhow::Error::msg)
+}
+
+fn folder(path: &Path, read_only: bool) -> anyhow::Result<serde_json::Value> {
+    let absolute = std::path::absolute(path).with_context(|| path.display().to_string())?;
+    if !absolute.is_dir() {
+        bail!("{} is not a folder", path.display());
+    }
+    Ok(json!({ "path": absolute, "read_only": read_only }))
+}
+
+fn plan(manifest: &serde_json::Value, catalogue: &Catalogue) -> anyhow::Result<Plan> {
+    let validated = inquisitor_manifest::validate("plugin call", &manifest.to_string(), catalogue);
+    let mut problems = String::new();
+    for diagnostic in validated.diagnostics.iter().filter(|found| found.severity == Severity::Error) {
+        write!(problems, "\n  {}: {}", option_of(&diagnostic.path), diagnostic.message)?;
+        if let Some(help) = &diagnostic.help {
+            write!(problems, " ({help})")?;
+        }
+    }
+    match validated.plan {
+        Some(plan) => Ok(plan),
+        None => bail!("the call is not valid:{problems}"),
+    }
+}
+
+/// The option behind a field of that manifest, with the rest of the path.
+fn option_of(path: &str) -> String {
+    let origins = [
+        ("protocol.phases[0].steps[0].parameters", "--step"),
+        ("instruments[0].parameters", "--params"),
+        ("substrate.source", "--substrate"),
+        ("limits.memory", "--memory"),
+        ("limits.wall", "--wall"),
+        ("limits.fuel", "--fuel"),
+        ("capabilities.http", "--allow-http"),
+        ("capabilities.tcp", "--allow-tcp"),
+        ("capabilities.files", "--allow-read, --allow-write"),
+    ];
+    origins
+        .iter()
+        .find_map(|(field, option)| path.strip_prefix(field).map(|rest| format!("{option}{rest}")))
+        .unwrap_or_else(|| path.to_owned())
+}
+
+fn limits(plan: &Plan) -> Limits {
+    let host = Limits::default();
+    Limits {
+        memory: plan.limits.memory.unwrap_or(host.memory),
+        wall: plan.limits.wall.map_or(host.wall, Duration::from_nanos),
+        fuel: plan.limits.fuel,
+        ..host
+    }
+}

@@ -1,0 +1,107 @@
+//! `inquisitor plugin dev`: calls a project on each save.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::{Duration, Instant, SystemTime};
+
+use inquisitor_component_build::source_files;
+use inquisitor_runtime::Runtime;
+use tokio::sync::watch;
+
+use super::build::Project;
+use super::callable::{Callable, parameters};
+use super::{outcome, push};
+use crate::args::Global;
+use crate::args::plugin::{PluginDev, PluginPush};
+use crate::args::remote::Remote;
+use crate::settings::Settings;
+use crate::{host, print};
+
+/// Looking at the files also works on shared folders, which send no events.
+const POLL: Duration = Duration::from_millis(100);
+
+pub(crate) async fn run(
+    global: &Global,
+    settings: &Settings,
+    remote: &Remote,
+    args: &PluginDev,
+) -> anyhow::Result<ExitCode> {
+    let (project, runtime) =
+        (Project::find(&args.dir)?, host::runtime(args.options.cache_dir.as_deref(), settings)?);
+    let (called, mut latest) = watch::channel(None);
+    let calling = async {
+        loop {
+            let (began, before) = (Instant::now(), changes(args));
+            match call(global, &runtime, args).await {
+                Ok(file) => drop(called.send_replace(file)),
+                Err(error) => print::note(&format!("error: {error:#}")),
+            }
+            print::note(&format!(
+                "── {:.1} s; waiting for the next save; Ctrl-C ends ──\n",
+                began.elapsed().as_secs_f64()
+            ));
+            while changes(args) == before {
+                tokio::time::sleep(POLL).await;
+            }
+        }
+    };
+    // A component in Python takes a minute, so calls go on meanwhile. The saves of that time lead to one more upload.
+    let replacing = async {
+        loop {
+            latest.changed().await?;
+            let file = latest.borrow_and_update().clone();
+            if let Err(error) = replace(global, settings, remote, project.clone(), file).await {
+                print::note(&format!("error: {error:#}"));
+            }
+        }
+    };
+    tokio::select! {
+        never = calling => never,
+        never = replacing, if remote.is_named() => never,
+    }
+}
+
+/// When each source and each file of the options was last written.
+fn changes(PluginDev { dir, options }: &PluginDev) -> Vec<(Option<SystemTime>, PathBuf)> {
+    let inputs =
+        [options.params.strip_prefix('@'), options.step.strip_prefix('@'), options.substrate.as_deref()];
+    let files = source_files(dir)
+        .unwrap_or_default()
+        .into_iter()
+        .chain(inputs.into_iter().flatten().map(PathBuf::from));
+    files.map(|file| (file.metadata().and_then(|about| about.modified()).ok(), file)).collect()
+}
+
+/// Returns the component's file, if the call needed one.
+async fn call(
+    global: &Global,
+    runtime: &Runtime,
+    PluginDev { dir, options }: &PluginDev,
+) -> anyhow::Result<Option<PathBuf>> {
+    let given = parameters(options)?;
+    let callable = Callable::of_project(runtime, dir).await?;
+    outcome::show(global, &callable.call(options, given, None).await?).map(|()| callable.file)
+}
+
+async fn replace(
+    global: &Global,
+    settings: &Settings,
+    remote: &Remote,
+    project: Project,
+    file: Option<PathBuf>,
+) -> anyhow::Result<ExitCode> {
+    let file = match file {
+        Some(file) => file,
+        None => {
+            print::note("building the plugin for the host; that takes a minute");
+            tokio::task::spawn_blocking(move || project.build(None)).await??.0
+        }
+    };
+    push::push(
+        global,
+        settings,
+        remote,
+        &PluginPush { file, replace: true, quiet: true, ..PluginPush::default() },
+    )
+    .await
+}

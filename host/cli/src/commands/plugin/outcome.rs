@@ -1,0 +1,178 @@
+//! Shows what one call of a plugin has brought.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use inquisitor_findings::reading::{Observation, Reading, Series, Value};
+use inquisitor_journal::{Failure, LogLine, Usage};
+use inquisitor_runtime::request::Report;
+use serde::Serialize;
+
+use crate::args::Global;
+use crate::print;
+use crate::progress::log_line;
+
+/// Readings shown in text; `--output json` has all of them.
+const MAX_SHOWN: usize = 20;
+
+#[derive(Serialize)]
+struct Document<'a> {
+    outcome: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    observation: Option<&'a Observation>,
+    logs: &'a [LogLine],
+    denials: &'a [String],
+    usage: &'a Usage,
+}
+
+pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
+    let (outcome, error) = match &report.result {
+        Ok(_) => ("completed", None),
+        Err(failure) => (failure.name(), Some(with_flag(failure))),
+    };
+    let document = Document {
+        outcome,
+        error,
+        observation: report.result.as_ref().ok(),
+        logs: &report.logs,
+        denials: &report.denials,
+        usage: &report.usage,
+    };
+    print::result(global.output, &document, || text(report))
+}
+
+/// A failure in words. A refusal names the flag that grants it, where a host would name the line of a manifest.
+pub(super) fn with_flag(failure: &Failure) -> String {
+    let Failure::CapabilityDenied { asked } = failure else { return failure.to_string() };
+    let flag = match Vec::from_iter(asked.split(' '))[..] {
+        [protocol @ ("tcp" | "http"), address] => format!("--allow-{protocol} {address}"),
+        ["lookup", name] if name == "localhost" || name.contains(['.', ':']) => {
+            format!("--allow-tcp {name}:PORT")
+        }
+        ["lookup", name] => format!(
+            "--allow-tcp {name}:PORT, or --serial-port {name}=/dev/ttyUSB0,9600,8N1 if it is a serial port"
+        ),
+        _ => return failure.to_string(),
+    };
+    format!("capability denied: {asked}; to grant it, add {flag}")
+}
+
+fn text(report: &Report) -> anyhow::Result<String> {
+    let mut out = String::new();
+    match &report.result {
+        Ok(observation) => {
+            writeln!(out, "completed with {} reading(s)", observation.len())?;
+            for reading in observation.readings.iter().take(MAX_SHOWN) {
+                writeln!(out, "  {}", reading_line(reading))?;
+            }
+            if observation.readings.len() > MAX_SHOWN {
+                writeln!(out, "  … and {} more", observation.readings.len() - MAX_SHOWN)?;
+            }
+            for series in observation.series.iter().take(MAX_SHOWN) {
+                writeln!(out, "  {}", series_line(series))?;
+            }
+        }
+        Err(failure) => {
+            writeln!(out, "{}", with_flag(failure))?;
+            if let Failure::Unavailable { retry_after: Some(wait), .. } = failure {
+                let wait = Duration::from_nanos(*wait).as_secs_f64();
+                writeln!(out, "  worth another try after {wait} s")?;
+            }
+        }
+    }
+    if !report.logs.is_empty() {
+        writeln!(out, "\nlog")?;
+        for line in &report.logs {
+            writeln!(out, "  {}", log_line(line))?;
+        }
+    }
+    for denial in &report.denials {
+        writeln!(out, "\nrefused: {denial}")?;
+    }
+    let usage = &report.usage;
+    writeln!(out, "\nused")?;
+    writeln!(out, "  time        {:.3} ms", Duration::from_nanos(usage.wall).as_secs_f64() * 1000.0)?;
+    match usage.fuel {
+        Some(fuel) => writeln!(out, "  fuel        {fuel}")?,
+        None => writeln!(out, "  fuel        not metered (ask with --fuel)")?,
+    }
+    writeln!(out, "  memory      {}", print::bytes(usage.peak_memory))?;
+    writeln!(out, "  host calls  {}", usage.host_calls)?;
+    if usage.rows > 0 {
+        writeln!(out, "  rows        {}", usage.rows)?;
+    }
+    if let Some(state) = &report.state {
+        writeln!(out, "  state       {} to keep", print::bytes(state.len() as u64))?;
+    }
+    if usage.dropped_log_lines > 0 {
+        writeln!(out, "  log lines dropped over the limit  {}", usage.dropped_log_lines)?;
+    }
+    Ok(out)
+}
+
+fn reading_line(reading: &Reading) -> String {
+    let value = match &reading.value {
+        Value::Number(number) => number.to_string(),
+        Value::Integer(integer) => integer.to_string(),
+        Value::Text(text) => format!("{text:?}"),
+        Value::Boolean(boolean) => boolean.to_string(),
+        Value::Bytes(bytes) => format!("{} bytes", bytes.len()),
+    };
+    let uncertainty = reading.uncertainty.map(|uncertainty| format!(" ± {uncertainty}")).unwrap_or_default();
+    let unit = if reading.unit == "1" { String::new() } else { format!(" {}", reading.unit) };
+    let time = reading
+        .time
+        .and_then(|time| jiff::Timestamp::from_nanosecond(i128::from(time)).ok())
+        .map(|time| format!(" at {time}"))
+        .unwrap_or_default();
+    format!("{} = {value}{uncertainty}{unit}, confidence {}{time}", reading.quantity, reading.confidence)
+}
+
+fn series_line(series: &Series) -> String {
+    let minimum = series.values.iter().copied().fold(f64::INFINITY, f64::min);
+    let maximum = series.values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+    format!(
+        "{} = {} values from {minimum} to {maximum} {}, confidence {}",
+        series.quantity,
+        series.values.len(),
+        series.unit,
+        series.confidence
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_journal::Transcript;
+
+    use super::*;
+
+    fn report(result: Result<Observation, Failure>) -> Report {
+        Report {
+            result,
+            logs: Vec::new(),
+            usage: Usage::default(),
+            transcript: Transcript::default(),
+            state: Some(vec![0; 2048]),
+            denials: Vec::new(),
+            outgrew_memory: false,
+        }
+    }
+
+    #[test]
+    fn a_failure_is_named_once_and_says_when_to_try_again() {
+        let unavailable =
+            Failure::Unavailable { message: "no answer".to_owned(), retry_after: Some(1_500_000_000) };
+        let shown = text(&report(Err(unavailable))).unwrap();
+        assert!(shown.starts_with("unavailable: no answer\n  worth another try after 1.5 s\n"), "{shown}");
+        let shown = text(&report(Err(Failure::Failed { message: "broken".to_owned() }))).unwrap();
+        assert!(shown.starts_with("failed: broken\n\nused"), "{shown}");
+    }
+
+    #[test]
+    fn state_to_keep_is_shown() {
+        let shown = text(&report(Ok(Observation::default()))).unwrap();
+        assert!(shown.contains("  state       2.00 KiB to keep\n"), "{shown}");
+    }
+}

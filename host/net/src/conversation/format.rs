@@ -1,0 +1,106 @@
+//! A conversation as people read and edit it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// All traffic of one call.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Conversation {
+    /// By `host:port` or the name of a serial port. A device without turns refuses connections.
+    #[serde(skip_serializing_if = "is_default")]
+    pub devices: BTreeMap<String, Vec<Turn>>,
+    /// In the order of their answers.
+    #[serde(skip_serializing_if = "is_default")]
+    pub requests: Vec<Exchange>,
+}
+
+/// A question and its answer. The parts happen in this order, and each may be missing.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Turn {
+    /// The plugin connects.
+    #[serde(skip_serializing_if = "is_default")]
+    pub connect: bool,
+    /// The plugin sends this.
+    #[serde(skip_serializing_if = "is_default")]
+    pub send: Data,
+    /// The device is silent for so many milliseconds.
+    #[serde(skip_serializing_if = "is_default")]
+    pub wait_ms: u32,
+    /// The device sends this.
+    #[serde(skip_serializing_if = "is_default")]
+    pub receive: Data,
+    /// The device hangs up.
+    #[serde(skip_serializing_if = "is_default")]
+    pub close: bool,
+}
+
+/// An HTTP request and its response. The request's headers are left out: they hold logins, and differ between libraries.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Exchange {
+    /// The method and the URL.
+    pub request: String,
+    /// The body of the request.
+    #[serde(skip_serializing_if = "is_default")]
+    pub send: Data,
+    /// `None` if no whole response came.
+    pub status: Option<u16>,
+    /// Those of the response.
+    #[serde(skip_serializing_if = "is_default")]
+    pub headers: BTreeMap<String, String>,
+    /// The body of the response.
+    #[serde(skip_serializing_if = "is_default")]
+    pub receive: Data,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// Bytes, written as text if they are text, and otherwise as `{ hex: "01 03" }`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(into = "Written", try_from = "Written")]
+pub struct Data(pub Vec<u8>);
+
+#[derive(Serialize, Deserialize)]
+#[serde(untagged, expecting = "bytes are written as text in quotes, or as { hex: \"01 03\" }")]
+enum Written {
+    Text(String),
+    Binary { hex: String },
+}
+
+impl From<Data> for Written {
+    fn from(Data(bytes): Data) -> Self {
+        match str::from_utf8(&bytes) {
+            Ok(text) if text.chars().all(|one| !one.is_control() || "\r\n\t".contains(one)) => {
+                Self::Text(text.to_owned())
+            }
+            _ => Self::Binary { hex: Vec::from_iter(bytes.chunks(1).map(hex::encode)).join(" ") },
+        }
+    }
+}
+
+impl TryFrom<Written> for Data {
+    type Error = hex::FromHexError;
+
+    fn try_from(written: Written) -> Result<Self, Self::Error> {
+        match written {
+            Written::Text(text) => Ok(Self(text.into())),
+            Written::Binary { hex } => hex::decode(hex.replace(char::is_whitespace, "")).map(Self),
+        }
+    }
+}
+
+impl fmt::Display for Data {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.clone().into() {
+            _ if self.0.is_empty() => write!(formatter, "nothing"),
+            Written::Text(text) => write!(formatter, "{text:?}"),
+            Written::Binary { hex } => write!(formatter, "{hex}"),
+        }
+    }
+}

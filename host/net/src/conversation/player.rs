@@ -1,0 +1,222 @@
+//! Stands in for the devices of a conversation, and finds the first place at which a plugin departs from it.
+//!
+//! It does not matter how a plugin divides its bytes into writes, or in which order it asks different devices.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::OnceLock;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use serde_json::Value;
+
+use super::format::{Conversation, Data, Exchange, Turn};
+use super::secrets::Secrets;
+
+/// The address of the first name that the plugin looks up. No network uses 240.0.0.0/4.
+const FIRST_NAME: u32 = Ipv4Addr::new(240, 1, 0, 1).to_bits();
+
+/// The recorded devices and servers.
+#[derive(Debug, Default)]
+pub struct Player {
+    devices: BTreeMap<String, Mutex<Device>>,
+    /// Those that the plugin has not made yet.
+    requests: Mutex<Vec<Exchange>>,
+    names: Mutex<Vec<String>>,
+    difference: OnceLock<String>,
+}
+
+#[derive(Debug)]
+struct Device {
+    turns: Vec<Turn>,
+    /// The position of the present turn, and what the plugin has sent for it.
+    position: usize,
+    sent: Vec<u8>,
+    last_event: Instant,
+    unread: Vec<u8>,
+    is_closed: bool,
+}
+
+impl Device {
+    /// Answers each complete question. Returns when the next answer is due, if only its wait holds it back.
+    fn advance(&mut self) -> Option<Instant> {
+        loop {
+            let turn = self.turns.get(self.position).filter(|turn| {
+                self.sent.starts_with(&turn.send.0) && !(turn.connect && self.sent.is_empty())
+            })?;
+            let due = self.last_event + Duration::from_millis(turn.wait_ms.into());
+            if Instant::now() < due && self.sent.len() == turn.send.0.len() {
+                return Some(due);
+            }
+            self.sent.drain(..turn.send.0.len());
+            self.unread.extend(&turn.receive.0);
+            self.is_closed |= turn.close;
+            (self.position, self.last_event) = (self.position + 1, due.min(Instant::now()));
+        }
+    }
+
+    /// The position and the bytes of the next question.
+    fn expected(&self) -> (usize, Data) {
+        let next =
+            self.turns.iter().enumerate().skip(self.position).find(|(_, turn)| !turn.send.0.is_empty());
+        next.map_or((self.turns.len(), Data::default()), |(position, turn)| (position, turn.send.clone()))
+    }
+
+    fn has_departed(&self) -> bool {
+        !self.expected().1.0.starts_with(&self.sent)
+    }
+
+    fn difference(&self, name: &str) -> Option<String> {
+        let ((position, expected), sent) = (self.expected(), Data(self.sent.clone()));
+        let byte = expected.0.iter().zip(&sent.0).take_while(|(a, b)| a == b).count() + 1;
+        (expected != sent).then(|| {
+            format!("{name}, turn {}, byte {byte}\n  recorded: {expected}\n  sent:     {sent}", position + 1)
+        })
+    }
+}
+
+impl Player {
+    /// A player at the beginning of a conversation.
+    pub fn new(Conversation { devices, requests }: Conversation) -> Self {
+        let device = |turns| Device {
+            turns,
+            position: 0,
+            sent: Vec::new(),
+            last_event: Instant::now(),
+            unread: Vec::new(),
+            is_closed: false,
+        };
+        let devices = devices.into_iter().map(|(name, turns)| (name, Mutex::new(device(turns)))).collect();
+        Self { devices, requests: requests.into(), ..Self::default() }
+    }
+
+    /// An address that stands for a name. No name server is asked.
+    pub fn resolve(&self, name: &str) -> IpAddr {
+        name.parse().unwrap_or_else(|_| {
+            let mut names = self.names.lock();
+            names.push(name.trim_end_matches('.').to_ascii_lowercase());
+            Ipv4Addr::from_bits(FIRST_NAME + names.len() as u32 - 1).into()
+        })
+    }
+
+    /// The name of the device at an address; `None` if it refuses the connection.
+    pub fn connect(&self, address: SocketAddr) -> Option<String> {
+        let position =
+            if let IpAddr::V4(ip) = address.ip() { ip.to_bits().checked_sub(FIRST_NAME) } else { None };
+        let name = match position.and_then(|position| self.names.lock().get(position as usize).cloned()) {
+            Some(port) if self.devices.contains_key(&port) => port,
+            Some(host) => format!("{host}:{}", address.port()),
+            None => address.to_string(),
+        };
+        let Some(mut device) = self.devices.get(&name).map(Mutex::lock) else {
+            self.difference
+                .get_or_init(|| format!("the plugin connects to {name}, which is not in the recording"));
+            return None;
+        };
+        let position = device.position;
+        device.turns.iter_mut().skip(position).take(1).for_each(|turn| turn.connect = false);
+        (device.unread, device.is_closed, device.last_event) = (Vec::new(), false, Instant::now());
+        (!device.turns.is_empty()).then_some(name)
+    }
+
+    /// The plugin sends bytes to a device that it has connected to.
+    pub fn send(&self, name: &str, bytes: &[u8]) {
+        let mut device = self.devices[name].lock();
+        device.sent.extend(bytes);
+        device.last_event = Instant::now();
+        device.advance();
+    }
+
+    /// At most so many bytes; `None` if the device has hung up. It does so after a wrong question, so that the test ends at once.
+    pub fn receive(&self, name: &str, most: usize) -> Option<Vec<u8>> {
+        let mut device = self.devices[name].lock();
+        device.advance();
+        if device.has_departed() {
+            self.difference.get_or_init(|| device.difference(name).unwrap_or_default());
+            return None;
+        }
+        let count = most.min(device.unread.len());
+        (!device.is_closed || !device.unread.is_empty()).then(|| device.unread.drain(..count).collect())
+    }
+
+    /// When there is something to receive; `None` if the device waits for the plugin.
+    pub fn readable_at(&self, name: &str) -> Option<Instant> {
+        let mut device = self.devices[name].lock();
+        let due = device.advance();
+        (device.is_closed || !device.unread.is_empty() || device.has_departed())
+            .then_some(device.last_event)
+            .or(due)
+    }
+
+    /// The recorded exchange for a request. Bodies in JSON are compared by their values.
+    pub fn answer(&self, mut asked: Exchange) -> Option<Exchange> {
+        let mut secrets = Secrets::default();
+        secrets.find_in_exchange(&asked);
+        secrets.hide_in_exchange(&mut asked);
+        let json =
+            |one: &Exchange| serde_json::from_slice::<Value>(&one.send.0).map_err(|_| one.send.clone());
+        let mut requests = self.requests.lock();
+        let found = requests.iter().position(|one| one.request == asked.request && json(one) == json(&asked));
+        if found.is_none() {
+            self.difference.get_or_init(|| other_request(requests.first(), Some(&asked)));
+        }
+        Some(requests.remove(found?))
+    }
+
+    /// After the call: the first wrong question, or else the first one that was not asked.
+    pub fn difference(&self) -> Option<String> {
+        let unsent = self.devices.iter().find_map(|(name, device)| device.lock().difference(name));
+        self.difference.get().cloned().or(unsent).or(self
+            .requests
+            .lock()
+            .first()
+            .map(|first| other_request(Some(first), None)))
+    }
+}
+
+fn other_request(recorded: Option<&Exchange>, sent: Option<&Exchange>) -> String {
+    let [recorded, sent] = [recorded, sent].map(|one| match one {
+        None => "nothing".to_owned(),
+        Some(one) if one.send.0.is_empty() => one.request.clone(),
+        Some(one) => format!("{} with {}", one.request, one.send),
+    });
+    format!("HTTP request\n  recorded: {recorded}\n  sent:     {sent}")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn meter() -> Player {
+        let turns = json!([{ "connect": true, "receive": "> " }, { "send": "V?\n", "receive": "5\n" }, { "send": { "hex": "01 03" }, "close": true }]);
+        let player = Player::new(serde_json::from_value(json!({ "devices": { "bus": turns } })).unwrap());
+        assert_eq!(player.connect((player.resolve("BUS"), 1).into()).unwrap(), "bus");
+        player
+    }
+
+    #[test]
+    fn a_device_answers_whole_questions_however_they_are_divided() {
+        let player = meter();
+        let answers = [&b"V"[..], b"?", b"\n\x01", b"\x03"].map(|part| {
+            player.send("bus", part);
+            player.receive("bus", 9)
+        });
+        assert_eq!(answers, [Some(b"> ".into()), Some(vec![]), Some(b"5\n".into()), None]);
+        assert_eq!(player.difference(), None);
+    }
+
+    #[test]
+    fn wrong_missing_and_additional_bytes_are_named() {
+        for (sent, difference) in [
+            ("V?\r\n", "bus, turn 2, byte 3\n  recorded: \"V?\\n\"\n  sent:     \"V?\\r\\n\""),
+            ("V?\n", "bus, turn 3, byte 1\n  recorded: 01 03\n  sent:     nothing"),
+            ("V?\n\x01\x03*RST", "bus, turn 4, byte 1\n  recorded: nothing\n  sent:     \"*RST\""),
+        ] {
+            let player = meter();
+            player.send("bus", sent.as_bytes());
+            assert_eq!(player.difference().unwrap(), difference);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! Keeps secrets out of a recording. One word replaces them in the parameters and in the traffic, so a replay still fits.
+
+use std::collections::BTreeSet;
+
+use inquisitor_manifest::secret::{is_marked, is_sensitive};
+use percent_encoding::percent_decode_str;
+use serde_json::Value;
+
+use super::format::{Conversation, Data, Exchange, Turn};
+use crate::redact::{REDACTED, Redactor};
+
+/// No usual encoding changes this word.
+pub const HIDDEN: &str = "hidden-secret";
+
+/// The values that were found under the name of a secret.
+#[derive(Default)]
+pub struct Secrets {
+    /// Those names.
+    pub names: BTreeSet<String>,
+    redactor: Redactor,
+}
+
+impl Secrets {
+    fn add(&mut self, name: &str, value: &str) {
+        if !value.is_empty() && value != HIDDEN {
+            self.names.insert(name.to_owned());
+            self.redactor = std::mem::take(&mut self.redactor).and(Redactor::new([value.to_owned()]));
+        }
+    }
+
+    /// Looks for texts that their name or their JSON Schema marks as secret, and into URLs.
+    pub fn find(&mut self, name: &str, value: &Value, schema: &Value) {
+        match value {
+            Value::String(text)
+                if is_sensitive(name) || is_marked(schema) || name.eq_ignore_ascii_case("authorization") =>
+            {
+                self.add(name, text);
+            }
+            Value::String(text) => self.find_in_url(text),
+            Value::Array(items) => items.iter().for_each(|item| self.find(name, item, &schema["items"])),
+            Value::Object(fields) => {
+                fields.iter().for_each(|(name, field)| self.find(name, field, &schema["properties"][name]));
+            }
+            _ => {}
+        }
+    }
+
+    /// The body of a form has the same pairs as a query.
+    fn find_in_url(&mut self, text: &str) {
+        let password = text
+            .split('/')
+            .nth(2)
+            .and_then(|server| Some(("password", server.rsplit_once('@')?.0.split_once(':')?.1)));
+        let pairs = text
+            .split(['?', '&'])
+            .filter_map(|pair| pair.split_once('='))
+            .filter(|(name, _)| is_sensitive(name));
+        pairs
+            .chain(password)
+            .for_each(|(name, value)| self.add(name, &percent_decode_str(value).decode_utf8_lossy()));
+    }
+
+    pub(super) fn find_in_exchange(&mut self, exchange: &Exchange) {
+        self.find_in_url(&exchange.request);
+        for (body, may_be_form) in [(&exchange.send.0, true), (&exchange.receive.0, false)] {
+            match serde_json::from_slice(body) {
+                Ok(json) => self.find("", &json, &Value::Null),
+                Err(_) if may_be_form => self.find_in_url(&String::from_utf8_lossy(body)),
+                Err(_) => {}
+            }
+        }
+        self.find("", &serde_json::json!(exchange.headers), &Value::Null);
+    }
+
+    pub(super) fn hide_in_exchange(&self, exchange: &mut Exchange) {
+        exchange.headers.values_mut().chain([&mut exchange.request]).for_each(|text| self.hide_in_text(text));
+        [&mut exchange.send, &mut exchange.receive].into_iter().for_each(|body| self.hide_in_bytes(body));
+    }
+
+    /// Also finds the secrets of requests, such as the token that a login returns.
+    pub fn hide_in_conversation(&mut self, Conversation { devices, requests }: &mut Conversation) {
+        requests.iter().for_each(|exchange| self.find_in_exchange(exchange));
+        requests.iter_mut().for_each(|exchange| self.hide_in_exchange(exchange));
+        for turns in devices.values_mut() {
+            // A slow device may pause in the middle of a secret that it repeats.
+            if self.redactor.is_in(&Vec::from_iter(turns.iter().flat_map(|turn| turn.receive.0.clone()))) {
+                turns.dedup_by(join_answers);
+            }
+            turns
+                .iter_mut()
+                .flat_map(|turn| [&mut turn.send, &mut turn.receive])
+                .for_each(|data| self.hide_in_bytes(data));
+        }
+    }
+
+    /// Hides the secrets in all texts of a value.
+    pub fn hide(&self, value: &mut Value) {
+        match value {
+            Value::String(text) => self.hide_in_text(text),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.hide(item)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| self.hide(field)),
+            _ => {}
+        }
+    }
+
+    fn hide_in_text(&self, text: &mut String) {
+        self.redactor.redact(text);
+        *text = text.replace(REDACTED, HIDDEN);
+    }
+
+    fn hide_in_bytes(&self, Data(bytes): &mut Data) {
+        self.redactor.redact_bytes(bytes);
+        let parts = bytes
+            .utf8_chunks()
+            .flat_map(|part| [part.valid().replace(REDACTED, HIDDEN).as_bytes(), part.invalid()].concat());
+        *bytes = parts.collect();
+    }
+}
+
+fn join_answers(next: &mut Turn, last: &mut Turn) -> bool {
+    let goes_on = !next.connect && next.send.0.is_empty();
+    if goes_on {
+        last.receive.0.append(&mut next.receive.0);
+        last.close = next.close;
+    }
+    goes_on
+}

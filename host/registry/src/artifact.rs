@@ -1,0 +1,113 @@
+//! CNCF's layout of a WebAssembly component: an OCI image manifest with a configuration and one layer.
+
+use bytes::Bytes;
+use http::Method;
+use http::header::LOCATION;
+use serde_json::{Value, json};
+
+use crate::client::{Client, MANIFEST, MAX_DOCUMENT, digest, header, json};
+use crate::error::{Error, Result};
+use crate::reference::Reference;
+
+const CONFIG: &str = "application/vnd.wasm.config.v0+json";
+const LAYER: &str = "application/wasm";
+const BYTES: &str = "application/octet-stream";
+
+/// What a reference stands for at one moment.
+pub struct Artifact {
+    /// The digest of its OCI manifest, which is what cosign signs.
+    pub digest: String,
+    layer: Value,
+}
+
+/// A component, with what a registry shows of it.
+pub struct Publication<'a> {
+    /// Its bytes.
+    pub component: Bytes,
+    /// The plugin's name.
+    pub name: &'a str,
+    /// Its version.
+    pub version: &'a str,
+    /// Its summary.
+    pub summary: &'a str,
+    /// The interfaces that it imports.
+    pub imports: &'a [String],
+    /// The interfaces that it exports.
+    pub exports: &'a [String],
+}
+
+impl Client<'_> {
+    /// Reads the manifest of the reference.
+    ///
+    /// # Errors
+    /// If there is none, or it is not that of a component.
+    pub async fn resolve(&mut self) -> Result<Artifact> {
+        let Reference { tag, digest: pinned, .. } = self.reference.clone();
+        let manifest = match pinned {
+            Some(pinned) => self.fetch("manifests", &pinned.into(), MAX_DOCUMENT).await?,
+            None => self
+                .send(Method::GET, &format!("manifests/{}", tag.unwrap_or_default()), None, MAX_DOCUMENT)
+                .await?
+                .into_body(),
+        };
+        match json(&manifest)["layers"].as_array().map(Vec::as_slice) {
+            Some([layer]) if layer["mediaType"] == LAYER => {
+                Ok(Artifact { digest: digest(&manifest), layer: layer.clone() })
+            }
+            _ => Err(Error::Content(format!(
+                "{} is no plugin: it must have one layer, of the type {LAYER}, as `inquisitor plugin publish` writes it",
+                self.reference
+            ))),
+        }
+    }
+
+    /// Downloads a component.
+    ///
+    /// # Errors
+    /// If it has more than `limit` bytes, or does not match its digest.
+    pub async fn component(&mut self, artifact: &Artifact, limit: u64) -> Result<Vec<u8>> {
+        if let Some(size) = artifact.layer["size"].as_u64().filter(|size| *size > limit) {
+            return Err(Error::Content(format!(
+                "the component has {size} bytes, and at most {limit} are accepted"
+            )));
+        }
+        self.fetch("blobs", &artifact.layer["digest"], usize::try_from(limit).unwrap_or(usize::MAX)).await
+    }
+
+    /// Uploads a component under the reference's tag, and returns the reference with its digest.
+    ///
+    /// # Errors
+    /// If the reference has a digest, or the registry refuses.
+    pub async fn publish(&mut self, plugin: Publication<'_>) -> Result<Reference> {
+        let Reference { tag: Some(tag), digest: None, .. } = self.reference.clone() else {
+            return Err(Error::Invalid("publish to a tag, without a digest".into()));
+        };
+        let mut layer = self.upload(LAYER, plugin.component).await?;
+        layer["annotations"] = json!({ "org.opencontainers.image.title": format!("{}.wasm", plugin.name) });
+        // With a fixed time, publishing the same component again keeps its digest, and so its signatures.
+        let config = json!({
+            "created": "1970-01-01T00:00:00Z",
+            "architecture": "wasm",
+            "os": "wasip2",
+            "layerDigests": [layer["digest"]],
+            "component": { "imports": plugin.imports, "exports": plugin.exports },
+        });
+        let config = self.upload(CONFIG, config.to_string().into()).await?;
+        let annotations = json!({ "org.opencontainers.image.version": plugin.version, "org.opencontainers.image.description": plugin.summary });
+        let manifest = json!({ "schemaVersion": 2, "mediaType": MANIFEST, "config": config, "layers": [layer], "annotations": annotations });
+        let manifest = Bytes::from(manifest.to_string());
+        self.send(Method::PUT, &format!("manifests/{tag}"), Some((MANIFEST, manifest.clone())), MAX_DOCUMENT)
+            .await?;
+        Ok(Reference { digest: Some(digest(&manifest)), ..self.reference.clone() })
+    }
+
+    /// Returns the blob's descriptor.
+    async fn upload(&mut self, media_type: &str, blob: Bytes) -> Result<Value> {
+        let begun =
+            self.send(Method::POST, "blobs/uploads/", Some((BYTES, Bytes::new())), MAX_DOCUMENT).await?;
+        let (place, digest, size) = (header(&begun, LOCATION), digest(&blob), blob.len());
+        let address = format!("{place}{}digest={digest}", if place.contains('?') { '&' } else { '?' });
+        self.send(Method::PUT, &address, Some((BYTES, blob)), MAX_DOCUMENT).await?;
+        Ok(json!({ "mediaType": media_type, "digest": digest, "size": size }))
+    }
+}

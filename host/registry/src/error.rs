@@ -1,0 +1,20 @@
+//! Why a plugin could not be pulled or published.
+
+pub(crate) type Result<T> = std::result::Result<T, Error>;
+
+/// Each text says what happened, and what helps.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// A reference, a key or Docker's configuration is malformed.
+    #[error("{0}")]
+    Invalid(String),
+    /// The registry does not have it.
+    #[error("the registry has no {0}")]
+    Missing(String),
+    /// The registry cannot be reached, or refuses.
+    #[error("{0}")]
+    Registry(String),
+    /// The content is no plugin, or does not match its digest.
+    #[error("{0}")]
+    Content(String),
+}

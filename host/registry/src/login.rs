@@ -1,0 +1,109 @@
+//! The logins that `docker login`, `oras login` and Kubernetes store, and the certificates beside them.
+
+use std::path::PathBuf;
+use std::process::Stdio;
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde_json::Value;
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::Command;
+
+use crate::error::{Error, Result};
+use crate::reference::Reference;
+
+/// Docker's user name for a password that is an OAuth refresh token.
+const OF_TOKEN: &str = "<token>";
+
+/// A user name and a password.
+#[derive(Clone)]
+pub struct Login(pub String, pub String);
+
+impl Login {
+    /// The login for a registry in `config.json` of `DOCKER_CONFIG` or `~/.docker`, or from the helper that the file names.
+    ///
+    /// # Errors
+    /// If the file is not JSON, or its helper cannot be run.
+    pub async fn stored(reference: &Reference) -> Result<Option<Self>> {
+        let Some(file) = in_docker_folder("config.json") else { return Ok(None) };
+        let Ok(text) = tokio::fs::read(&file).await else { return Ok(None) };
+        let config: Value = serde_json::from_slice(&text)
+            .map_err(|error| Error::Invalid(format!("{}: {error}", file.display())))?;
+        let entry = |section: &str| {
+            config[section].as_object()?.iter().find(|(key, _)| is_of(key, &reference.registry))
+        };
+        let helper = entry("credHelpers").or(entry("auths").map(|(key, _)| (key, &config["credsStore"])));
+        if let Some((server, Value::String(helper))) = helper
+            && !helper.is_empty()
+        {
+            let program = format!("docker-credential-{helper}");
+            return Self::of_helper(&program, server).await.map_err(|error| {
+                Error::Invalid(format!("cannot run {program}, which {} names: {error}", file.display()))
+            });
+        }
+        Ok(entry("auths").and_then(|(_, own)| {
+            Self::of(&OF_TOKEN.into(), &own["identitytoken"])
+                .or(own["auth"].as_str().and_then(Self::of_basic))
+                .or(Self::of(&own["username"], &own["password"]))
+        }))
+    }
+
+    async fn of_helper(program: &str, server: &str) -> std::io::Result<Option<Self>> {
+        let mut helper = Command::new(program)
+            .arg("get")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()?;
+        if let Some(mut input) = helper.stdin.take() {
+            input.write_all(server.as_bytes()).await?;
+        }
+        let answer: Value =
+            serde_json::from_slice(&helper.wait_with_output().await?.stdout).unwrap_or_default();
+        Ok(Self::of(&answer["Username"], &answer["Secret"]))
+    }
+
+    fn of(user: &Value, password: &Value) -> Option<Self> {
+        Some(Self(user.as_str()?.into(), password.as_str().filter(|text| !text.is_empty())?.into()))
+    }
+
+    /// Reads what [`Login::basic`] writes.
+    pub fn of_basic(header: &str) -> Option<Self> {
+        let text =
+            String::from_utf8(BASE64_STANDARD.decode(header.trim_start_matches("Basic ")).ok()?).ok()?;
+        text.split_once(':').map(|(user, password)| Self(user.into(), password.into()))
+    }
+
+    /// The value of a header for Basic authentication.
+    pub fn basic(&self) -> String {
+        format!("Basic {}", BASE64_STANDARD.encode(format!("{}:{}", self.0, self.1)))
+    }
+
+    pub(crate) fn refresh_token(&self) -> Option<&str> {
+        (self.0 == OF_TOKEN).then_some(&self.1)
+    }
+}
+
+/// A key of the file may be a whole URL. That of Docker Hub has a prefix.
+fn is_of(key: &str, registry: &str) -> bool {
+    let host = key.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or(key);
+    host == registry || (registry == "docker.io" && host.strip_prefix("index.") == Some(registry))
+}
+
+fn in_docker_folder(path: &str) -> Option<PathBuf> {
+    Some(
+        std::env::var_os("DOCKER_CONFIG")
+            .map(PathBuf::from)
+            .or_else(|| Some(std::env::home_dir()?.join(".docker")))?
+            .join(path),
+    )
+}
+
+/// The private certificate authority of the server at `host:port`, from `certs.d/SERVER/ca.crt` in Docker's folder.
+pub async fn certificates(authority: &str) -> Option<String> {
+    tokio::fs::read_to_string(in_docker_folder(&format!(
+        "certs.d/{}/ca.crt",
+        authority.trim_end_matches(":443")
+    ))?)
+    .await
+    .ok()
+}

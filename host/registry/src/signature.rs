@@ -1,0 +1,116 @@
+//! Cosign's signatures with a key, as Sigstore bundles and in the older "simple signing" format.
+//!
+//! A signature counts if its message names the digest of the artifact, and a key verifies it. The first is checked when it is
+//! downloaded, and the second whenever a policy is applied. The repository's name does not count, so a mirror works.
+
+use std::collections::BTreeMap;
+use std::str::FromStr;
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use inquisitor_journal::policy::PluginSignature;
+use ring::signature::{ECDSA_P256_SHA256_ASN1, UnparsedPublicKey};
+use serde_json::Value;
+
+use crate::artifact::Artifact;
+use crate::client::{Client, MAX_DOCUMENT, digest, json};
+use crate::error::{Error, Result};
+
+/// The signatures of each format that are read, and the bytes of one with its message.
+const MAX_SIGNATURES: usize = 16;
+const MAX_BYTES: usize = 4 << 10;
+const STATEMENT: &str = "application/vnd.in-toto+json";
+/// Other predicates are attestations, such as the report of a failed scan. They approve nothing.
+const APPROVAL: &str = "https://sigstore.dev/cosign/sign/v1";
+/// The DER before the point of a P-256 key (RFC 5480), and the length of that point.
+const P256: &[u8] = b"\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00";
+const POINT: usize = 65;
+
+/// The content of `cosign.pub`.
+pub struct PublicKey(Vec<u8>);
+
+impl FromStr for PublicKey {
+    type Err = Error;
+
+    fn from_str(pem: &str) -> Result<Self> {
+        let text = pem
+            .trim()
+            .strip_prefix("-----BEGIN PUBLIC KEY-----")
+            .and_then(|rest| rest.strip_suffix("-----END PUBLIC KEY-----"));
+        let der = text.and_then(|text| BASE64_STANDARD.decode(text.replace(char::is_whitespace, "")).ok());
+        der.filter(|der| der.strip_prefix(P256).is_some_and(|point| point.len() == POINT)).map(Self).ok_or_else(|| {
+            Error::Invalid("it is no public P-256 key in PEM, such as the file cosign.pub of `cosign generate-key-pair`".into())
+        })
+    }
+}
+
+/// The first of a policy's signers whose key has made one of the signatures: its name, and the digest of that key.
+pub fn signer(signers: &BTreeMap<String, String>, signatures: &[PluginSignature]) -> Option<String> {
+    signers.iter().find_map(|(name, pem)| {
+        let PublicKey(der) = pem.parse().ok()?;
+        let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_ASN1, &der[P256.len()..]);
+        signatures
+            .iter()
+            .any(|one| key.verify(&one.message, &one.signature).is_ok())
+            .then(|| format!("{name} (key {})", digest(&der)))
+    })
+}
+
+fn newest(list: &Value) -> Vec<Value> {
+    list.as_array().into_iter().flatten().rev().take(MAX_SIGNATURES).cloned().collect()
+}
+
+fn decoded(text: &Value) -> Option<Vec<u8>> {
+    BASE64_STANDARD.decode(text.as_str()?).ok()
+}
+
+impl Client<'_> {
+    /// The signatures that speak of this artifact.
+    ///
+    /// # Errors
+    /// If the registry fails.
+    pub async fn signatures(&mut self, Artifact { digest, .. }: &Artifact) -> Result<Vec<PluginSignature>> {
+        let (tag, mut found) = (format!("manifests/{}", digest.replace(':', "-")), Vec::new());
+        for layer in newest(&self.document(&format!("{tag}.sig")).await?["layers"]) {
+            let message = self.fetch("blobs", &layer["digest"], MAX_DOCUMENT).await?;
+            let signature = decoded(&layer["annotations"]["dev.cosignproject.cosign/signature"]);
+            let is_of_it = json(&message)["critical"]["image"]["docker-manifest-digest"] == **digest;
+            found.extend(
+                signature.filter(|_| is_of_it).map(|signature| PluginSignature { message, signature }),
+            );
+        }
+        // Registries without the referrers API refuse it in various ways, and have the list under a tag.
+        let mut referrers =
+            newest(&self.document(&format!("referrers/{digest}")).await.unwrap_or_default()["manifests"]);
+        if referrers.is_empty() {
+            referrers = newest(&self.document(&tag).await?["manifests"]);
+        }
+        for referrer in referrers {
+            let layer = match self.fetch("manifests", &referrer["digest"], MAX_DOCUMENT).await {
+                Err(Error::Missing(_)) => continue,
+                manifest => json(&manifest?)["layers"][0].clone(),
+            };
+            let is_bundle = layer["mediaType"]
+                .as_str()
+                .is_some_and(|own| own.starts_with("application/vnd.dev.sigstore.bundle"));
+            if is_bundle && layer["size"].as_u64() <= Some(MAX_DOCUMENT as u64) {
+                found.extend(of_envelope(
+                    &json(&self.fetch("blobs", &layer["digest"], MAX_DOCUMENT).await?)["dsseEnvelope"],
+                    digest,
+                ));
+            }
+        }
+        found.retain(|one| one.message.len() + one.signature.len() <= MAX_BYTES);
+        Ok(found)
+    }
+}
+
+/// DSSE signs the type and the length of a payload with it.
+fn of_envelope(envelope: &Value, digest: &str) -> Option<PluginSignature> {
+    let (payload, signature) = (decoded(&envelope["payload"])?, decoded(&envelope["signatures"][0]["sig"])?);
+    let statement = json(&payload);
+    let is_of_it = statement["predicateType"] == APPROVAL
+        && statement["subject"][0]["digest"]["sha256"] == digest.strip_prefix("sha256:")?;
+    let message =
+        [format!("DSSEv1 {} {STATEMENT} {} ", STATEMENT.len(), payload.len()).into_bytes(), payload].concat();
+    is_of_it.then_some(PluginSignature { message, signature })
+}

@@ -1,0 +1,27 @@
+//! A plugin's name and version in a custom section, so that a host knows them before it spends a minute on compiling.
+//!
+//! A label is a hint, and only ever leads to an early refusal. The plugin's own description decides everything else.
+
+use wasmparser::{Parser, Payload};
+
+const SECTION: &str = "inquisitor-label";
+
+/// Adds the label to a component, unless it is too long for a length of one byte.
+pub fn append(component: &mut Vec<u8>, name: &str, version: &str) {
+    let text = format!("{SECTION}{name}@{version}");
+    if let Ok(length @ ..0x80) = u8::try_from(text.len() + 1) {
+        component.extend([0, length, SECTION.len() as u8].into_iter().chain(text.bytes()));
+    }
+}
+
+/// The name and the version in the section that ends a component.
+pub fn read(component: &[u8]) -> Option<(&str, &str)> {
+    Parser::new(0).parse_all(component).map_while(Result::ok).find_map(|payload| match payload {
+        Payload::CustomSection(section)
+            if section.name() == SECTION && section.range().end == component.len() =>
+        {
+            str::from_utf8(section.data()).ok()?.split_once('@')
+        }
+        _ => None,
+    })
+}

@@ -1,0 +1,53 @@
+//! Instruments in TypeScript. The SDK in the project does the building, with the project's own packages.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::{Error, python, run_builder};
+
+const OWN: &[(&str, &str)] = files!("../../typescript/":
+    "inquisitor/build.mjs"
+    "inquisitor/connection.ts"
+    "inquisitor/errors.ts"
+    "inquisitor/host.ts"
+    "inquisitor/http.ts"
+    "inquisitor/index.ts"
+    "inquisitor/instrument.ts"
+    "inquisitor/sandbox/contract.ts"
+    "inquisitor/sandbox/imports.d.ts"
+    "inquisitor/sandbox/network.ts"
+    "inquisitor/testing.ts"
+    "inquisitor/values.ts"
+    "inquisitor/wit/deps/clocks.wit"
+    "inquisitor/wit/deps/random.wit"
+    "inquisitor/wit/deps/sockets.wit"
+    "inquisitor/wit/world.wit"
+);
+
+/// The SDK's files, with the contract and the parts of WASI that it shares with the SDK for Python.
+pub fn sdk() -> Vec<(String, &'static str)> {
+    let wasi: &[_] = files!("../../python/inquisitor/_component/wit/": "http.wit" "io.wit");
+    let parts = [("", OWN), ("inquisitor/wit/deps/", wasi), ("inquisitor/wit/deps/instrument/", python::WIT)];
+    parts
+        .into_iter()
+        .flat_map(|(folder, files)| files.iter().map(move |(name, text)| (format!("{folder}{name}"), *text)))
+        .collect()
+}
+
+/// Builds the project in a folder. It runs `npm install` if nobody has.
+///
+/// # Errors
+/// If Node.js or the SDK is missing, or the builder fails. Its reason is on standard error.
+pub fn build(project: &Path, output: &Path) -> Result<(), Error> {
+    let builder = project.join("inquisitor/build.mjs");
+    let builder = builder.canonicalize().map_err(|source| Error::io("find the SDK at", &builder, source))?;
+    let output = std::path::absolute(output).map_err(|source| Error::io("find", output, source))?;
+    let run = |command: &mut Command| match run_builder(command.current_dir(project)) {
+        Err(Error::Run { .. }) => Err(Error::NoNode),
+        ended => ended,
+    };
+    if !project.join("node_modules/componentize-qjs").is_dir() {
+        run(Command::new("npm").args(["install", "--no-audit", "--no-fund"]))?;
+    }
+    run(Command::new("node").arg(builder).arg(output))
+}

@@ -1,0 +1,1 @@
+"""What ordinary libraries expect of a machine and a component lacks. Only components import these modules."""

@@ -1,0 +1,49 @@
+// @ts-check
+// `node inquisitor/build.mjs FILE` checks the types of the project in this folder, and writes its component.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { SourceMap } from "node:module";
+import { componentize } from "componentize-qjs";
+import { build } from "esbuild";
+
+/** @type {Record<string, string>} */
+const { name, version, description = "", main } = JSON.parse(readFileSync("package.json", "utf8"));
+const entry = `
+  import { exportsOf } from "./inquisitor/sandbox/contract.ts";
+  import own from ${JSON.stringify(`./${main}`)};
+  export const { metadata, instrument } = exportsOf(own, ${JSON.stringify({ name, version, summary: description })});
+`;
+
+/** @returns {Promise<string>} One module, with a table that lets an error name its line in the sources. */
+async function bundle() {
+  const { outputFiles } = await build({
+    stdin: { contents: entry, resolveDir: "." },
+    bundle: true,
+    format: "esm",
+    target: "es2023",
+    external: ["wasi:*", "inquisitor:*"],
+    sourcemap: "external",
+    outfile: "bundle.js",
+    write: false,
+    logLevel: "silent",
+  });
+  const [map, code] = [new SourceMap(JSON.parse(outputFiles[0].text)), outputFiles[1].text];
+  const places = code.split("\n").flatMap((text, line) => {
+    const found = map.findEntry(line, text.length);
+    const isOwn = "originalSource" in found && !/^(inquisitor|\.\.)\/|node_modules/.test(found.originalSource);
+    return isOwn ? [[line + 1, `${found.originalSource}, line ${found.originalLine + 1}`]] : [];
+  });
+  return `${code}const SOURCE_LINES = ${JSON.stringify(Object.fromEntries(places))};`;
+}
+
+try {
+  const checked = once(spawn("node_modules/.bin/tsc", { stdio: ["ignore", process.stderr, process.stderr] }), "exit");
+  const { component } = await componentize({ witPath: "inquisitor/wit", jsSource: await bundle(), sync: true, optSize: true });
+  if ((await checked)[0] !== 0) throw new Error("the types do not fit");
+  writeFileSync(process.argv[2], component);
+} catch (error) {
+  console.error(`error: ${error instanceof Error ? error.message : error}`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,7 @@
+// Write an instrument for Inquisitor in TypeScript. All functions are synchronous: a call waits for its device.
+
+export type { Connection } from "./connection.ts";
+export { InvalidParameter, Unavailable } from "./errors.ts";
+export type { Row } from "./host.ts";
+export { instrument, type Reading, type Step } from "./instrument.ts";
+export { decimal, uncertainty } from "./values.ts";

@@ -1,0 +1,80 @@
+// The definition of an instrument, and one observation of it on any host.
+
+import { Connection, type ConnectOptions } from "./connection.ts";
+import type { Host, Row, Value } from "./host.ts";
+import { type Answer, type HttpOptions, request } from "./http.ts";
+
+interface Types {
+  string: string;
+  number: number;
+  integer: number;
+  boolean: boolean;
+  array: unknown[];
+  object: Record<string, unknown>;
+}
+
+/** The JSON Schema of each parameter. One without a `default` is required. */
+export type Schemas = Record<string, { type: keyof Types; description?: string; default?: unknown; [keyword: string]: unknown }>;
+
+export type Parameters<S extends Schemas> = { [Name in keyof S]: Types[S[Name]["type"]] };
+
+export interface Reading<Quantity extends string = string> {
+  quantity: Quantity;
+  value: Value;
+  /** A UCUM code. The default is the declared unit. */
+  unit?: string;
+  /** The standard uncertainty, in the same unit. */
+  uncertainty?: number;
+  /** From 0 to 1. The default is 1. */
+  confidence?: number;
+  /** When the device took it, if that was not now. */
+  time?: Date;
+  attributes?: Record<string, Value>;
+}
+
+/** All that an instrument can use. */
+export interface Step<S extends Schemas = Schemas> {
+  parameters: Parameters<S>;
+  /** Kept as JSON until the next observation. */
+  readonly state: Record<string, unknown>;
+  /** The address is `host:port`, or the name of a serial port. */
+  connect(address: string, options?: ConnectOptions): Connection;
+  /** Sends a request. No redirect is followed. */
+  http(url: string, options?: HttpOptions): Answer;
+  /** The rows of the inquiry's data. */
+  rows(): Iterable<Row>;
+  sleep(milliseconds: number): void;
+}
+
+export interface Instrument<S extends Schemas = Schemas, Quantity extends string = string> {
+  quantities: Record<Quantity, { unit: string; description?: string }>;
+  parameters?: S;
+  /** The access that it would like, as `host:port`, or `*` if a parameter decides. Only a manifest grants it. */
+  capabilities?: { tcp?: string[]; http?: string[] };
+  observe(step: Step<S>): Iterable<Reading<NoInfer<Quantity>>>;
+}
+
+/** Defines an instrument. Its name, version and summary are those in package.json. */
+export function instrument<S extends Schemas, Quantity extends string>(definition: Instrument<S, Quantity>): Instrument<S, Quantity> {
+  return definition;
+}
+
+export function observe<S extends Schemas>(own: Instrument<S>, given: object, state: Step["state"], host: Host): Reading[] {
+  const defaults = Object.fromEntries(Object.entries(own.parameters ?? {}).map(([name, schema]) => [name, schema.default]));
+  const connections: Connection[] = [];
+  const step: Step<S> = {
+    parameters: { ...defaults, ...given } as Parameters<S>,
+    state,
+    connect: (address, options) => connections[connections.push(new Connection(host, address, options)) - 1],
+    http: (url, options) => request(host, url, options),
+    rows: () => host.rows(),
+    sleep: (milliseconds) => host.sleep(milliseconds),
+  };
+  try {
+    const readings = own.observe(step);
+    if (!readings?.[Symbol.iterator]) throw new Error("observe must return an array of readings, and must not be async");
+    return Array.from(readings, (reading) => ({ ...reading, unit: reading.unit ?? own.quantities[reading.quantity]?.unit }));
+  } finally {
+    for (const connection of connections) connection.close();
+  }
+}

@@ -1,0 +1,121 @@
+// The exports of the plugin contract for an instrument. The build makes this the beginning of the component.
+
+import context from "inquisitor:instrument/context@1.0.0";
+import kept from "inquisitor:instrument/state@1.0.0";
+import substrate from "inquisitor:instrument/substrate@1.0.0";
+import random from "wasi:random/random@0.2.0";
+import { InvalidParameter, Unavailable } from "../errors.ts";
+import type { Row, Value } from "../host.ts";
+import { type Instrument, observe, type Reading } from "../instrument.ts";
+import { decode, encode } from "../values.ts";
+import { connect, now, reason, request, sleep, type Variant } from "./network.ts";
+
+/** For each line of the bundle that the author wrote, its place in the sources. The build appends it. */
+declare const SOURCE_LINES: Record<string, string>;
+
+const BATCH = 8192;
+
+/** The top level of each module runs during the build, when there is no host. */
+let isOpen = false;
+
+const logger = (level: string) => (...parts: unknown[]): void => {
+  const shown = (part: unknown) => (typeof part === "object" && !(part instanceof Error) ? JSON.stringify(part) : String(part));
+  if (isOpen) context.log(level, parts.map(shown).join(" "), []);
+};
+Object.assign(globalThis, {
+  console: { debug: logger("debug"), log: logger("info"), info: logger("info"), warn: logger("warn"), error: logger("error") },
+});
+
+function* rows(): Iterable<Row> {
+  try {
+    const columns: string[] = substrate.columns().map(({ name }: { name: string }) => name);
+    using reader = substrate.Rows.open({ columns, whereEqual: [], fromRow: 0n });
+    for (let batch = reader.next(BATCH); batch; batch = reader.next(BATCH)) {
+      for (let row = 0; row < batch.rows; row++) yield Object.fromEntries(columns.map((name, at) => [name, cell(batch.columns[at], row)]));
+    }
+  } catch (error) {
+    const why = reason(error);
+    if (why === "none") throw new Error("the inquiry has no data; name a source under `substrate`");
+    throw new (why.startsWith("unavailable") ? Unavailable : Error)(`the data cannot be read: ${why}`);
+  }
+}
+
+function cell({ values, present }: { values: { tag: string; val: Value[] }; present?: Uint8Array }, row: number): Row[string] {
+  const value = present && !((present[row >> 3] >> (row & 7)) & 1) ? null : values.val[row];
+  if (typeof value !== "bigint") return value;
+  if (values.tag === "timestamp") return new Date(Number(value / 1_000_000n));
+  return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+}
+
+function variant(name: string, val: Value): Variant {
+  const tags: Record<string, string> = { number: "number", bigint: "integer", string: "text", boolean: "boolean" };
+  const tag = val instanceof Uint8Array ? "bytes" : tags[typeof val];
+  if (!tag) throw new Error(`the value of ${name} is ${JSON.stringify(val)}`);
+  return { tag, val };
+}
+
+function lowered({ quantity, value, unit = "1", uncertainty, confidence = 1, time, attributes = {} }: Reading): object {
+  if (typeof value === "string" && unit !== "1") throw new Error(`${quantity} is a text, and no number in ${unit}; write \`decimal(…)\``);
+  return {
+    quantity,
+    value: variant(quantity, value),
+    unit,
+    uncertainty,
+    confidence,
+    time: time && BigInt(time.getTime()) * 1_000_000n,
+    attributes: Object.entries(attributes).map(([name, one]) => ({ name, value: variant(name, one) })),
+  };
+}
+
+function failure(error: unknown): Variant {
+  if (error instanceof InvalidParameter) return { tag: "invalid-parameters", val: { pointer: `/${error.parameter}`, message: error.message } };
+  if (!(error instanceof Error)) return { tag: "failed", val: String(error) };
+  const place = Array.from(error.stack?.matchAll(/:(\d+):\d+/g) ?? [], ([, line]) => SOURCE_LINES[line]).find(Boolean);
+  const message = place ? `${error.message} (${place})` : error.message;
+  return error instanceof Unavailable ? { tag: "unavailable", val: { message } } : { tag: "failed", val: message };
+}
+
+function schema(properties: Instrument["parameters"] = {}): string {
+  const required = Object.keys(properties).filter((name) => !("default" in properties[name]));
+  return JSON.stringify({ type: "object", properties, required, additionalProperties: false });
+}
+
+export function exportsOf(own: Instrument, about: { name: string; version: string; summary: string }): object {
+  class Session {
+    constructor(private readonly parameters: object) {}
+
+    static open(parameters: string): Session {
+      isOpen = true;
+      // The engine's own generator would begin each session in the state of the build.
+      Math.random = () => Number(random.getRandomU64() >> 11n) / 2 ** 53;
+      return new Session(JSON.parse(parameters));
+    }
+
+    observe(): object {
+      try {
+        const before = decode(kept.load() ?? encode("{}"));
+        const state = JSON.parse(before);
+        const readings = observe(own, this.parameters, state, { connect, request, rows, now, sleep }).map(lowered);
+        if (JSON.stringify(state) !== before) kept.store(encode(JSON.stringify(state)));
+        return { readings, series: [] };
+      } catch (error) {
+        throw failure(error);
+      }
+    }
+
+    // The contract requires these methods. The host calls them only if `lifecycle` says so.
+    calibrate(): void {}
+    checkpoint(): void {}
+    restore(): void {}
+  }
+  const description = {
+    ...about,
+    aliases: [],
+    quantities: Object.entries(own.quantities).map(([name, one]) => ({ name, description: "", ...one })),
+    parametersSchema: schema(own.parameters),
+    stepParametersSchema: schema(),
+    capabilities: Object.entries(own.capabilities ?? {}).flatMap(([tag, targets]) => targets.map((val) => ({ tag, val }))),
+    lifecycle: { calibrate: false, checkpoint: false },
+  };
+  return { metadata: { describe: () => description }, instrument: { Session } };
+}

@@ -1,0 +1,52 @@
+// A host that does what a test says. It opens no socket, and never waits.
+
+import { Unavailable } from "./errors.ts";
+import type { Host, Request, Row, Wire } from "./host.ts";
+import { type Instrument, observe as observeOn, type Parameters, type Reading, type Schemas } from "./instrument.ts";
+import { concat, decode, encode } from "./values.ts";
+
+/** Gets each write of the instrument, as text and as bytes, and returns its answer. With `null`, it hangs up. */
+export type Device = (sent: string, bytes: Uint8Array) => string | Uint8Array | null;
+
+export interface Bench<S extends Schemas> {
+  parameters?: Partial<Parameters<S>>;
+  /** By address. */
+  devices?: Record<string, Device>;
+  http?: (request: Request) => { status?: number; headers?: Record<string, string>; body: string | Uint8Array };
+  rows?: Row[];
+  /** The instrument changes this object. */
+  state?: Record<string, unknown>;
+}
+
+function missing(what: string): never {
+  throw new Unavailable(`the bench has no ${what}`);
+}
+
+function wire(device: Device): Wire {
+  const unread: Uint8Array[] = [];
+  let end: "silent" | "closed" = "silent";
+  return {
+    write(bytes) {
+      const answer = device(decode(bytes), bytes);
+      if (answer === null) end = "closed";
+      else unread.push(encode(answer));
+    },
+    read: () => (unread.length > 0 ? concat(unread.splice(0)) : end),
+    close() {},
+  };
+}
+
+/** Takes the readings of one observation. Errors come as the instrument throws them. */
+export function observe<S extends Schemas>(instrument: Instrument<S>, bench: Bench<S> = {}): Reading[] {
+  const host: Host = {
+    connect: (address) => wire(bench.devices?.[address] ?? missing(`device at ${address}`)),
+    request(request) {
+      const { status = 200, headers = {}, body } = bench.http?.(request) ?? missing("`http`");
+      return { status, headers, body: encode(body) };
+    },
+    rows: () => bench.rows ?? missing("`rows`"),
+    now: () => 0,
+    sleep() {},
+  };
+  return observeOn(instrument, bench.parameters ?? {}, bench.state ?? {}, host);
+}

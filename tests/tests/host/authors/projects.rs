@@ -1,0 +1,79 @@
+//! New projects pass their own tests, and `plugin dev` follows their edits.
+
+use inquisitor_tests::peers::{free_port, wait_for};
+use inquisitor_tests::server::Server;
+
+use super::desk::{Desk, has_node};
+use crate::python::installed;
+
+/// Starts the simulator and `plugin dev` of the project `meter`, and edits its source. `table` is a project of the other template.
+fn work_on(desk: &mut Desk, simulator: &str, source: &str, options: &str) {
+    desk.write("data.csv", "time,depth\n1,1\n2,\n3,3\n");
+    desk.says(
+        r#"inquisitor plugin call ./table --params '{"column": "depth"}' --substrate data.csv"#,
+        "value = 2 ± 1,",
+    );
+    desk.says("cd meter; inquisitor plugin test", "tests/bench.yaml: ok");
+    desk.fails(r#"inquisitor plugin call meter --params '{"adress": ""}'"#, "--params.adress");
+    desk.fails("inquisitor plugin call meter", "to grant it, add --allow-tcp 127.0.0.1:5025");
+    let port = free_port();
+    desk.start(&format!("{simulator} {port}"));
+    wait_for(port);
+    desk.start(&format!(r#"inquisitor plugin dev meter --params '{{"address": "127.0.0.1:{port}"}}' --allow-tcp 127.0.0.1:{port} {options} &> dev.log"#));
+    desk.wait_for("dev.log", "voltage = 4.998 ± 0.0028");
+    desk.ok(&format!("sed -i s/0.005/0.050/ meter/{source}"));
+    desk.wait_for("dev.log", "voltage = 4.998 ± 0.028");
+}
+
+#[test]
+fn new_projects_in_python() {
+    if installed("python/tests/bin/python").is_none() {
+        return;
+    }
+    let mut desk = Desk::new();
+    for (name, options) in [("meter", ""), ("table", "--template table")] {
+        desk.python_project(name, options);
+        desk.ok(&format!(
+            "cd {name}; python -m pytest; ruff check --line-length 130 --ignore LOG015 *.py; mypy --strict *.py"
+        ));
+    }
+    work_on(&mut desk, "python meter/simulator.py", "probe.py", "");
+    desk.ok("echo 'def (' >> meter/probe.py");
+    desk.wait_for("dev.log", "SyntaxError: invalid syntax (probe.py, line 22)");
+}
+
+#[test]
+fn new_projects_in_typescript() {
+    if !has_node() {
+        return;
+    }
+    let (mut desk, server) = (Desk::new(), Server::start());
+    desk.use_host(&server);
+    for (name, template) in [("meter", "device"), ("table", "table")] {
+        desk.ok(&format!("inquisitor plugin new {name} --language typescript --template {template}; cd {name}; npm install; npm test"));
+        // This is also the lint of the SDK.
+        desk.ok(&format!("cd {name}; npx --yes oxlint@1.99.0 --deny-warnings --ignore-pattern node_modules"));
+    }
+    work_on(&mut desk, "node meter/simulator.mjs", "probe.ts", "--server $INQUISITOR_SERVER");
+    let digest = desk.ok("sha256sum meter/target/meter.wasm | cut -c -64");
+    desk.wait_for("dev.log", &format!("meter 0.1.0 installed for everybody (sha256:{digest})"));
+    desk.ok("sed -i s/VOLT:DC?/NONSENSE/ meter/probe.ts");
+    desk.wait_for("dev.log", "failed: \"ERROR\" is not a number (probe.ts, line 18)");
+    desk.ok("sed -i s/parameters.address/parameters.adress/ meter/probe.ts");
+    desk.wait_for("dev.log", "Property 'adress' does not exist");
+}
+
+#[test]
+#[ignore = "slow: builds crates of its own"]
+fn new_projects_in_rust() {
+    let mut desk = Desk::new();
+    let checks =
+        "cargo test; cargo clippy --all-targets -- -D warnings; cargo fmt --check --package ${PWD##*/}";
+    for (name, template) in [("meter", "device"), ("table", "table")] {
+        // With this repository's versions, only packages that are already here are needed.
+        desk.ok(&format!("inquisitor plugin new {name} --template {template}; mkdir -p target; cd {name}; ln -s ../target; cp $repository/Cargo.lock ."));
+        desk.ok(&format!("cd {name}; {checks}"));
+    }
+    work_on(&mut desk, "target/debug/examples/simulator", "src/lib.rs", "");
+    desk.ok(&format!("cd table; cp $repository/sdk/rust/tutorial/freezer_door.rs src/lib.rs; {checks}"));
+}
