@@ -16,7 +16,12 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The reference that stands in place of a file; `None` if it is a file.
 pub(crate) fn reference(file: &Path) -> anyhow::Result<Option<Reference>> {
-    Ok(file.to_str().filter(|text| Reference::is_meant(text)).map(str::parse).transpose()?)
+    Ok(match file.to_str() {
+        Some(text) if Reference::is_meant(text) => Some(text.parse()?),
+        // As `plugin publish` prints it, and as cosign takes it.
+        Some(text) if text.contains("@sha256:") && !file.exists() => Some(format!("oci://{text}").parse()?),
+        _ => None,
+    })
 }
 
 pub(crate) async fn client(reference: Reference) -> anyhow::Result<Client<'static>> {

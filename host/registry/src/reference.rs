@@ -14,7 +14,8 @@ const SCHEME: &str = "oci://";
 pub struct Reference {
     pub(crate) registry: String,
     pub(crate) repository: String,
-    pub(crate) tag: Option<String>,
+    /// The name of a release, which can be moved.
+    pub tag: Option<String>,
     /// The digest of the OCI manifest, as `sha256:…`. It decides, whatever the tag points to.
     pub digest: Option<String>,
     /// The address below which the repository's API lies.

@@ -116,7 +116,7 @@ impl Kind {
                 (StatusCode::METHOD_NOT_ALLOWED, "This is not possible with this method")
             }
             Self::Timeout => (StatusCode::REQUEST_TIMEOUT, "The request did not come in time"),
-            Self::Conflict => (StatusCode::CONFLICT, "It is against something that is there"),
+            Self::Conflict => (StatusCode::CONFLICT, "The request conflicts with the present state"),
             Self::UpgradeIncomplete => (StatusCode::CONFLICT, "Not all members of the cluster are upgraded"),
             Self::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "The request is too large"),
             Self::UnsupportedMediaType => {

@@ -26,20 +26,21 @@ def install(dependencies: list[str], folder: Path, target: Path) -> list[str]:
     target.mkdir(parents=True)
     wanted = [*(["--no-deps", "--requirement", str(pinned)] if pins else dependencies), *map(str, wheels)]
     platforms = ["any", *map(_platform, wheels)]
-    compiled = []
+    compiled: dict[str, str] = {}
     if wanted:
         print("note: installing the dependencies with pip", file=sys.stderr)
     if wanted and (not pins or _pip(target, platforms, wanted).returncode):
         compiled = _install_without_compiled(target, platforms, wanted)
-    if direct := sorted(_names(dependencies) & _names(compiled)):
+    named = [name for name in compiled if _names([name]) <= _names(dependencies)]
+    if direct := [name for name in named if not _install_python_part(target, name, compiled[name])]:
         raise ValueError(
             f"{', '.join(direct)}: compiled code cannot run in the sandbox. Remove it from `dependencies` if only a library "
             f"imports it. Otherwise do without it, or put a wheel for WASI and Python {PYTHON} into the folder `wheels`"
         )
     if compiled:
-        print(f"note: left out {', '.join(compiled)}; using their compiled code raises an error", file=sys.stderr)
-    done.write_text(json.dumps([key, compiled]))
-    return compiled
+        print(f"note: left out the compiled code of {', '.join(compiled)}; using it raises an error", file=sys.stderr)
+    done.write_text(json.dumps([key, sorted(compiled)]))
+    return sorted(compiled)
 
 
 def _platform(wheel: Path) -> str:
@@ -49,19 +50,30 @@ def _platform(wheel: Path) -> str:
     return platform
 
 
-def _install_without_compiled(target: Path, platforms: list[str], wanted: list[str]) -> list[str]:
+def _install_without_compiled(target: Path, platforms: list[str], wanted: list[str]) -> dict[str, str]:
+    """Returns the exact requirement of each compiled package, by its name."""
     resolved = _output(_pip(target, platforms + WITH_COMPILED, ["--dry-run", "--report", "-", *wanted]))
     portable: list[str] = []
-    compiled: list[str] = []
+    compiled: dict[str, str] = {}
     for package in json.loads(resolved)["install"]:
         if "manylinux" not in package["download_info"]["url"].rpartition("/")[2]:
             portable.append(_exactly(package))
         # Some packages have a slower wheel without compiled code.
         elif _pip(target, platforms, ["--no-deps", _exactly(package)]).returncode:
-            compiled.append(package["metadata"]["name"])
+            compiled[package["metadata"]["name"]] = _exactly(package)
     if portable:
         _output(_pip(target, platforms, ["--no-deps", *portable]))
-    return sorted(compiled)
+    return compiled
+
+
+def _install_python_part(target: Path, name: str, requirement: str) -> bool:
+    """Returns whether the package can be imported without its compiled modules, as PyYAML can."""
+    for_wasi = set(target.rglob("*.so*"))
+    _output(_pip(target, WITH_COMPILED, ["--no-deps", requirement]))
+    for file in set(target.rglob("*.so*")) - for_wasi:
+        file.unlink()
+    trial = [sys.executable, "-BES", "-c", f"import {', '.join(modules([name], target))}"]
+    return not subprocess.run(trial, cwd=target, capture_output=True, check=False).returncode
 
 
 def _exactly(package: Any) -> str:
@@ -100,4 +112,4 @@ def modules(dependencies: list[str], packages: Path) -> list[str]:
         for file in distribution.files or []
         if file.suffix == ".py" and len(file.parts) <= 2
     }
-    return sorted(module for module in found if module.isidentifier())
+    return sorted(module for module in found if module.isidentifier() and not module.startswith("_"))

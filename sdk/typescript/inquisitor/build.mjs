@@ -3,7 +3,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { componentize } from "componentize-qjs";
 import { build } from "esbuild";
@@ -40,9 +40,15 @@ async function bundle() {
 
 try {
   const checked = once(spawn("node_modules/.bin/tsc", { stdio: ["ignore", process.stderr, process.stderr] }), "exit");
-  const { component } = await componentize({ witPath: "inquisitor/wit", jsSource: await bundle(), sync: true, optSize: true });
+  // No two components of QuickJS are equal. Keeping the last one keeps the digest of an unchanged project.
+  const [jsSource, output] = [await bundle(), process.argv[2]];
+  const [inputs, last] = [jsSource + readFileSync("node_modules/componentize-qjs/package.json", "utf8"), `${output}.inputs`];
+  if (![output, last].every((file) => existsSync(file)) || readFileSync(last, "utf8") !== inputs) {
+    const { component } = await componentize({ witPath: "inquisitor/wit", jsSource, sync: true, optSize: true });
+    writeFileSync(output, component);
+    writeFileSync(last, inputs);
+  }
   if ((await checked)[0] !== 0) throw new Error("the types do not fit");
-  writeFileSync(process.argv[2], component);
 } catch (error) {
   console.error(`error: ${error instanceof Error ? error.message : error}`);
   process.exitCode = 1;

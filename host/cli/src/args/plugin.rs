@@ -64,7 +64,7 @@ Examples:
   inquisitor plugin push oci://registry.example.com/lab/ph-meter:1.2.0
   inquisitor plugin push target/ph-meter.wasm --replace      # while you write it: no new version each time")]
 pub(crate) struct PluginPush {
-    /// The component, or a reference from which the host pulls it.
+    /// The component, a project's folder, or a reference from which the host pulls it.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
     /// The tenant that it is for. [default: the key's; with a key above tenants: everybody]
@@ -264,7 +264,7 @@ pub(crate) struct PluginTest {
     after_help = "Example:\n  inquisitor plugin publish target/ph-meter.wasm oci://registry.example.com/lab/ph-meter:1.2.0"
 )]
 pub(crate) struct PluginPublish {
-    /// The component.
+    /// The component, or a project's folder.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
 

@@ -34,6 +34,7 @@ struct Device {
     sent: Vec<u8>,
     last_event: Instant,
     unread: Vec<u8>,
+    has_answered: bool,
     is_closed: bool,
 }
 
@@ -44,12 +45,20 @@ impl Device {
             let turn = self.turns.get(self.position).filter(|turn| {
                 self.sent.starts_with(&turn.send.0) && !(turn.connect && self.sent.is_empty())
             })?;
+            // A silence between two answers begins when the plugin finds nothing more to read.
+            if turn.wait_ms > 0 && self.sent.is_empty() && self.has_answered {
+                if !self.unread.is_empty() {
+                    return None;
+                }
+                (self.has_answered, self.last_event) = (false, Instant::now());
+            }
             let due = self.last_event + Duration::from_millis(turn.wait_ms.into());
             if Instant::now() < due && self.sent.len() == turn.send.0.len() {
                 return Some(due);
             }
             self.sent.drain(..turn.send.0.len());
             self.unread.extend(&turn.receive.0);
+            self.has_answered = true;
             self.is_closed |= turn.close;
             (self.position, self.last_event) = (self.position + 1, due.min(Instant::now()));
         }
@@ -84,6 +93,7 @@ impl Player {
             sent: Vec::new(),
             last_event: Instant::now(),
             unread: Vec::new(),
+            has_answered: false,
             is_closed: false,
         };
         let devices = devices.into_iter().map(|(name, turns)| (name, Mutex::new(device(turns)))).collect();
@@ -205,6 +215,22 @@ mod tests {
         });
         assert_eq!(answers, [Some(b"> ".into()), Some(vec![]), Some(b"5\n".into()), None]);
         assert_eq!(player.difference(), None);
+    }
+
+    #[test]
+    fn a_plugin_that_has_emptied_its_input_finds_it_empty_in_the_replay() {
+        let (recorder, line) = (crate::conversation::Recorder::default(), |text: &str| Turn {
+            receive: Data(text.into()),
+            ..Turn::default()
+        });
+        recorder.event("bus", line("old\n"));
+        (0..2).for_each(|_| recorder.wait("bus"));
+        recorder.event("bus", line("new\n"));
+        let player = Player::new(recorder.conversation());
+        player.devices["bus"].lock().last_event -= Duration::from_secs(1);
+        assert_eq!(player.receive("bus", 99).unwrap(), b"old\n");
+        let emptied = Instant::now();
+        assert!(player.readable_at("bus").unwrap() > emptied);
     }
 
     #[test]

@@ -1,14 +1,19 @@
 //! Collects the traffic of a session into turns.
 
 use std::collections::BTreeMap;
+use std::io::Read as _;
 use std::time::Instant;
 
+use flate2::read::MultiGzDecoder;
 use parking_lot::Mutex;
 
 use super::format::{Conversation, Exchange, Turn};
 
 /// Silences are rounded down to a multiple of this. Shorter ones occur within one answer on a serial line.
 const RESOLUTION_MS: u32 = 50;
+/// The least that is kept of a silence on which the plugin has acted, as it does when it empties its input.
+const NOTICED_MS: u32 = 10;
+const MAX_UNPACKED: u64 = 64 << 20;
 
 /// Gets each event of a session, with the name of its device.
 #[derive(Debug, Default)]
@@ -23,6 +28,8 @@ struct Device {
     last_event: Option<Instant>,
     /// How long after that event the device is known to have been silent. The plugin may read an answer much later.
     silent_ms: u32,
+    /// How often the plugin has begun to wait since that event. It has given up all waits but the last.
+    waits: u32,
 }
 
 impl Recorder {
@@ -34,12 +41,19 @@ impl Recorder {
             device.last_event.map_or(0, |at| at.elapsed().as_millis() as u32) / RESOLUTION_MS * RESOLUTION_MS;
     }
 
+    /// The plugin begins to wait for bytes.
+    pub fn wait(&self, name: &str) {
+        self.silence(name);
+        self.devices.lock().entry(name.to_owned()).or_default().waits += 1;
+    }
+
     /// Adds a turn that has one part. It joins the turn before if the order of the parts allows that.
     pub fn event(&self, name: &str, mut next: Turn) {
         let mut devices = self.devices.lock();
         let device = devices.entry(name.to_owned()).or_default();
         let is_answer = !next.connect && next.send.0.is_empty();
-        next.wait_ms = if is_answer { device.silent_ms } else { 0 };
+        let noticed = if std::mem::take(&mut device.waits) > 1 { NOTICED_MS } else { 0 };
+        next.wait_ms = if is_answer { device.silent_ms.max(noticed) } else { 0 };
         (device.last_event, device.silent_ms) = (Some(Instant::now()), 0);
         match device.turns.last_mut().filter(|_| !next.connect) {
             Some(last) if last.close && is_answer => {}
@@ -53,7 +67,14 @@ impl Recorder {
     }
 
     /// An HTTP request has ended.
-    pub fn exchange(&self, exchange: Exchange) {
+    pub fn exchange(&self, mut exchange: Exchange) {
+        // Some servers compress without being asked, which would keep their secrets from being found.
+        let mut plain = Vec::new();
+        let is_packed =
+            MultiGzDecoder::new(&exchange.receive.0[..]).take(MAX_UNPACKED).read_to_end(&mut plain).is_ok();
+        if is_packed && exchange.headers.remove("content-encoding").is_some() {
+            exchange.receive.0 = plain;
+        }
         self.requests.lock().push(exchange);
     }
 

@@ -11,6 +11,8 @@ use crate::redact::{REDACTED, Redactor};
 
 /// No usual encoding changes this word.
 pub const HIDDEN: &str = "hidden-secret";
+/// Replaces a secret that must stay a number. A PIN has at least as many digits; shorter numbers would match ordinary data.
+const HIDDEN_NUMBER: &str = "9999";
 
 /// The values that were found under the name of a secret.
 #[derive(Default)]
@@ -18,6 +20,7 @@ pub struct Secrets {
     /// Those names.
     pub names: BTreeSet<String>,
     redactor: Redactor,
+    numbers: Redactor,
 }
 
 impl Secrets {
@@ -28,13 +31,16 @@ impl Secrets {
         }
     }
 
-    /// Looks for texts that their name or their JSON Schema marks as secret, and into URLs.
+    /// Looks for values that their name or their JSON Schema marks as secret, and into URLs.
     pub fn find(&mut self, name: &str, value: &Value, schema: &Value) {
+        let is_secret = is_sensitive(name) || is_marked(schema) || name.eq_ignore_ascii_case("authorization");
         match value {
-            Value::String(text)
-                if is_sensitive(name) || is_marked(schema) || name.eq_ignore_ascii_case("authorization") =>
+            Value::String(text) if is_secret => self.add(name, text),
+            Value::Number(number)
+                if is_secret && number.is_u64() && number.to_string().len() >= HIDDEN_NUMBER.len() =>
             {
-                self.add(name, text);
+                self.names.insert(name.to_owned());
+                self.numbers = std::mem::take(&mut self.numbers).and(Redactor::new([number.to_string()]));
             }
             Value::String(text) => self.find_in_url(text),
             Value::Array(items) => items.iter().for_each(|item| self.find(name, item, &schema["items"])),
@@ -62,10 +68,11 @@ impl Secrets {
 
     pub(super) fn find_in_exchange(&mut self, exchange: &Exchange) {
         self.find_in_url(&exchange.request);
-        for (body, may_be_form) in [(&exchange.send.0, true), (&exchange.receive.0, false)] {
+        for (body, is_sent) in [(&exchange.send.0, true), (&exchange.receive.0, false)] {
             match serde_json::from_slice(body) {
-                Ok(json) => self.find("", &json, &Value::Null),
-                Err(_) if may_be_form => self.find_in_url(&String::from_utf8_lossy(body)),
+                Ok(json) if is_sent => self.find("", &json, &Value::Null),
+                Ok(json) => self.find("", &without_labels(json), &Value::Null),
+                Err(_) if is_sent => self.find_in_url(&String::from_utf8_lossy(body)),
                 Err(_) => {}
             }
         }
@@ -97,6 +104,9 @@ impl Secrets {
     pub fn hide(&self, value: &mut Value) {
         match value {
             Value::String(text) => self.hide_in_text(text),
+            Value::Number(number) if number.is_u64() && self.numbers.is_in(number.to_string().as_bytes()) => {
+                *value = HIDDEN_NUMBER.parse().unwrap_or_default();
+            }
             Value::Array(items) => items.iter_mut().for_each(|item| self.hide(item)),
             Value::Object(fields) => fields.values_mut().for_each(|field| self.hide(field)),
             _ => {}
@@ -104,16 +114,33 @@ impl Secrets {
     }
 
     fn hide_in_text(&self, text: &mut String) {
-        self.redactor.redact(text);
-        *text = text.replace(REDACTED, HIDDEN);
+        let mut data = Data(std::mem::take(text).into());
+        self.hide_in_bytes(&mut data);
+        *text = String::from_utf8_lossy(&data.0).into();
     }
 
     fn hide_in_bytes(&self, Data(bytes): &mut Data) {
-        self.redactor.redact_bytes(bytes);
-        let parts = bytes
-            .utf8_chunks()
-            .flat_map(|part| [part.valid().replace(REDACTED, HIDDEN).as_bytes(), part.invalid()].concat());
-        *bytes = parts.collect();
+        for (redactor, word) in [(&self.redactor, HIDDEN), (&self.numbers, HIDDEN_NUMBER)] {
+            redactor.redact_bytes(bytes);
+            *bytes = bytes
+                .utf8_chunks()
+                .flat_map(|part| [part.valid().replace(REDACTED, word).as_bytes(), part.invalid()].concat())
+                .collect();
+        }
+    }
+}
+
+/// Many servers answer with pairs such as `{"key": "voltage", "value": 5}`. No server issues a plain word as a credential.
+fn without_labels(answer: Value) -> Value {
+    let is_word = |text: &str| text.chars().all(|one| one.is_lowercase() || one == '_');
+    match answer {
+        Value::Array(items) => items.into_iter().map(without_labels).collect(),
+        Value::Object(fields) => fields
+            .into_iter()
+            .filter(|(name, field)| name != "key" || !field.as_str().is_some_and(is_word))
+            .map(|(name, field)| (name, without_labels(field)))
+            .collect(),
+        other => other,
     }
 }
 
@@ -124,4 +151,33 @@ fn join_answers(next: &mut Turn, last: &mut Turn) -> bool {
         last.close = next.close;
     }
     goes_on
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read as _;
+
+    use serde_json::json;
+
+    use super::*;
+    use crate::conversation::Recorder;
+
+    #[test]
+    fn a_pin_and_a_compressed_token_are_hidden_and_a_label_is_not() {
+        let (mut secrets, mut given, recorder) =
+            (Secrets::default(), json!({ "password": 471_108, "lowpass": 47 }), Recorder::default());
+        let mut exchange = Exchange { send: Data(b"LOGIN 471108".into()), ..Exchange::default() };
+        exchange.headers.insert("content-encoding".to_owned(), "gzip".to_owned());
+        flate2::read::GzEncoder::new(&br#"{"token":"abc","key":"voltage"}"#[..], flate2::Compression::fast())
+            .read_to_end(&mut exchange.receive.0)
+            .unwrap();
+        recorder.exchange(exchange);
+        let mut conversation = recorder.conversation();
+        secrets.find("", &given, &Value::Null);
+        secrets.hide_in_conversation(&mut conversation);
+        secrets.hide(&mut given);
+        assert_eq!(given, json!({ "password": 9999, "lowpass": 47 }));
+        assert_eq!(conversation.requests[0].send.0, b"LOGIN 9999");
+        assert_eq!(conversation.requests[0].receive.0, br#"{"token":"hidden-secret","key":"voltage"}"#);
+    }
 }

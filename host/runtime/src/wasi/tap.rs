@@ -24,7 +24,7 @@ pub(super) struct Recorded<S> {
 impl Pollable for Recorded<DynInputStream> {
     async fn ready(&mut self) {
         if self.inner.ready().now_or_never().is_none() {
-            self.recorder.silence(&self.device);
+            self.recorder.wait(&self.device);
             self.inner.ready().await;
             self.recorder.silence(&self.device);
         }

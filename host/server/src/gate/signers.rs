@@ -20,8 +20,13 @@ fn signer_for(tenant: &Tenant, pulled: Option<&Pulled>) -> Option<String> {
     signer(&tenant.policy.signers, &pulled?.signatures)
 }
 
+/// It is the policy's decision, but the host knows no key that a command could add.
 fn obstacle(message: String) -> Obstacle {
-    Obstacle { rule: "signers".to_owned(), message, allowed_by: AllowedBy::Nobody }
+    Obstacle {
+        rule: "signers".to_owned(),
+        message,
+        allowed_by: AllowedBy::Administrator("--signer", String::new()),
+    }
 }
 
 fn unsigned(plugin: &str, tenant: &Tenant, pulled: Option<&Pulled>) -> Obstacle {

@@ -119,3 +119,15 @@ fn what_cannot_run_is_named() {
         desk.fails("inquisitor plugin call faulty", told);
     }
 }
+
+#[test]
+fn a_library_runs_without_its_optional_compiled_part() {
+    let Some(desk) = Desk::with_bench() else { return };
+    desk.python_project("optional", "");
+    desk.write("optional/pyproject.toml", project("'PyYAML==6.0.3'"));
+    desk.write(
+        "optional/probe.py",
+        "import yaml\ndef observe(step): yield 'gain', yaml.safe_load('a: 1.5')['a']",
+    );
+    desk.says("inquisitor plugin call optional", "gain = 1.5");
+}

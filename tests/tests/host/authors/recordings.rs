@@ -50,6 +50,9 @@ fn a_recording_has_no_secret_and_shows_what_a_change_does() {
         "closed the connection",
     );
     desk.fails("inquisitor plugin call a.py --record given.json", "exists and is no recording");
+    desk.write("clock.py", "import time\ndef observe(step): yield 'now', time.time_ns()");
+    desk.says("inquisitor plugin call clock.py --record clock.yaml", "its replay differs");
+    assert_eq!(desk.ok("inquisitor plugin build b"), desk.ok("inquisitor plugin build b"));
     desk.stop_all();
     insta::assert_snapshot!(desk.ok("sed -E '/wait_ms/d; s/localhost:[0-9]+/localhost:PORT/' a.yaml"));
     for plugin in ["a.py", "b/target/b.wasm"] {

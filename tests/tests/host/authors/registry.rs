@@ -33,6 +33,11 @@ fn registry(more: &str) -> Option<Desk> {
 fn oras_and_we_read_each_other_and_a_change_is_refused() {
     let Some(mut desk) = registry("") else { return };
     desk.set("first", desk.ok("inquisitor plugin publish 1.0.0.wasm oci://$registry/lab/a:1"));
+    desk.says("inquisitor plugin inspect $first", "bench-thermal");
+    desk.fails(
+        "inquisitor plugin publish 1.0.0.wasm oci://$registry/lab/a:1.1.0",
+        "is version 1.0.0, but the tag says 1.1.0",
+    );
     desk.ok("oras pull $registry/lab/a:1; cmp bench-thermal.wasm 1.0.0.wasm");
     desk.says("oras manifest fetch-config --descriptor $first", "application/vnd.wasm.config.v0+json");
     desk.write("inquiry.yaml", "instruments: [{ type: bench-thermal }]");

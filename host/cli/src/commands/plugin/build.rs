@@ -27,6 +27,11 @@ pub(crate) fn run(global: &Global, args: &PluginBuild) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
+/// The component of a project, freshly built. Any other path stays as it is.
+pub(super) fn if_project(path: &Path) -> anyhow::Result<PathBuf> {
+    if path.is_dir() { Ok(Project::find(path)?.build(None)?.0) } else { Ok(path.to_owned()) }
+}
+
 #[derive(Deserialize)]
 struct ProjectFile {
     /// `package` of Cargo.toml, or `project` of pyproject.toml.

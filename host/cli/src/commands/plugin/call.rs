@@ -7,8 +7,8 @@ use inquisitor_journal::{Failure, now};
 use inquisitor_net::conversation::{Recorder, Tap};
 
 use super::callable::{Callable, parameters};
-use super::outcome;
 use super::recording::{Expected, Recording};
+use super::{outcome, test};
 use crate::args::Global;
 use crate::args::plugin::PluginCall;
 use crate::settings::Settings;
@@ -44,6 +44,12 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
                 readings,
             }
             .write(file, &callable.schemas)?;
+            if !test::differences(&callable, file).await.is_ok_and(|found| found.is_empty()) {
+                print::note(
+                    "warning: its replay differs, and `inquisitor plugin test` shows where. \
+                    The plugin may depend on the clock, or a secret may also be an ordinary word of the traffic.",
+                );
+            }
         }
     }
     Ok(if report.result.is_ok() { ExitCode::SUCCESS } else { ExitCode::from(exit::ERROR) })

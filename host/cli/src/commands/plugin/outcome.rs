@@ -47,6 +47,15 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
 pub(super) fn with_flag(failure: &Failure) -> String {
     let Failure::CapabilityDenied { asked } = failure else { return failure.to_string() };
     let flag = match Vec::from_iter(asked.split(' '))[..] {
+        // The SDKs take an address without a port for a serial port, and give it the number 1.
+        ["tcp", address] if address.ends_with(":1") => {
+            return format!(
+                "capability denied: {asked}; the address lacks its port, so write it as HOST:PORT"
+            );
+        }
+        ["lookup", device] if device.starts_with('/') => {
+            format!("--serial-port bus={device},9600,8N1, and use `bus` as the address")
+        }
         [protocol @ ("tcp" | "http"), address] => format!("--allow-{protocol} {address}"),
         ["lookup", name] if name == "localhost" || name.contains(['.', ':']) => {
             format!("--allow-tcp {name}:PORT")
@@ -168,6 +177,16 @@ mod tests {
         assert!(shown.starts_with("unavailable: no answer\n  worth another try after 1.5 s\n"), "{shown}");
         let shown = text(&report(Err(Failure::Failed { message: "broken".to_owned() }))).unwrap();
         assert!(shown.starts_with("failed: broken\n\nused"), "{shown}");
+    }
+
+    #[test]
+    fn a_wrong_address_gets_advice_that_works() {
+        for (asked, advice) in [
+            ("tcp 127.0.0.1:1", "lacks its port"),
+            ("lookup /dev/ttyUSB0", "--serial-port bus=/dev/ttyUSB0,"),
+        ] {
+            assert!(with_flag(&Failure::CapabilityDenied { asked: asked.to_owned() }).contains(advice));
+        }
     }
 
     #[test]

@@ -2,11 +2,12 @@
 
 use std::process::ExitCode;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use inquisitor_registry::Publication;
 use inquisitor_runtime::Description;
 use serde_json::json;
 
+use super::build;
 use crate::args::Global;
 use crate::args::plugin::PluginPublish;
 use crate::settings::Settings;
@@ -17,13 +18,22 @@ pub(crate) async fn run(
     settings: &Settings,
     args: &PluginPublish,
 ) -> anyhow::Result<ExitCode> {
-    let (bytes, file) = (shipped::component(&args.file).await?, args.file.display().to_string());
+    let (bytes, file) =
+        (shipped::component(&build::if_project(&args.file)?).await?, args.file.display().to_string());
     let report =
         host::compiling(&file, host::runtime(args.cache_dir.as_deref(), settings)?.check(&bytes)).await;
     let Description { name, version, summary, .. } =
         report.description.as_ref().filter(|_| report.is_ok()).with_context(|| {
             format!("{file} is no plugin that a host runs; `inquisitor plugin check` says why")
         })?;
+    let tagged = args
+        .reference
+        .tag
+        .as_deref()
+        .and_then(|tag| semver::Version::parse(tag.trim_start_matches('v')).ok());
+    if let Some(tagged) = tagged.filter(|tagged| !tagged.to_string().starts_with(version)) {
+        bail!("{file} is version {version}, but the tag says {tagged}; build it again, or change the tag");
+    }
     let plugin = Publication {
         component: bytes.into_owned().into(),
         name,

@@ -12,6 +12,7 @@ use inquisitor_server::api::uploads::Upload;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderName};
 use reqwest::{Method, StatusCode};
 
+use super::build;
 use crate::args::Global;
 use crate::args::plugin::{PluginList, PluginPush};
 use crate::args::remote::Remote;
@@ -99,7 +100,7 @@ pub(crate) async fn push(
 
 async fn send_file(client: &Client, request: Request, args: &PluginPush) -> anyhow::Result<Answer> {
     let cannot_read = || format!("cannot read {}", args.file.display());
-    let file = tokio::fs::File::open(&args.file).await.with_context(cannot_read)?;
+    let file = tokio::fs::File::open(build::if_project(&args.file)?).await.with_context(cannot_read)?;
     let length = file.metadata().await.with_context(cannot_read)?.len();
     let request =
         request.header(CONTENT_TYPE, "application/wasm")?.header(CONTENT_LENGTH, &length.to_string())?;
@@ -149,7 +150,7 @@ fn users(all: &[Outdated]) -> String {
     let lines = all.iter().map(|one| printable(&line(one)).to_string());
     lines
         .reduce(|all, next| format!("{all}\n{next}"))
-        .unwrap_or("no running inquiry uses an older version".to_owned())
+        .unwrap_or("no running inquiry uses an older version; to go back, name the version in the manifest and submit it with --replace".to_owned())
 }
 
 pub(crate) async fn remove(

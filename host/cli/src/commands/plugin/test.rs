@@ -79,7 +79,7 @@ fn text(Replay { recording, differences }: &Replay) -> String {
     format!("{}: {}\n{lines}", recording.display(), if differences.is_empty() { "ok" } else { "differs" })
 }
 
-async fn differences(callable: &Callable, file: &Path) -> anyhow::Result<Vec<String>> {
+pub(super) async fn differences(callable: &Callable, file: &Path) -> anyhow::Result<Vec<String>> {
     let Recording { parameters, step, substrate, seed, conversation, outcome, readings } =
         Recording::read(file)?;
     let (options, player) = (
