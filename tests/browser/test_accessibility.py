@@ -33,7 +33,7 @@ def expect_accessible(page):
 
 
 @pytest.mark.parametrize(
-    "path", ["/", "/inquiries", "/inquiries?tag=none", "/check", "/plugins", "/pull", "/host", "/inquiries/none"]
+    "path", ["/", "/inquiries", "/inquiries?tag=none", "/check", "/verify", "/plugins", "/pull", "/host", "/inquiries/none"]
 )
 def test_a_page_of_an_empty_host(visitor, open_host, path):
     page = visitor(open_host)

@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 pytestmark = pytest.mark.slow
 
-WATCH = {"/", "/sensors", "/alarms", "/inquiries"}
+WATCH = {"/", "/sensors", "/alarms", "/inquiries", "/verify"}
 READ = WATCH | {"/receivers", "/plugins"}
 
 # The role, whether the key belongs to a tenant, its pages, and its other rights.

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use inquisitor_component_build::{Error, Python, write_if_changed};
+use sha2::{Digest as _, Sha256};
 
 use crate::committed::GROUPS;
 use crate::files::{copy, files_below, read};
@@ -31,6 +32,7 @@ pub(crate) fn run(repository: &Path, arguments: &Arguments) -> anyhow::Result<()
                 println!("rebuilt {}/built; commit it, and build the binary again", group.crates);
             }
         }
+        note_released(repository)?;
     }
     check_and_copy(repository)?;
     if !arguments.without_python {
@@ -45,6 +47,20 @@ pub(crate) fn run(repository: &Path, arguments: &Arguments) -> anyhow::Result<()
         check_reproducible(repository)?;
     }
     Ok(())
+}
+
+/// Add the built-in plugins to the list by which reports and `inquisitor verify` recognise them.
+fn note_released(repository: &Path) -> anyhow::Result<()> {
+    let file = repository.join("plugins/released.txt");
+    let mut list = String::from_utf8(read(&file)?)?;
+    for component in GROUPS[0].components(repository)? {
+        let (digest, name) =
+            (hex::encode(Sha256::digest(read(&component)?)), component.file_stem().unwrap_or_default());
+        if !list.contains(&digest) {
+            list += &format!("{digest} {} {}\n", name.display(), env!("CARGO_PKG_VERSION"));
+        }
+    }
+    Ok(write_if_changed(&file, list.as_bytes()).map(drop)?)
 }
 
 /// Fail if a committed component is stale. Otherwise copy the components to the target folder, for tests and the image.

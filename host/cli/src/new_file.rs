@@ -35,13 +35,20 @@ impl NewFile {
         Ok(Self { draft, path: path.to_owned() })
     }
 
-    /// Begins a bundle. It replaces only an earlier bundle: `--bundle *.csv` names a logger's export.
+    /// Begins a bundle. It replaces only an earlier bundle or report: `--bundle *.csv` names a logger's export.
     pub(crate) fn bundle(path: &Path) -> anyhow::Result<Self> {
         let new = Self::begin(path)?;
-        if path.metadata().is_ok_and(|there| there.len() > 0) && !File::open(path).is_ok_and(Bundle::begins) {
+        let is_own = || {
+            File::open(path).is_ok_and(Bundle::begins) || (new.is_pdf() && inquisitor_check::is_report(path))
+        };
+        if path.metadata().is_ok_and(|there| there.len() > 0) && !is_own() {
             bail!("the bundle would overwrite {}, which is no bundle; choose another name", path.display());
         }
         Ok(new)
+    }
+
+    pub(crate) fn is_pdf(&self) -> bool {
+        is_pdf(&self.path)
     }
 
     pub(crate) fn write(&mut self, bytes: &[u8]) -> anyhow::Result<()> {
@@ -65,6 +72,10 @@ impl NewFile {
         print::note(&printable(&format!("wrote {}", self.persist()?.display())));
         Ok(())
     }
+}
+
+pub(crate) fn is_pdf(path: &Path) -> bool {
+    path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("pdf"))
 }
 
 fn cannot(path: &Path) -> String {

@@ -38,6 +38,7 @@ pub(crate) struct Settings {
     pub(crate) own_name: Vec<String>,
     pub(crate) allow_origin: Vec<Origin>,
     pub(crate) external_url: Option<String>,
+    pub(crate) timestamp_url: Option<String>,
     pub(crate) manifest_dir: Option<PathBuf>,
     pub(crate) substrate_dir: Option<PathBuf>,
     pub(crate) raft_node_id: Option<String>,

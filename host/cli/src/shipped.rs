@@ -91,6 +91,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn every_built_in_plugin_is_known_as_released() {
+        for BuiltIn { name, bytes, .. } in BUILT_IN {
+            assert!(
+                inquisitor_report::changes::release_of(&inquisitor_manifest::digest(bytes)).is_some(),
+                "{name}: run `cargo xtask plugins`"
+            );
+        }
+    }
+
+    #[test]
     fn every_built_component_is_in_the_program() {
         let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../plugins/built");
         let files = built.read_dir().unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());

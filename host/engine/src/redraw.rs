@@ -54,26 +54,36 @@ pub enum RedrawError {
     },
 }
 
+/// A finding that was drawn again.
+pub struct Redrawn {
+    /// The finding.
+    pub finding: Finding,
+    /// The plan that judged. That of a period also has the instruments and requirements from before its edits.
+    pub plan: Plan,
+    /// The readings that were judged.
+    pub observed: Vec<Observed>,
+    /// Whether it rests on the host's summary: rounds were forgotten, or the kept ones alone give another verdict.
+    pub needs_summary: bool,
+}
+
 /// The finding of an inquiry that ran once.
 ///
 /// # Errors
 /// If a step has no record.
-pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Finding>, RedrawError> {
+pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Redrawn>, RedrawError> {
     let mut history = History::new(plan, None);
     for (position, step) in plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
         let FinalRecord { record, readings } =
             records.remove(&(position, 0)).ok_or_else(|| not_kept(plan, position, 0))?;
         history.push(round_of(plan, position, 0, &record, observed(step, &record, readings)));
     }
-    Ok(history.conclude(plan, Occasion::default(), &NEVER))
-}
-
-/// The last finding of a continuous inquiry, drawn again.
-pub struct Continuous {
-    /// The finding.
-    pub finding: Finding,
-    /// Whether it rests on the host's summary: rounds were forgotten, or the kept ones alone give another verdict.
-    pub needs_summary: bool,
+    let finding = history.conclude(plan, Occasion::default(), &NEVER);
+    Ok(finding.map(|finding| Redrawn {
+        finding,
+        plan: plan.clone(),
+        observed: history.observed.into(),
+        needs_summary: false,
+    }))
 }
 
 /// Draws the last finding of a continuous inquiry.
@@ -84,8 +94,8 @@ pub fn rounds(
     plan: &Plan,
     mut records: FinalRecords,
     basis: RoundsBasis,
-) -> Result<Option<Continuous>, RedrawError> {
-    let has_forgotten = records.keys().any(|(step, _)| !records.contains_key(&(*step, 0)));
+) -> Result<Option<Redrawn>, RedrawError> {
+    let mut has_forgotten = records.keys().any(|(step, _)| !records.contains_key(&(*step, 0)));
     let (mut judged, mut oldest) = (Vec::new(), BTreeMap::new());
     for round in &basis.rounds {
         let found = records.remove(&(round.step, round.round)).zip(plan.steps.get(round.step));
@@ -103,22 +113,21 @@ pub fn rounds(
             continue;
         };
         let is_old = oldest.get(&position).is_some_and(|oldest| round < *oldest);
-        if !is_old && !judged.iter().any(|one| one.observation == readings) {
-            return Err(RedrawError::LeftOut { step: step.name.clone(), round });
+        match (judged.iter().any(|one| one.observation == readings), is_old) {
+            (true, _) => {}
+            (false, true) => has_forgotten = true,
+            (false, false) => return Err(RedrawError::LeftOut { step: step.name.clone(), round }),
         }
     }
     let draw = |memory: &Carryover| {
         Some(conclude_unless(&NEVER, plan, &judged, &basis.failures, Some(basis.clock), memory)?.0)
     };
     let memory = Carryover::from(basis.summary);
-    Ok(draw(&memory).map(|mut finding| {
-        mark_pauses(&mut finding, &basis.pauses);
-        let differs = |alone: Finding| alone.verdict != finding.verdict;
-        Continuous {
-            needs_summary: has_forgotten || draw(&memory.only_unread()).is_none_or(differs),
-            finding,
-        }
-    }))
+    let Some(mut finding) = draw(&memory) else { return Ok(None) };
+    mark_pauses(&mut finding, &basis.pauses);
+    let needs_summary =
+        has_forgotten || draw(&memory.only_unread()).is_none_or(|alone| alone.verdict != finding.verdict);
+    Ok(Some(Redrawn { finding, plan: plan.clone(), observed: judged, needs_summary }))
 }
 
 /// The finding of a period. `earlier` has the readings of [`PeriodBasis::earlier`], and `replaced` the plans of its edits.
@@ -128,18 +137,18 @@ pub fn period(
     readings: &Archive,
     earlier: &[Archive],
     basis: PeriodBasis,
-) -> Option<Finding> {
+) -> Option<Redrawn> {
     let span = basis.from..basis.until;
     let (question, mut lead) = (judge::question(plan, replaced, &span), Archive::default());
     for (period, readings) in basis.earlier.iter().zip(earlier) {
         lead.extend(judge::lead_in_of(&question.plan, &span, period.until, readings));
     }
     let own = readings.filtered(|time| span.contains(&time));
-    let Judged { mut finding, .. } =
+    let Judged { mut finding, own } =
         judge::judge(&question, &span, own, readings, lead, &basis.unread.into(), &NEVER)?;
     finding.remarks.splice(0..0, basis.remarks);
     mark_pauses(&mut finding, &basis.pauses);
-    Some(finding)
+    Some(Redrawn { finding, plan: question.plan, observed: own, needs_summary: false })
 }
 
 /// The readings of these records, as a period keeps them.

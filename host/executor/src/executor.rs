@@ -17,6 +17,7 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{FileGrant, Substrate};
 use inquisitor_net::Egress;
 use inquisitor_net::http::KeepAlive;
+use inquisitor_net::redact::Redactor;
 use inquisitor_net::serial::Ports;
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::Threads;
@@ -32,6 +33,7 @@ use crate::crash_guard::CrashGuard;
 use crate::disk::Disk;
 use crate::limits::{self, HostLimits, attempt_timeout, nanoseconds, timed_out};
 use crate::losses;
+use crate::named_secrets::NamedSecrets;
 use crate::record::record;
 use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
@@ -73,7 +75,9 @@ struct Progress {
 
 impl Progress {
     /// Keeps the losses of a source that failed.
-    fn failed(&mut self, error: ReadError) -> Failure {
+    fn failed(&mut self, mut error: ReadError, secrets: &Redactor) -> Failure {
+        secrets.redact_failure(&mut error.failure);
+        error.losses.iter_mut().for_each(|loss| secrets.redact(&mut loss.why));
         self.losses = error.losses;
         error.failure
     }
@@ -108,6 +112,7 @@ impl LocalExecutor {
             catalogue,
             sources: Sources::new(host, retained_kib),
             requests: RequestBuilder {
+                secrets: NamedSecrets::new(),
                 limits,
                 grantable_folders: config.grantable_folders,
                 serial_ports: config.serial_ports,
@@ -342,8 +347,9 @@ impl LocalExecutor {
                 timeout,
                 convert_timeout: limits.wall,
             };
-            opening =
-                Some(self.fetch(request, attempt.crashes).await.map_err(|error| progress.failed(error))?);
+            opening = Some(self.fetch(request, attempt.crashes).await.map_err(|error| {
+                progress.failed(error, &self.requests.secrets.redactor(&self.host().egress, inquiry))
+            })?);
         }
         let _turn = self.sandbox.turn(attempt, timeout).await?;
         // The leader does not count attempts that take turns.
@@ -353,7 +359,9 @@ impl LocalExecutor {
         };
         let _slot = self.call_slots.wait((!is_counted).then_some(&of.tenant), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
-        let prepared = prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error))?;
+        let prepared = prepared.map_err(|_| timed_out(timeout))?.map_err(|error| {
+            progress.failed(error, &self.requests.secrets.redactor(&self.host().egress, inquiry))
+        })?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
 
         // Load the plugin before taking memory for the call, because compiling takes memory too.
@@ -372,6 +380,9 @@ impl LocalExecutor {
         }
         if let (Ok(observation), Some(data)) = (&report.result, &prepared.data) {
             progress.files = self.sources.files_read(inquiry, data, observation).await;
+            progress
+                .files
+                .retain(|read| serde_json::to_vec(read).is_ok_and(|json| !prepared.redactor.is_in(&json)));
         }
         if let Some(taped) = progress.running.taped.take() {
             progress.recording = Some(Captured::of(self.host(), inquiry, &prepared, taped).await);

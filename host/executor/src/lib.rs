@@ -17,6 +17,7 @@ mod executor;
 mod inquiries;
 mod limits;
 mod losses;
+mod named_secrets;
 mod record;
 mod recording;
 mod replay;

@@ -38,7 +38,9 @@ pub struct Replay<'a> {
     pub tape: Vec<u8>,
     /// How the attempt used its session.
     pub session: SessionUse,
-    /// The rows, unless they are on the tape.
+    /// Whether the tape has the rows.
+    pub tapes_rows: bool,
+    /// The rows of the files. They take the place of those on the tape.
     pub rows: Option<Arc<dyn Source>>,
 }
 
@@ -86,7 +88,7 @@ impl Replay<'_> {
             // The tape has the other limits. This machine may be slower than the host.
             limits: Limits { wall: LONGEST_CALL, ..Limits::default() },
             grants: Grants::default(),
-            tapes_rows: self.rows.is_none(),
+            tapes_rows: self.tapes_rows,
             substrate: self.rows,
             state: None,
             seed: Some(seed(&self.plan.manifest_digest, id, &self.step.name, self.round)),

@@ -21,6 +21,7 @@ use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
 
 use crate::attempt::Attempt;
 use crate::limits::HostLimits;
+use crate::named_secrets::NamedSecrets;
 use crate::secret_url::SecretUrl;
 
 /// The call of an instrument that an attempt makes.
@@ -40,7 +41,7 @@ pub(crate) struct Call<'a> {
 pub(crate) struct Prepared {
     pub(crate) request: SessionRequest,
     pub(crate) step_parameters: Option<Parameters>,
-    /// Has the secrets of the parameters and of the source.
+    /// Has all secrets of the inquiry.
     pub(crate) redactor: Redactor,
     pub(crate) secret_url: Option<SecretUrl>,
     pub(crate) data: Option<Data>,
@@ -52,6 +53,7 @@ pub(crate) struct RequestBuilder {
     pub(crate) grantable_folders: Vec<FileGrant>,
     pub(crate) serial_ports: Ports,
     pub(crate) keep_alive: KeepAlive,
+    pub(crate) secrets: NamedSecrets,
 }
 
 impl RequestBuilder {
@@ -90,7 +92,11 @@ impl RequestBuilder {
         };
         let tls = trust(&capabilities.tls).map_err(invalid("/capabilities/tcp"))?;
         let trust = trust(&capabilities.trust).map_err(invalid("/capabilities/http"))?;
-        let redactor = resolver.redactor();
+        let redactor = self.secrets.redactor(&host.egress, inquiry).and(resolver.redactor());
+        let keeps_files = match &data {
+            Some(data) => data.can_keep_files(host, inquiry, &redactor).await,
+            None => false,
+        };
         let files = plan.capabilities.files.iter().map(|grant| self.open_grant(grant, &inquiry.origin, plan));
         let files =
             files.collect::<Result<_, _>>().map_err(|refusal| file_failure("capabilities.files", refusal))?;
@@ -139,8 +145,7 @@ impl RequestBuilder {
                 seed: Some(seed),
                 // Each run of the call gets a tape of its own.
                 tape: Tape::default(),
-                // Only the tape is searched for secrets.
-                tapes_rows: !(redactor.is_empty() && data.as_ref().is_some_and(Data::can_keep_files)),
+                tapes_rows: !keeps_files,
                 cancel: attempt.cancel.clone(),
                 listener: Some(Arc::new(Forward {
                     observer: attempt.observer.clone(),

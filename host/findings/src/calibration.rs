@@ -150,7 +150,7 @@ impl<'p> Calibrations<'p> {
 }
 
 /// The calibration that names a quantity, or else one that names none.
-fn of_quantity<'p>(all: &'p [Calibration], quantity: &str) -> Option<&'p Calibration> {
+pub fn of_quantity<'p>(all: &'p [Calibration], quantity: &str) -> Option<&'p Calibration> {
     [Some(quantity), None]
         .into_iter()
         .find_map(|wanted| all.iter().find(|one| one.quantity.as_deref() == wanted))

@@ -83,7 +83,7 @@ mod witnesses;
 
 pub use arrival::CLOCK_TOLERANCE;
 pub use axioms::language::check_expression;
-pub use calibration::Correction;
+pub use calibration::{Correction, of_quantity as calibration_of};
 pub use conclude::{Advanced, advance, conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
 pub use reading::StepFailure;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1, 7.2.1.4). It may have
 /// been rounded to 32 bits on its way.
-pub(crate) fn is_overload(value: f64) -> bool {
+pub fn is_overload(value: f64) -> bool {
     (value.abs() / 9.9e37 - 1.0).abs() < 1e-6
 }
 

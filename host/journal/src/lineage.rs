@@ -11,6 +11,7 @@ use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_findings::finding::Verdict;
 use serde::{Deserialize, Serialize};
 
+use crate::archive::Commitment;
 use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 
@@ -353,12 +354,24 @@ pub enum LineageChange {
         /// The receipt.
         receipt: Receipt,
     },
+    /// Like `Archive`. It also closes the gathered rounds, and their ledger entry commits to the readings.
+    Commit {
+        /// As in `Archive`.
+        batch: u64,
+        /// As in `Archive`.
+        archived: BTreeMap<usize, u32>,
+        /// As in `Archive`.
+        chunk: Option<Chunk>,
+        /// One for each period in which the chunk has readings.
+        commitments: Vec<Commitment>,
+    },
 }
 
 impl LineageChange {
     fn chunks(&self) -> Vec<&Chunk> {
         match self {
             Self::Archive { chunk: Some(chunk), .. }
+            | Self::Commit { chunk: Some(chunk), .. }
             | Self::Append { chunk, .. }
             | Self::Seal { chunk, .. } => vec![chunk],
             Self::ClosePeriod(closed) => vec![&closed.readings, &closed.rest],
@@ -380,6 +393,7 @@ impl LineageChange {
             | Self::Append { .. }
             | Self::Seal { .. }
             | Self::Receipt { .. }
+            | Self::Commit { .. }
             | Self::ExpireSeries { .. } => DataFormat::V9,
             _ if self.chunks().iter().any(|chunk| chunk.span().is_some()) => DataFormat::V9,
             _ => DataFormat::V7,

@@ -82,6 +82,11 @@ pub fn memory_of(json: &[u8]) -> usize {
 }
 
 impl Plan {
+    /// The names of all secrets that it refers to.
+    pub fn secret_names(&self) -> std::collections::BTreeSet<String> {
+        serde_json::json!(self).as_object().map(crate::secret::names_in).unwrap_or_default()
+    }
+
     /// The source that an instrument reads: its own, or else the substrate.
     pub fn source_of<'a>(&'a self, instrument: &'a PlannedInstrument) -> Option<&'a Substrate> {
         instrument.source.as_ref().or(self.substrate.as_ref())

@@ -48,7 +48,8 @@ impl Redactor {
     }
 
     /// Look for the secrets of both.
-    pub(crate) fn and(mut self, other: Self) -> Self {
+    #[must_use]
+    pub fn and(mut self, other: Self) -> Self {
         self.forms.extend(other.forms);
         self
     }

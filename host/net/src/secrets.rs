@@ -86,6 +86,13 @@ impl<'a> Resolver<'a> {
         Redactor::new(self.used.iter().cloned())
     }
 
+    /// A redactor for those of these secrets that are allowed and set.
+    pub fn redactor_for<'n>(&self, names: impl IntoIterator<Item = &'n String>) -> Redactor {
+        Redactor::new(
+            names.into_iter().filter_map(|name| Self::new(self.secrets, self.bounds).get(name).ok()),
+        )
+    }
+
     /// Takes over the secrets that another resolver looked up.
     ///
     /// # Errors

@@ -1,9 +1,10 @@
 //! Reads and writes the tar file of a bundle.
 
 use std::collections::BTreeMap;
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead, Read, Write};
 
 use bytes::Bytes;
+use inquisitor_report::appendix::Attached;
 use tar::{Builder, EntryType, Header};
 
 use crate::layout::{CONTENTS, README};
@@ -20,8 +21,11 @@ const MEMBER_OVERHEAD: u64 = 4 * 512;
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
     /// It exceeds a limit.
-    #[error("a bundle has at most {} GiB and {MAX_MEMBERS} members", MAX_BUNDLE_BYTES >> 30)]
-    TooLarge,
+    #[error("a bundle has at most {} MiB and {MAX_MEMBERS} members", .0 >> 20)]
+    TooLarge(u64),
+    /// It is a PDF without a bundle.
+    #[error("this PDF has no bundle attached, or another program has saved it; give its bundle too")]
+    PlainPdf,
     /// A member is a link, a device or the like, or its path is too long.
     #[error("the member {0:?} is not a plain file with a path of at most {MAX_PATH_BYTES} bytes")]
     NotPlain(String),
@@ -41,20 +45,42 @@ pub enum ArchiveError {
 
 /// The members of a bundle. Nothing about them is checked yet.
 #[derive(Debug, Clone, Default)]
-pub struct Bundle(pub(crate) BTreeMap<String, Bytes>);
+pub struct Bundle {
+    pub(crate) members: BTreeMap<String, Bytes>,
+    /// The PDF that it was attached to.
+    pub(crate) carrier: Option<Carrier>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Carrier {
+    /// The SHA-256 of the PDF before the attachment.
+    pub(crate) digest: String,
+    /// Whether something else was appended too.
+    pub(crate) has_more: bool,
+}
 
 impl Bundle {
-    /// Reads a tar file from anybody. Nothing is unpacked to the disk.
+    /// Reads a tar file from anybody, or a PDF with one attached. Each may have `limit` bytes. Nothing is unpacked to the disk.
     ///
     /// # Errors
-    /// If it is no tar file, exceeds a limit, or has a member that no bundle has.
-    pub fn read(input: impl Read) -> Result<Self, ArchiveError> {
-        let mut archive = tar::Archive::new(input.take(MAX_BUNDLE_BYTES + 1));
-        let members = members(&mut archive);
-        if archive.into_inner().limit() == 0 {
-            return Err(ArchiveError::TooLarge);
+    /// If it is neither, exceeds a limit, or has a member that no bundle has.
+    pub fn read(mut input: impl BufRead, limit: u64) -> Result<Self, ArchiveError> {
+        if !input.fill_buf()?.starts_with(b"%PDF") {
+            return Ok(Self { members: unpack(input, limit)?, carrier: None });
         }
-        without_folder(members?).map(Self)
+        let mut file = Vec::new();
+        if input.take(limit + 1).read_to_end(&mut file)? as u64 > limit {
+            return Err(ArchiveError::TooLarge(limit));
+        }
+        let mut attached = Attached::find(&file).ok_or(ArchiveError::PlainPdf)?;
+        let members = unpack(&mut attached.bundle, limit)?;
+        Ok(Self {
+            members,
+            carrier: Some(Carrier {
+                digest: inquisitor_manifest::digest(attached.report),
+                has_more: !attached.is_all(),
+            }),
+        })
     }
 
     /// Whether a file begins as the bundles of this program do.
@@ -62,6 +88,15 @@ impl Bundle {
         let mut start = [0; README.len() + 1];
         file.read_exact(&mut start).is_ok() && start.strip_suffix(&[0]) == Some(README.as_bytes())
     }
+}
+
+fn unpack(tar: impl Read, limit: u64) -> Result<BTreeMap<String, Bytes>, ArchiveError> {
+    let mut archive = tar::Archive::new(tar.take(limit + 1));
+    let members = members(&mut archive);
+    if archive.into_inner().limit() == 0 {
+        return Err(ArchiveError::TooLarge(limit));
+    }
+    without_folder(members?)
 }
 
 /// Somebody may have unpacked the bundle into a folder, and packed that folder.
@@ -92,7 +127,7 @@ fn members(archive: &mut tar::Archive<impl Read>) -> Result<BTreeMap<String, Byt
             _ => return Err(ArchiveError::NotPlain(shown)),
         }
         if members.len() == MAX_MEMBERS || entry.size() > MAX_BUNDLE_BYTES {
-            return Err(ArchiveError::TooLarge);
+            return Err(ArchiveError::TooLarge(MAX_BUNDLE_BYTES));
         }
         let mut bytes = Vec::new();
         if entry.read_to_end(&mut bytes)? as u64 != entry.size() {
@@ -123,7 +158,7 @@ impl<W: Write> Writer<W> {
         self.members += 1;
         self.bytes += bytes.len() as u64 + MEMBER_OVERHEAD;
         if self.members > MAX_MEMBERS || self.bytes > MAX_BUNDLE_BYTES {
-            return Err(ArchiveError::TooLarge);
+            return Err(ArchiveError::TooLarge(MAX_BUNDLE_BYTES));
         }
         let mut header = Header::new_gnu();
         header.set_size(bytes.len() as u64);
@@ -152,15 +187,15 @@ mod tests {
     }
 
     fn refusal(bytes: &[u8]) -> String {
-        Bundle::read(bytes).unwrap_err().to_string()
+        Bundle::read(bytes, MAX_BUNDLE_BYTES).unwrap_err().to_string()
     }
 
     #[test]
     fn what_was_written_is_read() {
         let long = "inputs/".to_owned() + &"x".repeat(150);
-        let bundle = Bundle::read(&tar(&[CONTENTS, &long])[..]).unwrap();
-        assert_eq!(bundle.0.keys().collect::<Vec<_>>(), [CONTENTS, &long]);
-        assert_eq!(bundle.0[CONTENTS], [7; 600][..]);
+        let bundle = Bundle::read(&tar(&[CONTENTS, &long])[..], MAX_BUNDLE_BYTES).unwrap();
+        assert_eq!(bundle.members.keys().collect::<Vec<_>>(), [CONTENTS, &long]);
+        assert_eq!(bundle.members[CONTENTS], [7; 600][..]);
     }
 
     #[test]
@@ -185,6 +220,6 @@ mod tests {
             refusal(header.as_bytes())
         };
         assert!(refused(EntryType::Symlink, 0).contains("not a plain file"));
-        assert_eq!(refused(EntryType::Regular, 1 << 40), "a bundle has at most 1 GiB and 200000 members");
+        assert_eq!(refused(EntryType::Regular, 1 << 40), "a bundle has at most 1024 MiB and 200000 members");
     }
 }

@@ -12,7 +12,13 @@ use crate::layout::Attempt;
 pub(crate) enum Said {
     InquirySubmitted(Submitted),
     StepRecorded(Recorded),
-    RoundsRecorded { first: u64, count: u64, root: String },
+    RoundsRecorded {
+        first: u64,
+        count: u64,
+        root: String,
+        #[serde(flatten)]
+        committed: Option<Committed>,
+    },
     InquiryConcluded(Concluded),
     PeriodClosed(Closed),
 }
@@ -40,6 +46,15 @@ pub(crate) struct Recorded {
     pub(crate) is_final: bool,
 }
 
+/// The readings that came with some rounds of an inquiry with periods.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Committed {
+    /// Each inquiry counts from 0.
+    pub(crate) batch: u64,
+    /// The first time, the last time and the digest, for each period.
+    pub(crate) commitments: Vec<(String, String, String)>,
+}
+
 #[derive(Debug, Deserialize)]
 pub(crate) struct Concluded {
     pub(crate) finding: String,
@@ -51,6 +66,8 @@ pub(crate) struct Closed {
     #[serde(flatten)]
     pub(crate) concluded: Concluded,
     pub(crate) period: String,
+    pub(crate) from: String,
+    pub(crate) until: String,
     pub(crate) judged_by: String,
     pub(crate) readings: String,
 }
@@ -63,6 +80,10 @@ pub(crate) struct Artifact {
 
 /// When an entry was made, in nanoseconds since the Unix epoch.
 pub(crate) fn time(entry: &Entry) -> i64 {
-    let time = entry.time.parse::<jiff::Timestamp>().ok();
+    nanoseconds(&entry.time)
+}
+
+pub(crate) fn nanoseconds(rfc3339: &str) -> i64 {
+    let time = rfc3339.parse::<jiff::Timestamp>().ok();
     time.and_then(|time| time.as_nanosecond().try_into().ok()).unwrap_or(i64::MAX)
 }

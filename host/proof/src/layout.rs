@@ -12,6 +12,8 @@ pub(crate) const README: &str = "README.txt";
 /// The verifier keys, one on each line.
 pub(crate) const SIGNERS: &str = "signers.txt";
 pub(crate) const CHECKPOINT: &str = "checkpoint.txt";
+/// The answer of a time-stamping authority about [`CHECKPOINT`].
+pub(crate) const STAMP: &str = "checkpoint.tsr";
 pub(crate) const MANIFEST: &str = "manifest.yaml";
 pub(crate) const PLAN: &str = "plan.json";
 pub(crate) const FINDING: &str = "finding.json";

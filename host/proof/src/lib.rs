@@ -9,14 +9,16 @@
 //! | `verify` | follows the digests from the signed checkpoint to each member, replays the steps, and draws the finding again |
 //! | `archive` | reads and writes the tar file, within its limits |
 //! | `entries` | the ledger entries that a bundle holds |
+//! | `timestamp` | asks for RFC 3161 time stamps, and checks them |
 //! | `layout` | the path of each member |
 
 mod archive;
 mod entries;
 mod export;
 mod layout;
+pub mod timestamp;
 mod verify;
 
 pub use self::archive::{ArchiveError, Bundle, MAX_BUNDLE_BYTES, MAX_MEMBERS};
-pub use self::export::{ExportError, export};
-pub use self::verify::{Difference, Outcome, Subject, Verification, verify};
+pub use self::export::{ExportError, Wanted, export};
+pub use self::verify::{Auditor, Difference, Outcome, Subject, Verification, verify};

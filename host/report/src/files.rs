@@ -22,6 +22,8 @@ pub(crate) struct Account<'a> {
     pub(crate) facts: Vec<(&'static str, String)>,
     /// What needs attention: assumptions, missing readings, and rows that no instrument selected.
     pub(crate) notes: Vec<String>,
+    /// Rows that no instrument selected, and units that were overruled.
+    pub(crate) changes: Vec<String>,
 }
 
 /// One account for each file, in the order of the steps.
@@ -66,6 +68,8 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
 
     let mut notes = first.assumptions.clone();
     notes.extend(columns.iter().flat_map(cells_without_value));
+    let overruled = columns.iter().filter(|column| column.unit.is_some() && column.taken_as.is_some());
+    let mut changes: Vec<String> = overruled.map(column_in_words).collect();
     let mut seen = selected.clone();
     let others: Vec<&Label> = labels().filter(|one| seen.insert(key(one))).collect();
     // An instrument without a selection reads every row.
@@ -79,6 +83,7 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
             )
         };
         notes.push(format!("no instrument selected {}", listed(others.iter().map(rows))));
+        changes.extend(notes.last().cloned());
     }
     let digests: BTreeSet<&str> = reads.iter().filter_map(|read| read.sha256.as_deref()).collect();
     Account {
@@ -87,6 +92,7 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
         summary: parts.join(", "),
         facts: about_file(reads),
         notes,
+        changes,
     }
 }
 

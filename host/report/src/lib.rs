@@ -12,12 +12,16 @@
 //! |---|---|
 //! | `reports`, `json`, `console`, `overview` | say what each report, the terminal and a page contain |
 //! | `verdict`, `key_figures`, `files`, `times`, `text` | the wording that all of them share |
+//! | `changes` | lists what changed, made or left out a value |
+//! | `appendix` | attaches a bundle to a finished PDF |
 //! | `audience` | puts advice into the reader's terms |
 //! | `document`, `attachments` | write a report as Markdown, HTML or PDF, and the files within a PDF |
 //! | `chart`, `drawing` | draw charts; the shapes that both SVG and PDF are made from |
 
+pub mod appendix;
 mod attachments;
 mod audience;
+pub mod changes;
 mod chart;
 mod console;
 mod document;
@@ -71,7 +75,7 @@ pub enum ReportError {
 }
 
 /// How a step of the inquiry ended.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct StepOutcome {
     /// Name of the step.
     pub step: String,
@@ -204,6 +208,7 @@ pub fn is_report(tail: &[u8]) -> bool {
     let tail = String::from_utf8_lossy(tail);
     let signs = [
         "/Producer (Inquisitor ",
+        appendix::DESCRIPTION,
         "\"software\": \"Inquisitor ",
         "Software</dt><dd>Inquisitor ",
         "\n- Software: Inquisitor ",

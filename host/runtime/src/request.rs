@@ -34,7 +34,7 @@ pub struct SessionRequest {
     pub seed: Option<[u8; 32]>,
     /// Records the answers of the host, or gives them in a replay.
     pub tape: Tape,
-    /// Whether the rows go through the tape too. If not, a replay needs the same `substrate`.
+    /// Whether the rows go through the tape too. If not, a replay needs the same `substrate`. One that has it always reads it.
     pub tapes_rows: bool,
     /// Ends the session's calls early.
     pub cancel: CancellationToken,
@@ -53,7 +53,11 @@ impl SessionRequest {
     }
 
     pub(crate) fn rows_tape(&self) -> Tape {
-        if self.tapes_rows { self.tape.clone() } else { Tape::default() }
+        match (self.tapes_rows, &self.substrate) {
+            (false, _) => Tape::default(),
+            (true, None) => self.tape.clone(),
+            (true, Some(_)) => self.tape.preferring_live(),
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-// The forms that take files: "Check files" and the upload of a plugin. Files can be dropped anywhere on the page. The form is sent
+// The forms that take files: "Check files", "Verify" and the upload of a plugin. Files can be dropped anywhere on the page. The form is sent
 // without leaving the page, so that it keeps its files, and shows its progress.
 (() => {
   "use strict";
@@ -67,17 +67,24 @@
     send({ method: "PUT", address: `/plugins?${fields}`, body: input.files[0], type: "application/wasm", working, isChange: true });
   }
 
-  const isCheck = form.id === "check";
+  function verify() {
+    if (!input.files.length || button.disabled) return;
+    // The result of an earlier file must not pass for that of this one.
+    result.replaceChildren();
+    send({ method: "POST", address: "/verify", body: new FormData(form), working: "Verifying…", isChange: true });
+  }
+
+  const act = { check, verify }[form.id] ?? upload;
   form.onsubmit = (event) => {
     event.preventDefault();
-    isCheck ? check("check") : upload();
+    act("check");
   };
   // These fields change how the files are read.
   const reading = [
     "file", "unit", "limits", "loggers", "time-zone", "date-order", "time-column", "time-format", "column", "ignore-column",
     "humidity-column", "file-unit", "null-value", "sheet", "skip", "read",
   ];
-  form.onchange = ({ target }) => isCheck && reading.includes(target.name) && check("read");
+  form.onchange = ({ target }) => act !== upload && reading.includes(target.name) && act("read");
 
   // A button that answers a question about a file fills its field.
   result.onclick = ({ target }) => {
@@ -100,6 +107,6 @@
     if (!files.length) return;
     if (files.length > 1 && !input.multiple) return complain("Drop one component at a time.");
     input.files = files;
-    isCheck ? check("read") : upload();
+    act("read");
   };
 })();

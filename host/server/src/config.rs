@@ -39,6 +39,8 @@ pub struct ServerConfig {
     pub pulled_plugins: Vec<inquisitor_registry::Reference>,
     /// The address at which people reach this host or its cluster. Notices of alarms link to it.
     pub external_url: Option<url::Url>,
+    /// The RFC 3161 authority that stamps the checkpoint of each bundle.
+    pub timestamp_url: Option<url::Url>,
     /// Origins whose pages may call this host from a browser.
     pub origins: Vec<Origin>,
     /// Bytes of an uploaded component.
@@ -90,6 +92,7 @@ impl ServerConfig {
             own_names: Vec::new(),
             pulled_plugins: Vec::new(),
             external_url: None,
+            timestamp_url: None,
             origins: Vec::new(),
             max_plugin_bytes: 64 << 20,
             max_body_bytes: 8 << 20,

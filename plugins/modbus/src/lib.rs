@@ -13,7 +13,8 @@ mod rtu;
 mod tests;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Context, Error, Instrument, NoParameters, Observation, Reading, log,
+    ANY_QUANTITY, About, Capability, Change, Context, Error, Instrument, NoParameters, Observation, Reading,
+    log,
 };
 
 use blocks::Block;
@@ -101,7 +102,10 @@ fn reading(register: &Register, block: &Block, data: &[u8]) -> Option<Reading> {
     if value.is_nan() || register.invalid.iter().any(is_held) {
         return None;
     }
-    let mut reading = Reading::of(register.quantity.as_str(), value).unit(register.unit.as_str());
+    let mut reading = Reading::of(register.quantity.as_str(), value)
+        .unit(register.unit.as_str())
+        .changed(Change::Gain(register.scale))
+        .changed(Change::Offset(register.offset));
     // A whole number is off by up to half a step, however good the sensor is (GUM F.2.2.1).
     let step =
         if matches!(register.kind, Kind::Float32 | Kind::Float64) { 0.0 } else { register.scale.abs() };

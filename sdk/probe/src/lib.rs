@@ -29,8 +29,8 @@ mod response;
 
 use inquisitor_columns::substrate::{measuring, named, unit_or};
 use inquisitor_sdk::{
-    Accuracy, Calibration, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection, Series,
-    SeriesBuilder, Value, log,
+    Accuracy, Calibration, Change, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection,
+    Series, SeriesBuilder, Value, log,
 };
 
 pub use parameters::{Parameters, Source};
@@ -178,7 +178,7 @@ impl Probe {
         if let Some(sensor) = &self.parameters.sensor {
             template = template.attribute("sensor", sensor.as_str());
         }
-        let mut series = SeriesBuilder::like(template);
+        let mut series = SeriesBuilder::like(self.response.declared_in(template));
         for batch in context.substrate().rows(&selection)?.batch_rows(BATCH_ROWS) {
             if context.cancelled() {
                 return Err(Error::failed("the inquiry was cancelled"));
@@ -254,7 +254,7 @@ impl Probe {
             .unit(self.parameters.unit.as_deref().unwrap_or(self.kind.unit))
             .confidence(self.parameters.confidence.min(SIMULATED_CONFIDENCE))
             .at(context.now())
-            .attribute("simulated", true);
+            .changed(Change::Simulated);
         let stated = self.response.own_uncertainty(value).or(self.response.uncertainty());
         reading.uncertainty = Some(stated.unwrap_or(0.0).hypot(deviation));
         let mut observation = context.observation();

@@ -1,6 +1,6 @@
 //! How a probe turns a true value into a reading. The crate's documentation has the model and its sources.
 
-use inquisitor_sdk::{Accuracy, Random};
+use inquisitor_sdk::{Accuracy, Change, Random, Series};
 
 use crate::Parameters;
 
@@ -47,6 +47,18 @@ impl Response {
             Some(step) => round(value, step),
             None => value,
         }
+    }
+
+    /// Declares what [`Self::of`] does to the values of a series.
+    pub(crate) fn declared_in(&self, series: Series) -> Series {
+        let noise = (self.noise > 0.0).then(|| format!("given noise of {}", self.noise));
+        let others = Vec::from_iter(
+            noise.into_iter().chain(self.precision.map(|step| format!("rounded to steps of {step}"))),
+        );
+        series
+            .changed(Change::Gain(self.gain))
+            .changed(Change::Offset(self.offset))
+            .changed(Change::Other(&others.join(" and ")))
     }
 
     /// The combined standard uncertainty of all readings; `None` if nothing is known about it, or if each has its own.

@@ -46,6 +46,12 @@ class Reading:
     """What else belongs to it, such as a channel; at most 32."""
 
 
+def changed(how: str = "", *, gain: float = 1, offset: float = 0, simulated: bool = False) -> dict[str, Value]:
+    """The attributes of a reading whose value is `gain * raw + offset`, made up, or changed as `how` says. Reports show this."""
+    declared: dict[str, Value] = {"inquisitor:changed": how, "inquisitor:offset": offset, "simulated": simulated}
+    return {name: value for name, value in declared.items() if value} | ({"inquisitor:gain": gain} if gain != 1 else {})
+
+
 def loss(quantity: str, since: datetime, until: datetime, why: str) -> Reading:
     """What `observe` yields to report that values of a quantity existed and were not read, as when a buffer overflowed.
 

@@ -13,6 +13,7 @@
 
 mod about;
 mod accuracy;
+mod change;
 mod context;
 mod duration;
 mod error;
@@ -35,6 +36,7 @@ pub mod testing;
 
 pub use about::{About, Capability};
 pub use accuracy::{Accuracy, Specification};
+pub use change::Change;
 pub use context::Context;
 pub use error::Error;
 pub use host::Facts;

@@ -4,4 +4,4 @@ export type { Connection } from "./connection.ts";
 export { InvalidParameter, Unavailable } from "./errors.ts";
 export type { Row } from "./host.ts";
 export { instrument, type Reading, type Step } from "./instrument.ts";
-export { decimal, uncertainty } from "./values.ts";
+export { changed, decimal, uncertainty } from "./values.ts";

@@ -36,3 +36,13 @@ export function concat(parts: Uint8Array[]): Uint8Array {
   }
   return whole;
 }
+
+/** The attributes of a reading whose value is `gain * raw + offset`, made up, or changed as `how` says. Reports show this. */
+export function changed({ how = "", gain = 1, offset = 0, simulated = false }): Record<string, string | number | boolean> {
+  return {
+    ...(how && { "inquisitor:changed": how }),
+    ...(gain !== 1 && { "inquisitor:gain": gain }),
+    ...(offset !== 0 && { "inquisitor:offset": offset }),
+    ...(simulated && { simulated }),
+  };
+}

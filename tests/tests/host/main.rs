@@ -13,6 +13,7 @@ mod cluster;
 mod cold_room;
 mod connections;
 mod crash;
+mod desk;
 mod devices;
 mod engine;
 mod examples;

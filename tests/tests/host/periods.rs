@@ -70,7 +70,10 @@ fn a_day_ends_at_midnight_with_all_its_readings_and_a_dated_report() {
 
     let proved = verify(&export(&server, &id, &["--period", name]), &[]);
     assert!(proved["proved"].to_string().contains("it was drawn again"), "{proved:#}");
-    assert!(proved["gaps"].to_string().contains("No replay gave"), "the history is shorter than the day");
+    assert!(
+        proved["outcome"] == "agrees" && proved["proved"].to_string().contains("The ledger committed"),
+        "{proved:#}"
+    );
 
     let running = server.run(["period", "show", &id]);
     assert!(running.code == 4 && running.stdout.contains("has not ended"), "{}", running.stdout);

@@ -41,9 +41,12 @@ pub(crate) struct Check {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) save: Option<PathBuf>,
 
-    /// Write the finding, the exports and all else that it rests on to this file, for `inquisitor verify`.
+    /// Write the finding, the exports and all else that it rests on to this file, for `inquisitor verify`. A `.pdf` is the report with all that attached.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) bundle: Option<PathBuf>,
+
+    #[command(flatten)]
+    pub(crate) stamping: super::proof::Stamping,
 
     /// Where the ledger and all records are kept. [default: a temporary folder]
     #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath, help_heading = RUNNING)]

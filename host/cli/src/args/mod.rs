@@ -247,9 +247,12 @@ pub(crate) struct Run {
     #[arg(long, value_name = "DIR", env = "ARTIFACT_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) artifact_dir: Option<PathBuf>,
 
-    /// Write the finding and all that it rests on to this file, for `inquisitor verify`.
+    /// Write the finding and all that it rests on to this file, for `inquisitor verify`. A `.pdf` is the report with all that attached.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) bundle: Option<PathBuf>,
+
+    #[command(flatten)]
+    pub(crate) stamping: proof::Stamping,
 
     /// A secret that the manifest may refer to as `${NAME}`, taken from the environment or the secret folder. Repeatable.
     #[arg(long, value_name = "NAME")]

@@ -25,12 +25,22 @@ pub(crate) struct Export {
     #[arg(long, value_name = "NAME")]
     pub(crate) period: Option<String>,
 
-    /// The file to write.
+    /// The file to write. A name that ends in `.pdf` gets the report, with the bundle attached.
     #[arg(short = 'o', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
 
     #[command(flatten)]
+    pub(crate) stamping: Stamping,
+
+    #[command(flatten)]
     pub(crate) source: LedgerSource,
+}
+
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct Stamping {
+    /// The RFC 3161 authority that stamps the bundles which this process signs.
+    #[arg(long, value_name = "URL", env = "TIMESTAMP_URL", value_hint = ValueHint::Url)]
+    pub(crate) timestamp_url: Option<String>,
 }
 
 /// Check a bundle without its host and without a network.
@@ -41,13 +51,22 @@ pub(crate) struct Export {
 #[command(after_help = "\
 Examples:
   inquisitor verify shipment.tar --signer inquisitor+1a2b3c4d+AT…
-  inquisitor verify shipment.tar --output json
+  inquisitor verify shipment.tar report.pdf
+  inquisitor verify shipment.pdf --timestamp-cert authority.pem --output json
 
-Exit codes: 0 all agrees, 1 something differs, 2 the file is no bundle, 3 nothing differs but something cannot be checked.")]
+Exit codes: 0 it agrees, 1 something differs, 2 the file is no bundle, 3 something cannot be checked.")]
 pub(crate) struct Verify {
-    /// The bundle, as `inquisitor export` or `--bundle` writes it.
+    /// The bundle, as `inquisitor export` or `--bundle` writes it: a tar file, or a PDF with one attached.
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
+
+    /// Files that must be reports of this finding.
+    #[arg(value_name = "REPORT", value_hint = ValueHint::FilePath)]
+    pub(crate) reports: Vec<PathBuf>,
+
+    /// The certificate of the authority that must have stamped the bundle, or that of its root.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) timestamp_cert: Option<PathBuf>,
 
     /// The key that must have signed it, as `inquisitor ledger key` prints it. Get it from the host's operator.
     #[arg(long, value_name = "KEY")]

@@ -248,6 +248,9 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "URL", env = "EXTERNAL_URL", value_hint = ValueHint::Url)]
     pub(crate) external_url: Option<String>,
 
+    #[command(flatten)]
+    pub(crate) stamping: super::proof::Stamping,
+
     /// Secrets that were in the environment when the host was started. See [`crate::environment`].
     #[arg(skip)]
     pub(crate) taken: BTreeMap<String, Secret>,

@@ -32,12 +32,17 @@ pub(super) fn within(dir: &Path, name: &str) -> anyhow::Result<PathBuf> {
 
 /// Downloads the answer of a route to `path`. The file appears only when it is complete.
 pub(super) async fn to_file(client: &Client, route: &[&str], path: &Path) -> anyhow::Result<()> {
-    into(client, route, NewFile::begin(path)?).await
+    into(client, route, &[], NewFile::begin(path)?).await
 }
 
 /// Like [`to_file`], into a file that is already begun.
-pub(super) async fn into(client: &Client, route: &[&str], mut file: NewFile) -> anyhow::Result<()> {
-    let request = client.request(Method::GET, route, &[])?;
+pub(super) async fn into(
+    client: &Client,
+    route: &[&str],
+    query: &[(&str, String)],
+    mut file: NewFile,
+) -> anyhow::Result<()> {
+    let request = client.request(Method::GET, route, query)?;
     let mut response = client.open(&request).await?;
     let mut size = 0;
     while let Some(chunk) = client.chunk(&mut response).await? {

@@ -4,15 +4,19 @@ use std::io::BufWriter;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use futures::future::BoxFuture;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Period;
+use inquisitor_proof::Wanted;
+use inquisitor_proof::timestamp::{Authority, QUERY, TIMEOUT};
 use inquisitor_report::printable;
 
 use super::download;
 use super::ledger::Source;
-use crate::args::proof::Export;
+use crate::args::proof::{Export, Stamping};
 use crate::args::remote::Remote;
+use crate::client::Client;
 use crate::new_file::NewFile;
 use crate::print;
 use crate::settings::Settings;
@@ -21,17 +25,41 @@ pub(crate) async fn run(settings: &Settings, remote: &Remote, args: &Export) -> 
     let file = NewFile::bundle(&args.file)?;
     match Source::of(&args.source, remote, settings)? {
         Source::Host(client) => {
-            let mut route = vec!["v1", "inquiries", &args.id];
-            route.extend(args.period.iter().flat_map(|period| ["periods", period]));
-            route.push("bundle");
-            download::into(&client, &route, file).await?;
+            from_host(&client, &args.id, args.period.as_deref(), &args.stamping, file).await?;
         }
-        Source::Folder(folder) => folder.read(async |conductor| stored(conductor, args, file).await).await?,
+        Source::Folder(folder) => {
+            folder.read(async |conductor| stored(conductor, settings, args, file).await).await?;
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn stored(conductor: &Conductor, args: &Export, file: NewFile) -> anyhow::Result<()> {
+pub(super) async fn from_host(
+    client: &Client,
+    id: &str,
+    period: Option<&str>,
+    stamping: &Stamping,
+    file: NewFile,
+) -> anyhow::Result<()> {
+    if stamping.timestamp_url.is_some() {
+        print::note(
+            "warning: --timestamp-url is not used, because the host signs this bundle; its operator sets TIMESTAMP_URL",
+        );
+    }
+    let route = ["v1", "inquiries", id]
+        .into_iter()
+        .chain(period.into_iter().flat_map(|period| ["periods", period]))
+        .chain(["bundle"]);
+    let format = file.is_pdf().then(|| ("format", "pdf".to_owned()));
+    download::into(client, &Vec::from_iter(route), format.as_slice(), file).await
+}
+
+async fn stored(
+    conductor: &Conductor,
+    settings: &Settings,
+    args: &Export,
+    file: NewFile,
+) -> anyhow::Result<()> {
     if conductor.summary(&args.id).await?.is_none() {
         bail!("the data directory has no inquiry {}", printable(&args.id));
     }
@@ -42,7 +70,7 @@ async fn stored(conductor: &Conductor, args: &Export, file: NewFile) -> anyhow::
         period =
             Some(found.with_context(|| format!("the inquiry has no closed period `{}`", printable(name)))?);
     }
-    to_file(conductor, &args.id, period.as_ref(), file).await
+    to_file(conductor, &args.id, period.as_ref(), authority(&args.stamping, settings), file).await
 }
 
 /// Writes the bundle of an inquiry, or of one of its periods.
@@ -50,12 +78,36 @@ pub(super) async fn to_file(
     conductor: &Conductor,
     id: &str,
     period: Option<&Period>,
+    authority: Option<Direct<'_>>,
     file: NewFile,
 ) -> anyhow::Result<()> {
+    let authority = authority.as_ref().map(|direct| direct as &dyn Authority);
+    let wanted = Wanted { id, period, as_pdf: file.is_pdf(), with_host_files: true, authority };
     let exported =
-        inquisitor_proof::export(conductor, id, period, Box::new(BufWriter::new(file.handle()?))).await;
+        inquisitor_proof::export(conductor, wanted, Box::new(BufWriter::new(file.handle()?))).await;
     exported.context("cannot write the bundle")?;
     file.finish()?;
     conductor.signer().verifier_keys().for_each(|key| print::note(&format!("signed with {key}")));
     Ok(())
+}
+
+/// The URL of a time-stamping authority, which is reached from this machine.
+pub(super) struct Direct<'a>(&'a str);
+
+pub(super) fn authority<'a>(stamping: &'a Stamping, settings: &'a Settings) -> Option<Direct<'a>> {
+    stamping.timestamp_url.as_deref().or(settings.timestamp_url.as_deref()).map(Direct)
+}
+
+impl Authority for Direct<'_> {
+    fn ask(&self, query: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        let ask = async {
+            let request = reqwest::Client::builder()
+                .timeout(TIMEOUT)
+                .build()?
+                .post(self.0)
+                .header("content-type", QUERY);
+            anyhow::Ok(request.body(query).send().await?.error_for_status()?.bytes().await?.into())
+        };
+        Box::pin(async { ask.await.map_err(|error| format!("{}: {}", self.0, error.root_cause())) })
+    }
 }

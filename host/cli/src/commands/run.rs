@@ -15,6 +15,7 @@ use inquisitor_journal::{
     Abort, AttemptStore as _, Checkpoint, DataFormat, Inquiry, InquiryId, Journal, Status,
 };
 use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::ArtifactFormat;
 use inquisitor_report::{Audience, StepOutcome, Summary};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
@@ -75,6 +76,11 @@ pub(super) async fn execute(
     }
 
     let bundle = args.bundle.as_deref().map(NewFile::bundle).transpose()?;
+    if bundle.as_ref().is_some_and(NewFile::is_pdf)
+        && plan.reporting.artifacts.iter().all(|one| one.format != ArtifactFormat::Pdf)
+    {
+        bail!(inquisitor_proof::ExportError::NoPdf);
+    }
     let kept_in = args.data_dir.as_ref().or(settings.data_dir.as_ref());
     // Otherwise nobody can ever ask for a signature or a recording.
     let is_provable = bundle.is_some() || kept_in.is_some();
@@ -124,9 +130,15 @@ pub(super) async fn execute(
                 print::note(&failures);
             }
             match bundle.filter(|_| shown.is_ok() && driven.inquiry.status.verdict().is_some()) {
-                Some(file) => {
-                    export::to_file(&host.conductor, &driven.inquiry.id, None, file).await.and(shown)
-                }
+                Some(file) => export::to_file(
+                    &host.conductor,
+                    &driven.inquiry.id,
+                    None,
+                    export::authority(&args.stamping, settings),
+                    file,
+                )
+                .await
+                .and(shown),
                 None => shown,
             }
         }

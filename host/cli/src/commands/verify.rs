@@ -1,23 +1,23 @@
 //! `inquisitor verify`: checks a bundle, and says what was proved.
 
 use std::fs::File;
-use std::io::BufReader;
+use std::io::{BufReader, Read as _};
+use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_ledger::VerifierKey;
-use inquisitor_proof::{Bundle, Outcome, Subject, Verification, verify};
+use inquisitor_proof::timestamp::Certificates;
+use inquisitor_proof::{Auditor, Bundle, MAX_BUNDLE_BYTES, Outcome, Verification, verify};
 use inquisitor_report::printable;
 
 use crate::args::Global;
 use crate::args::proof::Verify;
 use crate::settings::Settings;
-use crate::table::time;
 use crate::{exit, host, print};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Verify) -> anyhow::Result<ExitCode> {
-    let bundle = match read(args) {
-        Ok(bundle) => bundle,
+    let (bundle, auditor) = match read(args) {
+        Ok(read) => read,
         Err(error) => {
             print::note(&printable(&format!("error: {error:#}")));
             print::error_document(global.output, &error, None);
@@ -26,8 +26,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Verify) -> 
     };
     let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
     let patience = "note: still at work; a large plugin takes a minute or two to compile, once";
-    let verification = host::noting_if_slow(patience, verify(bundle, args.signer.as_ref(), &runtime)).await;
-    print::result(global.output, &verification, || Ok(text(&verification, args.signer.as_ref())))?;
+    let verification = host::noting_if_slow(patience, verify(bundle, &auditor, &runtime)).await;
+    print::result(global.output, &verification, || Ok(text(&verification)))?;
     Ok(match verification.outcome {
         Outcome::Agrees => ExitCode::SUCCESS,
         Outcome::Differs => ExitCode::from(exit::ERROR),
@@ -35,50 +35,53 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Verify) -> 
     })
 }
 
-fn read(args: &Verify) -> anyhow::Result<Bundle> {
-    let name = args.file.display();
-    let file = File::open(&args.file).with_context(|| format!("cannot read {name}"))?;
-    Bundle::read(BufReader::new(file))
-        .with_context(|| format!("{name} is not a bundle, as `inquisitor export` or `--bundle` writes one"))
+fn read(args: &Verify) -> anyhow::Result<(Bundle, Auditor<'static>)> {
+    let cannot_read = |path: &Path| format!("cannot read {}", path.display());
+    let whole = |path: &Path| {
+        let mut bytes = Vec::new();
+        File::open(path)
+            .and_then(|file| file.take(MAX_BUNDLE_BYTES).read_to_end(&mut bytes))
+            .with_context(|| cannot_read(path))
+            .map(|_| bytes)
+    };
+    let certificates = args.timestamp_cert.as_deref().map(|path| {
+        Certificates::read(&whole(path)?)
+            .with_context(|| format!("--timestamp-cert: {} has no certificate", path.display()))
+    });
+    let reports =
+        args.reports.iter().map(|path| Ok((path.display().to_string(), Auditor::digest_of(&whole(path)?))));
+    let auditor = Auditor {
+        signer: args.signer.clone(),
+        reports: reports.collect::<anyhow::Result<_>>()?,
+        certificates: certificates.transpose()?,
+        may_run: &|_| true,
+    };
+    let file = File::open(&args.file).with_context(|| cannot_read(&args.file))?;
+    let bundle = Bundle::read(BufReader::new(file), MAX_BUNDLE_BYTES)
+        .with_context(|| format!("the first file must be a bundle, and {} is none", args.file.display()))?;
+    Ok((bundle, auditor))
 }
 
-fn text(verification: &Verification, given: Option<&VerifierKey>) -> String {
-    let Verification { outcome, subject, signer, differences, gaps, proved, not_proved } = verification;
-    let mut lines = vec![
-        match outcome {
-            Outcome::Agrees => "AGREES: everything in the bundle was checked, and agrees.",
-            Outcome::Incomplete => "INCOMPLETE: nothing differs, but not everything could be checked.",
-            Outcome::Differs => "DIFFERS: do not rely on this bundle.",
+fn text(verification: &Verification) -> String {
+    let mut facts = Vec::new();
+    for (name, lines) in verification.facts() {
+        for (name, line) in [name].into_iter().chain(std::iter::repeat("")).zip(lines) {
+            facts.extend(wrapped(&format!("  {name:8}"), &line, print::width()));
         }
-        .to_owned(),
-        String::new(),
-    ];
-    if let Some(Subject { inquiry, name, period, verdict, reason, recorded }) = subject {
-        let claimed = if *outcome == Outcome::Differs { "claims " } else { "" };
-        lines.push(format!("  inquiry  {name} ({inquiry})"));
-        lines.extend(period.iter().map(|period| format!("  period   {period}")));
-        lines.push(format!("  finding  {claimed}{verdict}, recorded {}", time(recorded)));
-        lines.extend(reason.iter().flat_map(|reason| wrapped("          ", reason, print::width())));
     }
-    let whose = if given.map(ToString::to_string) == *signer {
-        "the key that you gave"
-    } else {
-        "the bundle's own key"
-    };
-    lines.extend(signer.iter().map(|signer| format!("  signer   {signer} ({whose})")));
-    let differences: Vec<String> =
-        differences.iter().map(|one| format!("{}: {}", one.member, one.message)).collect();
-    let sections = [
-        ("Differences", &differences),
-        ("Not checked", gaps),
-        ("Proved", proved),
-        ("Not proved", not_proved),
-    ];
-    for (title, items) in sections.into_iter().filter(|(_, items)| !items.is_empty()) {
-        lines.extend([String::new(), title.to_owned()]);
-        lines.extend(items.iter().flat_map(|item| wrapped("  -", item, print::width())));
+    // Nobody should read "agrees" without having seen with what. Bad news comes first.
+    let mut blocks = vec![facts];
+    blocks.insert(usize::from(verification.outcome == Outcome::Agrees), vec![verification.headline()]);
+    for (title, items) in verification.sections() {
+        blocks.push(
+            [title.to_owned()]
+                .into_iter()
+                .chain(items.iter().flat_map(|item| wrapped("  -", item, print::width())))
+                .collect(),
+        );
     }
-    lines.iter().map(|line| printable(line) + "\n").collect()
+    blocks.retain(|block| !block.is_empty());
+    blocks.join(&String::new()).iter().map(|line| printable(line) + "\n").collect()
 }
 
 /// The lines of a text that follows `lead`. A word that is wider than a line stays whole, so that it can be copied.
@@ -89,7 +92,8 @@ fn wrapped(lead: &str, text: &str, width: usize) -> Vec<String> {
             Some(line) if line == lead || line.chars().count() + word.chars().count() < width => {
                 line.extend([" ", word]);
             }
-            _ => lines.push(format!("{} {word}", " ".repeat(lead.len()))),
+            _ => lines
+                .push(format!("{} {word}", " ".repeat(lead.len() + if lead.ends_with('-') { 0 } else { 2 }))),
         }
     }
     lines

@@ -106,16 +106,7 @@ impl Change {
             Self::Update { finding, verdict, .. } => {
                 ("finding-updated", json!({ "finding": Hash::digest(finding), "verdict": verdict }))
             }
-            Self::CloseRounds { .. } => {
-                let body = match note {
-                    Note::Gathered { first, count, root } => {
-                        json!({ "first": first, "count": count, "root": root })
-                    }
-                    // The change itself has no data.
-                    _ => json!({}),
-                };
-                ("rounds-recorded", body)
-            }
+            Self::CloseRounds { .. } => rounds_entry(note),
             Self::Cancel { .. } => ("inquiry-cancel-requested", json!({})),
             Self::Conclude { finding, verdict, artifacts, .. } => (
                 "inquiry-concluded",
@@ -181,6 +172,15 @@ impl Change {
     }
 }
 
+fn rounds_entry(note: &Note) -> (&'static str, Value) {
+    let body = match note {
+        Note::Gathered { first, count, root } => json!({ "first": first, "count": count, "root": root }),
+        // The change itself has no data.
+        _ => json!({}),
+    };
+    ("rounds-recorded", body)
+}
+
 /// The ledger has no fractions, so values are texts.
 fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static str, Value) {
     let text = |number: Option<f64>| number.map(|number| number.to_string());
@@ -237,6 +237,15 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
         LineageChange::Expire { before, only_readings, rule } => {
             let kind = if *only_readings { "period-readings-removed" } else { "periods-removed" };
             (kind, json!({ "before": rfc3339(*before), "rule": rule }))
+        }
+        LineageChange::Commit { batch, commitments, .. } => {
+            let (kind, mut body) = rounds_entry(note);
+            body["batch"] = json!(batch);
+            body["commitments"] = commitments
+                .iter()
+                .map(|one| json!([rfc3339(one.span.0), rfc3339(one.span.1), one.digest]))
+                .collect();
+            (kind, body)
         }
         LineageChange::Seal { chunk, .. } => {
             let (first, last) = chunk.span().map(|(first, last)| (rfc3339(first), rfc3339(last))).unzip();

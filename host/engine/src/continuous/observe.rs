@@ -110,8 +110,12 @@ pub(super) async fn observe(
         let wait = if unclosed < LEDGER_READINGS { LEDGER_INTERVAL.end() } else { LEDGER_INTERVAL.start() };
         let closes = closed.map_or(now, |closed: i64| closed.saturating_add(wait.as_nanos() as i64));
         if closes <= now || closed > Some(now) {
+            if unclosed > 0 && archiver.commits() {
+                archiver.hurry();
+            } else {
+                updates.concluder.close_rounds(&run.inquiry.id).await?;
+            }
             (closed, unclosed) = (Some(now), 0);
-            updates.concluder.close_rounds(&run.inquiry.id).await?;
         }
         updates.begin(progress);
         let possible = updates.possible();

@@ -65,7 +65,7 @@ pub(crate) struct History {
     /// Step and number of each round in `observed`.
     rounds: VecDeque<(usize, u32)>,
     /// Their readings. A list of its own, because the finding is drawn from a slice.
-    observed: VecDeque<Observed>,
+    pub(crate) observed: VecDeque<Observed>,
     failed: Vec<(usize, u32, String)>,
     /// For each step, the number after that of its last round.
     next: BTreeMap<usize, u32>,

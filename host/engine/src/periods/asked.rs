@@ -9,9 +9,9 @@ use inquisitor_journal::lineage::Chunks;
 use tokio::sync::mpsc;
 
 use super::draw::{Drawing, DrawnPeriod, Extent, draw};
-use super::spans::{Span, Spans};
 use crate::conclude::Concluder;
 use crate::error::EngineError;
+use crate::series::spans::{Span, Spans};
 use crate::series::{Revisions, SeriesReader};
 
 /// A part of a lineage's series.

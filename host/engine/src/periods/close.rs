@@ -6,12 +6,12 @@ use inquisitor_journal::lineage::{
 use tokio::sync::mpsc;
 
 use super::draw::{Drawing, DrawnPeriod, Extent, draw};
-use super::spans::Span;
 use crate::conclude::Concluder;
 use crate::conclude::reports::{self, KeptReports};
 use crate::error::EngineError;
 use crate::series::SeriesReader;
 use crate::series::chunks::{Encoded, problem};
+use crate::series::spans::Span;
 
 /// Stores the finding, the reports and the readings of a span. Readings from its end up to `horizon` stay for the next period.
 pub(super) async fn close(

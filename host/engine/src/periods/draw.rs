@@ -20,7 +20,6 @@ use tokio::sync::mpsc;
 use super::judge::{Judged, judge, lead_from, lead_in_of, question};
 use super::narrow::narrow;
 use super::remarks;
-use super::spans::Span;
 use crate::basis::{EarlierPeriod, Edit, PeriodBasis};
 use crate::commit::load;
 use crate::conclude::reports::{self, Report};
@@ -29,6 +28,7 @@ use crate::error::EngineError;
 use crate::history::load::{behind, read_rounds, readings_memory};
 use crate::series::SeriesReader;
 use crate::series::chunks::{problem, read_chunk};
+use crate::series::spans::Span;
 
 /// The most readings of a period. With more, it closes early, and another part of it begins.
 const MAX_READINGS: u64 = 3_000_000;

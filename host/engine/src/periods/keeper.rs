@@ -7,9 +7,9 @@ use inquisitor_journal::{Inquiry, Status};
 
 use super::close::{close, deliver};
 use super::draw::max_readings;
-use super::spans::{Span, Spans};
 use crate::conclude::Concluder;
 use crate::error::EngineError;
+use crate::series::spans::{Span, Spans};
 use crate::series::{Archiver, Revisions, SeriesReader};
 
 /// The longest sleep. The system's clock may be set while a timer runs.

@@ -10,7 +10,6 @@
 //! | `draw` | the finding and the reports of a span of time |
 //! | `judge`, `narrow` | the finding alone, without I/O; the question of a range |
 //! | `remarks` | what a finding says about the bounds and the edits of its period |
-//! | `spans` | where the next period begins and ends, and whose plans judge it |
 
 pub(crate) mod asked;
 mod close;
@@ -19,7 +18,6 @@ pub(crate) mod judge;
 mod keeper;
 mod narrow;
 mod remarks;
-mod spans;
 
 pub use self::asked::{Answer, Purpose, SeriesRange};
 pub use self::draw::DrawnPeriod;

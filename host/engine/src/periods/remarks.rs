@@ -11,8 +11,8 @@ use inquisitor_journal::lineage::Takeover;
 use inquisitor_journal::policy::Origin;
 use inquisitor_manifest::plan::Plan;
 
-use super::spans::Span;
 use crate::error::EngineError;
+use crate::series::spans::Span;
 
 /// Lists the edits within the span, and says so if one begins or ends it. `judged` may be narrowed to one instrument.
 pub(super) async fn edits(

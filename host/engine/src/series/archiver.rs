@@ -1,6 +1,7 @@
 //! Copies the rounds of an inquiry into chunks before its history drops them, and merges the chunks that no period will merge.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::archive::Archive;
@@ -10,6 +11,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::chunks::{Collected, Encoded, collect, problem, read_chunk};
+use super::commit;
 use crate::conclude::Concluder;
 use crate::error::EngineError;
 use crate::history::counts;
@@ -29,6 +31,7 @@ pub(crate) struct Archiver<'a> {
     backlogs: Mutex<BTreeMap<usize, Backlog>>,
     /// Notified when a backlog is half of the history.
     is_due: Notify,
+    is_hurried: AtomicBool,
     /// Notified when rounds were archived: one for the loop that starts rounds, and one for the loop that closes periods.
     pub(crate) has_room: Notify,
     pub(crate) has_grown: Notify,
@@ -57,6 +60,7 @@ impl<'a> Archiver<'a> {
             inquiry,
             backlogs: Mutex::new(steps.map(|(position, _)| (position, Backlog::default())).collect()),
             is_due: Notify::new(),
+            is_hurried: AtomicBool::new(false),
             has_room: Notify::new(),
             has_grown: Notify::new(),
             turn: tokio::sync::Mutex::default(),
@@ -70,6 +74,17 @@ impl<'a> Archiver<'a> {
     /// The cluster may switch its format while the inquiry runs.
     fn is_active(&self) -> bool {
         self.inquiry.plan.calendar().is_some() || self.concluder.journal.keeps_series()
+    }
+
+    /// Whether archiving also writes the ledger's entry for the rounds. The bundle of a period rests on those entries.
+    pub(crate) fn commits(&self) -> bool {
+        self.inquiry.plan.calendar().is_some() && self.concluder.journal.keeps_series()
+    }
+
+    /// Has the recorded rounds archived, however few they are.
+    pub(crate) fn hurry(&self) {
+        self.is_hurried.store(true, Ordering::Relaxed);
+        self.is_due.notify_one();
     }
 
     fn half(&self) -> u32 {
@@ -91,7 +106,8 @@ impl<'a> Archiver<'a> {
     pub(crate) async fn keep(&self) -> EngineError {
         loop {
             self.is_due.notified().await;
-            if self.backlogs.lock().values().any(|backlog| backlog.rounds() >= self.half())
+            if (self.is_hurried.swap(false, Ordering::Relaxed)
+                || self.backlogs.lock().values().any(|backlog| backlog.rounds() >= self.half()))
                 && let Err(error) = self.archive().await
             {
                 return error;
@@ -107,12 +123,9 @@ impl<'a> Archiver<'a> {
             let (link, lineage) = journal.lineages()?.lineage(id).await?;
             let (batch, mut archived) = (link.batches, link.archived.clone());
             let Collected { archive, is_complete } =
-                collect(journal, self.inquiry, None, &mut archived, &lineage).await?;
+                collect(journal, self.inquiry, None, &mut archived, &lineage, batch as u32).await?;
             if archived != link.archived {
-                let change = match (self.store(archive).await?, self.inquiry.plan.calendar()) {
-                    (Some(chunk), None) => LineageChange::Append { batch, archived, chunk },
-                    (chunk, _) => LineageChange::Archive { batch, archived, chunk },
-                };
+                let change = self.change(batch, archived, archive).await?;
                 self.concluder.change(id, "archiving rounds", change).await?;
             }
             self.read_backlogs().await?;
@@ -124,6 +137,27 @@ impl<'a> Archiver<'a> {
             }
         }
         Ok(())
+    }
+
+    async fn change(
+        &self,
+        batch: u64,
+        archived: BTreeMap<usize, u32>,
+        archive: Archive,
+    ) -> Result<LineageChange, EngineError> {
+        if self.commits() {
+            let (archive, commitments) = commit::prepare(self.concluder, self.inquiry, archive).await?;
+            return Ok(LineageChange::Commit {
+                batch,
+                archived,
+                chunk: self.store(archive).await?,
+                commitments,
+            });
+        }
+        Ok(match (self.store(archive).await?, self.inquiry.plan.calendar()) {
+            (Some(chunk), None) => LineageChange::Append { batch, archived, chunk },
+            (chunk, _) => LineageChange::Archive { batch, archived, chunk },
+        })
     }
 
     /// Archives the last rounds of an inquiry that ends.

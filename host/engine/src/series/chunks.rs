@@ -36,6 +36,7 @@ pub(super) async fn collect(
     instrument: Option<&str>,
     archived: &mut BTreeMap<usize, u32>,
     lineage: &Lineage,
+    batch: u32,
 ) -> Result<Collected, EngineError> {
     let open_from = lineage.closed.as_ref().map_or(i64::MIN, |(_, until)| *until).max(inquiry.submitted);
     let (mut archive, mut readings) = (Archive::default(), 0);
@@ -54,7 +55,7 @@ pub(super) async fn collect(
             first = last.saturating_add(1);
             for (number, record) in rounds {
                 let mut round = Archive::default();
-                let provenance = Provenance { submitted: inquiry.submitted, round: number, index: 0 };
+                let provenance = Provenance { submitted: inquiry.submitted, round: number, index: 0, batch };
                 match outcome(journal, step, &record).await? {
                     Ok(observed) if is_read_again => {
                         round.add_round(observed, provenance, true);

@@ -53,7 +53,7 @@ impl SeriesReader {
             let mut archived = links.remove(&inquiry.id).map(|link| link.archived).unwrap_or_default();
             loop {
                 let Collected { archive, is_complete } =
-                    collect(journal, inquiry, instrument, &mut archived, &lineage).boxed().await?;
+                    collect(journal, inquiry, instrument, &mut archived, &lineage, 0).boxed().await?;
                 reader.unarchived.extend(archive);
                 if is_complete {
                     break;

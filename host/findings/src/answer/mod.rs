@@ -3,7 +3,7 @@
 mod rule;
 mod scale;
 
-pub use self::rule::rule;
+pub use self::rule::{allowance, rule};
 pub use self::scale::Scale;
 use crate::finding::{Advice, Decision, Excursion, Finding, RequirementFinding, SubjectFinding};
 use crate::format::{elapsed, significant, time, with_unit};

@@ -80,7 +80,8 @@ fn guard_band(finding: &RequirementFinding, scale: &Scale) -> String {
     )
 }
 
-fn allowance(one: &Permitted, scale: &Scale) -> String {
+/// What an allowance covers, as a sentence.
+pub fn allowance(one: &Permitted, scale: &Scale) -> String {
     let side = |level: Option<f64>, bound: Option<f64>, direction: &str, reach: &str| {
         let bound = bound.map(|bound| format!(" and {reach} {}", scale.limit(bound)));
         Some(format!("{direction} {}{}", scale.limit(level?), bound.unwrap_or_default()))

@@ -60,7 +60,7 @@ pub struct Finding {
 }
 
 /// The version of the rules of this program. Raise it with every change after which the same manifest and the same files give another
-/// plan, other rows or another finding, even if only a word or the last digit differs.
+/// plan, other rows or another figure or decision. The wording of a sentence does not count.
 pub const RULES: u32 = 4;
 
 impl Finding {

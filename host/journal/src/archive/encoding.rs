@@ -92,7 +92,7 @@ fn sums(mut steps: Vec<i64>) -> Vec<i64> {
     steps
 }
 
-/// A column of data format 9, with the differences of each field of its provenances.
+/// A column of data format 9, with the differences of each field of its provenances. The batch is the upper half of the round.
 type Traced = (Packed, [Vec<i64>; 3]);
 
 fn pack(column: &Column) -> Traced {
@@ -107,7 +107,14 @@ fn pack(column: &Column) -> Traced {
         uncertainties: Numbers::pack(&column.uncertainties),
     };
     let field = |of: fn(&Provenance) -> i64| differences(column.provenances.iter().map(of).collect());
-    (packed, [field(|one| one.submitted), field(|one| one.round.into()), field(|one| one.index.into())])
+    (
+        packed,
+        [
+            field(|one| one.submitted),
+            field(|one| i64::from(one.batch) << 32 | i64::from(one.round)),
+            field(|one| one.index.into()),
+        ],
+    )
 }
 
 fn unpack((packed, provenances): Traced) -> Result<Column, ArchiveError> {
@@ -118,8 +125,12 @@ fn unpack((packed, provenances): Traced) -> Result<Column, ArchiveError> {
         return Err(ArchiveError::Lengths);
     }
     let [submitted, rounds, indexes] = provenances.map(|field| sums(field).into_iter());
-    let provenance =
-        |((submitted, round), index)| Provenance { submitted, round: round as u32, index: index as u32 };
+    let provenance = |((submitted, round), index): ((_, i64), _)| Provenance {
+        submitted,
+        batch: (round >> 32) as u32,
+        round: round as u32,
+        index: index as u32,
+    };
     let mut provenances: Vec<Provenance> = submitted.zip(rounds).zip(indexes).map(provenance).collect();
     provenances.resize(times.len(), Provenance::default());
     Ok(Column { shape, times, provenances, numbers, others, uncertainties })

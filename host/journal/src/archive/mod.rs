@@ -1,5 +1,6 @@
 //! The readings of series and periods, sorted into columns. [`Archive::encode`] compresses them without loss.
 
+mod commitment;
 mod encoding;
 
 use std::collections::{BTreeMap, HashMap};
@@ -7,6 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 use inquisitor_findings::reading::{Observed, Reading, Series, Value};
 use serde::{Deserialize, Serialize};
 
+pub use self::commitment::Commitment;
 pub use self::encoding::ArchiveError;
 
 /// Attributes that state the span of a round's rows. They differ in each round, and a period has its own span.
@@ -52,6 +54,8 @@ pub struct Provenance {
     pub round: u32,
     /// The position among the readings of the round.
     pub index: u32,
+    /// Tells the readings that were archived together, and so have one [`Commitment`].
+    pub batch: u32,
 }
 
 /// Entries of one shape. Depending on its kind, either `numbers` or `others` is empty.
@@ -253,6 +257,13 @@ impl Archive {
             new.add(column.select(&rows.collect::<Vec<_>>()));
         }
         new
+    }
+
+    /// The entries of sources that are read again, in the order of time.
+    #[must_use]
+    pub fn read_again(mut self) -> Self {
+        self.columns.retain(|column| column.shape.is_read_again);
+        self.filtered(|_| true)
     }
 
     /// The entries of one instrument, or all.

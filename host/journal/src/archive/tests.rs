@@ -24,7 +24,7 @@ fn round(time: i64, times: Vec<i64>, values: Vec<f64>) -> Observed {
 fn archive(rounds: impl IntoIterator<Item = Observed>, is_read_again: bool) -> Archive {
     let mut archive = Archive::default();
     rounds.into_iter().for_each(|observed| {
-        archive.add_round(observed, Provenance { submitted: 7, round: 3, index: 0 }, is_read_again);
+        archive.add_round(observed, Provenance { submitted: 7, round: 3, index: 0, batch: 5 }, is_read_again);
     });
     archive
 }

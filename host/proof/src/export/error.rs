@@ -18,6 +18,14 @@ pub enum ExportError {
     /// Retention, or somebody, has removed the finding or its plan.
     #[error("the finding was removed; the ledger keeps only its digest")]
     Removed,
+    /// The bundle was wanted within a report.
+    #[error(
+        "there is no PDF report to carry the bundle; ask for a tar file, or add {{ type: compliance_report, format: pdf }} to reporting.artifacts"
+    )]
+    NoPdf,
+    /// The operator's authority did not answer as it should.
+    #[error("the authority of TIMESTAMP_URL gave no time stamp: {0}")]
+    NoStamp(String),
     /// The bundle is too large, or cannot be written.
     #[error(transparent)]
     Archive(#[from] ArchiveError),

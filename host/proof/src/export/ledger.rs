@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use inquisitor_conductor::{Conductor, MAX_PAGE};
+use inquisitor_findings::CLOCK_TOLERANCE;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Period;
 use inquisitor_ledger::{Entry, SignedCheckpoint, TlogProof};
 
 use super::error::{ExportError, Result};
 use super::members::Members;
-use crate::entries::Said;
+use crate::entries::{Said, time};
 use crate::layout::{self, Attempt};
 
 /// An entry of a kind that bundles hold.
@@ -117,6 +118,25 @@ impl<'a> Ledger<'a> {
             }
         }
         self.add_rounds(members, id, later).await
+    }
+
+    /// Adds the entries before an index that may commit to readings since a time.
+    pub(super) async fn add_commitments(
+        &self,
+        members: &mut Members,
+        id: &str,
+        since: i64,
+        mut before: u64,
+    ) -> Result<()> {
+        while let Some(found) = self.last(id, "rounds-recorded", before).await?
+            && time(&found.entry) >= since.saturating_sub(CLOCK_TOLERANCE)
+        {
+            before = found.entry.index;
+            if matches!(found.said, Said::RoundsRecorded { committed: Some(_), .. }) {
+                self.add(members, found).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Many later rounds share an entry. The entries that it stands for prove it only while all of them are kept.

@@ -6,7 +6,7 @@ mod ledger;
 mod members;
 
 use std::collections::BTreeSet;
-use std::io::Write;
+use std::io::{BufWriter, Seek as _, Write};
 
 use futures::future::BoxFuture;
 use inquisitor_conductor::Conductor;
@@ -15,6 +15,8 @@ use inquisitor_journal::lineage::Period;
 use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording, decompress};
 use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, LineageStore as _, StepRecord};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_report::appendix;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_sources::without_tenant;
 
@@ -22,8 +24,25 @@ pub use self::error::ExportError;
 use self::error::Result;
 use self::ledger::{Found, Ledger};
 use self::members::Members;
+use crate::archive::ArchiveError;
 use crate::entries::{Said, time};
 use crate::layout::{self, Attempt};
+use crate::timestamp::{self, Authority};
+
+/// Which bundle is wanted, and for whom.
+#[derive(Clone, Copy)]
+pub struct Wanted<'a> {
+    /// Id of the inquiry.
+    pub id: &'a str,
+    /// One of its closed periods.
+    pub period: Option<&'a Period>,
+    /// Whether the result is the first PDF report, with the bundle attached.
+    pub as_pdf: bool,
+    /// Whether the reader may have whole files of the host. They may hold more than the inquiry read.
+    pub with_host_files: bool,
+    /// Stamps the checkpoint.
+    pub authority: Option<&'a dyn Authority>,
+}
 
 /// Writes the bundle of an inquiry that has concluded, or of one of its closed periods.
 ///
@@ -31,44 +50,84 @@ use crate::layout::{self, Attempt};
 /// If there is no such finding, the bundle would exceed its limits, or something cannot be read or written.
 pub fn export<'a>(
     conductor: &'a Conductor,
-    id: &'a str,
-    period: Option<&'a Period>,
+    wanted: Wanted<'a>,
     output: Box<dyn Write + Send>,
 ) -> BoxFuture<'a, Result<()>> {
     Box::pin(async move {
-        let ledger = Ledger::new(conductor)?;
-        let closing = match period {
-            None => ledger.conclusion(id).await?,
-            Some(period) => ledger.closing(period).await?,
-        };
-        let closed = time(&closing.entry);
-        let id = period.map_or(id, |period| &period.inquiry);
-        let mut export = Export { conductor, id, members: Members::new(output, closed) };
-
-        let keys: String = conductor.signer().verifier_keys().map(|key| format!("{key}\n")).collect();
-        export.members.add(layout::README, include_str!("README.txt")).await?;
-        export.members.add(layout::SIGNERS, keys).await?;
-        export.members.add(layout::CHECKPOINT, ledger.signed.to_string()).await?;
-        for Edit { predecessor, .. } in export.finding(&closing, period).await? {
-            ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
-            // Retention may have removed it, and the verifier says so.
-            if let Some(plan) = conductor.stored_plan(&predecessor).await? {
-                export.members.add(layout::earlier_plan(&predecessor), plan).await?;
-            }
+        if !wanted.as_pdf {
+            return tar(conductor, wanted, output).await.map(drop);
         }
-        let plan = export.question().await?;
-        let attempts = export.steps(&plan, period.map(|_| closed)).await?;
-        ledger.add(&mut export.members, closing).await?;
-        ledger.add_steps(&mut export.members, id, attempts).await?;
-        export.members.finish(conductor.signer()).await
+        let mut file = tempfile::tempfile().map_err(ArchiveError::Io)?;
+        let report = tar(conductor, wanted, Box::new(BufWriter::new(file.try_clone()?)))
+            .await?
+            .ok_or(ExportError::NoPdf)?;
+        let attach = move || file.rewind().and_then(|()| appendix::attach(&report, file, output));
+        Ok(spawn_blocking(attach).await?.map_err(ArchiveError::Io)?)
     })
+}
+
+/// Returns the first PDF report.
+async fn tar(
+    conductor: &Conductor,
+    wanted: Wanted<'_>,
+    output: Box<dyn Write + Send>,
+) -> Result<Option<Vec<u8>>> {
+    let Wanted { id, period, with_host_files, authority, .. } = wanted;
+    let ledger = Ledger::new(conductor)?;
+    let closing = match period {
+        None => ledger.conclusion(id).await?,
+        Some(period) => ledger.closing(period).await?,
+    };
+    let closed = time(&closing.entry);
+    let id = period.map_or(id, |period| &period.inquiry);
+    let mut export = Export {
+        conductor,
+        id,
+        with_host_files,
+        members: Members::new(output, closed),
+        pdf: None,
+        searched: BTreeSet::new(),
+    };
+
+    let keys: String = conductor.signer().verifier_keys().map(|key| format!("{key}\n")).collect();
+    export.members.add(layout::README, include_str!("README.txt")).await?;
+    export.members.add(layout::SIGNERS, keys).await?;
+    export.members.add(layout::CHECKPOINT, ledger.signed.to_string()).await?;
+    if let Some(authority) = authority {
+        let stamp = timestamp::obtain(authority, ledger.signed.to_string().as_bytes()).await;
+        export.members.add(layout::STAMP, stamp.map_err(ExportError::NoStamp)?).await?;
+    }
+    let mut inquiries = BTreeSet::from([id.to_owned(), closing.entry.inquiry.clone()]);
+    for Edit { predecessor, .. } in export.finding(&closing, period).await? {
+        inquiries.insert(predecessor.clone());
+        ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
+        // Retention may have removed it, and the verifier says so.
+        if let Some(plan) = conductor.stored_plan(&predecessor).await? {
+            export.members.add(layout::earlier_plan(&predecessor), plan).await?;
+        }
+    }
+    let plan = export.question().await?;
+    let attempts = export.steps(&plan, period.map(|_| closed)).await?;
+    export.sent_files(&plan).await?;
+    if let Some(period) = period {
+        for id in inquiries {
+            ledger.add_commitments(&mut export.members, &id, period.from, closing.entry.index).await?;
+        }
+    }
+    ledger.add(&mut export.members, closing).await?;
+    ledger.add_steps(&mut export.members, id, attempts).await?;
+    export.members.finish(conductor.signer()).await.map(|()| export.pdf)
 }
 
 struct Export<'a> {
     conductor: &'a Conductor,
     /// The inquiry whose plan the finding has.
     id: &'a str,
+    with_host_files: bool,
     members: Members,
+    pdf: Option<Vec<u8>>,
+    /// The paths of the files in which a step found no secret.
+    searched: BTreeSet<String>,
 }
 
 impl Export<'_> {
@@ -99,6 +158,9 @@ impl Export<'_> {
                 ends.extend(basis.earlier.iter().map(|earlier| earlier.until));
                 edits = basis.edits;
             }
+            if self.pdf.is_none() && bytes.starts_with(b"%PDF") {
+                self.pdf = Some(bytes.clone());
+            }
             self.members.add(layout::artifact(&artifact.name), bytes).await?;
         }
         for until in ends {
@@ -113,7 +175,7 @@ impl Export<'_> {
         Ok(edits)
     }
 
-    /// Adds the manifest, the plan, the plugins, and the files that came with the submission.
+    /// Adds the manifest, the plan and the plugins.
     async fn question(&mut self) -> Result<Plan> {
         let json = self.conductor.stored_plan(self.id).await?.ok_or(ExportError::Removed)?;
         let plan: Plan = serde_json::from_slice(&json)?;
@@ -123,11 +185,19 @@ impl Export<'_> {
         for instrument in plan.instruments.values() {
             self.blob(layout::plugin(&instrument.digest), &instrument.digest).await?;
         }
-        for (path, sent) in plan.sent_files() {
+        Ok(plan)
+    }
+
+    /// Adds the files that came with the submission, unless they may hold a secret.
+    async fn sent_files(&mut self, plan: &Plan) -> Result<()> {
+        let has_no_secret = plan.secret_names().is_empty();
+        for (path, sent) in
+            plan.sent_files().into_iter().filter(|(path, _)| has_no_secret || self.searched.contains(path))
+        {
             let blob = self.conductor.blob(&sent.blob).await?;
             self.members.add(layout::input(&sent.sha256, &path), without_tenant(blob)).await?;
         }
-        Ok(plan)
+        Ok(())
     }
 
     /// Adds the kept records with all that they name. A period leaves out those that began after it `closed`.
@@ -144,7 +214,7 @@ impl Export<'_> {
                     if closed.is_none_or(|closed| record.started < closed) {
                         let attempt = Attempt { step, round: stored.round, attempt: stored.attempt };
                         self.members.add(attempt.path(), stored.json.clone()).await?;
-                        self.parts_of(&record).await?;
+                        self.parts_of(&record, plan.source_of_step(&plan.steps[step])).await?;
                         attempts.insert(attempt);
                     }
                 }
@@ -153,14 +223,15 @@ impl Export<'_> {
         Ok(attempts)
     }
 
-    async fn parts_of(&mut self, record: &StepRecord) -> Result<()> {
+    async fn parts_of(&mut self, record: &StepRecord, source: Option<&Substrate>) -> Result<()> {
         for (path, digest) in layout::blobs(record) {
             self.blob(path, digest).await?;
         }
         let Some(Recording::Kept { files: Some(files), .. }) = &record.recording else { return Ok(()) };
+        self.searched.extend(source.into_iter().flat_map(Substrate::files).map(|file| file.path));
         for file in files {
             let path = layout::input(&file.sha256, &file.path);
-            if !self.members.has(&path) {
+            if self.with_host_files && !self.members.has(&path) {
                 let compressed = without_tenant(self.conductor.blob(&file.blob).await?);
                 let content = spawn_blocking(move || decompress(&compressed, MAX_KEPT_FILE_BYTES));
                 self.members.add(path, content.await??).await?;

@@ -29,16 +29,16 @@ impl Audit {
     }
 
     pub(super) fn members(&self) -> impl Iterator<Item = (&String, &Bytes)> {
-        self.bundle.0.iter()
+        self.bundle.members.iter()
     }
 
     pub(super) fn has(&self, path: &str) -> bool {
-        self.bundle.0.contains_key(path)
+        self.bundle.members.contains_key(path)
     }
 
     pub(super) fn member(&mut self, path: &str) -> Result<Bytes> {
         self.used.insert(path.to_owned());
-        self.bundle.0.get(path).cloned().ok_or_else(|| Difference::new(path, "it is missing"))
+        self.bundle.members.get(path).cloned().ok_or_else(|| Difference::new(path, "it is missing"))
     }
 
     pub(super) fn text(&mut self, path: &str) -> Result<String> {
@@ -56,6 +56,11 @@ impl Audit {
         Ok(bytes)
     }
 
+    /// Like [`Self::pinned`], for a member that an export may leave out.
+    pub(super) fn pinned_if_there(&mut self, path: &str, digest: &str, named_by: &str) -> Option<Bytes> {
+        self.pinned(path, digest, named_by).ok()
+    }
+
     /// Notes a difference, unless this member has one already.
     pub(super) fn differs(&mut self, member: &str, message: impl std::fmt::Display) {
         let differences = &mut self.found.differences;
@@ -68,7 +73,7 @@ impl Audit {
     pub(super) fn give_up(&mut self, why: String) {
         self.found.gaps.push(why);
         // Nothing has asked for the other members yet, which is no fault of theirs.
-        self.used.extend(self.bundle.0.keys().cloned());
+        self.used.extend(self.bundle.members.keys().cloned());
     }
 
     /// Ends the audit. `checked` says whether all checks were made.
@@ -77,7 +82,7 @@ impl Audit {
             Err(Difference { member, message }) => self.differs(&member, message),
             Ok(()) => {
                 let strays: Vec<String> =
-                    self.bundle.0.keys().filter(|path| !self.used.contains(*path)).cloned().collect();
+                    self.bundle.members.keys().filter(|path| !self.used.contains(*path)).cloned().collect();
                 strays.iter().for_each(|path| self.differs(path, "nothing in the ledger leads to it"));
             }
         }

@@ -1,25 +1,42 @@
 //! Draws the finding again, and compares it with the recorded one.
 
-use inquisitor_engine::redraw::{self, PeriodBasis, RedrawError, RoundsBasis};
+use inquisitor_engine::redraw::{self, RedrawError, RoundsBasis};
 use inquisitor_findings::answer;
-use inquisitor_findings::finding::{Decision, Finding, RULES, RequirementFinding, Verdict};
-use inquisitor_findings::format::counted;
-use inquisitor_findings::revisions::Replaced;
+use inquisitor_findings::finding::{Decision, Finding, RULES, Verdict};
 use inquisitor_journal::BASIS;
-use inquisitor_journal::archive::Archive;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_report::Times;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::audit::{Audit, Result, compute, parse, unreadable};
 use super::compare::first_difference;
 use super::ledger::Entries;
 use super::steps::Steps;
+use super::{describe, period, rounds};
 use crate::layout::{self, FINDING};
+
+/// The fields of a finding that explain its figures to people. Any release may word them otherwise.
+const WORDING: [&str; 14] = [
+    "advice",
+    "conclusion",
+    "method",
+    "no_interval",
+    "notes",
+    "reason",
+    "reasons",
+    "refused",
+    "remarks",
+    "rule",
+    "source",
+    "summary",
+    "tau_squared_by",
+    "why",
+];
 
 /// The recorded finding. It stays JSON, because other rules may give it other fields.
 pub(super) struct Recorded {
-    json: Value,
+    figures: Value,
     pub(super) head: Head,
     /// The basis of a continuous finding.
     basis: Option<bytes::Bytes>,
@@ -29,22 +46,8 @@ pub(super) struct Recorded {
 #[derive(Deserialize)]
 pub(super) struct Head {
     pub(super) verdict: Verdict,
-    reasons: Vec<String>,
-    #[serde(default)]
-    requirements: Vec<serde_json::Value>,
+    pub(super) reasons: Vec<String>,
     rules: Option<u32>,
-}
-
-impl Head {
-    /// The reason about the first requirement that failed, or else the first reason.
-    pub(super) fn reason(&self) -> Option<String> {
-        let requirements =
-            self.requirements.iter().filter_map(|one| RequirementFinding::deserialize(one).ok());
-        let mut failed = requirements
-            .filter(|one| one.decision == Decision::DoesNotConform)
-            .map(|one| answer::sentence(&one));
-        failed.find(|reason| self.reasons.contains(reason)).or_else(|| self.reasons.first().cloned())
-    }
 }
 
 impl Recorded {
@@ -56,13 +59,9 @@ impl Recorded {
             let bytes = audit.pinned(&layout::artifact(&artifact.name), &artifact.digest, entry)?;
             basis = basis.or((artifact.name == BASIS).then_some(bytes));
         }
-        if concluded.artifacts.iter().any(|artifact| artifact.name != BASIS) {
-            let why = "That the reports show the finding rightly. They are the ones that the ledger names, and were not made again.";
-            audit.found.not_proved.push(why.to_owned());
-        }
         let json: Value = parse(FINDING, &bytes)?;
         let head = Head::deserialize(&json).map_err(|error| unreadable(FINDING, error))?;
-        Ok(Self { json, head, basis })
+        Ok(Self { figures: figures(json), head, basis })
     }
 
     pub(super) fn has_same_rules(&self) -> bool {
@@ -75,7 +74,7 @@ impl Recorded {
             || "rules without a version".to_owned(),
             |rules| format!("version {rules} of the rules"),
         );
-        format!("The host used {theirs}, and this program has version {RULES}.")
+        format!("The signer states {theirs}, and this program has version {RULES}.")
     }
 }
 
@@ -83,17 +82,32 @@ pub(super) async fn check(
     audit: &mut Audit,
     entries: &Entries,
     plan: Plan,
-    steps: Steps,
+    mut steps: Steps,
     recorded: &Recorded,
 ) -> Result<()> {
+    let outcomes = Vec::from_iter(std::mem::take(&mut steps.outcomes).into_values());
+    let times = Times::of(&outcomes, None);
     let drawn = match (&entries.period, &recorded.basis) {
-        (Some((_, readings)), basis) => {
-            period(audit, entries, plan, steps, readings, basis.as_deref()).await?
+        (Some((_, readings, span)), basis) => {
+            period::draw(audit, entries, plan, steps, readings, span.clone(), basis.as_deref()).await?
         }
         (None, None) => {
+            if steps
+                .finals
+                .keys()
+                .map(|(_, round)| *round)
+                .chain(entries.attempts.keys().map(|one| one.round))
+                .any(|round| round > 0)
+            {
+                audit
+                    .found
+                    .gaps
+                    .push(format!("The later rounds. Without {BASIS}, only the first round was judged."));
+            }
             compute(FINDING, move || redraw::once(&plan, steps.finals)).await?.map_err(why_not(audit))
         }
         (None, Some(basis)) => {
+            rounds::check(audit, entries, &plan);
             let basis: RoundsBasis = parse(BASIS, basis)?;
             let why = "What the host says in basis.json: its clock, the rounds that failed, and its summary of earlier readings.";
             audit.found.not_proved.push(why.to_owned());
@@ -103,11 +117,17 @@ pub(super) async fn check(
                            before them the bundle has only the host's summary.";
                 audit.found.gaps.push(why.to_owned());
             }
-            drawn.map(|drawn| drawn.map(|drawn| drawn.finding)).map_err(why_not(audit))
+            drawn.map_err(why_not(audit))
         }
     };
     match drawn {
-        Ok(Some(finding)) => compare(audit, recorded, finding),
+        Ok(Some(drawn)) => {
+            let ([question, readings, changes], finding) =
+                compute(FINDING, move || (describe::values(&drawn, &outcomes), drawn.finding)).await?;
+            (audit.found.question, audit.found.readings) = (question, readings);
+            audit.found.changes.get_or_insert_default().splice(0..0, changes);
+            compare(audit, recorded, finding, &times);
+        }
         Ok(None) => audit.found.gaps.push("The finding was not drawn again.".to_owned()),
         Err(why) => audit.found.gaps.push(format!("The finding was not drawn again, because {why}.")),
     }
@@ -123,111 +143,42 @@ fn why_not(audit: &mut Audit) -> impl FnOnce(RedrawError) -> String {
     }
 }
 
-/// The finding of a period; the inner error says why there is none.
-async fn period(
-    audit: &mut Audit,
-    entries: &Entries,
-    plan: Plan,
-    mut steps: Steps,
-    digest: &str,
-    basis: Option<&[u8]>,
-) -> Result<std::result::Result<Option<Finding>, String>> {
-    let basis: Option<PeriodBasis> = basis.map(|basis| parse(BASIS, basis)).transpose()?;
-    let own = archive(audit, digest, &entries.concluded.member)?;
-    let earlier =
-        basis.iter().flat_map(|basis| &basis.earlier).map(|earlier| archive(audit, &earlier.readings, BASIS));
-    let earlier: Option<Vec<Archive>> = earlier.collect::<Result<Vec<_>>>()?.into_iter().collect();
-    let replaced = replaced(audit, entries, basis.as_ref())?;
-    let (own, earlier, basis) = match (own, earlier, basis) {
-        (Some(own), Some(earlier), Some(basis)) => (own, earlier, basis),
-        (_, _, None) => {
-            return Ok(Err("the host that closed the period did not store its basis yet".to_owned()));
-        }
-        _ => return Ok(Err("retention has removed readings that it needs".to_owned())),
-    };
-    let Some(replaced) = replaced else {
-        return Ok(Err("retention has removed a plan from before an edit".to_owned()));
-    };
-    let why = "What the host says in basis.json: the data that it could not read, and its remarks on the bounds of the period.";
-    audit.found.not_proved.push(why.to_owned());
-    let edited = if replaced.is_empty() { "" } else { " A bundle has no recordings from before an edit." };
-    steps.finals.retain(|round, _| steps.replayed.contains(round));
-    let (finding, all, unseen, left_out) = compute(FINDING, move || {
-        let span = basis.from..basis.until;
-        let within = |archive: &Archive| archive.filtered(|time| span.contains(&time));
-        let (judged, replayed) = (within(&own), within(&redraw::archive(&plan, steps.finals)));
-        let (unseen, left_out) = (judged.without(&replayed).readings(), replayed.without(&judged).readings());
-        (redraw::period(&plan, &replaced, &own, &earlier, basis), judged.readings(), unseen, left_out)
-    })
-    .await?;
-    if unseen > 0 {
-        audit.found.gaps.push(format!(
-            "No replay gave {unseen} of the period's {}. A host keeps the recordings of its last rounds only (execution.history).{edited}",
- counted(all as u64, "reading")
-        ));
-    }
-    if left_out > 0 {
-        let readings = counted(left_out as u64, "replayed reading");
-        audit.found.gaps.push(format!("The finding was drawn without {readings} from the time of the period. They may have arrived as it closed."));
-    }
-    Ok(Ok(finding))
+/// The reason about the first requirement that failed, or else the first reason.
+fn reason(finding: &Finding) -> Option<String> {
+    let mut failed = finding
+        .requirements
+        .iter()
+        .filter(|one| one.decision == Decision::DoesNotConform)
+        .map(answer::sentence);
+    failed.find(|reason| finding.reasons.contains(reason)).or_else(|| finding.reasons.first().cloned())
 }
 
-/// The plans that were replaced during a period, as the ledger has them. `None` if retention had removed one before the export.
-fn replaced(
-    audit: &mut Audit,
-    entries: &Entries,
-    basis: Option<&PeriodBasis>,
-) -> Result<Option<Vec<Replaced>>> {
-    let (mut plans, mut edits, mut until) = (Vec::new(), Vec::new(), entries.began);
-    for (began, id, submitted) in &entries.earlier {
-        let path = layout::earlier_plan(id);
-        let plan = audit
-            .has(&path)
-            .then(|| parse(&path, &audit.pinned(&path, &submitted.said.plan, &submitted.member)?));
-        plans.insert(0, plan.transpose()?.map(|plan| Replaced { plan, until }));
-        edits.insert(0, redraw::Edit { predecessor: id.clone(), at: until });
-        until = *began;
+/// A finding without its [`WORDING`].
+fn figures(json: Value) -> Value {
+    match json {
+        Value::Array(items) => items.into_iter().map(figures).collect(),
+        Value::Object(fields) => fields
+            .into_iter()
+            .filter(|(name, _)| !WORDING.contains(&name.as_str()))
+            .map(|(name, field)| (name, figures(field)))
+            .collect(),
+        other => other,
     }
-    if basis.is_some_and(|basis| basis.edits != edits || basis.from < until) {
-        audit.differs(BASIS, "its edits are not those that the ledger has for the period");
-    }
-    Ok(plans.into_iter().collect())
 }
 
-/// The readings of a period; `None` if retention had removed them before the export.
-fn archive(audit: &mut Audit, digest: &str, named_by: &str) -> Result<Option<Archive>> {
-    let path = layout::readings(digest);
-    if !audit.has(&path) {
-        return Ok(None);
+fn compare(audit: &mut Audit, recorded: &Recorded, drawn: Finding, times: &Times) {
+    if let Some(subject) = &mut audit.found.subject {
+        (subject.verdict_now, subject.reason) =
+            (Some(drawn.verdict), reason(&drawn).map(|reason| times.local(&reason)));
     }
-    Archive::decode(&audit.pinned(&path, digest, named_by)?, None)
-        .map(Some)
-        .map_err(|error| unreadable(&path, error))
-}
-
-fn compare(audit: &mut Audit, recorded: &Recorded, drawn: Finding) {
-    let drawn = Finding { rules: recorded.head.rules, ..drawn };
-    match (first_difference(&recorded.json, &drawn, "drawing it again"), recorded.has_same_rules()) {
-        (None, true) => audit
-            .found
-            .proved
-            .push("The finding follows from the readings: it was drawn again, and is the same.".to_owned()),
-        (None, false) => audit.found.proved.push(format!(
-            "The finding follows from the readings. {} Both give the same finding.",
-            recorded.other_rules()
-        )),
-        (Some(difference), true) => audit.differs(FINDING, difference),
-        (Some(difference), false) => {
-            let said = |verdict: Verdict, reasons: &[String]| {
-                format!("{verdict} ({})", reasons.first().map_or("", String::as_str))
-            };
-            audit.found.gaps.push(format!(
-                "{} The host found {}. This program finds {}. The first difference: {difference}.",
-                recorded.other_rules(),
-                said(recorded.head.verdict, &recorded.head.reasons),
-                said(drawn.verdict, &drawn.reasons),
-            ));
+    let drawn = figures(json!(Finding { rules: recorded.head.rules, ..drawn }));
+    match first_difference(&recorded.figures, &drawn, "drawing it again") {
+        None => audit.found.proved.push(
+            "The finding follows from the readings: it was drawn again, with the same figures.".to_owned(),
+        ),
+        Some(difference) if recorded.has_same_rules() => audit.differs(FINDING, difference),
+        Some(difference) => {
+            audit.found.gaps.push(format!("{} The findings differ: {difference}.", recorded.other_rules()));
         }
     }
 }

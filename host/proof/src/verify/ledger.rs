@@ -1,12 +1,14 @@
 //! Checks that the entries of a bundle are in the signed ledger, and that they are about one finding.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use inquisitor_ledger::{Entry, Frontier, SignedCheckpoint, TlogProof, leaf_hash, verify_inclusion};
 
 use super::audit::{Audit, Result, unreadable};
+use super::signatures::without_witnesses;
 use super::verification::Difference;
-use crate::entries::{Concluded, Recorded, Said, Submitted, time};
+use crate::entries::{Committed, Concluded, Recorded, Said, Submitted, nanoseconds, time};
 use crate::layout::{self, Attempt, CHECKPOINT};
 
 /// What an entry says, and the member that it is in.
@@ -27,9 +29,11 @@ pub(super) struct Entries {
     pub(super) concluded: Stated<Concluded>,
     /// When the finding was recorded (RFC 3339).
     pub(super) time: String,
-    /// The name of the period and the digest of its readings, if the finding is that of a period.
-    pub(super) period: Option<(String, String)>,
+    /// The name, the digest of the readings and the span, if the finding is that of a period.
+    pub(super) period: Option<(String, String, Range<i64>)>,
     pub(super) attempts: BTreeMap<Attempt, Stated<Recorded>>,
+    /// By the inquiry and the number of the batch, each with the time of its entry.
+    pub(super) committed: BTreeMap<(String, u64), Stated<(i64, Committed)>>,
 }
 
 pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entries> {
@@ -44,10 +48,13 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
     let lacks = |what: &str| Difference::new("ledger/", format!("it has no entry of {what}"));
     let Stated { said: (entry, said), member } =
         entries.swap_remove(entries.iter().position(is_finding).ok_or_else(|| lacks("a finding"))?);
+    let (closer, mut committed) = (entry.inquiry.clone(), BTreeMap::new());
     let (inquiry, concluded, period) = match said {
-        Said::PeriodClosed(closed) => {
-            (closed.judged_by, closed.concluded, Some((closed.period, closed.readings)))
-        }
+        Said::PeriodClosed(closed) => (
+            closed.judged_by,
+            closed.concluded,
+            Some((closed.period, closed.readings, nanoseconds(&closed.from)..nanoseconds(&closed.until))),
+        ),
         Said::InquiryConcluded(concluded) => (entry.inquiry, concluded, None),
         _ => return Err(lacks("a finding")),
     };
@@ -57,6 +64,12 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
         match said {
             Said::InquirySubmitted(said) if !submissions.contains_key(&entry.inquiry) => {
                 submissions.insert(entry.inquiry.clone(), (time(&entry), Stated { said, member }));
+            }
+            Said::RoundsRecorded { committed: Some(said), .. } => {
+                committed.insert(
+                    (entry.inquiry.clone(), said.batch),
+                    Stated { said: (time(&entry), said), member },
+                );
             }
             _ if entry.inquiry != inquiry => {
                 audit.differs(&member, "it is about another inquiry than the finding");
@@ -76,19 +89,33 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
         next = before.said.predecessor.clone();
         earlier.push((at, id, before));
     }
-    for (_, other) in submissions.values() {
-        audit.differs(&other.member, "it is about another inquiry than the finding");
+    let is_own =
+        |id: &String| [&inquiry, &closer].contains(&id) || earlier.iter().any(|(_, own, _)| own == id);
+    let foreign = committed.iter().filter(|((id, _), _)| !is_own(id)).map(|(_, entry)| &entry.member);
+    for member in submissions.values().map(|(_, other)| &other.member).chain(foreign) {
+        audit.differs(member, "it is about another inquiry than the finding");
     }
     let (began, submitted) = own.ok_or_else(|| lacks("the submission"))?;
-    Ok(Entries { inquiry, submitted, began, earlier, concluded, time: entry.time, period, attempts })
+    Ok(Entries {
+        inquiry,
+        submitted,
+        began,
+        earlier,
+        concluded,
+        time: entry.time,
+        period,
+        attempts,
+        committed,
+    })
 }
 
 /// The entry at an index, and the records of rounds that it stands for.
 fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Vec<Stated<(Entry, Said)>>> {
     let (path, proof_path) = (layout::entry(index), layout::proof(index));
     let bytes = audit.member(&path)?;
-    let proof: TlogProof =
-        audit.text(&proof_path)?.parse().map_err(|error| Difference::new(&proof_path, error))?;
+    let proof: TlogProof = without_witnesses(&audit.text(&proof_path)?)
+        .parse()
+        .map_err(|error| Difference::new(&proof_path, error))?;
     if proof.index != index || proof.signed != *signed || proof.extra.is_some() {
         audit.differs(
             &proof_path,
@@ -104,7 +131,9 @@ fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Ve
     let said =
         Said::of(&entry).ok_or_else(|| Difference::new(&path, "it is not an entry that a bundle holds"))?;
     let mut entries = Vec::new();
-    if let Said::RoundsRecorded { first, root, .. } = &said {
+    if let Said::RoundsRecorded { first, root, committed, .. } = &said
+        && (committed.is_none() || audit.has(&layout::rounds(index)))
+    {
         let (member, mut tree) = (layout::rounds(index), Frontier::new());
         for line in audit.text(&member)?.split_terminator('\n') {
             let number = first.saturating_add(tree.size());

@@ -4,49 +4,60 @@
 //! signature, which says little. The replay then names the reading.
 
 mod audit;
+mod auditor;
+mod commitments;
 mod compare;
+mod describe;
 mod finding;
+mod inputs;
 mod ledger;
+mod period;
 mod question;
 mod replay;
+mod reports;
+mod rounds;
 mod signatures;
 mod steps;
 mod verification;
 
 use futures::future::BoxFuture;
 use inquisitor_findings::format::counted;
-use inquisitor_ledger::VerifierKey;
 use inquisitor_runtime::Runtime;
 
 use self::audit::{Audit, Result};
+pub use self::auditor::Auditor;
 use self::finding::Recorded;
 pub use self::verification::{Difference, Outcome, Subject, Verification};
-use crate::archive::Bundle;
+use crate::archive::{Bundle, Carrier};
 use crate::layout::PLAN;
 
 /// Checks the signatures and proofs of a bundle, replays its steps, and draws its finding again.
-///
-/// `signer` is the key that the user trusts. Without it, the keys in the bundle are used.
 pub fn verify<'a>(
     bundle: Bundle,
-    signer: Option<&'a VerifierKey>,
+    auditor: &'a Auditor<'a>,
     runtime: &'a Runtime,
 ) -> BoxFuture<'a, Verification> {
     Box::pin(async move {
+        let carrier = bundle.carrier.clone();
         let mut audit = Audit::new(bundle);
-        let checked = check(&mut audit, signer, runtime).await;
+        let checked = check(&mut audit, carrier, auditor, runtime).await;
         audit.finish(checked)
     })
 }
 
-async fn check(audit: &mut Audit, signer: Option<&VerifierKey>, runtime: &Runtime) -> Result<()> {
+async fn check(
+    audit: &mut Audit,
+    carrier: Option<Carrier>,
+    auditor: &Auditor<'_>,
+    runtime: &Runtime,
+) -> Result<()> {
     audit.found.not_proved.extend([
         "That the sensors, files and servers told the truth, or that the host recorded them faithfully."
             .to_owned(),
         "That the signer shows everybody this ledger. Only a checkpoint that was kept elsewhere shows that."
             .to_owned(),
     ]);
-    let signed = signatures::check(audit, signer)?;
+    let Some(signed) = signatures::check(audit, auditor)? else { return Ok(()) };
     let entries = ledger::check(audit, &signed)?;
     audit.found.proved.push(format!(
         "Nothing was changed since the signer recorded it: {} agree with the signed ledger {}.",
@@ -54,15 +65,17 @@ async fn check(audit: &mut Audit, signer: Option<&VerifierKey>, runtime: &Runtim
         signed.origin(),
     ));
     let recorded = Recorded::read(audit, &entries)?;
-    let Some(mut question) = question::check(audit, runtime, &entries.submitted).await? else {
+    reports::check(audit, &entries.concluded.said.artifacts, carrier, &auditor.reports);
+    let Some(mut question) = question::check(audit, auditor, runtime, &entries.submitted).await? else {
         return Ok(());
     };
     audit.found.subject = Some(Subject {
         inquiry: entries.inquiry.clone(),
         name: question.plan.name.clone(),
-        period: entries.period.as_ref().map(|(name, _)| name.clone()),
+        period: entries.period.as_ref().map(|(name, ..)| name.clone()),
         verdict: recorded.head.verdict,
-        reason: recorded.head.reason(),
+        verdict_now: None,
+        reason: recorded.head.reasons.first().cloned(),
         recorded: entries.time.clone(),
     });
     match (question.mismatch.take(), recorded.has_same_rules()) {

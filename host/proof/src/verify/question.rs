@@ -11,7 +11,9 @@ use inquisitor_manifest::{parse_bytes, validate_parsed};
 use inquisitor_runtime::{Plugin, Runtime};
 
 use super::audit::{Audit, Result, parse};
+use super::auditor::Auditor;
 use super::compare::first_difference;
+use super::describe;
 use super::ledger::Stated;
 use super::verification::Difference;
 use crate::entries::Submitted;
@@ -29,14 +31,16 @@ pub(super) struct Question {
 /// `None` if this machine cannot load one of the plugins.
 pub(super) async fn check(
     audit: &mut Audit,
+    auditor: &Auditor<'_>,
     runtime: &Runtime,
     submitted: &Stated<Submitted>,
 ) -> Result<Option<Question>> {
     let manifest = audit.pinned(MANIFEST, &submitted.said.manifest, &submitted.member)?;
     let plan: Plan = parse(PLAN, &audit.pinned(PLAN, &submitted.said.plan, &submitted.member)?)?;
     for (path, sent) in plan.sent_files() {
-        audit.pinned(&layout::input(&sent.sha256, &path), &sent.sha256, PLAN)?;
+        audit.pinned_if_there(&layout::input(&sent.sha256, &path), &sent.sha256, PLAN);
     }
+    describe::setup(&mut audit.found, &plan, "");
     let signed = BTreeSet::from_iter(
         plan.instruments.values().filter_map(|one| Some((&one.plugin, one.signer.as_ref()?))),
     );
@@ -51,6 +55,10 @@ pub(super) async fn check(
             // A changed component is not worth the minutes that compiling it may take.
             if audit.found.differences.iter().any(|difference| difference.member == path) {
                 return Err(Difference::new(path, "it was changed"));
+            }
+            if !(auditor.may_run)(digest) {
+                audit.give_up(format!("No step was replayed, because your key may not run {path} on this host. `inquisitor verify` runs it on your own machine."));
+                return Ok(None);
             }
             match runtime.load(&component).await {
                 Ok(plugin) => plugins.insert(digest.clone(), plugin),

@@ -8,6 +8,8 @@ use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse, decompress};
 use inquisitor_journal::{Attached, Failure, StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
+use inquisitor_manifest::secret;
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_runtime::Session;
 use inquisitor_substrate::batch::Source;
 
@@ -26,7 +28,8 @@ pub(super) enum Shown {
     NoCall,
     /// The host ended the attempt or never began its call. It has no readings, and a replay could not show why.
     EndedByHost,
-    Agrees,
+    /// With the path and the SHA-256 of each file that gave its rows.
+    Agrees(Vec<(String, String)>),
     /// The reason why it cannot be replayed, as a clause.
     NotReplayed(String),
     Differs(String),
@@ -81,9 +84,17 @@ pub(super) async fn replay(
     };
     let tape = decompress(&compressed, MAX_TAPE_BYTES)
         .map_err(|error| unreadable(&attempt.path(), format!("its tape: {error}")))?;
-    let rows = match files {
+    let source = question.plan.source_of_step(step);
+    let inputs = source.and_then(|source| inputs(audit, source, files.as_deref().unwrap_or_default()));
+    let rows = match source.zip(inputs.as_deref()) {
+        None if files.is_some() => {
+            return Ok(Shown::NotReplayed(
+                "the bundle lacks its files; only a key that may submit exports the host's own files"
+                    .to_owned(),
+            ));
+        }
         None => None,
-        Some(files) => match rows(audit, question, attempted, files).await? {
+        Some((source, inputs)) => match rows(audit, source, inputs).await? {
             Ok(rows) => Some(rows),
             Err(why) => return Ok(Shown::OtherRows(why)),
         },
@@ -98,10 +109,21 @@ pub(super) async fn replay(
         started,
         tape,
         session,
-        rows,
+        tapes_rows: files.is_none(),
+        rows: rows.clone(),
     };
     let replayed = replay.run(plugin, open).await.map_err(|error| Difference::new(attempt.path(), error))?;
-    let Some(difference) = difference(attempted, &replayed) else { return Ok(Shown::Agrees) };
+    let Some(difference) = difference(attempted, &replayed) else {
+        let lost = rows
+            .filter(|_| readings.is_some() && record.losses.is_empty())
+            .and_then(|rows| rows.lost(started).pop());
+        return Ok(match lost {
+            Some(lost) => {
+                Shown::OtherRows(format!("the record leaves out that a row is unreadable: {}", lost.why))
+            }
+            None => Shown::Agrees(inputs.unwrap_or_default()),
+        });
+    };
     *open = None;
     if let (Err(failure @ (Failure::WallLimit { .. } | Failure::Host { .. })), None) =
         (&replayed.result, &replayed.divergence)
@@ -120,22 +142,27 @@ pub(super) async fn replay(
     })
 }
 
+/// The path and the SHA-256 of each file of a source; `None` unless the bundle has all that parsing them needs.
+fn inputs(audit: &Audit, source: &Substrate, kept: &[KeptFile]) -> Option<Vec<(String, String)>> {
+    let found = source.files().into_iter().map(|file| {
+        let of_host = || kept.iter().find(|kept| kept.path == file.path).map(|kept| kept.sha256.clone());
+        let sha256 = file.sent.map(|sent| sent.sha256).or_else(of_host)?;
+        audit.has(&layout::input(&sha256, &file.path)).then_some((file.path, sha256))
+    });
+    found
+        .collect::<Option<Vec<_>>>()
+        .filter(|all| !all.is_empty() && secret::names_in(source.parameters()).is_empty())
+}
+
 /// Parses the files of an attempt again. The inner error says why they give no rows.
 async fn rows(
     audit: &mut Audit,
-    question: &Question,
-    attempted: &Attempted<'_>,
-    kept: &[KeptFile],
+    source: &Substrate,
+    inputs: &[(String, String)],
 ) -> Result<std::result::Result<Arc<dyn Source>, String>> {
-    let lacks = |what: &str| Difference::new(attempted.attempt.path(), format!("it lacks {what}"));
-    let source =
-        question.plan.source_of_step(attempted.step).ok_or_else(|| lacks("a source for its files"))?;
-    let mut contents = Vec::new();
-    for file in source.files() {
-        let of_host = || kept.iter().find(|kept| kept.path == file.path).map(|kept| kept.sha256.clone());
-        let sha256 = file.sent.map(|sent| sent.sha256).or_else(of_host).ok_or_else(|| lacks(&file.path))?;
-        contents.push((file.path.clone(), audit.member(&layout::input(&sha256, &file.path))?));
-    }
+    let contents =
+        inputs.iter().map(|(path, sha256)| Ok((path.clone(), audit.member(&layout::input(sha256, path))?)));
+    let contents = contents.collect::<Result<Vec<_>>>()?;
     let opened = inquisitor_sources::open_contents(source, &contents, CONVERSION).await;
     Ok(opened.map_err(|error| format!("its files in inputs/ cannot be read: {error}")))
 }

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_engine::redraw::{FinalRecord, FinalRecords};
 use inquisitor_findings::format::counted;
 use inquisitor_findings::reading::Observation;
-use inquisitor_journal::recording::{KeptFile, Recording};
+use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{StepRecord, StepResult, decode_readings};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_report::StepOutcome;
 
 use super::audit::{Audit, Result, parse, unreadable};
+use super::inputs::{self, Files};
 use super::ledger::Entries;
 use super::question::Question;
 use super::replay::{Attempted, Shown, replay};
@@ -22,13 +24,14 @@ pub(super) struct Steps {
     pub(super) finals: FinalRecords,
     /// Those among them whose replay agrees.
     pub(super) replayed: BTreeSet<(usize, u32)>,
+    /// How the last round of each step read its files, by the position of the step.
+    pub(super) outcomes: BTreeMap<usize, StepOutcome>,
 }
 
 /// How many attempts came to what.
 #[derive(Default)]
 struct Tally {
     agreed: u64,
-    files: BTreeSet<String>,
     ended_by_host: u64,
     without_entry: u64,
     /// By the reason: the first such attempt, and how many there are.
@@ -48,6 +51,7 @@ pub(super) async fn check(
         audit.differs(&missing.path(), "it is missing");
     }
     let (mut steps, mut tally, mut open, mut position) = (Steps::default(), Tally::default(), None, 0);
+    let mut files = Files::default();
     for &attempt in &attempts {
         let path = attempt.path();
         let step = question
@@ -67,34 +71,49 @@ pub(super) async fn check(
             None => audit.member(&path).inspect(|_| tally.without_entry += 1)?,
         };
         let mut record: StepRecord = parse(&path, &bytes)?;
-        let inputs = check_parts(audit, &path, &record)?;
+        check_parts(audit, &path, &record)?;
         let readings = take_readings(audit, &mut record)?;
         let attempted = Attempted { attempt, step, record: &record, readings: readings.as_ref() };
         let shown = replay(audit, &entries.inquiry, question, &attempted, &mut open).await?;
-        let agrees = matches!(shown, Shown::Agrees);
+        let agrees = matches!(shown, Shown::Agrees(_));
+        if readings.as_ref().is_some_and(|all| !all.is_empty())
+            && !matches!(&shown, Shown::Agrees(parsed) if !parsed.is_empty())
+        {
+            files.unparsed.extend(
+                question
+                    .plan
+                    .source_of_step(step)
+                    .into_iter()
+                    .flat_map(Substrate::files)
+                    .map(|file| file.path),
+            );
+        }
         let name = format!("the step `{}`", step.name);
         match shown {
             Shown::NoCall => {}
             Shown::EndedByHost => tally.ended_by_host += 1,
-            Shown::Agrees => {
+            Shown::Agrees(parsed) => {
                 tally.agreed += 1;
-                if matches!(record.recording, Some(Recording::Kept { files: Some(_), .. })) {
-                    let sent = question.plan.source_of_step(step).into_iter().flat_map(Substrate::files);
-                    tally
-                        .files
-                        .extend(inputs.into_iter().chain(sent.filter_map(|file| Some(file.sent?.sha256))));
-                }
+                files.parsed.extend(parsed);
             }
             Shown::OtherRows(why) if !has_same_rules => {
                 tally
                     .skip("this program reads its files by other rules".to_owned(), format!("{name}: {why}"));
             }
+            // A period accounts for each of its readings instead.
+            Shown::NotReplayed(_) if entries.period.is_some() => {}
             Shown::NotReplayed(why) => tally.skip(why, name),
             Shown::Differs(why) | Shown::OtherRows(why) => audit.differs(&path, format!("{name}: {why}")),
         }
         // A later attempt at the same round replaces an earlier one.
         if entry.is_none_or(|entry| entry.said.is_final) {
             let round = (attempt.step, attempt.round);
+            let outcome = StepOutcome {
+                readings: record.result.readings(),
+                files: record.files.clone(),
+                ..StepOutcome::default()
+            };
+            steps.outcomes.insert(attempt.step, outcome);
             steps.finals.insert(round, FinalRecord { record, readings });
             if agrees {
                 steps.replayed.insert(round)
@@ -103,22 +122,22 @@ pub(super) async fn check(
             };
         }
     }
+    inputs::tell(&mut audit.found, &question.plan, files);
     tally.tell(audit);
     Ok(steps)
 }
 
-/// Checks the members that a record names. Returns the digests of its files.
-fn check_parts(audit: &mut Audit, path: &str, record: &StepRecord) -> Result<Vec<String>> {
+/// Checks the members that a record names.
+fn check_parts(audit: &mut Audit, path: &str, record: &StepRecord) -> Result<()> {
     for (member, digest) in layout::blobs(record) {
         audit.pinned(&member, digest, path)?;
     }
-    let Some(Recording::Kept { files: Some(files), .. }) = &record.recording else { return Ok(Vec::new()) };
-    let check = |file: &KeptFile| {
-        audit
-            .pinned(&layout::input(&file.sha256, &file.path), &file.sha256, path)
-            .map(|_| file.sha256.clone())
-    };
-    files.iter().map(check).collect()
+    if let Some(Recording::Kept { files: Some(files), .. }) = &record.recording {
+        for file in files {
+            audit.pinned_if_there(&layout::input(&file.sha256, &file.path), &file.sha256, path);
+        }
+    }
+    Ok(())
 }
 
 fn take_readings(audit: &mut Audit, record: &mut StepRecord) -> Result<Option<Observation>> {
@@ -139,12 +158,6 @@ impl Tally {
 
     fn tell(self, audit: &mut Audit) {
         let (found, attempts) = (&mut audit.found, |count| counted(count, "attempt"));
-        if !self.files.is_empty() {
-            found.proved.push(format!(
-                "The rows come from the files in inputs/: {} parsed again.",
-                counted(self.files.len() as u64, "file")
-            ));
-        }
         if self.agreed > 0 {
             found.proved.push(format!(
                 "The plugins give the recorded results: {} replayed in the sandbox.",

@@ -1,15 +1,16 @@
 //! The result of verifying a bundle.
 
 use inquisitor_findings::finding::Verdict;
+use inquisitor_findings::format::counted;
 use serde::Serialize;
 
 /// The result in a word.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Outcome {
-    /// Everything was checked, and agrees.
+    /// The finding follows from the bundle.
     Agrees,
-    /// Nothing differs, but something could not be checked.
+    /// Something could not be checked.
     Incomplete,
     /// Something differs.
     #[default]
@@ -27,7 +28,9 @@ pub struct Subject {
     pub period: Option<String>,
     /// The verdict of the finding.
     pub verdict: Verdict,
-    /// The finding's first reason for it.
+    /// The verdict that this program draws, if it could.
+    pub verdict_now: Option<Verdict>,
+    /// The first reason for the verdict, in this program's words if it drew the finding.
     pub reason: Option<String>,
     /// When the ledger recorded the finding (RFC 3339).
     pub recorded: String,
@@ -57,6 +60,22 @@ pub struct Verification {
     pub subject: Option<Subject>,
     /// The verifier key that the bundle names as its signer.
     pub signer: Option<String>,
+    /// Whether that is the key that the auditor gave.
+    pub is_signer_given: bool,
+    /// The limits, and all that relaxes them.
+    pub question: Vec<String>,
+    /// Each source, and each file with its digest.
+    pub inputs: Vec<String>,
+    /// Each plugin, with its origin and its digest.
+    pub plugins: Vec<String>,
+    /// All parameters of the instruments and their sources.
+    pub settings: Vec<String>,
+    /// The extremes that each instrument gave.
+    pub readings: Vec<String>,
+    /// All that changed a value, made one or left one out; `None` if the finding was not drawn again.
+    pub changes: Option<Vec<String>>,
+    /// Each report with its digest.
+    pub reports: Vec<String>,
     /// The differences in the order in which they were found.
     pub differences: Vec<Difference>,
     /// What could not be checked, and why.
@@ -65,4 +84,77 @@ pub struct Verification {
     pub proved: Vec<String>,
     /// What this bundle cannot prove, although it is whole.
     pub not_proved: Vec<String>,
+}
+
+impl Verification {
+    /// The result in a line.
+    pub fn headline(&self) -> String {
+        let word = format!("{:?}", self.outcome).to_uppercase();
+        match (self.outcome, &self.subject) {
+            (_, Some(Subject { verdict, verdict_now: Some(now), .. })) if verdict != now => {
+                format!("{word}: the bundle says {verdict}, but its readings give {now} under today's rules.")
+            }
+            (Outcome::Agrees, Some(Subject { verdict, .. })) => {
+                match self.changes.as_ref().map_or(0, Vec::len) {
+                    0 => format!("{word}: {verdict} follows from these inputs."),
+                    count => format!(
+                        "{word}: {verdict} follows from these inputs, with the {} above.",
+                        counted(count, "change")
+                    ),
+                }
+            }
+            (Outcome::Differs, _) => format!("{word}: do not rely on this bundle."),
+            _ => format!("{word}: this program cannot check all of the bundle."),
+        }
+    }
+
+    /// What the bundle is about, each kind of fact under its name.
+    pub fn facts(&self) -> Vec<(&'static str, Vec<String>)> {
+        let of = |line: fn(&Subject) -> Option<String>| Vec::from_iter(self.subject.as_ref().and_then(line));
+        let claims = if self.outcome == Outcome::Agrees { "" } else { "claims " };
+        let answer =
+            self.subject.iter().flat_map(|Subject { verdict, verdict_now, recorded, reason, .. }| {
+                let whose = if verdict_now.is_some_and(|now| now != *verdict) { "but: " } else { "" };
+                let time = recorded.get(..19).unwrap_or(recorded).replace('T', " ");
+                [
+                    Some(format!("{claims}{verdict}, recorded {time}Z")),
+                    reason.as_ref().map(|reason| format!("{whose}{reason}")),
+                ]
+            });
+        let whose = if self.is_signer_given { "the key that you gave" } else { "the bundle's own key" };
+        let changes = self
+            .changes
+            .clone()
+            .map(|all| if all.is_empty() { vec!["none, apart from the settings".to_owned()] } else { all });
+        filled([
+            ("inquiry", of(|subject| Some(format!("{} ({})", subject.name, subject.inquiry)))),
+            ("period", of(|subject| subject.period.clone())),
+            ("question", self.question.clone()),
+            ("finding", answer.flatten().collect()),
+            ("signer", Vec::from_iter(self.signer.iter().map(|signer| format!("{signer} ({whose})")))),
+            ("inputs", self.inputs.clone()),
+            ("plugins", self.plugins.clone()),
+            ("settings", self.settings.clone()),
+            ("reports", self.reports.clone()),
+            ("readings", self.readings.clone()),
+            ("changes", changes.unwrap_or_default()),
+        ])
+    }
+
+    /// The reasons for the result, under their titles.
+    pub fn sections(&self) -> Vec<(&'static str, Vec<String>)> {
+        filled([
+            (
+                "Differences",
+                self.differences.iter().map(|one| format!("{}: {}", one.member, one.message)).collect(),
+            ),
+            ("Not checked", self.gaps.clone()),
+            ("Proved", self.proved.clone()),
+            ("Not proved", self.not_proved.clone()),
+        ])
+    }
+}
+
+fn filled<const N: usize>(all: [(&'static str, Vec<String>); N]) -> Vec<(&'static str, Vec<String>)> {
+    all.into_iter().filter(|(_, lines)| !lines.is_empty()).collect()
 }

@@ -6,6 +6,7 @@ use inquisitor_findings::format::counted_as;
 use inquisitor_manifest::spec::{NamedFile, Substrate};
 
 use super::{Report, fact};
+use crate::changes::plugin_in_words;
 use crate::document::Block;
 use crate::files::{self, Account};
 use crate::times::Times;
@@ -77,15 +78,9 @@ impl Report<'_, '_> {
             fact("Times", self.times.in_words()),
             fact("Software", SOFTWARE),
         ];
-        let plugins: BTreeSet<_> = plan
-            .instruments
-            .values()
-            .map(|one| (&one.plugin, &one.version, &one.digest, &one.signer))
-            .collect();
-        facts.extend(plugins.iter().map(|(name, version, digest, signer)| {
-            let signed = signer.as_ref().map(|signer| format!(", signed by {signer}")).unwrap_or_default();
-            fact("Plugin", format!("{name} {version}, SHA-256 {digest}{signed}"))
-        }));
+        facts.extend(BTreeSet::from_iter(
+            plan.instruments.values().map(|one| fact("Plugin", plugin_in_words(one))),
+        ));
         facts.push(fact("Manifest", format!("{}, SHA-256 {}", plan.manifest_id, plan.manifest_digest)));
         facts.push(fact("Inquiry", self.input.inquiry));
         facts.extend(plan.tenant.iter().map(|tenant| fact("Tenant", tenant)));

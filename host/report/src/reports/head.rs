@@ -5,6 +5,7 @@ use inquisitor_findings::format::counted_as;
 use inquisitor_findings::{answer, format};
 
 use super::Report;
+use crate::changes::changes;
 use crate::document::{Block, Cell};
 use crate::{text, verdict};
 
@@ -35,11 +36,22 @@ impl Report<'_, '_> {
             sentences.push("Nothing was required of the results. They are what was measured.".to_owned());
         }
         self.blocks.push(Block::Answer { verdict: finding.verdict, headlines, sentences });
+        let is_among_changes = |remark: &str| remark.contains(" outside the period and ");
         // A remark may devalue the answer, so it stands beside it.
-        let remarks: Vec<String> =
-            finding.remarks.iter().take(MAX_ANSWERS).map(|one| self.sentence(one)).collect();
+        let remarks: Vec<String> = finding
+            .remarks
+            .iter()
+            .take(MAX_ANSWERS)
+            .filter(|one| !is_among_changes(one))
+            .map(|one| self.sentence(one))
+            .collect();
         if !remarks.is_empty() {
             self.blocks.push(Block::List(remarks));
+        }
+        let changes = changes(self.input.plan, finding, self.numbers, self.input.steps, self.times);
+        if !changes.is_empty() {
+            self.blocks
+                .extend([Block::Heading(3, "Changed, made or left out".to_owned()), Block::List(changes)]);
         }
         for asked in finding.requirements.iter().filter(|asked| !asked.advice.is_empty()) {
             let it = if finding.requirements.len() > 1 { asked.id.as_str() } else { "it" };

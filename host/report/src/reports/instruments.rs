@@ -44,6 +44,7 @@ impl Report<'_, '_> {
             ("Excluded", true),
         ];
         self.section::<Cell>("Instruments", &header, rows);
+        details.retain(|row| row[2..].iter().any(|cell| !cell.is_empty()));
         if !details.is_empty() {
             self.blocks.push(Block::Heading(3, "What is stated about them".to_owned()));
         }
@@ -64,7 +65,7 @@ impl Report<'_, '_> {
 fn status(calibration: &Calibration, span: Option<(i64, i64)>) -> Option<Cell> {
     let Calibration { certificate, date, due, points, .. } = calibration;
     if certificate.is_none() && date.or(*due).is_none() && points.is_empty() {
-        return None;
+        return calibration.offset.map(|_| "only an offset".to_owned().into());
     }
     let (text, tone) = match (span, due) {
         (Some((_, last)), Some(due)) if *due < last => ("OVERDUE", Some(Decision::DoesNotConform)),

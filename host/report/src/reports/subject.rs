@@ -66,28 +66,22 @@ impl Report<'_, '_> {
         ]
     }
 
-    /// A plain accuracy in the unit of the limits, and the offset by which the readings were corrected.
+    /// A plain accuracy in the unit of the limits.
     fn accuracy(&self, id: &str, planned: &PlannedInstrument) -> Option<String> {
         /// More digits would only show the rounding of a conversion.
         const DIGITS: u8 = 6;
         let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
         let scale =
             Scale::of(requirements.find(|asked| asked.records.iter().any(|record| record.instrument == id))?);
-        let converted = |difference: f64, from: &str| {
-            let difference = units::convert_uncertainty(0.0, difference, from, scale.unit()).ok()?;
-            Some(format::with_unit(&format::significant(difference, DIGITS), scale.unit()))
-        };
-        let observed = self.numbers.observed();
-        let accuracy = planned.parameters.get("accuracy").and_then(|accuracy| {
-            Some(format!("± {}", converted(accuracy.as_f64()?, unit(observed, id, &Calibration::default()))?))
-        });
-        let offset = planned.calibrations.iter().find_map(|one| {
-            let sign = if one.offset? < 0.0 { '−' } else { '+' };
-            Some(format!(
-                "readings corrected by {sign}{}",
-                converted(one.offset?.abs(), unit(observed, id, one))?
-            ))
-        });
-        accuracy.into_iter().chain(offset).reduce(|a, b| format!("{a}, {b}"))
+        let none = Calibration::default();
+        let from = unit(self.numbers.observed(), id, &none);
+        let accuracy = units::convert_uncertainty(
+            0.0,
+            planned.parameters.get("accuracy")?.as_f64()?,
+            from,
+            scale.unit(),
+        )
+        .ok()?;
+        Some(format!("± {}", format::with_unit(&format::significant(accuracy, DIGITS), scale.unit())))
     }
 }

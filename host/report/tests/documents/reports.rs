@@ -72,7 +72,7 @@ fn figures_are_in_the_unit_of_the_limits_and_of_the_period() {
     let report = compliance(&case);
     assert!(report.contains("- Least: 41 °F") && report.contains("- Greatest: 50 °F"), "{report}");
     assert!(!report.contains("°C"), "{report}");
-    assert!(report.contains("1 reading lies outside the period and is not judged: 86 °F"), "{report}");
+    assert!(report.contains("no limit was applied to 1 reading of temperature: 86 °F"), "{report}");
 }
 
 #[test]

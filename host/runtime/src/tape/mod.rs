@@ -30,6 +30,8 @@ enum State {
     },
     /// The component left the tape. The text says where.
     Diverged(String),
+    /// Moves on in another tape, but leaves each answer to the host.
+    Skipping(Tape),
 }
 
 impl Tape {
@@ -41,6 +43,12 @@ impl Tape {
     /// A tape that gives the answers in `bytes`, which may be damaged. The step then reaches nothing outside the sandbox.
     pub fn playing(bytes: Vec<u8>) -> Self {
         Self::of(State::Playing { reader: Reader::new(bytes), calls: 0 })
+    }
+
+    /// The tape for calls that the host can answer itself. In a replay, it passes over their recorded answers.
+    pub(crate) fn preferring_live(&self) -> Self {
+        let is_playing = self.0.as_ref().is_some_and(|state| matches!(*state.lock(), State::Playing { .. }));
+        if is_playing { Self::of(State::Skipping(self.clone())) } else { self.clone() }
     }
 
     fn of(state: State) -> Self {
@@ -73,6 +81,9 @@ impl Tape {
     /// The next answer in a replay; `None` if this is no replay.
     pub(crate) fn play<T: Taped>(&self, call: &str) -> Option<Result<T, Ended>> {
         let mut state = self.0.as_ref()?.lock();
+        if let State::Skipping(tape) = &*state {
+            return tape.play(call).filter(Result::is_err);
+        }
         if let State::Playing { reader, calls } = &mut *state {
             *calls += 1;
             let problem = match u8::read(reader) {

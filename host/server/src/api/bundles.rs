@@ -5,14 +5,16 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::Response;
 use futures::StreamExt as _;
+use serde::Deserialize;
 use tokio_util::io::ReaderStream;
+use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::auth::{Caller, Named};
 use super::binary::Binary;
 use super::download;
-use super::extract::{NoQuery, Path};
+use super::extract::{Path, Query};
 use super::problems::OfSomething;
 use crate::app::App;
 use crate::gate::Principal;
@@ -26,20 +28,40 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(of_inquiry)).routes(routes!(of_period))
 }
 
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct BundleQuery {
+    /// `pdf` gives the PDF report with the bundle attached. The default is `tar`.
+    #[param(inline)]
+    format: Option<Format>,
+}
+
+#[derive(PartialEq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum Format {
+    Tar,
+    Pdf,
+}
+
 /// The bundle of an inquiry that has concluded.
 ///
 /// A tar file with the finding and all that it rests on. `inquisitor verify` checks it without this host.
 #[utoipa::path(
     get, path = "/v1/inquiries/{id}/bundle", tag = "inquiries",
-    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest.")),
+    params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), BundleQuery),
     responses(
-        (status = 200, description = "The bundle.", body = inline(Binary), content_type = "application/x-tar"),
-        (status = 409, description = "The inquiry has no final finding.", body = Problem, content_type = "application/problem+json"),
+        (status = 200, description = "The bundle.", content((inline(Binary) = "application/x-tar"), (inline(Binary) = "application/pdf"))),
+        (status = 409, description = "There is no final finding, no PDF report, or no time stamp.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
     )
 )]
-async fn of_inquiry(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
-    send(&app, &principal, &id, None).await
+async fn of_inquiry(
+    Caller(app, principal): Caller,
+    Named(id): Named,
+    Query(query): Query<BundleQuery>,
+) -> Result<Response> {
+    send(&app, &principal, &id, None, query).await
 }
 
 /// The bundle of a closed period.
@@ -48,26 +70,39 @@ async fn of_inquiry(Caller(app, principal): Caller, Named(id): Named, _: NoQuery
     params(
         ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
         ("period" = String, Path, description = "Name of a closed period.", example = "2026-03-29"),
+        BundleQuery,
     ),
-    responses((status = 200, description = "The bundle.", body = inline(Binary), content_type = "application/x-tar"), OfSomething)
+    responses(
+        (status = 200, description = "The bundle.", content((inline(Binary) = "application/x-tar"), (inline(Binary) = "application/pdf"))),
+        (status = 409, description = "There is no PDF report, or no time stamp.", body = Problem, content_type = "application/problem+json"),
+        OfSomething,
+    )
 )]
 async fn of_period(
     Caller(app, principal): Caller,
     Named(id): Named,
     Path((_id, period)): Path<(String, String)>,
-    _: NoQuery,
+    Query(query): Query<BundleQuery>,
 ) -> Result<Response> {
-    send(&app, &principal, &id, Some(&period)).await
+    send(&app, &principal, &id, Some(&period), query).await
 }
 
-async fn send(app: &App, principal: &Principal, id: &str, period: Option<&str>) -> Result<Response> {
+async fn send(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    period: Option<&str>,
+    query: BundleQuery,
+) -> Result<Response> {
+    let as_pdf = query.format == Some(Format::Pdf);
+    let (ending, media_type) = if as_pdf { ("pdf", "application/pdf") } else { ("tar", "application/x-tar") };
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let file = bundle::export(app, principal, id, period).await?;
+    let file = bundle::export(app, principal, id, period, as_pdf).await?;
     let length = file.metadata().map_err(|error| Problem::internal(&error))?.len();
-    let name = period.map_or_else(|| format!("{id}.tar"), |period| format!("{period}_{id}.tar"));
+    let name = period.map_or_else(|| format!("{id}.{ending}"), |period| format!("{period}_{id}.{ending}"));
     // The body keeps the turn until it is dropped.
     let chunks = ReaderStream::with_capacity(tokio::fs::File::from(file), CHUNK).inspect(move |_| {
         let _ = &turn;
     });
-    Ok(download::streamed(&name, "application/x-tar", length, Body::from_stream(chunks)))
+    Ok(download::streamed(&name, media_type, length, Body::from_stream(chunks)))
 }

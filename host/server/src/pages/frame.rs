@@ -25,13 +25,14 @@ const ZONE_COOKIE: &str = "inquisitor-zone";
 const SECOND: i64 = 1_000_000_000;
 
 /// Each page of the navigation: its path, its name, and the action that a key needs for it.
-const SECTIONS: [(&str, &str, Action); 9] = [
+const SECTIONS: [(&str, &str, Action); 10] = [
     ("/", "Now", Action::InquiryRead),
     ("/sensors", "Sensors", Action::InquiryRead),
     ("/alarms", "Alarms", Action::InquiryRead),
     ("/receivers", "Receivers", Action::ReceiverRead),
     ("/inquiries", "Inquiries", Action::InquiryRead),
     ("/check", "Check files", Action::InquirySubmit),
+    ("/verify", "Verify", Action::InquiryRead),
     ("/plugins", "Plugins", Action::PluginRead),
     ("/people", "People", Action::KeyRead),
     ("/host", "Host", Action::HostRead),

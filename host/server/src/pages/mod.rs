@@ -22,6 +22,7 @@ mod plugins;
 mod receivers;
 mod sensors;
 mod sign_in;
+mod verify;
 
 use std::sync::Arc;
 
@@ -63,6 +64,7 @@ pub(crate) fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/receivers/edit", on(FORM, receivers::edit::page))
         .route("/people", on(FORM, people::page))
         .route("/check", get(check::page).post(check::submit))
+        .route("/verify", get(verify::page).post(verify::submit))
         .route("/plugins", get(plugins::list).post(plugins::upload::form).put(plugins::upload::raw))
         .route("/plugins/{plugin}", get(plugins::one).post(plugins::one))
         .route("/pull", get(plugins::upload::pull).post(plugins::upload::pull))

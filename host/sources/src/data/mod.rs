@@ -10,7 +10,8 @@ use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::MAX_KEPT_FILE_BYTES;
-use inquisitor_journal::{Inquiry, now};
+use inquisitor_journal::{BlobDigest, Inquiry, now};
+use inquisitor_net::redact::Redactor;
 use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::batch::Source;
@@ -42,10 +43,23 @@ pub(crate) struct DataFile {
     /// The path as the manifest has it.
     pub(crate) path: String,
     pub(crate) rows: Arc<dyn Source>,
-    /// Whether it came with the submission.
-    pub(crate) is_sent: bool,
+    /// Its content, if it came with the submission.
+    pub(crate) blob: Option<BlobDigest>,
     /// `None` unless it is a file of the host that can be read again.
     pub(crate) original: Option<Original>,
+}
+
+impl DataFile {
+    /// Only plain text can be searched. Compressed files, workbooks and UTF-16 all have zero bytes.
+    async fn is_free_of(&self, host: &Host, inquiry: &Inquiry, secrets: Redactor) -> bool {
+        let content = match (&self.blob, &self.original) {
+            (Some(blob), _) => host.store.blob(blob).await.ok().map(without_tenant),
+            (None, Some(original)) => original.content(host, inquiry).await.map(Bytes::from),
+            (None, None) => None,
+        };
+        let search = move || content.is_some_and(|content| !content.contains(&0) && !secrets.is_in(&content));
+        host.threads.spawn_blocking(search).await.unwrap_or(false)
+    }
 }
 
 /// A copy of a file of the host, to be stored as a [`KeptFile`](inquisitor_journal::recording::KeptFile).
@@ -93,11 +107,16 @@ impl Data {
         self.losses.iter().cloned().chain(unreadable).collect()
     }
 
-    /// Whether a replay can get the rows from the files: each came with the submission, or can be copied.
-    pub fn can_keep_files(&self) -> bool {
-        let to_copy = self.files.iter().filter(|file| !file.is_sent);
+    /// Whether a replay can get the rows from the files: each came with the submission, or can be copied, and has no secret.
+    pub async fn can_keep_files(&self, host: &Host, inquiry: &Inquiry, secrets: &Redactor) -> bool {
+        let to_copy = self.files.iter().filter(|file| file.blob.is_none());
         let bytes: Option<u64> = to_copy.map(|file| file.original.as_ref().map(Original::bytes)).sum();
-        !self.files.is_empty() && bytes.is_some_and(|bytes| bytes <= MAX_KEPT_FILE_BYTES as u64)
+        let mut can =
+            !self.files.is_empty() && bytes.is_some_and(|bytes| bytes <= MAX_KEPT_FILE_BYTES as u64);
+        for file in &self.files {
+            can = can && (secrets.is_empty() || file.is_free_of(host, inquiry, secrets.clone()).await);
+        }
+        can
     }
 
     /// Copies the files of the host.

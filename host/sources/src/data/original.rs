@@ -63,6 +63,16 @@ impl Original {
         host.threads.spawn_blocking(move || digest(&file, version, &mut io::sink())).await.ok()?
     }
 
+    /// `None` if the file has changed since it was opened.
+    pub(super) async fn content(&self, host: &Host, inquiry: &Inquiry) -> Option<Vec<u8>> {
+        let (file, version, mut content) =
+            (host.open_file(inquiry, &self.path, None).ok()?, self.version, Vec::new());
+        host.threads
+            .spawn_blocking(move || digest(&file, version, &mut content).map(|_| content))
+            .await
+            .ok()?
+    }
+
     /// The digest, and the compressed content after `prefix`. `None` if the file has changed since it was opened.
     pub(super) async fn copy(
         &self,

@@ -86,7 +86,7 @@ async fn read_one(
         None => context.secrets.text(&path).map_err(|error| invalid_at("path", error))?,
     };
     let format = Table::of(&name, &parameters).map_err(table_problems)?.map(|table| table.format);
-    let is_sent = sent.is_some();
+    let blob = sent.as_ref().map(|sent| sent.blob.clone());
     let (file, written, original, origin) = match sent {
         Some(sent) => {
             let blob = host.store.blob(&sent.blob).await.map_err(unavailable)?;
@@ -103,7 +103,7 @@ async fn read_one(
     };
     let table = Table::of_content(&name, &parameters, &file).map_err(table_problems)?;
     let data = parse(context, Input { file, name, parameters, origin, table }).await?;
-    let files = vec![DataFile { path, rows: data.rows.clone(), is_sent, original }];
+    let files = vec![DataFile { path, rows: data.rows.clone(), blob, original }];
     Ok(Data { written, files, ..data })
 }
 

@@ -1,6 +1,6 @@
 //! The libraries that laboratories use run unchanged in the sandbox.
 
-use super::desk::{Desk, GRANTS};
+use crate::desk::{Desk, GRANTS};
 
 const READINGS: &str = "  requests = 21.5, confidence 1\n  pyserial = 4.998, confidence 1\n  minimalmodbus = 21.5, confidence 1\n  \
                         pymodbus = 21.5, confidence 1\n  pyvisa = 4.998, confidence 1\n  pyvisa = 4.998, confidence 1\n";

@@ -1,6 +1,5 @@
 //! The way of a plugin's author: from a template, through drivers and recordings, to a signed plugin on a host.
 
-mod desk;
 mod libraries;
 mod projects;
 mod recordings;

@@ -3,7 +3,7 @@
 use inquisitor_tests::peers::{free_port, wait_for};
 use inquisitor_tests::server::Server;
 
-use super::desk::{Desk, has_node};
+use crate::desk::{Desk, has_node};
 use crate::python::installed;
 
 /// Starts the simulator and `plugin dev` of the project `meter`, and edits its source. `table` is a project of the other template.

@@ -1,6 +1,6 @@
 //! A call that was recorded at the bench tests a plugin of any language, without the devices.
 
-use super::desk::{Desk, GRANTS, has_node};
+use crate::desk::{Desk, GRANTS, has_node};
 
 const PYTHON: &str = r#"
 import requests, socket

@@ -5,7 +5,7 @@ use std::path::Path;
 use inquisitor_tests::peers::{self, free_port, wait_for};
 use inquisitor_tests::server::Server;
 
-use super::desk::Desk;
+use crate::desk::Desk;
 use crate::python::installed;
 use crate::walkthrough::Walkthrough;
 

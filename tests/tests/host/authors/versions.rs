@@ -2,7 +2,7 @@
 
 use inquisitor_tests::server::Server;
 
-use super::desk::Desk;
+use crate::desk::Desk;
 
 #[test]
 fn a_rollout_moves_the_inquiries_that_name_no_version() {

@@ -20,14 +20,14 @@ instruments: [{ id: logger, type: thermal, parameters: { accuracy: 0.3 } }]
 ";
 
 /// Waits for the end of an inquiry.
-fn concluded(server: &Server, id: &str) {
+pub(super) fn concluded(server: &Server, id: &str) {
     server.until("its finding", || {
         (json(server, &format!("inquiry show {id}"))["status"] == "concluded").then_some(())
     });
 }
 
 /// A device that answers each query with the next number, except the one for its name.
-fn counter() -> String {
+pub(super) fn counter() -> String {
     let next = AtomicU32::new(1);
     device(move |stream| {
         for query in BufReader::new(stream.try_clone()?).lines() {
@@ -137,6 +137,37 @@ fn a_secret_is_in_no_bundle() {
 }
 
 #[test]
+fn a_file_that_repeats_the_secret_of_another_instrument_is_left_out_and_named() {
+    const SECRET: &str = "correct-horse-battery";
+    let (folder, address) = (tempfile::tempdir().unwrap(), counter());
+    std::fs::write(folder.path().join("TOKEN"), SECRET).unwrap();
+    let options = ["--allow-secret", "TOKEN", "--secret-dir", text(folder.path())];
+    let server = Server::with(&options);
+    succeeded(server.run([
+        "tenant",
+        "set",
+        "default",
+        "--allow-http",
+        &address,
+        "--secrets",
+        &format!("TOKEN@{address}"),
+    ]));
+    let grant = json!({ "http": [{ "to": address, "headers": { "Authorization": "${TOKEN}" } }] });
+    let manifest = json!({ "instruments": [{ "type": "humidity", "capabilities": grant }, { "type": "thermal", "source": "log.csv" }] }).to_string();
+    for (comment, input) in [("a logger", "log.csv, SHA-256"), (SECRET, "log.csv, NOT CHECKED")] {
+        let log = format!("Model: {comment}\n{LOG}");
+        std::fs::write(folder.path().join("log.csv"), &log).unwrap();
+        server.file("log.csv", &log);
+        let sent = submit(&server, &manifest, &[]);
+        concluded(&server, &sent);
+        for bundle in [bundle_of(folder.path(), &manifest, &options).0, export(&server, &sent, &[])] {
+            assert!(!Members::read(&bundle).hold(SECRET));
+            assert!(verify(&bundle, &[])["inputs"].to_string().contains(input));
+        }
+    }
+}
+
+#[test]
 fn a_host_exports_sent_files_and_its_own_and_nothing_of_another_tenant() {
     let folder = tempfile::tempdir().unwrap();
     let server = Server::with(&["--substrate-dir", text(folder.path())]);
@@ -167,6 +198,12 @@ fn a_host_exports_sent_files_and_its_own_and_nothing_of_another_tenant() {
         "{}",
         refused.stderr
     );
+
+    let reader = server.run("key create reader --role auditor --tenant default -o json".split(' ')).json();
+    let as_reader = |id| export(&server, id, &["--key", reader["secret"].as_str().unwrap()]);
+    assert_agrees(&as_reader(&sent));
+    assert!(!Members::read(&as_reader(&own)).hold("time,temperature"));
+    assert_gap(&as_reader(&own), "only a key that may submit exports the host's own files");
 
     succeeded(server.run("tenant set default --recordings digests".split(' ')));
     let private = submit(&server, OF_FILE, &[]);
@@ -226,11 +263,8 @@ fn periods_are_drawn_again_with_their_lead_in_and_their_remarks() {
     for period in periods(&server, &new, 2) {
         let name = period["name"].as_str().unwrap();
         let bundle = export(&server, &new, &["--period", name]);
-        let subject = verify(&bundle, &[])["subject"].clone();
-        if period["inquiry"] == new.as_str() {
-            assert_agrees(&bundle);
-        } else {
-            assert_gap(&bundle, "no recordings from before an edit");
+        let subject = assert_agrees(&bundle)["subject"].clone();
+        if period["inquiry"] != new.as_str() {
             assert!(
                 subject["reason"].as_str().unwrap().contains("does not conform to 2 to 8 °C"),
                 "{subject}"

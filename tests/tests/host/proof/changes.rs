@@ -8,7 +8,7 @@ use inquisitor_tests::{fixture, run};
 use serde_json::Value;
 
 use super::members::Members;
-use super::support::{Draws, assert_agrees, count, text, verify};
+use super::support::{Draws, assert_agrees, assert_gap, count, text, verify};
 
 /// The bundle that these tests change.
 fn released() -> Members {
@@ -160,18 +160,49 @@ fn a_bundle_that_somebody_else_has_signed_agrees_only_with_their_key() {
 #[test]
 fn under_other_rules_both_findings_are_shown() {
     let (mut members, _) = forged("finding.json", &rules(RULES), &rules(99));
-    assert!(verified(&members)["proved"].to_string().contains("Both give the same finding"));
+    with_file(&members, assert_agrees);
     let changed = String::from_utf8_lossy(&members.0["finding.json"]).replacen("FALSIFIED", "VERIFIED", 1);
     members.rewrite("finding.json", changed.into());
     members.sign_anew(&Signer::key_text(&[9; 32]).parse().unwrap());
-    let verification = verified(&members);
-    let gap = verification["gaps"][0].as_str().unwrap();
-    assert_eq!(verification["outcome"], "incomplete");
-    for words in
-        ["The host used version 99 of the rules", "The host found VERIFIED", "This program finds FALSIFIED"]
-    {
-        assert!(gap.contains(words), "{gap}");
-    }
+    let ended = with_file(&members, |file| run(["verify", text(file)]));
+    let first = "INCOMPLETE: the bundle says VERIFIED, but its readings give FALSIFIED under today's rules.";
+    assert_eq!((ended.code, ended.stdout.lines().next()), (3, Some(first)));
+}
+
+#[test]
+fn the_signers_sentences_are_neither_compared_nor_repeated() {
+    let (members, _) = forged("finding.json", "temperature does not conform", "all is well");
+    assert!(!with_file(&members, assert_agrees).to_string().contains("all is well"));
+}
+
+#[test]
+fn rows_on_a_tape_must_be_those_of_the_file_and_an_undeclared_offset_is_shown() {
+    let mut members = kept("taped-file");
+    assert_eq!(
+        with_file(&members, assert_agrees)["changes"][0],
+        "probe: the values were changed by offset -2.43"
+    );
+    let path = members.find("inputs/", "9.5");
+    members.rewrite(&path, String::from_utf8_lossy(&members.0[&path]).replace("9.5", "6.5").into());
+    assert!(members.verified_anew().to_string().contains("give other rows than it read"));
+}
+
+#[test]
+fn a_witness_may_add_its_line() {
+    let mut members = released();
+    members.0.get_mut("checkpoint.txt").unwrap().extend("\u{2014} witness.example/w1 AAAAAAAA\n".as_bytes());
+    assert!(
+        with_file(&members, assert_agrees)["not_proved"]
+            .to_string()
+            .contains("cosignature of witness.example/w1")
+    );
+}
+
+#[test]
+fn a_later_format_cannot_be_checked() {
+    let mut members = released();
+    members.sign_contents(&Signer::key_text(&[9; 32]).parse().unwrap(), 2);
+    with_file(&members, |file| assert_gap(file, "Verify it with a later release"));
 }
 
 #[test]

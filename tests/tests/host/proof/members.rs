@@ -8,6 +8,8 @@ use std::path::Path;
 use inquisitor_ledger::{Frontier, Hash, NodeReader, SignedCheckpoint, Signer, TlogProof, inclusion_proof};
 use inquisitor_manifest::digest;
 
+use super::support::verify;
+
 #[derive(Clone)]
 pub(super) struct Members(pub(super) BTreeMap<String, Vec<u8>>);
 
@@ -95,12 +97,24 @@ impl Members {
         }
         self.0.insert("checkpoint.txt".to_owned(), signed.to_string().into());
         self.0.insert("signers.txt".to_owned(), signer.verifier_keys().next().unwrap().to_string().into());
+        self.sign_contents(signer, 1);
+    }
+
+    /// The result of `verify` after somebody has signed all of it anew.
+    pub(super) fn verified_anew(mut self) -> serde_json::Value {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        self.sign_anew(&Signer::key_text(&[9; 32]).parse().unwrap());
+        self.write(file.path());
+        verify(file.path(), &[])
+    }
+
+    pub(super) fn sign_contents(&mut self, signer: &Signer, format: u32) {
         self.0.remove("contents.txt");
         let lines: Vec<String> =
             self.0.iter().map(|(path, bytes)| format!("{}  {path}\n", digest(bytes))).collect();
         self.0.insert(
             "contents.txt".to_owned(),
-            signer.sign(&format!("inquisitor bundle 1\n{}", lines.concat())).into(),
+            signer.sign(&format!("inquisitor bundle {format}\n{}", lines.concat())).into(),
         );
     }
 }

@@ -1,8 +1,11 @@
 //! Signed ledgers, bundles and their verification.
 
+mod auditor;
 mod bundles;
 mod changes;
+mod disclosure;
 mod members;
+mod rounds;
 mod seeded;
 mod signing;
 pub(crate) mod support;

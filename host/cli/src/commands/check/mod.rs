@@ -17,12 +17,12 @@ use itertools::Itertools as _;
 
 use self::outputs::Outputs;
 use super::run::{self, Delivery};
-use super::{download, submit, watch};
+use super::{download, export, submit, watch};
 use crate::args::check::Check;
 use crate::args::remote::Remote;
 use crate::args::{Global, Run};
 use crate::client::Client;
-use crate::new_file::NewFile;
+use crate::new_file::{NewFile, is_pdf};
 use crate::settings::Settings;
 use crate::{exit, input, print};
 
@@ -50,6 +50,7 @@ pub(crate) async fn run(
             data_dir: args.data_dir.clone(),
             artifact_dir: None,
             bundle: args.bundle.clone(),
+            stamping: args.stamping.clone(),
             allow_secret: Vec::new(),
             secret_dir: None,
             serial_port: Vec::new(),
@@ -82,7 +83,7 @@ pub(crate) async fn run(
         download::to_file(&client, &["v1", "inquiries", &id, "artifacts", name], path).await?;
     }
     if let Some(file) = bundle.filter(|_| ended.has_finding) {
-        download::into(&client, &["v1", "inquiries", &id, "bundle"], file).await?;
+        export::from_host(&client, &id, None, &args.stamping, file).await?;
     }
     Ok(ended.code)
 }
@@ -98,12 +99,15 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
     let files = folder::expand(&args.files)?;
     let outputs = Outputs::new(args, &files)?;
     let inputs: Vec<Input> = files.iter().unique().map(|file| outputs.input(file)).try_collect()?;
-    let purpose = Purpose {
-        report: outputs.report.as_ref().map(|(_, format)| *format),
-        advice: "options",
-        is_saved: args.save.is_some(),
-        tag: None,
-    };
+    let (report, carrier) = (
+        outputs.report.as_ref().map(|(_, format)| *format),
+        args.bundle.as_deref().is_some_and(is_pdf).then_some("pdf"),
+    );
+    if report.zip(carrier).is_some_and(|(report, carrier)| report != carrier) {
+        bail!("--bundle names a PDF, which is the report; leave out --report, or let it name a PDF too");
+    }
+    let purpose =
+        Purpose { report: report.or(carrier), advice: "options", is_saved: args.save.is_some(), tag: None };
     let files = match inquisitor_check::open(&inputs, &args.options, purpose).await {
         Ok(files) => files,
         Err(questions) => bail!(questions.iter().join("\nerror: ")),

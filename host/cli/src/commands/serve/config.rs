@@ -114,6 +114,7 @@ pub(super) fn effective(
         serial_port: all(&args.serial_port, &settings.serial_port),
         own_name: all(&args.own_name, &settings.own_name),
         allow_origin: all(&args.allow_origin, &settings.allow_origin),
+        timestamp_url: either(&args.stamping.timestamp_url, &settings.timestamp_url),
         external_url: either(&args.external_url, &settings.external_url),
         manifest_dir: either(&args.manifest_dir, &settings.manifest_dir),
         substrate_dir: either(&args.substrate_dir, &settings.substrate_dir),
@@ -221,7 +222,16 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
         artifact_dir: effective.artifact_dir.clone(),
         substrate_dir: effective.substrate_dir.clone(),
         own_names: effective.own_name.clone(),
-        external_url: effective.external_url.as_deref().map(external_url).transpose()?,
+        timestamp_url: effective
+            .timestamp_url
+            .as_deref()
+            .map(|url| web_address("--timestamp-url", url))
+            .transpose()?,
+        external_url: effective
+            .external_url
+            .as_deref()
+            .map(|url| web_address("--external-url", url))
+            .transpose()?,
         origins: effective.allow_origin.clone(),
         max_plugin_bytes: effective.max_plugin_size.map_or(usual.max_plugin_bytes, |size| size.0),
         max_body_bytes: effective.max_body_size.map_or(usual.max_body_bytes, |size| size.0),
@@ -253,11 +263,9 @@ fn checked_key(key: &Secret) -> anyhow::Result<String> {
     Ok(text.to_owned())
 }
 
-fn external_url(text: &str) -> anyhow::Result<reqwest::Url> {
+fn web_address(option: &str, text: &str) -> anyhow::Result<reqwest::Url> {
     let url = reqwest::Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
-    url.ok_or_else(|| {
-        anyhow::anyhow!("--external-url is `{text}`; write it as `https://inquisitor.example.com`")
-    })
+    url.ok_or_else(|| anyhow::anyhow!("{option} is `{text}`; write it as `https://inquisitor.example.com`"))
 }
 
 #[cfg(test)]

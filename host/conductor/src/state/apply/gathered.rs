@@ -103,6 +103,12 @@ pub(super) fn close(rows: &mut RowWriter, inquiry: &str) -> Result<Option<Note>>
     Ok(Some(note))
 }
 
+/// For an entry that has more to say than the root.
+pub(super) fn close_even_if_empty(rows: &mut RowWriter, inquiry: &str) -> Result<Note> {
+    let empty = Note::Gathered { first: row(rows, inquiry)?.next, count: 0, root: Frontier::new().root() };
+    Ok(close(rows, inquiry)?.unwrap_or(empty))
+}
+
 /// Removes all entries of an inquiry.
 pub(super) fn remove(rows: &mut RowWriter, inquiry: &str) -> Result<()> {
     if rows.has(Table::GatheredUntil, inquiry.as_bytes())? {

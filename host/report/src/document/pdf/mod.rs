@@ -44,6 +44,7 @@ impl Document {
     pub(crate) fn pdf(&self, properties: &Properties<'_>) -> Result<Vec<u8>, ReportError> {
         let laid_out = Pages::of(self);
         let (mut pdf, mut next, mut painter) = (Pdf::new(), Ref::new(1), Painter::default());
+        // `appendix` relies on these numbers.
         let [catalog, tree, resources, outline, info] = [(); 5].map(|()| next.bump());
         let pages: Vec<Ref> = laid_out.pages.iter().map(|_| next.bump()).collect();
         pdf.pages(tree).kids(pages.iter().copied()).count(pages.len() as i32);

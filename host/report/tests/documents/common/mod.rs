@@ -101,7 +101,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         source: None,
         plugin: "thermal".into(),
         version: "1.2.0".into(),
-        digest: "ab".repeat(32),
+        digest: "4aa586517a9be8b4737b0dba20955de9097dc8148cb4cf84e9a2fd497775d2d5".to_owned(),
         parameters: Parameters::new(),
         signer: None,
         script_line: None,

@@ -12,6 +12,7 @@ use inquisitor_journal::lineage::LineageChange;
 pub(super) use self::alarms::left_open;
 use self::links::stored_link;
 pub(super) use self::links::{may_take_over, remove, remove_readings, take_over};
+use super::gathered;
 use super::inquiries::inquiry_row;
 use super::outcome::{Outcome, already_done, no_such_inquiry, refused};
 use crate::error::Result;
@@ -52,6 +53,11 @@ pub(super) fn change(
         LineageChange::EndPause { pause } => alarms::end_pause(rows, &link.lineage, *pause, at),
         LineageChange::Archive { batch, archived, chunk } => {
             periods::archive(rows, inquiry, link, *batch, archived, chunk.as_ref())
+        }
+        LineageChange::Commit { batch, .. } if link.batches != *batch => already_done(),
+        LineageChange::Commit { batch, archived, chunk, .. } => {
+            let archived = periods::archive(rows, inquiry, link, *batch, archived, chunk.as_ref())?;
+            Ok(Outcome { changed: true, note: gathered::close_even_if_empty(rows, inquiry)?, ..archived })
         }
         LineageChange::Append { batch, archived, chunk } => {
             if link.batches == *batch {

@@ -12,16 +12,16 @@ use inquisitor_tests::{Ended, inquisitor_by, repository, target};
 use crate::python::installed;
 
 /// The options of `plugin call` that grant all devices of the bench.
-pub(super) const GRANTS: &str = "--wall 600s --allow-tcp $meter --allow-http $web --trust cert.pem --serial-port ttyusb0=$line --serial-port bus=$bus";
+pub(crate) const GRANTS: &str = "--wall 600s --allow-tcp $meter --allow-http $web --trust cert.pem --serial-port ttyusb0=$line --serial-port bus=$bus";
 
-pub(super) struct Desk {
+pub(crate) struct Desk {
     peers: Vec<Peer>,
-    pub(super) variables: BTreeMap<String, String>,
+    pub(crate) variables: BTreeMap<String, String>,
     folder: tempfile::TempDir,
 }
 
 impl Desk {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let mut desk =
             Self { peers: Vec::new(), variables: BTreeMap::new(), folder: tempfile::tempdir().unwrap() };
         for (name, path) in
@@ -33,7 +33,7 @@ impl Desk {
     }
 
     /// With `tests/python/bench.py`, whose addresses are variables.
-    pub(super) fn with_bench() -> Option<Self> {
+    pub(crate) fn with_bench() -> Option<Self> {
         installed("python/tests/bin/python")?;
         let mut desk = Self::new();
         desk.certificate();
@@ -42,31 +42,31 @@ impl Desk {
         Some(desk)
     }
 
-    pub(super) fn certificate(&self) {
+    pub(crate) fn certificate(&self) {
         let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
         self.write("cert.pem", made.cert.pem());
         self.write("key.pem", made.signing_key.serialize_pem());
     }
 
-    pub(super) fn set(&mut self, name: &str, value: impl std::fmt::Display) {
+    pub(crate) fn set(&mut self, name: &str, value: impl std::fmt::Display) {
         self.variables.insert(name.to_owned(), value.to_string());
     }
 
-    pub(super) fn use_host(&mut self, server: &Server) {
+    pub(crate) fn use_host(&mut self, server: &Server) {
         self.set("INQUISITOR_SERVER", server.url());
         self.set("INQUISITOR_KEY", API_KEY);
     }
 
     /// The project shares the builder of the shipped plugin, so its name must be unique among the tests.
-    pub(super) fn python_project(&self, name: &str, options: &str) {
+    pub(crate) fn python_project(&self, name: &str, options: &str) {
         self.ok(&format!("inquisitor plugin new {name} --language python {options}; mkdir {name}/target; ln -s $target/python-build {name}/target"));
     }
 
-    pub(super) fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
-    pub(super) fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) {
         std::fs::create_dir_all(self.path(name).parent().unwrap()).unwrap();
         std::fs::write(self.path(name), content).unwrap();
     }
@@ -80,17 +80,17 @@ impl Desk {
         shell
     }
 
-    pub(super) fn start(&mut self, command: &str) {
+    pub(crate) fn start(&mut self, command: &str) {
         self.peers.push(peers::start(&mut self.shell(&format!("exec {command}"))));
     }
 
-    pub(super) fn stop_all(&mut self) {
+    pub(crate) fn stop_all(&mut self) {
         self.peers.clear();
     }
 
     /// Returns the file once it has this text.
     #[track_caller]
-    pub(super) fn wait_for(&self, file: &str, expected: &str) -> String {
+    pub(crate) fn wait_for(&self, file: &str, expected: &str) -> String {
         let began = Instant::now();
         loop {
             let text = std::fs::read_to_string(self.path(file)).unwrap_or_default();
@@ -113,22 +113,22 @@ impl Desk {
     }
 
     #[track_caller]
-    pub(super) fn ok(&self, script: &str) -> String {
+    pub(crate) fn ok(&self, script: &str) -> String {
         self.run(script, true, "")
     }
 
     #[track_caller]
-    pub(super) fn says(&self, script: &str, expected: &str) {
+    pub(crate) fn says(&self, script: &str, expected: &str) {
         self.run(script, true, expected);
     }
 
     #[track_caller]
-    pub(super) fn fails(&self, script: &str, expected: &str) {
+    pub(crate) fn fails(&self, script: &str, expected: &str) {
         self.run(script, false, expected);
     }
 
     /// Writes a small plugin, `bench-thermal`, as `VERSION.wasm`. It is a built-in one with other texts of the same length.
-    pub(super) fn component(&self, version: &str) {
+    pub(crate) fn component(&self, version: &str) {
         let mut bytes = std::fs::read(inquisitor_tests::plugin("thermal-probe")).unwrap();
         for (old, new) in [("thermal-probe", "bench-thermal"), ("0.1.0", version)] {
             while let Some(at) = bytes.windows(old.len()).position(|part| part == old.as_bytes()) {
@@ -139,7 +139,7 @@ impl Desk {
     }
 }
 
-pub(super) fn has_node() -> bool {
+pub(crate) fn has_node() -> bool {
     let paths = Vec::from_iter(
         std::env::split_paths(&std::env::var_os("PATH").unwrap()).map(|folder| folder.join("npm")),
     );

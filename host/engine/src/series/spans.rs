@@ -4,23 +4,23 @@ use std::sync::Arc;
 
 use inquisitor_journal::{Inquiry, Journal};
 
+use super::Revisions;
 use crate::error::EngineError;
-use crate::series::Revisions;
 
 /// A period before it is closed. Times are nanoseconds since the Unix epoch.
 #[derive(Clone)]
-pub(super) struct Span {
-    pub(super) name: String,
-    pub(super) from: i64,
+pub(crate) struct Span {
+    pub(crate) name: String,
+    pub(crate) from: i64,
     /// Exclusive.
-    pub(super) until: i64,
+    pub(crate) until: i64,
     /// The inquiries that ran at the time.
-    pub(super) revisions: Revisions,
+    pub(crate) revisions: Revisions,
 }
 
 impl Span {
     /// The span without its part from `end` on.
-    pub(super) fn ending_at(mut self, end: i64) -> Self {
+    pub(crate) fn ending_at(mut self, end: i64) -> Self {
         self.until = self.until.min(end);
         while self.revisions.newest.submitted >= self.until
             && let Some(before) = self.revisions.earlier.pop()
@@ -32,7 +32,7 @@ impl Span {
 }
 
 /// The periods of a lineage that are not closed, without end.
-pub(super) struct Spans {
+pub(crate) struct Spans {
     /// The inquiries with periods that cover this time, oldest first.
     inquiries: Vec<Arc<Inquiry>>,
     /// The name and the end of the period before the next one.
@@ -43,7 +43,7 @@ pub(super) struct Spans {
 
 impl Spans {
     /// The spans up to this inquiry's own. It is empty if the inquiry has no periods.
-    pub(super) async fn of(journal: &dyn Journal, id: &str) -> Result<Self, EngineError> {
+    pub(crate) async fn of(journal: &dyn Journal, id: &str) -> Result<Self, EngineError> {
         let store = journal.lineages()?;
         let last = store.lineage(id).await?.1.closed;
         let (mut inquiries, mut next) = (Vec::new(), Some(id.to_owned()));

@@ -1,0 +1,80 @@
+//! Digests by which the ledger commits to readings soon after they came. They can be calculated again after chunks were merged.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::Archive;
+
+/// Stands for the readings of one batch within one period.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Commitment {
+    /// The times of the first and the last reading, in nanoseconds since the Unix epoch.
+    pub span: (i64, i64),
+    /// SHA-256, lower-case hex.
+    pub digest: String,
+}
+
+impl Archive {
+    /// Its readings, divided as they were archived.
+    pub fn batches(&self) -> impl Iterator<Item = Self> + use<> {
+        let mut batches: BTreeMap<_, Self> = BTreeMap::new();
+        for column in self.of_readings() {
+            let mut rows: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+            for (row, origin) in column.provenances.iter().enumerate() {
+                rows.entry((origin.submitted, origin.batch)).or_default().push(row);
+            }
+            rows.into_iter()
+                .for_each(|(batch, rows)| batches.entry(batch).or_default().add(column.select(&rows)));
+        }
+        batches.into_values()
+    }
+
+    /// For one of the [`Self::batches`], in the order of time. Bundles depend on these bytes, so they must never change.
+    pub fn commitment(&self) -> Commitment {
+        // Storing turns -0.0 into 0.0, as adding zero does.
+        let stored = |numbers: &[f64]| Vec::from_iter(numbers.iter().map(|number| number + 0.0));
+        let columns = self.of_readings().map(|one| {
+            (one.key(), (&one.times, stored(&one.numbers), &one.others, stored(&one.uncertainties)))
+        });
+        let bytes = postcard::to_stdvec(&BTreeMap::from_iter(columns)).unwrap_or_default();
+        Commitment { span: self.span().unwrap_or_default(), digest: inquisitor_manifest::digest(&bytes) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::DataFormat;
+    use crate::archive::Provenance;
+
+    fn batch(batch: u32, times: [i64; 3], values: [f64; 3]) -> Archive {
+        let series =
+            json!({ "quantity": "level", "unit": "m", "times": times, "values": values, "confidence": 1 });
+        let (mut archive, observed) = (
+            Archive::default(),
+            json!({ "instrument": "a", "step": "s", "time": 0, "observation": { "series": [series] } }),
+        );
+        archive.add_round(
+            serde_json::from_value(observed).unwrap(),
+            Provenance { batch, ..Provenance::default() },
+            false,
+        );
+        archive.filtered(|_| true)
+    }
+
+    #[test]
+    fn commitments_outlast_merging_and_storing_and_cover_each_value() {
+        let (mut merged, late) =
+            (batch(0, [5, 1, 5], [2.5, -0.0, 1.5]), batch(1, [5, 2, 9], [0.1 + 0.2, 7.0, 8.0]));
+        let committed = [merged.commitment(), late.commitment()];
+        merged.extend(late);
+        let stored =
+            Archive::decode(&merged.filtered(|_| true).encode(DataFormat::V9).unwrap(), None).unwrap();
+        assert_eq!(Vec::from_iter(stored.batches().map(|one| one.commitment())), committed);
+        assert_ne!(batch(0, [5, 1, 5], [2.5, 0.0, 1.6]).commitment(), committed[0]);
+        assert_eq!(committed[0].digest, "dd38b44895d6b12432c5b6264695dba107b89ae08217c6363c97617a7e840554");
+    }
+}

@@ -1,0 +1,149 @@
+//! Time stamps of RFC 3161. An authority signs a digest together with its own time, in a CMS message (RFC 5652).
+
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+use ring::digest::{SHA256, SHA384, SHA512, digest};
+use rustls_pki_types::pem::PemObject as _;
+use rustls_pki_types::{CertificateDer, UnixTime};
+use webpki::{ALL_VERIFICATION_ALGS, EndEntityCert, KeyUsage};
+use yasna::models::ObjectIdentifier;
+
+/// The media type of a request.
+pub const QUERY: &str = "application/timestamp-query";
+/// The largest answer. A usual one has a few certificates.
+pub const MAX_ANSWER: usize = 64 << 10;
+/// How long an authority may take.
+pub const TIMEOUT: Duration = Duration::from_secs(15);
+
+const SHA_256: [u64; 9] = [2, 16, 840, 1, 101, 3, 4, 2, 1];
+/// The contents of the object identifiers id-kp-timeStamping, id-messageDigest and id-ct-TSTInfo.
+const TIME_STAMPING: &[u8] = b"\x2b\x06\x01\x05\x05\x07\x03\x08";
+const MESSAGE_DIGEST: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x04";
+const TST_INFO: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x04";
+const SEQUENCE: u8 = 0x30;
+const SET: u8 = 0x31;
+
+/// The way to a time-stamping authority.
+pub trait Authority: Sync {
+    /// Posts a request, and returns the body of a successful answer.
+    fn ask(&self, query: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>>;
+}
+
+/// The certificates that an auditor trusts: the authority's own, or one that it leads to.
+#[derive(Debug, Clone)]
+pub struct Certificates(Vec<CertificateDer<'static>>);
+
+impl Certificates {
+    /// Reads PEM or DER. `None` if the file has no certificate.
+    pub fn read(file: &[u8]) -> Option<Self> {
+        let all = CertificateDer::pem_slice_iter(file).map_while(Result::ok).chain([file.to_vec().into()]);
+        Some(Self(all.filter(|one| webpki::anchor_from_trusted_cert(one).is_ok()).collect()))
+            .filter(|found| !found.0.is_empty())
+    }
+}
+
+/// The answer of the authority about these bytes. It needs no nonce, because an earlier stamp of the same bytes proves more.
+pub(crate) async fn obtain(authority: &dyn Authority, bytes: &[u8]) -> Result<Vec<u8>, String> {
+    let (version, wants_certificate) = (1_u32, true);
+    let imprint = ((ObjectIdentifier::from_slice(&SHA_256), ()), digest(&SHA256, bytes).as_ref().to_vec());
+    let query = yasna::encode_der(&(version, imprint, wants_certificate));
+    let answer = authority.ask(query).await?;
+    Stamp::about(bytes, &answer).ok_or("its answer is no time stamp of the request")?;
+    Ok(answer)
+}
+
+/// A time stamp whose signature is not checked yet.
+pub(crate) struct Stamp {
+    pub(crate) time: Timestamp,
+    /// The signed attributes. They have the digest of the statement.
+    signed: Vec<u8>,
+    signature: Vec<u8>,
+    certificates: Vec<CertificateDer<'static>>,
+}
+
+impl Stamp {
+    /// `None` unless the answer is a time stamp of these bytes.
+    pub(crate) fn about(bytes: &[u8], answer: &[u8]) -> Option<Self> {
+        // TimeStampResp → ContentInfo → [0] → SignedData, whose last field has the signers.
+        let message = items(&at(Some(answer).filter(|answer| answer.len() <= MAX_ANSWER)?, &[1, 1, 0])?);
+        let (statement, signer) = (content(message.get(2)?, &[1, 0])?, at(message.last()?, &[0])?);
+        let attributes = at(&signer, &[3])?;
+        let named = items(&attributes)
+            .into_iter()
+            .find(|one| content(one, &[0]).as_deref() == Some(MESSAGE_DIGEST))?;
+        let is_digest = |found: Vec<u8>, of: &[u8]| {
+            [&SHA256, &SHA384, &SHA512].iter().any(|kind| digest(kind, of).as_ref() == found)
+        };
+        let fits = content(&message[2], &[0])? == TST_INFO
+            && is_digest(content(&named, &[1, 0])?, &statement)
+            && is_digest(content(&statement, &[2, 1])?, bytes);
+        let time = DateTime::strptime("%Y%m%d%H%M%S", content(&statement, &[4])?.get(..14)?).ok()?;
+        fits.then_some(Self {
+            time: TimeZone::UTC.to_timestamp(time).ok()?,
+            signed: retagged(&attributes, SET),
+            signature: content(&signer, &[5])?,
+            certificates: items(message.get(3)?).into_iter().map(Into::into).collect(),
+        })
+    }
+
+    /// Checks the signature, and the chain of certificates as it was at the stamp's time. The error is a clause.
+    pub(crate) fn check(&self, Certificates(trusted): &Certificates) -> Result<(), String> {
+        let has_signed = |one: &EndEntityCert<'_>| {
+            ALL_VERIFICATION_ALGS
+                .iter()
+                .any(|kind| one.verify_signature(*kind, &self.signed, &self.signature).is_ok())
+        };
+        let mut known =
+            trusted.iter().chain(&self.certificates).filter_map(|one| EndEntityCert::try_from(one).ok());
+        let signer = known
+            .find(has_signed)
+            .ok_or("its signature is wrong, or of a kind that this program does not know")?;
+        if trusted.contains(&signer.der()) {
+            return Ok(());
+        }
+        let anchors: Vec<_> =
+            trusted.iter().filter_map(|one| webpki::anchor_from_trusted_cert(one).ok()).collect();
+        let time =
+            UnixTime::since_unix_epoch(Duration::from_secs(self.time.as_second().try_into().unwrap_or(0)));
+        let chain = signer.verify_for_usage(
+            ALL_VERIFICATION_ALGS,
+            &anchors,
+            &self.certificates,
+            time,
+            KeyUsage::required(TIME_STAMPING),
+            None,
+            None,
+        );
+        chain.map(drop).map_err(|error| {
+            format!("the certificate that you gave does not vouch for its authority ({error})")
+        })
+    }
+}
+
+fn retagged(value: &[u8], tag: u8) -> Vec<u8> {
+    [&[tag], value.get(1..).unwrap_or_default()].concat()
+}
+
+fn whole(item: yasna::BERReader<'_, '_>) -> yasna::ASN1Result<Vec<u8>> {
+    item.read_der()
+}
+
+/// The parts of any constructed value.
+fn items(value: &[u8]) -> Vec<Vec<u8>> {
+    yasna::parse_der(&retagged(value, SEQUENCE), |reader| reader.collect_sequence_of(whole))
+        .unwrap_or_default()
+}
+
+/// The part that these positions lead to.
+fn at(value: &[u8], path: &[usize]) -> Option<Vec<u8>> {
+    path.iter().try_fold(value.to_vec(), |value, position| items(&value).into_iter().nth(*position))
+}
+
+/// The same without its tag and its length.
+fn content(value: &[u8], path: &[usize]) -> Option<Vec<u8>> {
+    yasna::parse_der(&at(value, path)?, |reader| Ok(reader.read_tagged_der()?.value().to_vec())).ok()
+}

@@ -1,0 +1,32 @@
+//! What the person who verifies brings along.
+
+use std::io::{self, Read as _};
+
+use inquisitor_ledger::VerifierKey;
+use inquisitor_report::appendix::Attached;
+
+use crate::archive::MAX_BUNDLE_BYTES;
+use crate::timestamp::Certificates;
+
+/// What an auditor holds and trusts, beside the bundle.
+pub struct Auditor<'a> {
+    /// The key that must have signed. Without it, the keys in the bundle are used.
+    pub signer: Option<VerifierKey>,
+    /// The names and the SHA-256 of files that should be reports of the finding.
+    pub reports: Vec<(String, String)>,
+    /// Those of the authority that must have stamped the checkpoint.
+    pub certificates: Option<Certificates>,
+    /// Whether the plugin with this SHA-256 may be compiled and run here.
+    pub may_run: &'a (dyn Fn(&str) -> bool + Sync),
+}
+
+impl Auditor<'_> {
+    /// The SHA-256 of a report. A bundle that is attached to it does not count.
+    pub fn digest_of(file: &[u8]) -> String {
+        let bare = Attached::find(file).and_then(|mut attached| {
+            io::copy(&mut attached.bundle.by_ref().take(MAX_BUNDLE_BYTES), &mut io::sink()).ok()?;
+            attached.is_all().then_some(attached.report)
+        });
+        inquisitor_manifest::digest(bare.unwrap_or(file))
+    }
+}

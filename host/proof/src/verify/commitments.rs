@@ -1,0 +1,75 @@
+//! Compares the readings of a period with the digests that the ledger got while they came.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use inquisitor_findings::format::{counted, elapsed};
+use inquisitor_journal::archive::Archive;
+
+use super::audit::{Audit, Result, compute};
+use super::ledger::Entries;
+use crate::entries::nanoseconds;
+use crate::layout::FINDING;
+
+const SECOND: u64 = 1_000_000_000;
+
+/// `judged` and `replayed` have the readings of the span, in the order of time.
+pub(super) async fn check(
+    audit: &mut Audit,
+    entries: &Entries,
+    span: Range<i64>,
+    judged: Archive,
+    replayed: Archive,
+) -> Result<()> {
+    let (mut promised, mut before) = (BTreeMap::new(), None);
+    for ((inquiry, batch), entry) in &entries.committed {
+        if before.replace((inquiry, *batch)).is_some_and(|(same, last)| same == inquiry && last + 1 != *batch)
+        {
+            audit.differs(&entry.member, "the ledger's entry about the readings before these was left out");
+        }
+        let (time, committed) = &entry.said;
+        let own = committed
+            .commitments
+            .iter()
+            .filter(|(first, last, _)| [first, last].iter().all(|end| span.contains(&nanoseconds(end))));
+        promised.extend(own.map(|(.., digest)| (digest, (*time, &entry.member, false))));
+    }
+    let all = judged.readings();
+    let (batches, left_out) = compute(FINDING, move || {
+        let batches = judged.batches().map(|batch| (batch.commitment(), batch.without(&replayed).readings()));
+        (Vec::from_iter(batches), replayed.without(&judged).readings())
+    })
+    .await?;
+    let (mut committed, mut unfounded, mut delay) = (0, 0, 0);
+    for (commitment, unreplayed) in batches {
+        match promised.get_mut(&commitment.digest) {
+            Some((time, _, is_kept)) => {
+                (*is_kept, committed) = (true, committed + unreplayed);
+                delay = delay.max(time.abs_diff(commitment.span.0).div_ceil(SECOND));
+            }
+            None => unfounded += unreplayed,
+        }
+    }
+    let (found, readings) = (&mut audit.found, counted(all, "reading"));
+    if committed > 0 {
+        found.proved.push(format!(
+            "A replay gave {} of the period's {readings}. The ledger committed to {committed} others, at most {} after their time.",
+            all - committed - unfounded, elapsed(delay.saturating_mul(SECOND))
+        ));
+        found.not_proved.push(format!(
+            "That the plugins gave those {committed}. They rest on the ledger's commitment alone."
+        ));
+    }
+    if unfounded > 0 {
+        found.gaps.push(format!("No replay gave {unfounded} of the period's {readings}, and the ledger did not commit to them when they came."));
+    }
+    // A batch may be recorded while the period closes, so this is no proof of a change.
+    if let Some((_, member, _)) = promised.values().find(|(.., is_kept)| !is_kept) {
+        found.gaps.push(format!("The finding was drawn without readings that {member} commits to, or with other values in their place."));
+    }
+    if left_out > 0 {
+        let readings = counted(left_out, "replayed reading");
+        found.gaps.push(format!("The finding was drawn without {readings} from the time of the period. They may have arrived as it closed."));
+    }
+    Ok(())
+}

@@ -1,0 +1,89 @@
+//! Says what was asked, and how the values came about. Each line is made here from checked data, and none is copied from the signer.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_engine::redraw::Redrawn;
+use inquisitor_findings::answer::{self, Scale};
+use inquisitor_findings::finding::RequirementFinding;
+use inquisitor_findings::format::elapsed;
+use inquisitor_findings::numbers::Numbers;
+use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_manifest::spec::Subject;
+use inquisitor_report::changes::{changes, joined, parameters_in_words, plugin_in_words, ranges};
+use inquisitor_report::{StepOutcome, Times};
+
+use super::verification::Verification;
+
+/// Adds the plugins and parameters of a plan, as far as they are new. `when` goes before each new setting.
+pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
+    let plugins =
+        BTreeSet::from_iter(found.plugins.drain(..).chain(plan.instruments.values().map(plugin_in_words)));
+    found.plugins.extend(plugins);
+    let settings = plan.steps.iter().filter_map(|step| {
+        let Action::Observe { instrument: id, parameters, counts } = &step.action else { return None };
+        let (planned, source) = (plan.instruments.get(id)?, plan.source_of_id(id));
+        let own = parameters_in_words(planned.parameters.iter().chain(parameters))
+            .map(|own| format!(" with {own}"));
+        let source = source
+            .and_then(|source| parameters_in_words(source.parameters()))
+            .map(|given| format!("; source with {given}"));
+        let counts = if *counts { "" } else { "; the readings of this step do not count" };
+        Some((
+            id.clone(),
+            format!("{}{}{}{counts}", planned.plugin, own.unwrap_or_default(), source.unwrap_or_default()),
+        ))
+    });
+    for line in joined(settings) {
+        if !found.settings.iter().any(|known| *known == line || known.strip_prefix(when) == Some(&line)) {
+            found.settings.push(format!("{when}{line}"));
+        }
+    }
+}
+
+/// The question, the readings and the changes. This may take as long as drawing the finding.
+pub(super) fn values(
+    Redrawn { finding, plan, observed, .. }: &Redrawn,
+    steps: &[StepOutcome],
+) -> [Vec<String>; 3] {
+    let (never, times) = (AtomicBool::new(false), Times::of(steps, None));
+    let belief = finding.belief.iter().map(|belief| {
+        format!("Was the state `{}` throughout, as manifest.yaml defines it?", belief.asserted)
+    });
+    let question = finding.requirements.iter().map(|asked| requirement(plan, asked, &times)).chain(belief);
+    [
+        question.collect(),
+        ranges(observed),
+        changes(plan, finding, &Numbers::new(plan, observed, &never), steps, &times),
+    ]
+}
+
+fn requirement(plan: &Plan, asked: &RequirementFinding, times: &Times) -> String {
+    let written = plan.requirements.iter().find(|one| one.id == asked.id);
+    let formula = asked.expression.as_ref().map(|formula| format!(" = {formula}")).unwrap_or_default();
+    let place = (!asked.instruments.is_empty()).then(|| format!(" at {}", asked.instruments.join(", ")));
+    let time = written
+        .and_then(|written| written.from.or(written.until))
+        .map(|_| format!(", {}", times.span(asked.from, asked.until)));
+    let scope: String = place.into_iter().chain(time).collect();
+    let mut sentences = vec![format!("Was {}{formula} {}{scope}?", asked.quantity, answer::limits(asked))];
+    sentences.extend(asked.allowances.iter().map(|one| answer::allowance(one, &Scale::of(asked))));
+    sentences.extend(
+        written
+            .into_iter()
+            .flat_map(|written| {
+                [
+                    (written.of == Some(Subject::Consensus))
+                        .then(|| "The consensus counts, and no single instrument.".to_owned()),
+                    (!written.period.is_whole())
+                        .then(|| "Each instrument counts only while it recorded.".to_owned()),
+                    written.max_gap.map(|gap| format!("Gaps of up to {} count as seen.", elapsed(gap))),
+                    written
+                        .max_loss
+                        .map(|loss| format!("Lost data of up to {} are tolerated.", elapsed(loss))),
+                ]
+            })
+            .flatten(),
+    );
+    sentences.join(" ")
+}

@@ -1,0 +1,105 @@
+//! Draws the finding of a period from its stored readings.
+
+use std::ops::Range;
+
+use inquisitor_engine::redraw::{self, PeriodBasis, Redrawn};
+use inquisitor_findings::format::counted;
+use inquisitor_findings::revisions::Replaced;
+use inquisitor_journal::BASIS;
+use inquisitor_journal::archive::Archive;
+use inquisitor_ledger::rfc3339;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_report::changes::ranges;
+
+use super::audit::{Audit, Result, compute, parse, unreadable};
+use super::ledger::Entries;
+use super::steps::Steps;
+use super::{commitments, describe};
+use crate::layout::{self, FINDING};
+
+/// The inner error says why there is no finding.
+pub(super) async fn draw(
+    audit: &mut Audit,
+    entries: &Entries,
+    plan: Plan,
+    mut steps: Steps,
+    digest: &str,
+    span: Range<i64>,
+    basis: Option<&[u8]>,
+) -> Result<std::result::Result<Option<Redrawn>, String>> {
+    let basis: Option<PeriodBasis> = basis.map(|basis| parse(BASIS, basis)).transpose()?;
+    let own = archive(audit, digest, &entries.concluded.member)?;
+    let earlier =
+        basis.iter().flat_map(|basis| &basis.earlier).map(|earlier| archive(audit, &earlier.readings, BASIS));
+    let earlier: Option<Vec<Archive>> = earlier.collect::<Result<Vec<_>>>()?.into_iter().collect();
+    let replaced = replaced(audit, entries, basis.as_ref())?;
+    let (own, earlier, basis) = match (own, earlier, basis) {
+        (Some(own), Some(earlier), Some(basis)) => (own, earlier, basis),
+        (_, _, None) => {
+            return Ok(Err("the host that closed the period did not store its basis yet".to_owned()));
+        }
+        _ => return Ok(Err("retention has removed readings that it needs".to_owned())),
+    };
+    let Some(replaced) = replaced else {
+        return Ok(Err("retention has removed a plan from before an edit".to_owned()));
+    };
+    let why = "What the host says in basis.json: the data that it could not read, and the readings from before the period.";
+    audit.found.not_proved.push(why.to_owned());
+    if [basis.from, basis.until].map(rfc3339) != [span.start, span.end].map(rfc3339) {
+        audit.differs(BASIS, "its span is not the one that the ledger has for the period");
+    }
+    replaced.iter().for_each(|earlier| describe::setup(&mut audit.found, &earlier.plan, "before an edit, "));
+    let strays = ranges(&own.filtered(|time| !span.contains(&time)).into_observed());
+    let strays = strays
+        .iter()
+        .map(|values| format!("{values} came with times outside the period, and was not judged"));
+    let failed = own
+        .failures()
+        .map(|(step, rounds, _)| format!("{step}: {} brought no readings", counted(rounds, "round")));
+    audit.found.changes = Some(strays.chain(failed).collect());
+    steps.finals.retain(|round, _| steps.replayed.contains(round));
+    let (judged, replayed, finding) = compute(FINDING, move || {
+        let within = |archive: &Archive| archive.filtered(|time| (basis.from..basis.until).contains(&time));
+        (
+            within(&own),
+            within(&redraw::archive(&plan, steps.finals)),
+            redraw::period(&plan, &replaced, &own, &earlier, basis),
+        )
+    })
+    .await?;
+    commitments::check(audit, entries, span, judged, replayed).await?;
+    Ok(Ok(finding))
+}
+
+/// The plans that were replaced during a period, as the ledger has them. `None` if retention had removed one before the export.
+fn replaced(
+    audit: &mut Audit,
+    entries: &Entries,
+    basis: Option<&PeriodBasis>,
+) -> Result<Option<Vec<Replaced>>> {
+    let (mut plans, mut edits, mut until) = (Vec::new(), Vec::new(), entries.began);
+    for (began, id, submitted) in &entries.earlier {
+        let path = layout::earlier_plan(id);
+        let plan = audit
+            .has(&path)
+            .then(|| parse(&path, &audit.pinned(&path, &submitted.said.plan, &submitted.member)?));
+        plans.insert(0, plan.transpose()?.map(|plan| Replaced { plan, until }));
+        edits.insert(0, redraw::Edit { predecessor: id.clone(), at: until });
+        until = *began;
+    }
+    if basis.is_some_and(|basis| basis.edits != edits || basis.from < until) {
+        audit.differs(BASIS, "its edits are not those that the ledger has for the period");
+    }
+    Ok(plans.into_iter().collect())
+}
+
+/// The readings of a period; `None` if retention had removed them before the export.
+fn archive(audit: &mut Audit, digest: &str, named_by: &str) -> Result<Option<Archive>> {
+    let path = layout::readings(digest);
+    if !audit.has(&path) {
+        return Ok(None);
+    }
+    Archive::decode(&audit.pinned(&path, digest, named_by)?, None)
+        .map(Some)
+        .map_err(|error| unreadable(&path, error))
+}

@@ -1,0 +1,41 @@
+//! Ties the reports in the bundle, and those in the auditor's hand, to the ledger.
+
+use inquisitor_journal::BASIS;
+
+use super::audit::Audit;
+use crate::archive::Carrier;
+use crate::entries::Artifact;
+
+/// The name of the file to which the bundle was attached.
+const CARRIER: &str = "This PDF";
+
+/// `held` has the name and the digest of each file that the auditor gave.
+pub(super) fn check(
+    audit: &mut Audit,
+    artifacts: &[Artifact],
+    carrier: Option<Carrier>,
+    held: &[(String, String)],
+) {
+    let reports = || artifacts.iter().filter(|artifact| artifact.name != BASIS);
+    audit.found.reports =
+        reports().map(|Artifact { name, digest }| format!("{name}, SHA-256 {digest}")).collect();
+    if carrier.as_ref().is_some_and(|carrier| carrier.has_more) {
+        audit.differs(
+            CARRIER,
+            "something besides the bundle was appended, which can change what its pages show",
+        );
+    }
+    for (file, digest) in carrier.map(|carrier| (CARRIER.to_owned(), carrier.digest)).iter().chain(held) {
+        match reports().find(|report| report.digest == *digest) {
+            Some(report) => audit
+                .found
+                .proved
+                .push(format!("{file} is the {} that the signer recorded with this finding.", report.name)),
+            None => {
+                audit.differs(file, "it is not a report of this finding, or it was changed or saved again");
+            }
+        }
+    }
+    let unchecked = "What the reports, the logs, README.txt and the sentences of finding.json say. They are the signer's words, so compare them with the lines above.";
+    audit.found.not_proved.push(unchecked.to_owned());
+}

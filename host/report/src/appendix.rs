@@ -1,0 +1,111 @@
+//! Attaches a bundle to a finished report, as an incremental update (ISO 32000-1, 7.5.6). The report's own bytes stay as they are.
+//!
+//! An update could also replace pages. So a reader parses nothing of it, but writes it again and compares. These bytes must never change.
+
+use std::io::{self, Read, Write};
+
+use flate2::Compression;
+use flate2::bufread::ZlibDecoder;
+use flate2::read::ZlibEncoder;
+use memchr::memmem::{find, rfind};
+
+const MARK: &str = "\n% The bundle of this report follows.\n";
+pub(crate) const DESCRIPTION: &str =
+    "(All that this report rests on. Check it with: inquisitor verify FILE.pdf)";
+
+/// What an update repeats of a report.
+struct Update<'a> {
+    start: usize,
+    /// The number of the first new object.
+    next: u64,
+    /// The position of the report's cross-reference table.
+    previous: u64,
+    /// Object 1, before and after the place of the first attachment.
+    catalog: (&'a str, &'a str),
+}
+
+impl<'a> Update<'a> {
+    fn of(report: &'a [u8]) -> Option<Self> {
+        let last = |from: &str, to: &str| {
+            let rest = &report[rfind(report, from.as_bytes())? + from.len()..];
+            str::from_utf8(&rest[..find(rest, to.as_bytes())?]).ok()
+        };
+        Some(Self {
+            start: report.len(),
+            next: last("/Size ", "\n")?.parse::<u32>().ok()?.into(),
+            previous: last("startxref\n", "\n")?.parse().ok()?,
+            catalog: last("\n1 0 obj\n", "\nendobj")?.split_once("/Names [")?,
+        })
+    }
+
+    fn head(&self) -> String {
+        format!(
+            "{MARK}{} 0 obj\n<< /Type /EmbeddedFile /Filter /FlateDecode /Length {} 0 R >>\nstream\n",
+            self.next,
+            self.next + 1
+        )
+    }
+
+    /// All that follows a stream of this length.
+    fn tail(&self, length: usize) -> String {
+        let Self { start, next, previous, catalog: (before, after) } = *self;
+        let (end, mut text) = (start + self.head().len() + length, "\nendstream\nendobj\n".to_owned());
+        let mut table =
+            format!("xref\n0 1\n0000000000 65535 f \n{next} 1\n{:010} 00000 n \n", start + MARK.len());
+        for (number, object) in [
+            (next + 1, length.to_string()),
+            (
+                next + 2,
+                format!(
+                    "<< /Type /Filespec /F (bundle.tar) /UF (bundle.tar) /Desc {DESCRIPTION} /EF << /F {next} 0 R >> >>"
+                ),
+            ),
+            (1, format!("{before}/Names [(bundle.tar) {} 0 R {after}", next + 2)),
+        ] {
+            table += &format!("{number} 1\n{:010} 00000 n \n", end + text.len());
+            text += &format!("{number} 0 obj\n{object}\nendobj\n");
+        }
+        format!(
+            "{text}{table}trailer\n<< /Size {} /Root 1 0 R /Info 5 0 R /Prev {previous} >>\nstartxref\n{}\n%%EOF\n",
+            next + 3,
+            end + text.len()
+        )
+    }
+}
+
+/// Writes a report with its bundle.
+///
+/// # Errors
+/// If `report` is no PDF of this crate, or reading or writing fails.
+pub fn attach(report: &[u8], bundle: impl Read, mut output: impl Write) -> io::Result<()> {
+    let update =
+        Update::of(report).ok_or_else(|| io::Error::other("the report is not a PDF of Inquisitor"))?;
+    output.write_all(report)?;
+    output.write_all(update.head().as_bytes())?;
+    let length = io::copy(&mut ZlibEncoder::new(bundle, Compression::fast()), &mut output)?;
+    output.write_all(update.tail(length as usize).as_bytes())?;
+    output.flush()
+}
+
+/// A PDF from anybody that has a bundle.
+pub struct Attached<'a> {
+    /// The PDF before the attachment.
+    pub report: &'a [u8],
+    /// Gives the tar file, which may have any size.
+    pub bundle: ZlibDecoder<&'a [u8]>,
+    update: Update<'a>,
+}
+
+impl<'a> Attached<'a> {
+    /// `None` if [`attach`] did not write the file.
+    pub fn find(file: &'a [u8]) -> Option<Self> {
+        let (report, rest) = file.split_at(find(file, MARK.as_bytes())?);
+        let update = Update::of(report)?;
+        Some(Self { report, bundle: ZlibDecoder::new(rest.strip_prefix(update.head().as_bytes())?), update })
+    }
+
+    /// Whether nothing but the bundle was appended. Ask after reading the bundle to its end.
+    pub fn is_all(&self) -> bool {
+        *self.bundle.get_ref() == self.update.tail(self.bundle.total_in() as usize).as_bytes()
+    }
+}

@@ -1,0 +1,117 @@
+//! Values that a generator, a plugin or a calibration has made or changed.
+
+use std::collections::BTreeMap;
+
+use inquisitor_findings::calibration_of;
+use inquisitor_findings::format::plain;
+use inquisitor_findings::numbers::Numbers;
+use inquisitor_findings::reading::{Observed, Value};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{Calibration, Substrate};
+
+use super::runs::{Extremes, Run, extremes, runs};
+
+/// The attributes that declare a change. `docs/reference/contract.md` describes them.
+const DECLARING: [&str; 4] = ["simulated", "inquisitor:gain", "inquisitor:offset", "inquisitor:changed"];
+/// A plugin may declare another offset for each reading. The extremes still cover them all.
+const MAX_WAYS: usize = 4;
+
+pub(super) fn generated(plan: &Plan) -> Vec<(String, String)> {
+    let generated = plan.instruments.keys().filter_map(|id| match plan.source_of_id(id)? {
+        Substrate::Synthetic { generator, .. } => {
+            Some((id.clone(), format!("the rows were simulated by {generator}, not measured")))
+        }
+        _ => None,
+    });
+    generated.collect()
+}
+
+pub(super) fn declares(run: &Run<'_>) -> bool {
+    DECLARING
+        .iter()
+        .any(|name| run.attributes.get(*name).is_some_and(|value| *value != Value::Boolean(false)))
+}
+
+#[derive(Default)]
+struct Declared {
+    ways: Vec<String>,
+    raw: Extremes,
+    changed: Extremes,
+    /// A change other than a gain and an offset cannot be undone.
+    is_rough: bool,
+}
+
+pub(super) fn declared(observed: &[Observed]) -> Vec<(String, String)> {
+    let mut all: BTreeMap<_, Declared> = BTreeMap::new();
+    for run in runs(observed).filter(declares) {
+        let [simulated, gain, offset, other] = DECLARING.map(|name| run.attributes.get(name));
+        let [gain, offset] = [gain, offset].map(|value| value?.as_f64());
+        let parts = [
+            (simulated == Some(&Value::Boolean(true))).then(|| "simulated, not measured".to_owned()),
+            gain.map(|gain| format!("multiplied by {}", plain(gain))),
+            offset.map(|offset| format!("shifted by {}", plain(offset))),
+            if let Some(Value::Text(how)) = other { Some(how.clone()) } else { None },
+        ];
+        let Some(way) = parts.into_iter().flatten().reduce(|a, b| format!("{a} and {b}")) else { continue };
+        let known = all.entry(run.of).or_default();
+        if known.ways.len() <= MAX_WAYS && !known.ways.contains(&way) {
+            known.ways.push(if known.ways.len() < MAX_WAYS {
+                way
+            } else {
+                "changed in further ways".to_owned()
+            });
+        }
+        known.is_rough |= other.is_some();
+        for value in run.values.iter().filter(|_| gain.or(offset).is_some()) {
+            known.raw.add((value - offset.unwrap_or(0.0)) / gain.unwrap_or(1.0));
+            known.changed.add(*value);
+        }
+    }
+    let line = |([id, quantity, unit], Declared { ways, raw, changed, is_rough }): ([&str; 3], _)| {
+        let before = if is_rough { format!("about {}", raw.to_digits(3, "1")) } else { raw.in_words("1") };
+        let figures =
+            (raw.count > 0).then(|| format!("; raw {before}, corrected {}", changed.in_words(unit)));
+        (id.to_owned(), format!("{quantity} was {}{}", ways.join(", or "), figures.unwrap_or_default()))
+    };
+    all.into_iter().map(line).collect()
+}
+
+pub(super) fn calibrated(plan: &Plan, numbers: &Numbers<'_>) -> Vec<(String, String)> {
+    let correction_of = |[id, quantity, unit]: [&str; 3]| {
+        correction(calibration_of(&plan.instruments.get(id)?.calibrations, quantity)?, unit)
+    };
+    let raw = extremes(runs(numbers.observed()).filter(|run| correction_of(run.of).is_some()));
+    if raw.is_empty() {
+        return Vec::new();
+    }
+    let mut corrected: BTreeMap<_, (Extremes, &str)> = BTreeMap::new();
+    for (quantity, unit) in numbers.quantities() {
+        numbers.of(quantity).for_each(|one| {
+            corrected
+                .entry([one.instrument, quantity])
+                .or_insert((Extremes::default(), unit))
+                .0
+                .add(one.value);
+        });
+    }
+    let line = |(of @ [id, quantity, raw_unit], raw): ([&str; 3], Extremes)| {
+        let (after, unit) = corrected.get(&[id, quantity])?;
+        let figures = format!("raw {}, corrected {}", raw.in_words(raw_unit), after.in_words(unit));
+        Some((
+            id.to_owned(),
+            format!("the calibration corrects {quantity} by {}; {figures}", correction_of(of)?),
+        ))
+    };
+    raw.into_iter().filter_map(line).collect()
+}
+
+/// `None` if it states only uncertainties.
+fn correction(Calibration { points, offset, unit, .. }: &Calibration, shown: &str) -> Option<String> {
+    let at_points = points.iter().map(|point| point.correction).chain(points.is_empty().then_some(0.0));
+    let (mut all, mut corrects) = (Extremes::default(), false);
+    for correction in at_points.map(|correction| correction + offset.unwrap_or(0.0)) {
+        all.add(correction);
+        corrects |= correction != 0.0;
+    }
+    corrects.then(|| all.in_words(unit.as_deref().unwrap_or(shown)))
+}
