@@ -48,8 +48,10 @@ fn read(args: &Verify) -> anyhow::Result<(Bundle, Auditor<'static>)> {
         Certificates::read(&whole(path)?)
             .with_context(|| format!("--timestamp-cert: {} has no certificate", path.display()))
     });
-    let reports =
-        args.reports.iter().map(|path| Ok((path.display().to_string(), Auditor::digest_of(&whole(path)?))));
+    let reports = args
+        .reports
+        .iter()
+        .map(|path| Ok((path.display().to_string(), Auditor::digest_of(&whole(path)?, MAX_BUNDLE_BYTES))));
     let auditor = Auditor {
         signer: args.signer.clone(),
         reports: reports.collect::<anyhow::Result<_>>()?,

@@ -20,8 +20,8 @@ use crate::signals::{Stop, past};
 
 /// The ledger is never removed, so one entry stands for many rounds. It is written once this many readings wait for it, within
 /// these bounds of time.
-const LEDGER_READINGS: usize = 100;
-const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(600);
+const LEDGER_READINGS: usize = 200;
+const LEDGER_INTERVAL: RangeInclusive<Duration> = Duration::from_secs(60)..=Duration::from_secs(1200);
 /// How long the rounds that are under way may go on when the inquiry ends.
 const GRACE: Duration = Duration::from_secs(1);
 /// The longest sleep. The system's clock may be set while a timer runs, and then the next round is due at another time.

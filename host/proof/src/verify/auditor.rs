@@ -5,7 +5,6 @@ use std::io::{self, Read as _};
 use inquisitor_ledger::VerifierKey;
 use inquisitor_report::appendix::Attached;
 
-use crate::archive::MAX_BUNDLE_BYTES;
 use crate::timestamp::Certificates;
 
 /// What an auditor holds and trusts, beside the bundle.
@@ -21,10 +20,10 @@ pub struct Auditor<'a> {
 }
 
 impl Auditor<'_> {
-    /// The SHA-256 of a report. A bundle that is attached to it does not count.
-    pub fn digest_of(file: &[u8]) -> String {
+    /// The SHA-256 of a report. A bundle of up to `limit` bytes that is attached to it does not count.
+    pub fn digest_of(file: &[u8], limit: u64) -> String {
         let bare = Attached::find(file).and_then(|mut attached| {
-            io::copy(&mut attached.bundle.by_ref().take(MAX_BUNDLE_BYTES), &mut io::sink()).ok()?;
+            io::copy(&mut attached.bundle.by_ref().take(limit), &mut io::sink()).ok()?;
             attached.is_all().then_some(attached.report)
         });
         inquisitor_manifest::digest(bare.unwrap_or(file))

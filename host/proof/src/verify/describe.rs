@@ -1,4 +1,4 @@
-//! Says what was asked, and how the values came about. Each line is made here from checked data, and none is copied from the signer.
+//! Says what was asked, and how the values came about.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
@@ -50,7 +50,17 @@ pub(super) fn values(
     let belief = finding.belief.iter().map(|belief| {
         format!("Was the state `{}` throughout, as manifest.yaml defines it?", belief.asserted)
     });
-    let question = finding.requirements.iter().map(|asked| requirement(plan, asked, &times)).chain(belief);
+    let formulas = plan
+        .derived
+        .iter()
+        .filter(|one| finding.requirements.iter().all(|asked| asked.quantity != one.quantity));
+    let formulas = formulas.map(|one| format!("What is {} = {}?", one.quantity, one.expression));
+    let question = finding
+        .requirements
+        .iter()
+        .map(|asked| requirement(plan, asked, &times))
+        .chain(formulas)
+        .chain(belief);
     [
         question.collect(),
         ranges(observed),

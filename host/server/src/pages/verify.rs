@@ -84,7 +84,7 @@ fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'stati
                 continue;
             }
         }
-        held.reports.push((name.clone(), Auditor::digest_of(bytes)));
+        held.reports.push((name.clone(), Auditor::digest_of(bytes, limit)));
     }
     Ok((bundle.map_err(Problem::bad_request)?, held))
 }

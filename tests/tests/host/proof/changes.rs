@@ -76,6 +76,12 @@ fn released_bundles_of_a_check_a_consensus_and_a_period_still_agree() {
 }
 
 #[test]
+fn a_released_pdf_with_the_bundle_of_a_committed_period_still_agrees() {
+    let proved = assert_agrees(&fixture("bundles/committed-period.pdf"))["proved"].to_string();
+    assert!(proved.contains("This PDF is") && proved.contains("The ledger committed"), "{proved}");
+}
+
+#[test]
 fn each_changed_member_is_named_also_if_all_unsigned_digests_are_recomputed() {
     let whole = released();
     for seed in 0..count("INQUISITOR_TEST_CHANGES", 1) {
