@@ -17,9 +17,11 @@ def test_dropped_logger_files_lead_to_a_verdict_and_a_report(page):
     check(page)
     expect(page.locator("#answer")).to_contain_text("Out of limits")
     expect(page.locator(".headline").first).to_contain_text("logger-b")
-    with page.expect_download() as download:
-        page.get_by_role("link", name="PDF").click()
-    assert download.value.path().read_bytes().startswith(b"%PDF-")
+    for name, has_proof in [("Compliance report (PDF)", False), ("With proof (PDF)", True)]:
+        with page.expect_download() as download:
+            page.get_by_role("link", name=name).click()
+        pdf = download.value.path().read_bytes()
+        assert pdf.startswith(b"%PDF-") and (b"(bundle.tar)" in pdf) == has_proof
 
 
 def test_a_question_about_a_file_is_answered_by_a_button(page):

@@ -54,11 +54,11 @@ async fn the_last_finding_has_a_round_that_was_being_committed_at_the_end() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rounds_with_few_readings_reach_the_ledger_every_ten_minutes() {
+async fn rounds_with_few_readings_reach_the_ledger_every_twenty_minutes() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 1min", "");
-    drive_for(&engine, 35 * 60, |drive| drive.hand_back.cancel()).await;
+    drive_for(&engine, 65 * 60, |drive| drive.hand_back.cancel()).await;
     assert_eq!(journal.count("close"), 1 + 3);
 }
 

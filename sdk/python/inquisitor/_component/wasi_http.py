@@ -3,6 +3,7 @@
 import io
 import re
 import urllib.request
+from contextlib import suppress
 from email.message import Message
 from http.client import responses
 from typing import Any
@@ -63,7 +64,9 @@ def exchange(request: urllib.request.Request) -> addinfourl:
     asked.set_path_with_query(request.selector or "/")
     body = asked.body()
     with outgoing_handler.handle(asked, options(request.timeout)) as answering:
-        write(body, request.data)
+        # The answer tells better why the server took no body.
+        with suppress(Err):
+            write(body, request.data)
         with answering.subscribe() as answered:
             answered.block()
         answer = unwrap(unwrap(answering.get()))
