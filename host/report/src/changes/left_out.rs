@@ -1,15 +1,11 @@
 //! Rows and readings that the answer does not rest on.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
 
-use inquisitor_findings::answer::Scale;
-use inquisitor_findings::finding::{Finding, has_times};
+use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, counted_as};
-use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Requirement;
 
 use super::plugins::parameters_in_words;
 use super::runs::{Extremes, runs};
@@ -76,78 +72,5 @@ pub(super) fn uncounted(plan: &Plan, observed: &[Observed]) -> Vec<(String, Stri
         .keys()
         .filter(|id| !heard.contains(id.as_str()))
         .map(|id| (id.clone(), "no reading went into the answer".to_owned()))
-        .collect()
-}
-
-/// Readings for which no limit holds. A further quantity of a judged instrument, such as its battery, is not listed.
-pub(super) fn unjudged(
-    plan: &Plan,
-    finding: &Finding,
-    numbers: &Numbers<'_>,
-    times: &Times,
-) -> Vec<(String, String)> {
-    let (limited, mut lines) =
-        (BTreeSet::from_iter(plan.requirements.iter().map(|asked| asked.quantity.as_str())), Vec::new());
-    if limited.is_empty() {
-        return lines;
-    }
-    let judged: BTreeSet<&str> =
-        runs(numbers.observed()).filter(|run| limited.contains(run.of[1])).map(|run| run.of[0]).collect();
-    for (quantity, unit) in numbers.quantities() {
-        let (is_limited, mut periods, mut parts) =
-            (limited.contains(quantity), BTreeMap::new(), BTreeMap::new());
-        for one in numbers.of(quantity).filter(|one| is_limited || !judged.contains(one.instrument)) {
-            let own = periods
-                .entry(one.instrument)
-                .or_insert_with(|| judged_times(plan, one.instrument, is_limited.then_some(quantity)));
-            if !own.iter().any(|period| period.contains(&one.time)) {
-                let place = (own.is_empty(), own.iter().filter(|period| *period.start() <= one.time).count());
-                let (ids, found, span) = parts.entry(place).or_insert((
-                    BTreeSet::new(),
-                    Extremes::default(),
-                    (one.time, one.time),
-                ));
-                ids.insert(one.instrument);
-                found.add(one.value);
-                *span = (one.time.min(span.0), one.time.max(span.1));
-            }
-        }
-        let scale = finding
-            .requirements
-            .iter()
-            .find(|asked| asked.quantity == quantity && asked.unit == unit)
-            .map(Scale::of);
-        for (ids, found, (first, last)) in parts.into_values() {
-            let values = scale.as_ref().zip(found.range).map_or_else(
-                || found.in_words(unit),
-                |(scale, (least, greatest))| scale.range(least, greatest),
-            );
-            let when = ids
-                .iter()
-                .all(|id| has_times(&finding.requirements, id))
-                .then(|| format!(", {}", times.span(first, last)));
-            let text = format!(
-                "no limit was applied to {} of {quantity}: {values}{}",
-                counted(found.count, "reading"),
-                when.unwrap_or_default()
-            );
-            lines.push((Vec::from_iter(ids).join(", "), text));
-        }
-    }
-    lines
-}
-
-/// When limits hold for a quantity of an instrument. One without limits of its own may go into a formula that has some.
-fn judged_times(plan: &Plan, id: &str, limited: Option<&str>) -> Vec<RangeInclusive<i64>> {
-    let holds = |asked: &&Requirement| {
-        limited.map_or_else(
-            || plan.derived.iter().any(|derived| derived.quantity == asked.quantity),
-            |quantity| quantity == asked.quantity,
-        ) && (asked.instruments.is_empty() || asked.instruments.iter().any(|one| one == id))
-    };
-    plan.requirements
-        .iter()
-        .filter(holds)
-        .map(|asked| asked.from.unwrap_or(i64::MIN)..=asked.until.unwrap_or(i64::MAX))
         .collect()
 }

@@ -3,6 +3,7 @@
 mod left_out;
 mod plugins;
 mod runs;
+mod unjudged;
 mod values;
 
 use inquisitor_findings::finding::Finding;
@@ -32,7 +33,7 @@ pub fn changes(
             left_out::excluded(finding),
             left_out::lost(finding),
             left_out::uncounted(plan, observed),
-            left_out::unjudged(plan, finding, numbers, times),
+            unjudged::readings(plan, finding, numbers, times),
         ]
         .concat(),
     )

@@ -36,15 +36,9 @@ impl Report<'_, '_> {
             sentences.push("Nothing was required of the results. They are what was measured.".to_owned());
         }
         self.blocks.push(Block::Answer { verdict: finding.verdict, headlines, sentences });
-        let is_among_changes = |remark: &str| remark.contains(" outside the period and ");
         // A remark may devalue the answer, so it stands beside it.
-        let remarks: Vec<String> = finding
-            .remarks
-            .iter()
-            .take(MAX_ANSWERS)
-            .filter(|one| !is_among_changes(one))
-            .map(|one| self.sentence(one))
-            .collect();
+        let remarks: Vec<String> =
+            finding.remarks.iter().take(MAX_ANSWERS).map(|one| self.sentence(one)).collect();
         if !remarks.is_empty() {
             self.blocks.push(Block::List(remarks));
         }

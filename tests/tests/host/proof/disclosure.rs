@@ -67,6 +67,13 @@ fn each_way_to_hide_an_excursion_is_named_with_its_figures() {
         ("/requirements/0", json!({ "until": "2026-03-02T10:05:00Z" })),
         (
             "",
+            json!({ "requirements": [
+                { "id": "cold", "quantity": "temperature", "unit": "Cel", "max": 8, "until": "2026-03-02T10:05:00Z" },
+                { "id": "wide", "quantity": "temperature", "unit": "Cel", "max": 80 },
+            ] }),
+        ),
+        (
+            "",
             json!({ "falsification": { "axioms": [{ "quantity": "temperature", "unit": "Cel", "max": 9 }] } }),
         ),
     ];

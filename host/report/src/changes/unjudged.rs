@@ -1,0 +1,117 @@
+//! Readings to which a requirement was not applied.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use inquisitor_findings::answer::Scale;
+use inquisitor_findings::finding::{Finding, has_times};
+use inquisitor_findings::format::counted;
+use inquisitor_findings::numbers::Numbers;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Requirement;
+
+use super::runs::{Extremes, runs};
+use crate::Times;
+
+/// A further quantity of a judged instrument, such as its battery, is not listed.
+pub(super) fn readings(
+    plan: &Plan,
+    finding: &Finding,
+    numbers: &Numbers<'_>,
+    times: &Times,
+) -> Vec<(String, String)> {
+    let (limited, mut lines) =
+        (BTreeSet::from_iter(plan.requirements.iter().map(|asked| asked.quantity.as_str())), Vec::new());
+    if limited.is_empty() {
+        return lines;
+    }
+    let judged: BTreeSet<&str> =
+        runs(numbers.observed()).filter(|run| limited.contains(run.of[1])).map(|run| run.of[0]).collect();
+    for (quantity, unit) in numbers.quantities() {
+        let (is_limited, mut periods, mut parts) =
+            (limited.contains(quantity), BTreeMap::new(), BTreeMap::new());
+        for one in numbers.of(quantity).filter(|one| is_limited || !judged.contains(one.instrument)) {
+            let own = periods
+                .entry(one.instrument)
+                .or_insert_with(|| judged_times(plan, one.instrument, is_limited.then_some(quantity)));
+            for place in places(own, one.time) {
+                let (ids, found, span) = parts.entry(place).or_insert((
+                    BTreeSet::new(),
+                    Extremes::default(),
+                    (one.time, one.time),
+                ));
+                ids.insert(one.instrument);
+                found.add(one.value);
+                *span = (one.time.min(span.0), one.time.max(span.1));
+            }
+        }
+        let scale = finding
+            .requirements
+            .iter()
+            .find(|asked| asked.quantity == quantity && asked.unit == unit)
+            .map(Scale::of);
+        for (place, (ids, found, (first, last))) in parts {
+            let values = scale.as_ref().zip(found.range).map_or_else(
+                || found.in_words(unit),
+                |(scale, (least, greatest))| scale.range(least, greatest),
+            );
+            let when = ids
+                .iter()
+                .all(|id| has_times(&finding.requirements, id))
+                .then(|| format!(", {}", times.span(first, last)));
+            let subject = match place {
+                Place::Outside { requirement, .. } => format!("the requirement {requirement} was not"),
+                Place::OutsideAll { .. } | Place::Unlimited => "no limit was".to_owned(),
+            };
+            let text = format!(
+                "{subject} applied to {} of {quantity}: {values}{}",
+                counted(found.count, "reading"),
+                when.unwrap_or_default()
+            );
+            lines.push((Vec::from_iter(ids).join(", "), text));
+        }
+    }
+    lines
+}
+
+/// The id of a requirement, and when it holds.
+type Period<'p> = (&'p str, RangeInclusive<i64>);
+
+/// Where a reading lies. The readings of one place share a line.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Place<'p> {
+    /// In no period, after this many have ended.
+    OutsideAll { ended: usize },
+    /// Outside one period. The requirements that hold there may have wider limits.
+    Outside { requirement: &'p str, has_ended: bool },
+    /// No requirement holds at any time.
+    Unlimited,
+}
+
+/// Empty if every requirement holds at this time.
+fn places<'p>(periods: &[Period<'p>], time: i64) -> Vec<Place<'p>> {
+    let missed = periods.iter().filter(|(_, period)| !period.contains(&time));
+    let missed = missed.map(|(requirement, period)| (*requirement, *period.end() < time));
+    if periods.is_empty() {
+        vec![Place::Unlimited]
+    } else if missed.clone().count() == periods.len() {
+        vec![Place::OutsideAll { ended: missed.filter(|(_, has_ended)| *has_ended).count() }]
+    } else {
+        missed.map(|(requirement, has_ended)| Place::Outside { requirement, has_ended }).collect()
+    }
+}
+
+/// When limits hold for a quantity of an instrument. One without limits of its own may go into a formula that has some.
+fn judged_times<'p>(plan: &'p Plan, id: &str, limited: Option<&str>) -> Vec<Period<'p>> {
+    let holds = |asked: &&Requirement| {
+        limited.map_or_else(
+            || plan.derived.iter().any(|derived| derived.quantity == asked.quantity),
+            |quantity| quantity == asked.quantity,
+        ) && (asked.instruments.is_empty() || asked.instruments.iter().any(|one| one == id))
+    };
+    plan.requirements
+        .iter()
+        .filter(holds)
+        .map(|asked| (asked.id.as_str(), asked.from.unwrap_or(i64::MIN)..=asked.until.unwrap_or(i64::MAX)))
+        .collect()
+}
