@@ -335,6 +335,9 @@ impl LocalExecutor {
         let timeout = attempt_timeout(inquiry, &limits);
         self.wait_for_breaker(instrument, &of, timeout).await?;
 
+        let secrets =
+            || self.requests.secrets.redactor(&self.host().egress.resolver(&inquiry.bounds), inquiry);
+
         // Fetch before taking a slot, because a server may be slow.
         let mut opening = None;
         if let Some(source) = inquiry.plan.source_of(instrument) {
@@ -347,9 +350,11 @@ impl LocalExecutor {
                 timeout,
                 convert_timeout: limits.wall,
             };
-            opening = Some(self.fetch(request, attempt.crashes).await.map_err(|error| {
-                progress.failed(error, &self.requests.secrets.redactor(&self.host().egress, inquiry))
-            })?);
+            opening = Some(
+                self.fetch(request, attempt.crashes)
+                    .await
+                    .map_err(|error| progress.failed(error, &secrets()))?,
+            );
         }
         let _turn = self.sandbox.turn(attempt, timeout).await?;
         // The leader does not count attempts that take turns.
@@ -359,9 +364,8 @@ impl LocalExecutor {
         };
         let _slot = self.call_slots.wait((!is_counted).then_some(&of.tenant), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
-        let prepared = prepared.map_err(|_| timed_out(timeout))?.map_err(|error| {
-            progress.failed(error, &self.requests.secrets.redactor(&self.host().egress, inquiry))
-        })?;
+        let prepared =
+            prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error, &secrets()))?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
 
         // Load the plugin before taking memory for the call, because compiling takes memory too.
@@ -380,6 +384,8 @@ impl LocalExecutor {
         }
         if let (Ok(observation), Some(data)) = (&report.result, &prepared.data) {
             progress.files = self.sources.files_read(inquiry, data, observation).await;
+        }
+        if !prepared.redactor.is_empty() {
             progress
                 .files
                 .retain(|read| serde_json::to_vec(read).is_ok_and(|json| !prepared.redactor.is_in(&json)));

@@ -5,8 +5,8 @@ use std::num::NonZero;
 use std::sync::Arc;
 
 use inquisitor_journal::{Inquiry, InquiryId};
-use inquisitor_net::Egress;
 use inquisitor_net::redact::Redactor;
+use inquisitor_net::secrets::Resolver;
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -20,9 +20,9 @@ impl NamedSecrets {
         Self(Mutex::new(LruCache::new(MAX_INQUIRIES)))
     }
 
-    pub(crate) fn redactor(&self, egress: &Egress, inquiry: &Inquiry) -> Redactor {
+    pub(crate) fn redactor(&self, resolver: &Resolver<'_>, inquiry: &Inquiry) -> Redactor {
         let names =
             self.0.lock().get_or_insert(inquiry.id.clone(), || inquiry.plan.secret_names().into()).clone();
-        egress.resolver(&inquiry.bounds).redactor_for(names.iter())
+        resolver.redactor_with(names.iter())
     }
 }

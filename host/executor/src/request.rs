@@ -92,7 +92,7 @@ impl RequestBuilder {
         };
         let tls = trust(&capabilities.tls).map_err(invalid("/capabilities/tcp"))?;
         let trust = trust(&capabilities.trust).map_err(invalid("/capabilities/http"))?;
-        let redactor = self.secrets.redactor(&host.egress, inquiry).and(resolver.redactor());
+        let redactor = self.secrets.redactor(&resolver, inquiry);
         let keeps_files = match &data {
             Some(data) => data.can_keep_files(host, inquiry, &redactor).await,
             None => false,

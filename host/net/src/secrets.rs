@@ -73,7 +73,8 @@ pub enum ResolveError {
 pub struct Resolver<'a> {
     secrets: &'a dyn Secrets,
     bounds: &'a Bounds,
-    used: Vec<String>,
+    /// The name and the value of each reference so far.
+    used: Vec<(String, String)>,
 }
 
 impl<'a> Resolver<'a> {
@@ -83,14 +84,17 @@ impl<'a> Resolver<'a> {
 
     /// A redactor for the secrets that were looked up so far.
     pub fn redactor(&self) -> Redactor {
-        Redactor::new(self.used.iter().cloned())
+        self.redactor_with([])
     }
 
-    /// A redactor for those of these secrets that are allowed and set.
-    pub fn redactor_for<'n>(&self, names: impl IntoIterator<Item = &'n String>) -> Redactor {
-        Redactor::new(
-            names.into_iter().filter_map(|name| Self::new(self.secrets, self.bounds).get(name).ok()),
-        )
+    /// Like [`Self::redactor`], and also for those of these secrets that are allowed and set.
+    pub fn redactor_with<'n>(&self, names: impl IntoIterator<Item = &'n String>) -> Redactor {
+        let others = names.into_iter().filter(|name| self.used.iter().all(|(used, _)| used != *name));
+        Redactor::new(self.values_from(0).chain(others.filter_map(|name| self.look_up(name).ok())))
+    }
+
+    fn values_from(&self, first: usize) -> impl Iterator<Item = String> {
+        self.used[first..].iter().map(|(_, value)| value.clone())
     }
 
     /// Takes over the secrets that another resolver looked up.
@@ -137,7 +141,7 @@ impl<'a> Resolver<'a> {
         let before = self.used.len();
         let resolved: Result<Vec<_>, ResolveError> =
             added.headers.iter().map(|(name, value)| Ok((name.clone(), self.text(value)?))).collect();
-        Ok(HostHeaders::new(added.to.clone(), resolved?, Redactor::new(self.used[before..].iter().cloned()))?)
+        Ok(HostHeaders::new(added.to.clone(), resolved?, Redactor::new(self.values_from(before)))?)
     }
 
     /// The TLS settings for one authority, with the secret of the host's identity.
@@ -153,16 +157,19 @@ impl<'a> Resolver<'a> {
         if self.used.len() >= MAX_REFERENCES {
             return Err(ResolveError::TooMany);
         }
+        let secret = self.look_up(name)?;
+        self.used.push((name.to_owned(), secret.clone()));
+        Ok(secret)
+    }
+
+    fn look_up(&self, name: &str) -> Result<String, ResolveError> {
         if self.bounds.secrets.as_ref().is_some_and(|allowed| !allowed.contains(name)) {
             return Err(ResolveError::NotInPolicy {
                 tenant: self.bounds.tenant.clone(),
                 name: name.to_owned(),
             });
         }
-        let secret =
-            self.bounds.saved_secrets.0.get(name).cloned().map_or_else(|| self.secrets.get(name), Ok)?;
-        self.used.push(secret.clone());
-        Ok(secret)
+        self.bounds.saved_secrets.0.get(name).cloned().map_or_else(|| self.secrets.get(name), Ok)
     }
 }
 
@@ -210,7 +217,7 @@ mod tests {
         let refused = resolver.text("${THEIRS}").unwrap_err().to_string();
         assert_eq!(refused, "the policy of the tenant `acme` does not allow the secret `THEIRS`");
         assert_eq!(resolver.text("${UNSET}"), Err(ResolveError::NotSet("UNSET".into())));
-        assert_eq!(resolver.used, ["value of OURS"]);
+        assert_eq!(Vec::from_iter(resolver.values_from(0)), ["value of OURS"]);
         let everything = Bounds::of_host();
         assert_eq!(Resolver::new(&Host, &everything).text("${THEIRS}"), Ok("value of THEIRS".into()));
     }
