@@ -54,7 +54,9 @@ impl DataFile {
     async fn is_free_of(&self, host: &Host, inquiry: &Inquiry, secrets: Redactor) -> bool {
         let content = match (&self.blob, &self.original) {
             (Some(blob), _) => host.store.blob(blob).await.ok().map(without_tenant),
-            (None, Some(original)) => original.content(host, inquiry).await.map(Bytes::from),
+            (None, Some(original)) => {
+                original.read(host, inquiry, Vec::new()).await.map(|(_, all)| all.into())
+            }
             (None, None) => None,
         };
         let search = move || content.is_some_and(|content| !content.contains(&0) && !secrets.is_in(&content));
@@ -155,7 +157,7 @@ impl Data {
             if let Some(original) =
                 file.original.as_ref().filter(|_| !inquiry.plan.reporting.artifacts.is_empty())
             {
-                read.sha256 = original.digest(host, inquiry).await;
+                read.sha256 = original.read(host, inquiry, std::io::sink()).await.map(|(digest, _)| digest);
             }
             reads.push(read);
         }

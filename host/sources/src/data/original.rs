@@ -1,8 +1,8 @@
-//! Reads a file of the host once more after a step: for its SHA-256, and for the copy that a replay needs. A file that came with a
-//! submission has both in the plan.
+//! Reads a file of the host once more: to search it for secrets before a step, and for its SHA-256 and its copy after the step.
+//! Nothing is kept between these passes, so that no file takes memory while the instrument runs.
 //!
-//! A reader may unpack a file or seek in it, so this takes a pass of its own. The file's version is noted before the step reads
-//! it, and compared after this pass. If the versions are equal, these are the bytes that the step read.
+//! A reader may unpack a file or seek in it, so its own pass cannot serve. The file's version is noted before the step reads
+//! it, and compared after each pass. If the versions are equal, these are the bytes that the step read.
 
 use std::fs::File;
 use std::io::{self, Read as _, Write};
@@ -57,18 +57,16 @@ impl Original {
         self.version.bytes
     }
 
-    /// `None` if the file has changed since it was opened.
-    pub(super) async fn digest(&self, host: &Host, inquiry: &Inquiry) -> Option<String> {
+    /// Writes the content to `output`, and returns that with the digest. `None` if the file has changed since it was opened.
+    pub(super) async fn read<W: Write + Send + 'static>(
+        &self,
+        host: &Host,
+        inquiry: &Inquiry,
+        mut output: W,
+    ) -> Option<(String, W)> {
         let (file, version) = (host.open_file(inquiry, &self.path, None).ok()?, self.version);
-        host.threads.spawn_blocking(move || digest(&file, version, &mut io::sink())).await.ok()?
-    }
-
-    /// `None` if the file has changed since it was opened.
-    pub(super) async fn content(&self, host: &Host, inquiry: &Inquiry) -> Option<Vec<u8>> {
-        let (file, version, mut content) =
-            (host.open_file(inquiry, &self.path, None).ok()?, self.version, Vec::new());
         host.threads
-            .spawn_blocking(move || digest(&file, version, &mut content).map(|_| content))
+            .spawn_blocking(move || Some((digest(&file, version, &mut output)?, output)))
             .await
             .ok()?
     }
@@ -80,12 +78,9 @@ impl Original {
         inquiry: &Inquiry,
         prefix: Vec<u8>,
     ) -> Option<(String, Vec<u8>)> {
-        let (file, version) = (host.open_file(inquiry, &self.path, None).ok()?, self.version);
-        let copy = move || {
-            let mut compressed = zstd::Encoder::new(prefix, COMPRESSION_LEVEL).ok()?;
-            Some((digest(&file, version, &mut compressed)?, compressed.finish().ok()?))
-        };
-        host.threads.spawn_blocking(copy).await.ok()?
+        let (digest, compressed) =
+            self.read(host, inquiry, zstd::Encoder::new(prefix, COMPRESSION_LEVEL).ok()?).await?;
+        Some((digest, compressed.finish().ok()?))
     }
 }
 
