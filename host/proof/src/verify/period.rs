@@ -81,8 +81,8 @@ fn replaced(
     for (began, id, submitted) in &entries.earlier {
         let path = layout::earlier_plan(id);
         let plan = audit
-            .has(&path)
-            .then(|| parse(&path, &audit.pinned(&path, &submitted.said.plan, &submitted.member)?));
+            .pinned_if_there(&path, &submitted.said.plan, &submitted.member)
+            .map(|plan| parse(&path, &plan));
         plans.insert(0, plan.transpose()?.map(|plan| Replaced { plan, until }));
         edits.insert(0, redraw::Edit { predecessor: id.clone(), at: until });
         until = *began;
@@ -96,10 +96,6 @@ fn replaced(
 /// The readings of a period; `None` if retention had removed them before the export.
 fn archive(audit: &mut Audit, digest: &str, named_by: &str) -> Result<Option<Archive>> {
     let path = layout::readings(digest);
-    if !audit.has(&path) {
-        return Ok(None);
-    }
-    Archive::decode(&audit.pinned(&path, digest, named_by)?, None)
-        .map(Some)
-        .map_err(|error| unreadable(&path, error))
+    let archive = audit.pinned_if_there(&path, digest, named_by).map(|bytes| Archive::decode(&bytes, None));
+    archive.transpose().map_err(|error| unreadable(&path, error))
 }
