@@ -22,6 +22,7 @@ mod secret;
 mod settings;
 mod shipped;
 mod table;
+mod transport;
 
 use std::process::ExitCode;
 

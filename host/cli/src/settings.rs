@@ -38,7 +38,8 @@ pub(crate) struct Settings {
     pub(crate) own_name: Vec<String>,
     pub(crate) allow_origin: Vec<Origin>,
     pub(crate) external_url: Option<String>,
-    pub(crate) timestamp_url: Option<String>,
+    /// It may contain a login.
+    pub(crate) timestamp_url: Option<Secret>,
     pub(crate) manifest_dir: Option<PathBuf>,
     pub(crate) substrate_dir: Option<PathBuf>,
     pub(crate) raft_node_id: Option<String>,
@@ -196,6 +197,14 @@ pub(crate) fn default_data_dir() -> anyhow::Result<PathBuf> {
     let folders =
         etcetera::choose_base_strategy().context("there is no folder for data; name one with --data-dir")?;
     Ok(folders.data_dir().join("inquisitor"))
+}
+
+/// The value of an option that takes an HTTP or HTTPS URL.
+pub(crate) fn web_address(option: &str, text: &str) -> anyhow::Result<reqwest::Url> {
+    let url = reqwest::Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
+    url.with_context(|| {
+        format!("{option} is not an HTTP or HTTPS URL; write it as `https://host.example.com`")
+    })
 }
 
 #[cfg(test)]

@@ -12,9 +12,13 @@ use inquisitor_resources::threads::Threads;
 
 use crate::gate::Gate;
 use crate::grants::Grants;
-use crate::http::{Body, Connection, HttpError, Timeouts, send};
+use crate::http::{Body, Connection, Destination, Exchange, HttpError, Timeouts, Transport, send};
 use crate::networks::{Networks, named};
 use crate::secrets::{ResolveError, Resolver, Secrets};
+use crate::trust::Trust;
+
+/// The timeout of each part of a request through [`Guarded`].
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The host's way out to the network. Clones share the same rules and secrets.
 #[derive(Clone)]
@@ -100,6 +104,30 @@ impl Egress {
             sent.map_err(|error| Failure::Host { message: error.to_string() })?.map_err(failure)?;
         let (head, body) = answer.into_parts();
         Ok(Answer { head: Response::from_parts(head, ()), body, _connection: connection })
+    }
+}
+
+/// The transport of a host, which applies its address rules and these bounds.
+pub struct Guarded<'a>(pub &'a Egress, pub &'a Bounds);
+
+impl Transport for Guarded<'_> {
+    fn send(&self, to: Destination, request: Request<Bytes>, limit: usize) -> Exchange<'_> {
+        let Self(egress, bounds) = self;
+        Box::pin(async move {
+            let mut grants = egress.grants_within(bounds, to.authority.clone());
+            if let Some(pem) = to.certificates {
+                grants.trust.push(Trust::new(to.authority, &pem, None).map_err(|error| error.to_string())?);
+            }
+            let mut answer =
+                egress.send(grants, request, TIMEOUT).await.map_err(|error| error.to_string())?;
+            let mut body = Vec::new();
+            while body.len() <= limit
+                && let Some(next) = answer.next().await.map_err(|error| error.to_string())?
+            {
+                body.extend_from_slice(&next);
+            }
+            Ok(answer.head.map(|()| body))
+        })
     }
 }
 

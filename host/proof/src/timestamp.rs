@@ -2,22 +2,26 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use http::header::{AUTHORIZATION, CONTENT_TYPE};
+use http::{Method, Request};
+use inquisitor_net::http::{Destination, Transport, authority, basic};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
+use percent_encoding::percent_decode_str;
 use ring::digest::{SHA256, SHA384, SHA512, digest};
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, UnixTime};
+use url::Url;
 use webpki::{ALL_VERIFICATION_ALGS, EndEntityCert, KeyUsage};
 use yasna::models::ObjectIdentifier;
 
 /// The media type of a request.
-pub const QUERY: &str = "application/timestamp-query";
+const QUERY: &str = "application/timestamp-query";
 /// The largest answer. A usual one has a few certificates.
 pub const MAX_ANSWER: usize = 64 << 10;
 /// How long an authority may take.
-pub const TIMEOUT: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 const SHA_256: [u64; 9] = [2, 16, 840, 1, 101, 3, 4, 2, 1];
 /// The contents of the object identifiers id-kp-timeStamping, id-messageDigest and id-ct-TSTInfo.
@@ -27,10 +31,37 @@ const TST_INFO: &[u8] = b"\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x04";
 const SEQUENCE: u8 = 0x30;
 const SET: u8 = 0x31;
 
-/// The way to a time-stamping authority.
-pub trait Authority: Sync {
+/// A time-stamping authority.
+pub struct Authority<'a> {
+    /// Its address, which may contain a login.
+    pub url: Url,
+    /// The way to it.
+    pub transport: &'a dyn Transport,
+}
+
+impl Authority<'_> {
     /// Posts a request, and returns the body of a successful answer.
-    fn ask(&self, query: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>>;
+    async fn ask(&self, query: Vec<u8>) -> Result<Vec<u8>, String> {
+        let (mut url, mut request) =
+            (self.url.clone(), Request::builder().method(Method::POST).header(CONTENT_TYPE, QUERY));
+        if !url.username().is_empty() {
+            let [user, password] = [url.username(), url.password().unwrap_or_default()]
+                .map(|part| percent_decode_str(part).decode_utf8_lossy());
+            request = request.header(AUTHORIZATION, basic(&user, &password));
+        }
+        // An error message may repeat the address.
+        let _ = (url.set_username(""), url.set_password(None));
+        let request = request.uri(url.as_str()).body(query.into()).map_err(|error| error.to_string())?;
+        let to = Destination { authority: authority(&url), certificates: None };
+        let answer = tokio::time::timeout(TIMEOUT, self.transport.send(to, request, MAX_ANSWER)).await;
+        let answer =
+            answer.map_err(|_| format!("it did not answer within {} seconds", TIMEOUT.as_secs()))??;
+        match answer.status() {
+            status if !status.is_success() => Err(format!("it answered {status}")),
+            _ if answer.body().len() > MAX_ANSWER => Err(format!("it sent more than {MAX_ANSWER} bytes")),
+            _ => Ok(answer.into_body()),
+        }
+    }
 }
 
 /// The certificates that an auditor trusts: the authority's own, or one that it leads to.
@@ -47,7 +78,7 @@ impl Certificates {
 }
 
 /// The answer of the authority about these bytes. It needs no nonce, because an earlier stamp of the same bytes proves more.
-pub(crate) async fn obtain(authority: &dyn Authority, bytes: &[u8]) -> Result<Vec<u8>, String> {
+pub(crate) async fn obtain(authority: &Authority<'_>, bytes: &[u8]) -> Result<Vec<u8>, String> {
     let (version, wants_certificate) = (1_u32, true);
     let imprint = ((ObjectIdentifier::from_slice(&SHA_256), ()), digest(&SHA256, bytes).as_ref().to_vec());
     let query = yasna::encode_der(&(version, imprint, wants_certificate));

@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use futures::future::BoxFuture;
 use http::header::{
     ACCEPT, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, LOCATION, USER_AGENT, WWW_AUTHENTICATE,
 };
 use http::{HeaderName, Method, Request, Response, StatusCode};
 use inquisitor_journal::text::escape;
+use inquisitor_net::http::{Destination, Transport, authority};
 use serde_json::Value;
 use url::{Url, form_urlencoded};
 
 use crate::error::{Error, Result};
-use crate::login::Login;
-use crate::reference::{Reference, authority, is_digest, is_loopback};
+use crate::login::{Login, certificates};
+use crate::reference::{Reference, is_digest, is_loopback};
 
 pub(crate) const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
 const ACCEPTED: &str = "application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json, \
@@ -22,17 +22,6 @@ const ACCEPTED: &str = "application/vnd.oci.image.manifest.v1+json, application/
 /// The bytes of any answer that is not a component.
 pub(crate) const MAX_DOCUMENT: usize = 1 << 20;
 const MAX_REDIRECTS: usize = 5;
-
-/// Sends HTTP requests, and follows no redirect.
-pub trait Transport: Sync {
-    /// Sends a request to `authority`, which is `host:port`. It stops reading the body once that has more than `limit` bytes.
-    fn send(
-        &self,
-        authority: String,
-        request: Request<Bytes>,
-        limit: usize,
-    ) -> BoxFuture<'_, std::result::Result<Response<Vec<u8>>, String>>;
-}
 
 /// The way to the repository of a reference.
 pub struct Client<'t> {
@@ -101,7 +90,8 @@ impl<'t> Client<'t> {
         }
         let request =
             request.body(body.unwrap_or_default().1).map_err(|error| Error::Registry(error.to_string()))?;
-        match self.transport.send(server.clone(), request, limit).await {
+        let to = Destination { authority: server.clone(), certificates: certificates(&server).await };
+        match self.transport.send(to, request, limit).await {
             Ok(response) if response.body().len() > limit => {
                 Err(Error::Content(format!("{server} sent more than {limit} bytes")))
             }
@@ -227,23 +217,20 @@ impl<'t> Client<'t> {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_net::http::Exchange;
+
     use super::*;
 
     /// A registry as the large ones are: tokens come from a second server, and blobs from a third.
     struct Hosted(&'static str);
 
     impl Transport for Hosted {
-        fn send(
-            &self,
-            server: String,
-            request: Request<Bytes>,
-            _: usize,
-        ) -> BoxFuture<'_, std::result::Result<Response<Vec<u8>>, String>> {
+        fn send(&self, to: Destination, request: Request<Bytes>, _: usize) -> Exchange<'_> {
             let (login, head) = (
                 request.headers().get(AUTHORIZATION).map(|value| value.to_str().unwrap()),
                 Response::builder(),
             );
-            let (head, body) = match (server.as_str(), login, request.uri().query()) {
+            let (head, body) = match (to.authority.as_str(), login, request.uri().query()) {
                 ("r.example:443", Some("Bearer t"), _) => (head.status(307).header(LOCATION, self.0), ""),
                 ("auth.example:443", Some("Basic YTpi"), Some("service=r&scope=repository%3Ax%3Apull")) => {
                     (head, r#"{"token":"t"}"#)

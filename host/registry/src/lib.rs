@@ -1,6 +1,6 @@
 //! Plugins in OCI registries: the distribution protocol, CNCF's layout for WebAssembly, and cosign's signatures.
 //!
-//! The crate opens no connection. Its caller gives it a [`Transport`], so a host applies its address rules to every redirect.
+//! The crate opens no connection. Its caller gives it a [`Transport`](inquisitor_net::http::Transport), so a host applies its address rules to every redirect.
 //! Nothing that a registry says is believed without a digest or a signature.
 
 mod artifact;
@@ -11,8 +11,8 @@ mod reference;
 mod signature;
 
 pub use self::artifact::{Artifact, Publication};
-pub use self::client::{Client, Transport};
+pub use self::client::Client;
 pub use self::error::Error;
-pub use self::login::{Login, certificates};
+pub use self::login::Login;
 pub use self::reference::Reference;
 pub use self::signature::{PublicKey, signer};

@@ -75,7 +75,7 @@ impl Login {
 
     /// The value of a header for Basic authentication.
     pub fn basic(&self) -> String {
-        format!("Basic {}", BASE64_STANDARD.encode(format!("{}:{}", self.0, self.1)))
+        inquisitor_net::http::basic(&self.0, &self.1)
     }
 
     pub(crate) fn refresh_token(&self) -> Option<&str> {
@@ -99,7 +99,7 @@ fn in_docker_folder(path: &str) -> Option<PathBuf> {
 }
 
 /// The private certificate authority of the server at `host:port`, from `certs.d/SERVER/ca.crt` in Docker's folder.
-pub async fn certificates(authority: &str) -> Option<String> {
+pub(crate) async fn certificates(authority: &str) -> Option<String> {
     tokio::fs::read_to_string(in_docker_folder(&format!(
         "certs.d/{}/ca.crt",
         authority.trim_end_matches(":443")

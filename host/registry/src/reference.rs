@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use inquisitor_net::http::authority;
 use url::{Host, Url};
 
 use crate::error::Error;
@@ -37,10 +38,6 @@ impl Reference {
     pub fn unpinned(&self) -> String {
         Self { digest: None, ..self.clone() }.to_string()
     }
-}
-
-pub(crate) fn authority(url: &Url) -> String {
-    format!("{}:{}", url.host_str().unwrap_or_default(), url.port_or_known_default().unwrap_or_default())
 }
 
 pub(crate) fn is_loopback(url: &Url) -> bool {

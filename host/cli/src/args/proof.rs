@@ -6,6 +6,7 @@ use clap::{Args, ValueHint};
 use inquisitor_ledger::VerifierKey;
 
 use super::ledger::LedgerSource;
+use crate::secret::Secret;
 
 /// Write a finding and all that it rests on into one file, which anybody can verify.
 ///
@@ -39,8 +40,8 @@ pub(crate) struct Export {
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct Stamping {
     /// The RFC 3161 authority that stamps the bundles which this process signs.
-    #[arg(long, value_name = "URL", env = "TIMESTAMP_URL", value_hint = ValueHint::Url)]
-    pub(crate) timestamp_url: Option<String>,
+    #[arg(long, value_name = "URL", env = "TIMESTAMP_URL", hide_env_values = true, value_hint = ValueHint::Url)]
+    pub(crate) timestamp_url: Option<Secret>,
 }
 
 /// Check a bundle without its host and without a network.

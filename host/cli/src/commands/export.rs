@@ -4,12 +4,11 @@ use std::io::BufWriter;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use futures::future::BoxFuture;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Period;
 use inquisitor_proof::Wanted;
-use inquisitor_proof::timestamp::{Authority, QUERY, TIMEOUT};
+use inquisitor_proof::timestamp::Authority;
 use inquisitor_report::printable;
 
 use super::download;
@@ -19,7 +18,8 @@ use crate::args::remote::Remote;
 use crate::client::Client;
 use crate::new_file::NewFile;
 use crate::print;
-use crate::settings::Settings;
+use crate::settings::{Settings, web_address};
+use crate::transport::Direct;
 
 pub(crate) async fn run(settings: &Settings, remote: &Remote, args: &Export) -> anyhow::Result<ExitCode> {
     let file = NewFile::bundle(&args.file)?;
@@ -70,7 +70,7 @@ async fn stored(
         period =
             Some(found.with_context(|| format!("the inquiry has no closed period `{}`", printable(name)))?);
     }
-    to_file(conductor, &args.id, period.as_ref(), authority(&args.stamping, settings), file).await
+    to_file(conductor, &args.id, period.as_ref(), authority(&args.stamping, settings)?, file).await
 }
 
 /// Writes the bundle of an inquiry, or of one of its periods.
@@ -78,11 +78,11 @@ pub(super) async fn to_file(
     conductor: &Conductor,
     id: &str,
     period: Option<&Period>,
-    authority: Option<Direct<'_>>,
+    authority: Option<Authority<'_>>,
     file: NewFile,
 ) -> anyhow::Result<()> {
-    let authority = authority.as_ref().map(|direct| direct as &dyn Authority);
-    let wanted = Wanted { id, period, as_pdf: file.is_pdf(), with_host_files: true, authority };
+    let wanted =
+        Wanted { id, period, as_pdf: file.is_pdf(), with_host_files: true, authority: authority.as_ref() };
     let exported =
         inquisitor_proof::export(conductor, wanted, Box::new(BufWriter::new(file.handle()?))).await;
     exported.context("cannot write the bundle")?;
@@ -91,23 +91,13 @@ pub(super) async fn to_file(
     Ok(())
 }
 
-/// The URL of a time-stamping authority, which is reached from this machine.
-pub(super) struct Direct<'a>(&'a str);
-
-pub(super) fn authority<'a>(stamping: &'a Stamping, settings: &'a Settings) -> Option<Direct<'a>> {
-    stamping.timestamp_url.as_deref().or(settings.timestamp_url.as_deref()).map(Direct)
-}
-
-impl Authority for Direct<'_> {
-    fn ask(&self, query: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>> {
-        let ask = async {
-            let request = reqwest::Client::builder()
-                .timeout(TIMEOUT)
-                .build()?
-                .post(self.0)
-                .header("content-type", QUERY);
-            anyhow::Ok(request.body(query).send().await?.error_for_status()?.bytes().await?.into())
-        };
-        Box::pin(async { ask.await.map_err(|error| format!("{}: {}", self.0, error.root_cause())) })
-    }
+/// The time-stamping authority for bundles that are signed on this machine.
+pub(super) fn authority(
+    stamping: &Stamping,
+    settings: &Settings,
+) -> anyhow::Result<Option<Authority<'static>>> {
+    let Some(url) = stamping.timestamp_url.as_ref().or(settings.timestamp_url.as_ref()) else {
+        return Ok(None);
+    };
+    Ok(Some(Authority { url: web_address("--timestamp-url", url.expose())?, transport: &Direct }))
 }

@@ -81,6 +81,7 @@ pub(super) async fn execute(
     {
         bail!(inquisitor_proof::ExportError::NoPdf);
     }
+    let authority = if bundle.is_some() { export::authority(&args.stamping, settings)? } else { None };
     let kept_in = args.data_dir.as_ref().or(settings.data_dir.as_ref());
     // Otherwise nobody can ever ask for a signature or a recording.
     let is_provable = bundle.is_some() || kept_in.is_some();
@@ -130,15 +131,9 @@ pub(super) async fn execute(
                 print::note(&failures);
             }
             match bundle.filter(|_| shown.is_ok() && driven.inquiry.status.verdict().is_some()) {
-                Some(file) => export::to_file(
-                    &host.conductor,
-                    &driven.inquiry.id,
-                    None,
-                    export::authority(&args.stamping, settings),
-                    file,
-                )
-                .await
-                .and(shown),
+                Some(file) => export::to_file(&host.conductor, &driven.inquiry.id, None, authority, file)
+                    .await
+                    .and(shown),
                 None => shown,
             }
         }

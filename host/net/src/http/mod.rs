@@ -5,9 +5,11 @@ mod keep_alive;
 mod link;
 mod redact;
 mod send;
+mod transport;
 
 pub use self::error::{Body, HttpError};
 pub use self::keep_alive::{KEEP_ALIVE, KeepAlive};
 pub use self::link::RequestBody;
 pub use self::redact::HostRange;
 pub use self::send::{Connection, Timeouts, send};
+pub use self::transport::{Destination, Exchange, Transport, authority, basic};

@@ -41,7 +41,7 @@ pub struct Wanted<'a> {
     /// Whether the reader may have whole files of the host. They may hold more than the inquiry read.
     pub with_host_files: bool,
     /// Stamps the checkpoint.
-    pub authority: Option<&'a dyn Authority>,
+    pub authority: Option<&'a Authority<'a>>,
 }
 
 /// Writes the bundle of an inquiry that has concluded, or of one of its closed periods.

@@ -3,10 +3,9 @@
 use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
 
-use futures::future::BoxFuture;
 use inquisitor_journal::policy::Bounds;
-use inquisitor_net::Egress;
-use inquisitor_proof::timestamp::{Authority, MAX_ANSWER, QUERY, TIMEOUT};
+use inquisitor_net::Guarded;
+use inquisitor_proof::timestamp::Authority;
 use inquisitor_proof::{ArchiveError, ExportError, Wanted};
 
 use super::{inquiries, periods};
@@ -38,15 +37,15 @@ pub(crate) async fn export(
     let failed = |error| problem(ArchiveError::Io(error).into());
     let mut file = tempfile::tempfile().map_err(failed)?;
     let output = BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?));
-    let stamper =
-        app.config.timestamp_url.as_ref().map(|url| Stamper(&app.execution.executor.host().egress, url));
+    let transport = &Guarded(&app.execution.executor.host().egress, &Bounds::of_host());
+    let authority = app.config.timestamp_url.clone().map(|url| Authority { url, transport });
     let wanted = Wanted {
         id,
         period: period.as_ref(),
         as_pdf,
         // Such a key could read all of the file through an inquiry of its own.
         with_host_files: principal.may(Action::InquirySubmit),
-        authority: stamper.as_ref().map(|stamper| stamper as &dyn Authority),
+        authority: authority.as_ref(),
     };
     inquisitor_proof::export(&app.conductor, wanted, Box::new(output)).await.map_err(problem)?;
     file.rewind().map_err(failed)?;
@@ -69,34 +68,6 @@ fn problem(error: ExportError) -> Problem {
         ExportError::Journal(error) => error.into(),
         ExportError::Conductor(error) => error.into(),
         ExportError::Archive(_) | ExportError::Damaged(_) => Problem::internal(&error),
-    }
-}
-
-/// Reaches the operator's time-stamping authority under the host's address rules.
-struct Stamper<'a>(&'a Egress, &'a url::Url);
-
-impl Authority for Stamper<'_> {
-    fn ask(&self, query: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>> {
-        let Self(egress, url) = self;
-        let server = format!(
-            "{}:{}",
-            url.host_str().unwrap_or_default(),
-            url.port_or_known_default().unwrap_or_default()
-        );
-        Box::pin(async move {
-            let request = http::Request::post(url.as_str())
-                .header("content-type", QUERY)
-                .body(query.into())
-                .map_err(|error| error.to_string())?;
-            let mut answer = egress
-                .send(egress.grants_within(&Bounds::of_host(), server), request, TIMEOUT)
-                .await
-                .map_err(|error| error.to_string())?;
-            match answer.head.status() {
-                status if status.is_success() => Ok(answer.beginning(MAX_ANSWER).await),
-                status => Err(format!("it answered {status}")),
-            }
-        })
     }
 }
 

@@ -67,6 +67,7 @@ fn authority(desk: &Desk, key: &str) -> String {
         let mut request = BufReader::new(&*stream);
         let head: Vec<String> =
             request.by_ref().lines().map_while(|line| line.ok().filter(|line| !line.is_empty())).collect();
+        assert!(head.contains(&"authorization: Basic bGFiOnBAc3M=".to_owned()), "{head:?}");
         let length =
             head.iter().find_map(|line| line.to_lowercase().strip_prefix("content-length: ")?.parse().ok());
         std::io::copy(&mut request.take(length.unwrap()), &mut std::fs::File::create(folder.join("query"))?)?;
@@ -80,7 +81,7 @@ fn authority(desk: &Desk, key: &str) -> String {
                 .concat(),
         )
     });
-    format!("http://{address}/")
+    format!("http://lab:p%40ss@{address}/")
 }
 
 #[test]
@@ -116,4 +117,25 @@ fn a_time_stamp_counts_only_with_the_auditors_certificate() {
         desk.fails("inquisitor verify a.tar --timestamp-cert root.pem", "its signature is wrong");
         desk.fails(&format!("rm tsa.key; {CHECK} --bundle c.tar"), "gave no time stamp");
     }
+}
+
+#[test]
+fn an_endless_answer_of_an_authority_is_refused() {
+    let address = device(|stream| {
+        BufReader::new(&*stream).read_line(&mut String::new())?;
+        stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
+        std::io::copy(&mut std::io::repeat(0), stream).map(drop)
+    });
+    desk()
+        .fails(&format!("{CHECK} --bundle a.tar --timestamp-url http://{address}"), "more than 65536 bytes");
+}
+
+#[test]
+fn a_mistyped_authority_is_refused_before_the_run() {
+    let desk = desk();
+    desk.fails(
+        &format!("{CHECK} --bundle a.tar --timestamp-url tsa > answer"),
+        "--timestamp-url is not an HTTP",
+    );
+    desk.ok("test ! -s answer");
 }

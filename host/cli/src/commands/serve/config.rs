@@ -12,7 +12,7 @@ use crate::args::{Global, LogFormat};
 use crate::quantity::{Period, Size};
 use crate::role::HostRole;
 use crate::secret::Secret;
-use crate::settings::{self, Settings};
+use crate::settings::{self, Settings, web_address};
 
 /// Default port of the HTTP API.
 const PORT: u16 = 8000;
@@ -224,8 +224,8 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
         own_names: effective.own_name.clone(),
         timestamp_url: effective
             .timestamp_url
-            .as_deref()
-            .map(|url| web_address("--timestamp-url", url))
+            .as_ref()
+            .map(|url| web_address("--timestamp-url", url.expose()))
             .transpose()?,
         external_url: effective
             .external_url
@@ -261,11 +261,6 @@ fn checked_key(key: &Secret) -> anyhow::Result<String> {
         );
     }
     Ok(text.to_owned())
-}
-
-fn web_address(option: &str, text: &str) -> anyhow::Result<reqwest::Url> {
-    let url = reqwest::Url::parse(text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
-    url.ok_or_else(|| anyhow::anyhow!("{option} is `{text}`; write it as `https://inquisitor.example.com`"))
 }
 
 #[cfg(test)]

@@ -4,12 +4,12 @@ use std::io::Write as _;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::BoxFuture;
-use http::{Request, Response};
+use http::Request;
 use inquisitor_journal::policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
+use inquisitor_net::Guarded;
+use inquisitor_net::http::{Destination, Exchange, Transport};
 use inquisitor_net::networks::named;
-use inquisitor_net::{Egress, Trust};
-use inquisitor_registry::{Client, Error, Login, Reference, Transport};
+use inquisitor_registry::{Client, Error, Login, Reference};
 use tempfile::NamedTempFile;
 
 use super::install::Received;
@@ -19,8 +19,7 @@ use crate::gate::policy::Address;
 use crate::gate::{Action, Principal};
 use crate::problem::{Kind, Problem, Result};
 
-/// The timeout of each part of a request, and that of a whole pull.
-const TIMEOUT: Duration = Duration::from_secs(20);
+/// The timeout of a whole pull.
 const PATIENCE: Duration = Duration::from_secs(600);
 
 pub(crate) struct Pull<'a> {
@@ -71,7 +70,7 @@ impl Pull<'_> {
             }
             // The server of its tokens may have another port.
             let any_port = format!("{}*", reference.authority().trim_end_matches(char::is_numeric));
-            Guarded {
+            Admitted {
                 app,
                 bounds: Bounds { addresses: Some(named([&any_port])), ..Bounds::of_host() },
                 limited: None,
@@ -81,7 +80,7 @@ impl Pull<'_> {
                 owner.unwrap_or(DEFAULT_TENANT),
                 Address { authority: reference.authority(), is_of_http: true },
             );
-            Guarded {
+            Admitted {
                 app,
                 bounds: admit_addresses(app, principal, Action::PluginUpload, tenant, &[registry], false)
                     .await?,
@@ -127,23 +126,18 @@ pub(crate) fn pinned(app: &App, owner: Option<&str>, reference: &Reference) -> V
     same.map(|one| one.manifest.clone()).collect()
 }
 
-struct Guarded<'a> {
+struct Admitted<'a> {
     app: &'a App,
     bounds: Bounds,
     /// A principal for whom the tenant's policy must allow each server that the registry leads to.
     limited: Option<&'a Principal>,
 }
 
-impl Transport for Guarded<'_> {
-    fn send(
-        &self,
-        authority: String,
-        request: Request<Bytes>,
-        limit: usize,
-    ) -> BoxFuture<'_, Result<Response<Vec<u8>>, String>> {
+impl Transport for Admitted<'_> {
+    fn send(&self, to: Destination, request: Request<Bytes>, limit: usize) -> Exchange<'_> {
         Box::pin(async move {
             if let Some(principal) = self.limited {
-                let server = [Address { authority: authority.clone(), is_of_http: true }];
+                let server = [Address { authority: to.authority.clone(), is_of_http: true }];
                 admit_addresses(
                     self.app,
                     principal,
@@ -155,21 +149,7 @@ impl Transport for Guarded<'_> {
                 .await
                 .map_err(|problem| problem.detail)?;
             }
-            let egress: &Egress = &self.app.execution.executor.host().egress;
-            let mut grants = egress.grants_within(&self.bounds, authority.clone());
-            if let Some(certificates) = inquisitor_registry::certificates(&authority).await {
-                grants
-                    .trust
-                    .push(Trust::new(authority, &certificates, None).map_err(|error| error.to_string())?);
-            }
-            let (mut answer, mut body) =
-                (egress.send(grants, request, TIMEOUT).await.map_err(|error| error.to_string())?, Vec::new());
-            while body.len() <= limit
-                && let Some(next) = answer.next().await.map_err(|error| error.to_string())?
-            {
-                body.extend_from_slice(&next);
-            }
-            Ok(answer.head.map(|()| body))
+            Guarded(&self.app.execution.executor.host().egress, &self.bounds).send(to, request, limit).await
         })
     }
 }

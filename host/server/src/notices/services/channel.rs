@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use http::header::{AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use http::request::Builder;
 use http::{HeaderName, HeaderValue, Request, StatusCode};
 use inquisitor_manifest::spec::{Receiver, ReceiverKind};
+use inquisitor_net::http::basic;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::{Egress, Grants};
 use inquisitor_sources::s3::{error_text, retry_after};
@@ -68,10 +68,7 @@ impl Channel {
     pub(super) async fn send(&self, mut request: Builder, body: String) -> Sent<String> {
         let Receiver { kind, secret, user, password, headers, .. } = &self.receiver;
         if let Some((user, password)) = user.as_ref().zip(password.as_ref()) {
-            request = request.header(
-                AUTHORIZATION,
-                format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))),
-            );
+            request = request.header(AUTHORIZATION, basic(user, password));
         } else if let (ReceiverKind::Alertmanager | ReceiverKind::Ntfy, Some(token)) = (kind, secret) {
             request = request.header(AUTHORIZATION, format!("Bearer {}", token.trim()));
         }

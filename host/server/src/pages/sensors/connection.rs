@@ -1,9 +1,9 @@
 //! The part of the forms that says how a sensor is reached.
 
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use inquisitor_journal::saved::SecretHolder;
 use inquisitor_manifest::secret::{escape, is_sensitive};
 use inquisitor_manifest::show_duration;
+use inquisitor_net::http::basic;
 use serde_json::{Value, json};
 use url::Url;
 
@@ -235,10 +235,7 @@ fn broker(form: &Form, document: &Document, secrets: &mut NewSecrets) -> Result<
 fn http(form: &Form, secrets: &mut NewSecrets) -> Result<Value> {
     let ((url, authority), mut headers) = (address(form, "url", HTTP)?, form.headers("headers")?);
     if let Some(user) = form.filled("user") {
-        headers.insert(
-            "Authorization".to_owned(),
-            format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{}", form.raw("password")))),
-        );
+        headers.insert("Authorization".to_owned(), basic(user, form.raw("password")));
     }
     let mut grant = json!({ "to": authority });
     for (name, value) in headers {

@@ -1,0 +1,34 @@
+//! One request with a bounded answer, for protocols that both a host and the command line speak.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use http::{Request, Response};
+use url::Url;
+
+/// The answer with its body, or the reason why none came.
+pub type Exchange<'a> = BoxFuture<'a, Result<Response<Vec<u8>>, String>>;
+
+/// Sends HTTP requests, and follows no redirect.
+pub trait Transport: Sync {
+    /// Stops reading the body once that has more than `limit` bytes.
+    fn send(&self, to: Destination, request: Request<Bytes>, limit: usize) -> Exchange<'_>;
+}
+
+/// The server that a request goes to.
+pub struct Destination {
+    /// `host:port`.
+    pub authority: String,
+    /// Its private certificate authority in PEM, which replaces the public ones.
+    pub certificates: Option<String>,
+}
+
+/// The `host:port` of a URL.
+pub fn authority(url: &Url) -> String {
+    format!("{}:{}", url.host_str().unwrap_or_default(), url.port_or_known_default().unwrap_or_default())
+}
+
+/// The value of an `Authorization` header for this login (RFC 7617).
+pub fn basic(user: &str, password: &str) -> String {
+    format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))
+}
