@@ -32,7 +32,7 @@ pub(crate) struct Concluder {
     pub(crate) journal: Arc<dyn Journal>,
     pub(crate) executor: Arc<LocalExecutor>,
     pub(crate) destinations: Destinations,
-    /// Slots for drawing findings. That work cannot be interrupted to let other work run.
+    /// Slots for drawing findings and archiving rounds. That work cannot be interrupted to let other work run.
     pub(crate) slots: Shares,
     pub(crate) clock: Clock,
 }

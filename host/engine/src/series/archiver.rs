@@ -118,16 +118,8 @@ impl<'a> Archiver<'a> {
     /// Copies all recorded rounds into chunks.
     pub(crate) async fn archive(&self) -> Result<(), EngineError> {
         let _turn = self.turn.lock().await;
-        let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
         while self.is_active() {
-            let (link, lineage) = journal.lineages()?.lineage(id).await?;
-            let (batch, mut archived) = (link.batches, link.archived.clone());
-            let Collected { archive, is_complete } =
-                collect(journal, self.inquiry, None, &mut archived, &lineage, batch as u32).await?;
-            if archived != link.archived {
-                let change = self.change(batch, archived, archive).await?;
-                self.concluder.change(id, "archiving rounds", change).await?;
-            }
+            let is_complete = self.archive_batch().await?;
             self.read_backlogs().await?;
             self.has_room.notify_one();
             self.has_grown.notify_one();
@@ -137,6 +129,23 @@ impl<'a> Archiver<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether no further rounds are left.
+    async fn archive_batch(&self) -> Result<bool, EngineError> {
+        let (journal, id) = (self.concluder.journal.as_ref(), &self.inquiry.id);
+        let (link, lineage) = journal.lineages()?.lineage(id).await?;
+        let (batch, mut archived) = (link.batches, link.archived.clone());
+        // Inquiries that started together are due together, and their batches must not all be in memory at once.
+        let slot = self.concluder.slots.wait(Some(&self.inquiry.bounds.tenant), 1).await;
+        let Collected { archive, is_complete } =
+            collect(journal, self.inquiry, None, &mut archived, &lineage, batch as u32).await?;
+        if archived != link.archived {
+            let change = self.change(batch, archived, archive).await?;
+            drop(slot);
+            self.concluder.change(id, "archiving rounds", change).await?;
+        }
+        Ok(is_complete)
     }
 
     async fn change(
