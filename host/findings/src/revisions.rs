@@ -17,7 +17,7 @@ pub type Stints = BTreeMap<String, BTreeMap<String, Range<i64>>>;
 const EARLIER: &str = " (before edit ";
 
 /// The id that all parts of a requirement or an instrument have in the manifest.
-pub(crate) fn id_of(part: &str) -> &str {
+pub fn id_of(part: &str) -> &str {
     part.split_once(EARLIER).map_or(part, |(id, _)| id)
 }
 

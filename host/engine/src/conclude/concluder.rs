@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use inquisitor_executor::{Guarded, LocalExecutor};
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_findings::revisions::Stints;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Failure, Journal, JournalError, now};
 use inquisitor_report::{AlarmLog, ReportInput};
@@ -126,6 +127,7 @@ impl Concluder {
             let input = ReportInput {
                 inquiry: &id,
                 plan: &plan,
+                stints: &Stints::new(),
                 finding: &finding,
                 submitted,
                 checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),

@@ -43,7 +43,7 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
 
 /// The question, the readings and the changes. This may take as long as drawing the finding.
 pub(super) fn values(
-    Redrawn { finding, plan, observed, .. }: &Redrawn,
+    Redrawn { finding, plan, stints, observed, .. }: &Redrawn,
     steps: &[StepOutcome],
 ) -> [Vec<String>; 3] {
     let (never, times) = (AtomicBool::new(false), Times::of(steps, None));
@@ -64,7 +64,7 @@ pub(super) fn values(
     [
         question.collect(),
         ranges(observed),
-        changes(plan, finding, &Numbers::new(plan, observed, &never), steps, &times),
+        changes(plan, stints, finding, &Numbers::new(plan, observed, &never), steps, &times),
     ]
 }
 

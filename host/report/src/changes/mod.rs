@@ -8,6 +8,7 @@ mod values;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_findings::revisions::Stints;
 use inquisitor_manifest::plan::Plan;
 
 pub use self::plugins::{parameters_in_words, plugin_in_words, release_of};
@@ -17,6 +18,7 @@ use crate::{StepOutcome, Times};
 /// One line for each change. It begins with the instruments or the file that it is about.
 pub fn changes(
     plan: &Plan,
+    stints: &Stints,
     finding: &Finding,
     numbers: &Numbers<'_>,
     steps: &[StepOutcome],
@@ -33,7 +35,7 @@ pub fn changes(
             left_out::excluded(finding),
             left_out::lost(finding),
             left_out::uncounted(plan, observed),
-            unjudged::readings(plan, finding, numbers, times),
+            unjudged::readings(plan, stints, finding, numbers, times),
         ]
         .concat(),
     )

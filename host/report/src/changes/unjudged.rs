@@ -7,6 +7,7 @@ use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::{Finding, has_times};
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_findings::revisions::{Stints, id_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
 
@@ -16,6 +17,7 @@ use crate::Times;
 /// A further quantity of a judged instrument, such as its battery, is not listed.
 pub(super) fn readings(
     plan: &Plan,
+    stints: &Stints,
     finding: &Finding,
     numbers: &Numbers<'_>,
     times: &Times,
@@ -31,9 +33,9 @@ pub(super) fn readings(
         let (is_limited, mut periods, mut parts) =
             (limited.contains(quantity), BTreeMap::new(), BTreeMap::new());
         for one in numbers.of(quantity).filter(|one| is_limited || !judged.contains(one.instrument)) {
-            let own = periods
-                .entry(one.instrument)
-                .or_insert_with(|| judged_times(plan, one.instrument, is_limited.then_some(quantity)));
+            let own = periods.entry(one.instrument).or_insert_with(|| {
+                judged_times(plan, stints, one.instrument, is_limited.then_some(quantity))
+            });
             for place in places(own, one.time) {
                 let (ids, found, span) = parts.entry(place).or_insert((
                     BTreeSet::new(),
@@ -74,44 +76,51 @@ pub(super) fn readings(
     lines
 }
 
-/// The id of a requirement, and when it holds.
-type Period<'p> = (&'p str, RangeInclusive<i64>);
+/// When each requirement holds, by its id in the manifest. Edits divide a requirement into several periods.
+type Periods<'p> = BTreeMap<&'p str, Vec<RangeInclusive<i64>>>;
 
 /// Where a reading lies. The readings of one place share a line.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Place<'p> {
     /// In no period, after this many have ended.
     OutsideAll { ended: usize },
-    /// Outside one period. The requirements that hold there may have wider limits.
-    Outside { requirement: &'p str, has_ended: bool },
+    /// Outside the periods of one requirement. The requirements that hold there may have wider limits.
+    Outside { requirement: &'p str, ended: usize },
     /// No requirement holds at any time.
     Unlimited,
 }
 
 /// Empty if every requirement holds at this time.
-fn places<'p>(periods: &[Period<'p>], time: i64) -> Vec<Place<'p>> {
-    let missed = periods.iter().filter(|(_, period)| !period.contains(&time));
-    let missed = missed.map(|(requirement, period)| (*requirement, *period.end() < time));
+fn places<'p>(periods: &Periods<'p>, time: i64) -> Vec<Place<'p>> {
+    let missed = periods.iter().filter(|(_, own)| !own.iter().any(|period| period.contains(&time)));
+    let missed = missed.map(|(id, own)| (*id, own.iter().filter(|period| *period.end() < time).count()));
     if periods.is_empty() {
         vec![Place::Unlimited]
     } else if missed.clone().count() == periods.len() {
-        vec![Place::OutsideAll { ended: missed.filter(|(_, has_ended)| *has_ended).count() }]
+        vec![Place::OutsideAll { ended: missed.map(|(_, ended)| ended).sum() }]
     } else {
-        missed.map(|(requirement, has_ended)| Place::Outside { requirement, has_ended }).collect()
+        missed.map(|(requirement, ended)| Place::Outside { requirement, ended }).collect()
     }
 }
 
 /// When limits hold for a quantity of an instrument. One without limits of its own may go into a formula that has some.
-fn judged_times<'p>(plan: &'p Plan, id: &str, limited: Option<&str>) -> Vec<Period<'p>> {
+fn judged_times<'p>(plan: &'p Plan, stints: &Stints, id: &str, limited: Option<&str>) -> Periods<'p> {
     let holds = |asked: &&Requirement| {
         limited.map_or_else(
             || plan.derived.iter().any(|derived| derived.quantity == asked.quantity),
             |quantity| quantity == asked.quantity,
         ) && (asked.instruments.is_empty() || asked.instruments.iter().any(|one| one == id))
     };
-    plan.requirements
-        .iter()
-        .filter(holds)
-        .map(|asked| (asked.id.as_str(), asked.from.unwrap_or(i64::MIN)..=asked.until.unwrap_or(i64::MAX)))
-        .collect()
+    let mut periods = Periods::new();
+    for asked in plan.requirements.iter().filter(holds) {
+        let (from, until) = (asked.from.unwrap_or(i64::MIN), asked.until.unwrap_or(i64::MAX));
+        let (requirement, period) = match stints.get(&asked.id) {
+            None => (asked.id.as_str(), Some(from..=until)),
+            Some(held) => {
+                (id_of(&asked.id), held.get(id).map(|stint| from.max(stint.start)..=until.min(stint.end - 1)))
+            }
+        };
+        periods.entry(requirement).or_default().extend(period);
+    }
+    periods
 }

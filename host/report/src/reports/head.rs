@@ -42,7 +42,8 @@ impl Report<'_, '_> {
         if !remarks.is_empty() {
             self.blocks.push(Block::List(remarks));
         }
-        let changes = changes(self.input.plan, finding, self.numbers, self.input.steps, self.times);
+        let changes =
+            changes(self.input.plan, self.input.stints, finding, self.numbers, self.input.steps, self.times);
         if !changes.is_empty() {
             self.blocks
                 .extend([Block::Heading(3, "Changed, made or left out".to_owned()), Block::List(changes)]);

@@ -4,6 +4,7 @@ mod auditor;
 mod bundles;
 mod changes;
 mod disclosure;
+mod edits;
 mod members;
 mod rounds;
 mod seeded;
