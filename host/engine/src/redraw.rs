@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 use inquisitor_findings::alarm::mark_pauses;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed};
-use inquisitor_findings::revisions::{Replaced, Stints};
+use inquisitor_findings::revisions::{Edits, Replaced};
 use inquisitor_findings::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
 use inquisitor_journal::archive::Archive;
@@ -60,8 +60,8 @@ pub struct Redrawn {
     pub finding: Finding,
     /// The plan that judged. That of a period also has the instruments and requirements from before its edits.
     pub plan: Plan,
-    /// When each requirement held for each instrument. Empty if there was no edit.
-    pub stints: Stints,
+    /// The edits of the manifest within a period.
+    pub edits: Edits,
     /// The readings that were judged.
     pub observed: Vec<Observed>,
     /// Whether it rests on the host's summary: rounds were forgotten, or the kept ones alone give another verdict.
@@ -83,7 +83,7 @@ pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Redrawn>, R
     Ok(finding.map(|finding| Redrawn {
         finding,
         plan: plan.clone(),
-        stints: Stints::new(),
+        edits: Edits::NONE,
         observed: history.observed.into(),
         needs_summary: false,
     }))
@@ -130,7 +130,7 @@ pub fn rounds(
     mark_pauses(&mut finding, &basis.pauses);
     let needs_summary =
         has_forgotten || draw(&memory.only_unread()).is_none_or(|alone| alone.verdict != finding.verdict);
-    Ok(Some(Redrawn { finding, plan: plan.clone(), stints: Stints::new(), observed: judged, needs_summary }))
+    Ok(Some(Redrawn { finding, plan: plan.clone(), edits: Edits::NONE, observed: judged, needs_summary }))
 }
 
 /// The finding of a period. `earlier` has the readings of [`PeriodBasis::earlier`], and `replaced` the plans of its edits.
@@ -151,13 +151,7 @@ pub fn period(
         judge::judge(&question, &span, own, readings, lead, &basis.unread.into(), &NEVER)?;
     finding.remarks.splice(0..0, basis.remarks);
     mark_pauses(&mut finding, &basis.pauses);
-    Some(Redrawn {
-        finding,
-        plan: question.plan,
-        stints: question.stints,
-        observed: own,
-        needs_summary: false,
-    })
+    Some(Redrawn { finding, plan: question.plan, edits: question.edits, observed: own, needs_summary: false })
 }
 
 /// The readings of these records, as a period keeps them.

@@ -83,7 +83,7 @@ pub fn conclude_period(
     carryover: &Carryover,
 ) -> Option<Finding> {
     let mut carryover = carryover.clone();
-    carryover.stints.clone_from(&question.stints);
+    carryover.stints.clone_from(&question.edits.stints);
     let (mut judged, mut relay) = (Vec::new(), carryover.clone());
     for part in question.parts() {
         let Advanced { requirements, next, .. } = advance(stop, &part, with_lead_in, None, &relay);

@@ -122,6 +122,11 @@ pub fn elapsed_beside(nanoseconds: u64, limit: u64) -> String {
     elapsed_in_full(nanoseconds - nanoseconds % step)
 }
 
+/// The start of the second in which a time lies.
+pub fn whole_second(nanoseconds: i64) -> i64 {
+    nanoseconds.saturating_sub(nanoseconds.rem_euclid(1_000_000_000))
+}
+
 /// RFC 3339 in UTC, to the millisecond.
 pub fn time(nanoseconds: i64) -> String {
     let milliseconds = nanoseconds.div_euclid(1_000_000);

@@ -87,6 +87,7 @@ pub use calibration::{Correction, of_quantity as calibration_of};
 pub use conclude::{Advanced, advance, conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
 pub use reading::StepFailure;
+pub use reasons::only_counts_exclusions;
 pub use requirements::{Carryover, Clock, ERROR_CODES, lead_in};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use trace::INTERVALS_SEEN;

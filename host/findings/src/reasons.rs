@@ -290,14 +290,22 @@ fn instruments_by_quantity<'a>(table: &Table<'a>) -> BTreeMap<&'a str, usize> {
     given
 }
 
+const EXCLUDED_BY: &str = " excluded by: ";
+const NOT_EVALUATED: &str = "; it could not be evaluated: ";
+
+/// Whether a reason says no more than a table of the exclusions does.
+pub fn only_counts_exclusions(reason: &str) -> bool {
+    reason.contains(EXCLUDED_BY) && !reason.contains(NOT_EVALUATED)
+}
+
 fn exclusions(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
     let rules = told.judged.by_rule();
     let total = told.table.len();
     for (rule, readings, error) in rules.iter().take(MAX_LISTED) {
         let axiom = rule.axiom.map_or(String::new(), |at| format!(" (axiom {})", at + 1));
-        let error = error.map_or(String::new(), |why| format!("; it could not be evaluated: {why}"));
+        let error = error.map_or(String::new(), |why| format!("{NOT_EVALUATED}{why}"));
         reasons.push(format!(
-            "{} of {total} excluded by: {}{axiom}{error}",
+            "{} of {total}{EXCLUDED_BY}{}{axiom}{error}",
             format::counted(*readings, "reading"),
             rule.words
         ));

@@ -30,6 +30,20 @@ pub struct Replaced {
     pub until: i64,
 }
 
+/// What a combined plan does not show of its revisions. Empty if there was no edit.
+#[derive(Debug, Clone)]
+pub struct Edits {
+    /// The earlier plans, oldest first.
+    pub replaced: Vec<Replaced>,
+    /// When each requirement held for each instrument.
+    pub stints: Stints,
+}
+
+impl Edits {
+    /// For a plan that held all the time.
+    pub const NONE: Self = Self { replaced: Vec::new(), stints: Stints::new() };
+}
+
 /// The revisions of a manifest as one plan.
 #[derive(Debug, Clone)]
 pub struct Combined {
@@ -37,8 +51,8 @@ pub struct Combined {
     pub plan: Plan,
     /// The id of an instrument, the time until which its readings belong to another id, and that id. Oldest first.
     pub renamed: Vec<(String, i64, String)>,
-    /// Empty if there was no edit.
-    pub stints: Stints,
+    /// The edits between the revisions.
+    pub edits: Edits,
     /// Requirement → the replaced plan whose axioms, arbitration and formulas apply to it, if they differ from the newest.
     pub(crate) rules: BTreeMap<String, Plan>,
 }
@@ -105,8 +119,8 @@ pub(crate) fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
 impl Combined {
     /// `replaced` has the earlier plans, oldest first.
     pub fn of(newest: &Plan, replaced: &[Replaced]) -> Self {
-        let mut all =
-            Self { plan: newest.clone(), renamed: Vec::new(), stints: Stints::new(), rules: BTreeMap::new() };
+        let edits = Edits { replaced: replaced.to_vec(), stints: Stints::new() };
+        let mut all = Self { plan: newest.clone(), renamed: Vec::new(), edits, rules: BTreeMap::new() };
         if replaced.is_empty() {
             return all;
         }
@@ -187,7 +201,7 @@ impl Combined {
         time: &Range<i64>,
     ) {
         let whole = &mut self.plan.requirements[position];
-        let stints = self.stints.entry(whole.id.clone()).or_default();
+        let stints = self.edits.stints.entry(whole.id.clone()).or_default();
         names.for_each(|name| stints.entry(name.clone()).or_insert(time.clone()).start = time.start);
         let is_listed = !(whole.instruments.is_empty() || asked.instruments.is_empty());
         whole.instruments = stints.keys().filter(|_| is_listed).cloned().collect();
@@ -197,10 +211,18 @@ impl Combined {
     /// Plans that answer each requirement once, under the rules of its time. After edits there is one for each, from the last
     /// requirement to the first, so that earlier parts come before later ones.
     pub(crate) fn parts(&self) -> impl Iterator<Item = Plan> {
-        self.plan.requirements.rchunks(if self.stints.is_empty() { usize::MAX } else { 1 }).map(|asked| {
-            let Plan { falsification, arbitration, derived, .. } =
-                self.rules.get(&asked[0].id).unwrap_or(&self.plan).clone();
-            Plan { requirements: asked.to_vec(), falsification, arbitration, derived, ..self.plan.clone() }
-        })
+        self.plan.requirements.rchunks(if self.edits.stints.is_empty() { usize::MAX } else { 1 }).map(
+            |asked| {
+                let Plan { falsification, arbitration, derived, .. } =
+                    self.rules.get(&asked[0].id).unwrap_or(&self.plan).clone();
+                Plan {
+                    requirements: asked.to_vec(),
+                    falsification,
+                    arbitration,
+                    derived,
+                    ..self.plan.clone()
+                }
+            },
+        )
     }
 }

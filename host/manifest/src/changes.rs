@@ -1,4 +1,4 @@
-//! Lists the differences between two plans, for the ledger entry of a takeover.
+//! Lists the differences between two plans, for the ledger entry of a takeover and for `inquisitor verify`.
 
 use std::collections::BTreeSet;
 
@@ -31,8 +31,11 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
     let mut outline = json!(plan);
     outline["manifest_digest"] = Value::Null;
     // The steps of an added or removed instrument are no change of their own, and they move the positions of the others.
-    let is_common =
-        |at: &usize| plan.steps[*at].action.instrument().is_none_or(|id| other.instruments.contains_key(id));
+    let is_common = |at: &usize| {
+        plan.steps
+            .get(*at)
+            .is_some_and(|step| step.action.instrument().is_none_or(|id| other.instruments.contains_key(id)))
+    };
     let names = |all: &[usize]| {
         BTreeSet::from_iter(all.iter().copied().filter(is_common).map(|at| &plan.steps[at].name))
     };

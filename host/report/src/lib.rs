@@ -41,7 +41,7 @@ use inquisitor_findings::alarm::{Alarm, Pause};
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::Stints;
+use inquisitor_findings::revisions::Edits;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, ChartKind};
@@ -116,8 +116,8 @@ pub struct ReportInput<'a> {
     pub inquiry: &'a str,
     /// The plan that was run.
     pub plan: &'a Plan,
-    /// When each requirement held for each instrument. Empty if there was no edit.
-    pub stints: &'a Stints,
+    /// The edits of the manifest within a period or a range.
+    pub edits: &'a Edits,
     /// The answer.
     pub finding: &'a Finding,
     /// When the inquiry was submitted, nanoseconds since the Unix epoch.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use inquisitor_executor::{Guarded, LocalExecutor};
 use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::Stints;
+use inquisitor_findings::revisions::Edits;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Failure, Journal, JournalError, now};
 use inquisitor_report::{AlarmLog, ReportInput};
@@ -127,7 +127,7 @@ impl Concluder {
             let input = ReportInput {
                 inquiry: &id,
                 plan: &plan,
-                stints: &Stints::new(),
+                edits: &Edits::NONE,
                 finding: &finding,
                 submitted,
                 checkpoint: Some((checkpoint.size, checkpoint.root.as_str())),

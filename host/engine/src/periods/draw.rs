@@ -152,7 +152,7 @@ pub(super) async fn draw(
         let input = ReportInput {
             inquiry: &span.revisions.newest.id,
             plan: &plan,
-            stints: &question.stints,
+            edits: &question.edits,
             finding: &finding,
             submitted: span.revisions.newest.submitted,
             checkpoint: checkpoint.as_ref().map(|one| (one.size, one.root.as_str())),

@@ -38,7 +38,8 @@ pub(super) fn narrow(
             || readings.numeric().any(|shape| shape.quantity == asked.quantity);
         let is_for_all = asked.instruments.is_empty();
         asked.instruments.retain(|name| is_it(name));
-        let held = question.stints.get(&asked.id).is_none_or(|stints| stints.keys().any(|name| is_it(name)));
+        let held =
+            question.edits.stints.get(&asked.id).is_none_or(|stints| stints.keys().any(|name| is_it(name)));
         is_own && held && if is_for_all { gives_it } else { !asked.instruments.is_empty() }
     });
     plan.arbitration.max_faulty = 0;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use inquisitor_findings::finding::Finding;
-use inquisitor_findings::format::{counted, time};
+use inquisitor_findings::format::{counted, time, whole_second};
 use inquisitor_journal::LineageStore;
 use inquisitor_journal::archive::Archive;
 use inquisitor_journal::lineage::Takeover;
@@ -44,7 +44,7 @@ pub(super) async fn edits(
             };
             remarks.push(match number {
                 0 => format!("this period begins where the manifest of inquiry {predecessor} was replaced by {who} ({changes}); totals begin anew here"),
-                _ => format!("edit {number}, at {} by {who}: {changes}", time(inquiry.submitted - inquiry.submitted % 1_000_000_000)),
+                _ => format!("edit {number}, at {} by {who}: {changes}", time(whole_second(inquiry.submitted))),
             });
         }
         if let Some(successor) = link.successor.filter(|_| number == span.revisions.earlier.len())

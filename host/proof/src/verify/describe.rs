@@ -6,8 +6,9 @@ use std::sync::atomic::AtomicBool;
 use inquisitor_engine::redraw::Redrawn;
 use inquisitor_findings::answer::{self, Scale};
 use inquisitor_findings::finding::RequirementFinding;
-use inquisitor_findings::format::elapsed;
+use inquisitor_findings::format::{elapsed, time, whole_second};
 use inquisitor_findings::numbers::Numbers;
+use inquisitor_findings::revisions::Replaced;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Subject;
 use inquisitor_report::changes::{changes, joined, parameters_in_words, plugin_in_words, ranges};
@@ -41,9 +42,19 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
     }
 }
 
+/// A line for each edit that changed something. It comes from the plans, and not from the signer's remarks.
+pub(super) fn edits(replaced: &[Replaced], newest: &Plan) -> Vec<String> {
+    let lines = replaced.iter().zip(1..).filter_map(|(Replaced { plan, until }, number)| {
+        let next = replaced.get(number).map_or(newest, |next| &next.plan);
+        let (changes, when) = (inquisitor_manifest::changes(plan, next), time(whole_second(*until)));
+        (!changes.is_empty()).then(|| format!("edit {number}, at {when}: {}", changes.join("; ")))
+    });
+    lines.collect()
+}
+
 /// The question, the readings and the changes. This may take as long as drawing the finding.
 pub(super) fn values(
-    Redrawn { finding, plan, stints, observed, .. }: &Redrawn,
+    Redrawn { finding, plan, edits, observed, .. }: &Redrawn,
     steps: &[StepOutcome],
 ) -> [Vec<String>; 3] {
     let (never, times) = (AtomicBool::new(false), Times::of(steps, None));
@@ -64,7 +75,7 @@ pub(super) fn values(
     [
         question.collect(),
         ranges(observed),
-        changes(plan, stints, finding, &Numbers::new(plan, observed, &never), steps, &times),
+        changes(plan, edits, finding, &Numbers::new(plan, observed, &never), steps, &times),
     ]
 }
 

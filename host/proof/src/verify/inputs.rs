@@ -53,6 +53,7 @@ pub(super) fn tell(found: &mut Verification, plan: &Plan, Files { mut parsed, un
             .chain(granted.files.iter().map(|folder| &folder.path));
         lines.extend(devices.map(|device| format!("{device}, as the host recorded it")));
     }
+    lines.retain(|line| !found.inputs.contains(line));
     found.inputs.extend(lines);
     if !parsed.is_empty() {
         found.proved.push(format!(

@@ -12,6 +12,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_report::changes::ranges;
 
 use super::audit::{Audit, Result, compute, parse, unreadable};
+use super::inputs::{self, Files};
 use super::ledger::Entries;
 use super::steps::Steps;
 use super::{commitments, describe};
@@ -48,7 +49,10 @@ pub(super) async fn draw(
     if [basis.from, basis.until].map(rfc3339) != [span.start, span.end].map(rfc3339) {
         audit.differs(BASIS, "its span is not the one that the ledger has for the period");
     }
-    replaced.iter().for_each(|earlier| describe::setup(&mut audit.found, &earlier.plan, "before an edit, "));
+    for earlier in &replaced {
+        describe::setup(&mut audit.found, &earlier.plan, "before an edit, ");
+        inputs::tell(&mut audit.found, &earlier.plan, Files::default());
+    }
     let strays = ranges(&own.filtered(|time| !span.contains(&time)).into_observed());
     let strays = strays
         .iter()
@@ -56,7 +60,7 @@ pub(super) async fn draw(
     let failed = own
         .failures()
         .map(|(step, rounds, _)| format!("{step}: {} brought no readings", counted(rounds, "round")));
-    audit.found.changes = Some(strays.chain(failed).collect());
+    audit.found.changes = Some(strays.chain(failed).chain(describe::edits(&replaced, &plan)).collect());
     steps.finals.retain(|round, _| steps.replayed.contains(round));
     let (judged, replayed, finding) = compute(FINDING, move || {
         let within = |archive: &Archive| archive.filtered(|time| (basis.from..basis.until).contains(&time));

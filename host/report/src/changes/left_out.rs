@@ -14,19 +14,19 @@ use crate::{StepOutcome, Times, files};
 /// The parameters of a source that keep rows or cells from an instrument.
 const SELECTING: [&str; 5] = ["null_values", "skip_rows", "unit_rows", "comment", "query"];
 
-pub(super) fn unread(plan: &Plan, steps: &[StepOutcome]) -> Vec<(String, String)> {
+pub(super) fn selected(plan: &Plan) -> Vec<(String, String)> {
     let selected = plan.instruments.keys().filter_map(|id| {
         let given =
             plan.source_of_id(id)?.parameters().iter().filter(|(name, _)| SELECTING.contains(&name.as_str()));
         Some((id.clone(), format!("the source was read with {}", parameters_in_words(given)?)))
     });
-    let accounts = files::accounts(steps, &Times::utc());
-    selected
-        .chain(
-            accounts
-                .iter()
-                .flat_map(|file| file.changes.iter().map(|text| (file.path.to_owned(), text.clone()))),
-        )
+    selected.collect()
+}
+
+pub(super) fn unread(steps: &[StepOutcome]) -> Vec<(String, String)> {
+    files::accounts(steps, &Times::utc())
+        .iter()
+        .flat_map(|file| file.changes.iter().map(|text| (file.path.to_owned(), text.clone())))
         .collect()
 }
 

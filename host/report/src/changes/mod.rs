@@ -8,7 +8,7 @@ mod values;
 
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::Stints;
+use inquisitor_findings::revisions::{Edits, id_of};
 use inquisitor_manifest::plan::Plan;
 
 pub use self::plugins::{parameters_in_words, plugin_in_words, release_of};
@@ -18,7 +18,7 @@ use crate::{StepOutcome, Times};
 /// One line for each change. It begins with the instruments or the file that it is about.
 pub fn changes(
     plan: &Plan,
-    stints: &Stints,
+    edits: &Edits,
     finding: &Finding,
     numbers: &Numbers<'_>,
     steps: &[StepOutcome],
@@ -27,18 +27,35 @@ pub fn changes(
     let observed = numbers.observed();
     joined(
         [
-            values::generated(plan),
-            plugins::undeclared(plan, observed),
+            in_all_revisions(plan, edits, values::generated),
+            in_all_revisions(plan, edits, |plan| plugins::undeclared(plan, observed)),
             values::declared(observed),
             values::calibrated(plan, numbers),
-            left_out::unread(plan, steps),
+            in_all_revisions(plan, edits, left_out::selected),
+            left_out::unread(steps),
             left_out::excluded(finding),
             left_out::lost(finding),
             left_out::uncounted(plan, observed),
-            unjudged::readings(plan, stints, finding, numbers, times),
+            unjudged::readings(plan, &edits.stints, finding, numbers, times),
         ]
         .concat(),
     )
+}
+
+/// The statements about a plan, and those that were true of its instruments only before an edit.
+fn in_all_revisions(
+    plan: &Plan,
+    edits: &Edits,
+    statements: impl Fn(&Plan) -> Vec<(String, String)>,
+) -> Vec<(String, String)> {
+    let own = statements(plan);
+    let is_new = |(id, text): &(String, String)| {
+        plan.instruments.contains_key(id)
+            && !own.iter().any(|(part, known)| id_of(part) == id && known == text)
+    };
+    let earlier = edits.replaced.iter().flat_map(|earlier| statements(&earlier.plan)).filter(is_new);
+    let earlier = earlier.map(|(id, text)| (id, format!("before an edit, {text}"))).collect();
+    [own, earlier].concat()
 }
 
 /// Lines such as `a, b: text`, one for each text, in the order in which the texts first occur.

@@ -1,7 +1,7 @@
 //! The alarms with their acknowledgements, and the planned pauses.
 
 use inquisitor_findings::alarm::{Alarm, Pause, Signature};
-use inquisitor_findings::format::{counted, counted_as};
+use inquisitor_findings::format::{counted, counted_as, whole_second};
 
 use super::Report;
 use crate::document::Block;
@@ -77,6 +77,6 @@ impl Report<'_, '_> {
     }
 
     fn second(&self, time: i64) -> String {
-        self.times.at(time - time.rem_euclid(1_000_000_000))
+        self.times.at(whole_second(time))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::format::counted_as;
+use inquisitor_findings::format::{counted_as, whole_second};
 use inquisitor_manifest::spec::{NamedFile, Substrate};
 
 use super::{Report, fact};
@@ -68,7 +68,7 @@ impl Report<'_, '_> {
 
     pub(super) fn provenance(&mut self) {
         let plan = self.input.plan;
-        let submitted = self.input.submitted - self.input.submitted.rem_euclid(1_000_000_000);
+        let submitted = whole_second(self.input.submitted);
         // This time is the host's, so it has a zone even if the files have none.
         let submitted =
             if self.times.is_as_written() { Times::utc().at(submitted) } else { self.times.at(submitted) };

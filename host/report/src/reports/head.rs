@@ -2,7 +2,7 @@
 
 use inquisitor_findings::finding::Verdict;
 use inquisitor_findings::format::counted_as;
-use inquisitor_findings::{answer, format};
+use inquisitor_findings::{answer, format, only_counts_exclusions};
 
 use super::Report;
 use crate::changes::changes;
@@ -43,7 +43,7 @@ impl Report<'_, '_> {
             self.blocks.push(Block::List(remarks));
         }
         let changes =
-            changes(self.input.plan, self.input.stints, finding, self.numbers, self.input.steps, self.times);
+            changes(self.input.plan, self.input.edits, finding, self.numbers, self.input.steps, self.times);
         if !changes.is_empty() {
             self.blocks
                 .extend([Block::Heading(3, "Changed, made or left out".to_owned()), Block::List(changes)]);
@@ -88,9 +88,7 @@ impl Report<'_, '_> {
         let finding = self.finding;
         let answers = verdict::other_answers(finding);
         let reasons = verdict::other_reasons(finding).into_iter().filter(|reason| !answers.contains(reason));
-        let is_count =
-            |reason: &str| reason.contains(" excluded by: ") && !reason.contains("could not be evaluated");
-        let reasons = reasons.filter(|reason| !(has_exclusions && is_count(reason)));
+        let reasons = reasons.filter(|reason| !(has_exclusions && only_counts_exclusions(reason)));
         let rest = answers.iter().copied().skip(MAX_ANSWERS).chain(finding.remarks.iter().skip(MAX_ANSWERS));
         let reasons: Vec<String> = rest.chain(reasons).map(|reason| self.sentence(reason)).collect();
         if !reasons.is_empty() {

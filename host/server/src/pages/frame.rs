@@ -144,7 +144,7 @@ impl Frame {
 
     /// A time in the reader's zone, to the second.
     pub(super) fn at(&self, time: i64) -> String {
-        self.times.at(time - time.rem_euclid(SECOND))
+        self.times.at(format::whole_second(time))
     }
 
     /// The same for a time in RFC 3339.

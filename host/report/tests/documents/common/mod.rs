@@ -8,7 +8,7 @@ use inquisitor_findings::files::{FileRead, Logger, Zone};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
-use inquisitor_findings::revisions::Stints;
+use inquisitor_findings::revisions::Edits;
 use inquisitor_findings::{Carryover, Clock, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
@@ -86,7 +86,7 @@ impl Case {
         ReportInput {
             inquiry: INQUIRY,
             plan: &self.plan,
-            stints: const { &Stints::new() },
+            edits: const { &Edits::NONE },
             finding: &self.finding,
             submitted: START + 4 * DAY,
             checkpoint: Some((14, ROOT)),

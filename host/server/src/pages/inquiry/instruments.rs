@@ -58,10 +58,7 @@ pub(super) fn of(frame: &Frame, details: &InquiryDetails, finding: Option<&Findi
             readings: summary.map_or(0, |summary| summary.readings),
             excluded: summary.map_or(0, |summary| summary.excluded),
             values: values.collect(),
-            read: latest()
-                .map(|one| one.last.time)
-                .max()
-                .map(|time| times.at(time - time.rem_euclid(1_000_000_000))),
+            read: latest().map(|one| one.last.time).max().map(|time| times.at(format::whole_second(time))),
             problem: problems.get(id.as_str()).map(|problem| cut(problem, MAX_MESSAGE)),
         }
     };
