@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use inquisitor_journal::{Applied, DataFormat};
+use inquisitor_journal::Applied;
+use inquisitor_values::DataFormat;
 use serde::{Deserialize, Serialize};
 
 use crate::storage::format::LOG_ENTRY;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::Observer;
-use inquisitor_journal::policy::{Bounds, Origin};
+use inquisitor_policy::{Bounds, Origin};
 use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::plan::Plan;
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_folder::Folder;
 use inquisitor_folder::confine::{AllowedBy, Refusal, destination_folder, substrate_file};
-use inquisitor_journal::policy::{Bounds, Origin};
+use inquisitor_policy::{Bounds, Origin};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Destination, Substrate};

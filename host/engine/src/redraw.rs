@@ -9,7 +9,7 @@ use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_findings::revisions::{Edits, Replaced};
 use inquisitor_findings::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
-use inquisitor_journal::archive::Archive;
+use inquisitor_codec::archive::Archive;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 

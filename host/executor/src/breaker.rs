@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Limits;
 use parking_lot::Mutex;

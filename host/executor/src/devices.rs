@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Capabilities;
 use parking_lot::Mutex;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::{Failure, Inquiry};
+use inquisitor_values::Failure;
+use inquisitor_journal::Inquiry;
 use inquisitor_manifest::spec;
 use inquisitor_runtime::request::Limits;
 

@@ -2,7 +2,7 @@
 
 use inquisitor_findings::loss::{Loss, MAX_WHY, Part};
 use inquisitor_findings::reading::{Observation, Reading, Value};
-use inquisitor_journal::text::escape;
+use inquisitor_values::text::escape;
 
 /// The attributes that make a reading of text the report of a loss. `docs/reference/contract.md` describes them.
 const FROM: &str = "inquisitor:lost-from";
@@ -46,7 +46,7 @@ mod tests {
 
     #[test]
     fn only_a_text_with_both_times_reports_a_loss() {
-        let mut observation = inquisitor_journal::decode_readings(
+        let mut observation = inquisitor_codec::decode_readings(
             br#"{"readings": [
                 {"quantity":"level","unit":"m","confidence":1,"value":{"text":"cut"},
                  "attributes":{"inquisitor:lost-from":{"integer":5},"inquisitor:lost-until":{"integer":9}}},

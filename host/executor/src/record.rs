@@ -1,12 +1,10 @@
 //! Turns the report of a call into the record of an attempt. Small data lie in the record, and large data in blobs.
 
 use inquisitor_findings::reading::Observation;
-use inquisitor_journal::text::bounded;
-use inquisitor_journal::{
-    Attached, AttemptStore, DataFormat, Encoding, Failure, Inquiry, JournalError, KeptState,
-    MAX_ATTACHED_BYTES, MAX_BLOB_BYTES, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, StepRecord, StepResult,
-    encode_readings, now,
-};
+use inquisitor_values::text::bounded;
+use inquisitor_journal::{Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult, now};
+use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES};
+use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
 use inquisitor_runtime::request::Report;
 
 use crate::attempt::AttemptError;
@@ -121,7 +119,7 @@ fn encode<T: serde::Serialize>(what: &'static str, value: &T) -> Result<Vec<u8>,
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::decode_readings;
+    use inquisitor_codec::decode_readings;
     use inquisitor_testing::{MemoryJournal, plan};
 
     use super::*;

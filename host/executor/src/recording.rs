@@ -1,15 +1,17 @@
 //! Turns the tape of a call into its recording, or says why it has none.
 
-use inquisitor_journal::policy::Recordings;
+use std::cell::RefCell;
+
+use inquisitor_policy::Recordings;
 use inquisitor_journal::recording::{
     COMPRESSION_LEVEL, KeptFile, MAX_TAPE_BYTES, Recording, SessionUse, StoredTape,
 };
-use inquisitor_journal::{AttemptStore, Inquiry, JournalError, MAX_INLINE_READINGS_BYTES};
+use inquisitor_journal::{AttemptStore, Inquiry, JournalError};
+use inquisitor_codec::MAX_INLINE_READINGS_BYTES;
 use inquisitor_net::redact::Redactor;
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::Limits;
 use inquisitor_sources::{FileCopy, Host};
-use std::cell::RefCell;
 use zstd::bulk::Compressor;
 
 use crate::request::Prepared;

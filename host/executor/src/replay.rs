@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use inquisitor_findings::loss::Loss;
 use inquisitor_findings::reading::Observation;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;

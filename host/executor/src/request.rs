@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use inquisitor_folder::confine::{FolderGrant, Refusal, open_grant};
 use inquisitor_journal::events::{Event, Observer};
-use inquisitor_journal::policy::Origin;
-use inquisitor_journal::text::bounded;
-use inquisitor_journal::{Failure, LogLine};
+use inquisitor_policy::Origin;
+use inquisitor_values::text::bounded;
+use inquisitor_values::Failure;
+use inquisitor_journal::LogLine;
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{self, FileGrant, Parameters};
 use inquisitor_net::Grants;

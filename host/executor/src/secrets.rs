@@ -116,7 +116,7 @@ fn redact_value(value: &mut Value, secrets: &Redactor) {
 #[cfg(test)]
 mod tests {
     use inquisitor_findings::reading::Reading;
-    use inquisitor_journal::Failure;
+    use inquisitor_values::Failure;
     use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
     use inquisitor_net::redact::REDACTED;
 

@@ -65,6 +65,7 @@ pub mod finding;
 pub mod format;
 mod groups;
 mod instruments;
+pub mod legacy;
 pub mod loss;
 pub mod numbers;
 pub mod numeric;

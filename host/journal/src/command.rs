@@ -3,13 +3,13 @@
 use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};
+use inquisitor_values::DataFormat;
+use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
+use inquisitor_codec::MAX_JSON_READINGS;
 
-use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 use crate::inquiry::{Abort, Token};
 use crate::lineage::{LineageChange, Takeover};
-use crate::policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
-use crate::readings::MAX_JSON_READINGS;
 use crate::record::StepRecord;
 use crate::saved::{Savable, SavedKind};
 

@@ -12,9 +12,6 @@ pub type BlobDigest = String;
 /// member.
 pub type InlineReports = BTreeMap<BlobDigest, String>;
 
-/// The largest blob, in bytes. Reading a blob takes this much memory at once.
-pub const MAX_BLOB_BYTES: usize = 256 << 20;
-
 /// The name of the artifact that says what a continuous finding was drawn from. It is stored and entered in the ledger like a
 /// report, but no list of reports has it.
 pub const BASIS: &str = "basis.json";

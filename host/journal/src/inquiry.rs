@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_manifest::plan::{Plan, memory_of};
 use serde::{Deserialize, Serialize};
+use inquisitor_policy::{Bounds, Origin};
 
 use crate::ids::{BlobDigest, InquiryId};
-use crate::policy::{Bounds, Origin};
 use crate::record::StepRecord;
 
 /// Fencing token of a lease: term and attempt number. A later lease has a greater token.

@@ -2,40 +2,29 @@
 //! implement for each other.
 //!
 //! This crate does no I/O. It depends on neither the sandbox, nor a source, nor Raft. Most of its types are stored or sent to
-//! other members, so their serialized form belongs to a [`DataFormat`].
+//! other members, so their serialized form belongs to a [`DataFormat`](inquisitor_values::DataFormat).
 //!
 //! Start with [`Journal`] and [`Command`]. [`execution`] describes how an attempt reaches the executor that runs it.
 
-pub mod archive;
 mod call;
 mod command;
 pub mod events;
 pub mod execution;
-mod failure;
-mod format;
 mod ids;
 mod inquiry;
 pub mod lineage;
-pub mod packed;
-pub mod policy;
-mod readings;
-pub mod recent;
 mod record;
 pub mod recording;
 pub mod rounds;
 pub mod saved;
-pub mod text;
 mod traits;
 
 pub use self::call::{LogLevel, LogLine, Transcript, Usage};
 pub use self::command::{Applied, Command, Refusal};
-pub use self::failure::Failure;
-pub use self::format::DataFormat;
-pub use self::ids::{BASIS, BlobDigest, InlineReports, InquiryId, MAX_BLOB_BYTES};
+pub use self::ids::{BASIS, BlobDigest, InlineReports, InquiryId};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
-pub use self::readings::{DecodeError, Encoding, MAX_JSON_READINGS, decode_readings, encode_readings};
 pub use self::record::{
-    Attached, KeptState, MAX_ATTACHED_BYTES, MAX_INLINE_READINGS_BYTES, StepRecord, StepResult,
+    Attached, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
 };
 pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, LineageStore};
 

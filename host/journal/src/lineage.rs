@@ -10,9 +10,9 @@ use std::ops::Range;
 use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_findings::finding::Verdict;
 use serde::{Deserialize, Serialize};
+use inquisitor_codec::archive::Commitment;
+use inquisitor_values::DataFormat;
 
-use crate::archive::Commitment;
-use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 
 /// The most pauses of a lineage that have not ended.
@@ -60,7 +60,7 @@ pub struct Lineage {
     pub delivered: i64,
 }
 
-/// Compressed readings; see [`crate::archive`].
+/// Compressed readings; see [`inquisitor_codec::archive`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chunk {
     /// How many readings it has.

@@ -8,9 +8,9 @@ use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::Observation;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+use inquisitor_values::Failure;
 
 use crate::call::{LogLine, Transcript, Usage};
-use crate::failure::Failure;
 use crate::ids::BlobDigest;
 use crate::recording::Recording;
 
@@ -182,7 +182,7 @@ impl<T> Attached<T> {
 pub enum StepResult {
     /// Readings that lie in the record itself: small sets.
     Inline(Observation),
-    /// Readings in a blob ([`encode_readings`](crate::encode_readings)): sets whose JSON is larger than [`MAX_INLINE_READINGS_BYTES`].
+    /// Readings in a blob ([`encode_readings`](inquisitor_codec::encode_readings)): sets whose JSON is larger than [`inquisitor_codec::MAX_INLINE_READINGS_BYTES`].
     Blob {
         /// The blob.
         digest: BlobDigest,
@@ -225,6 +225,3 @@ impl StepResult {
         }
     }
 }
-
-/// Largest readings, in bytes of JSON, that lie in the log entry itself. Larger ones go to a blob.
-pub const MAX_INLINE_READINGS_BYTES: usize = 16 << 10;

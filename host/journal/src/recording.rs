@@ -1,6 +1,6 @@
 //! What an attempt keeps so that it can be replayed.
 
-use std::io::{self, Read as _};
+use std::io;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -104,30 +104,4 @@ pub struct KeptFile {
     pub sha256: String,
     /// The name of the tenant, a zero byte, and the content compressed with Zstandard.
     pub blob: BlobDigest,
-}
-
-/// Decompresses bytes that may be from anybody.
-///
-/// # Errors
-/// If they are damaged, or give more than `most` bytes.
-pub fn decompress(compressed: &[u8], most: usize) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    zstd::Decoder::with_buffer(compressed)?.take(most as u64 + 1).read_to_end(&mut bytes)?;
-    if bytes.len() > most {
-        return Err(io::Error::other(format!("it has more than {} MiB when it is decompressed", most >> 20)));
-    }
-    Ok(bytes)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn few_bytes_that_stand_for_very_many_are_refused() {
-        let compressed = zstd::encode_all(&vec![0; 2 << 20][..], COMPRESSION_LEVEL).unwrap();
-        assert_eq!(decompress(&compressed, 2 << 20).unwrap().len(), 2 << 20);
-        let error = decompress(&compressed, 1 << 20).unwrap_err();
-        assert_eq!(error.to_string(), "it has more than 1 MiB when it is decompressed");
-    }
 }

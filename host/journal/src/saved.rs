@@ -2,9 +2,6 @@
 //!
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
-use std::collections::BTreeMap;
-use std::fmt;
-
 use inquisitor_findings::finding::Verdict;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -15,8 +12,6 @@ use crate::ids::InquiryId;
 pub const MAX_SAVED: usize = 1000;
 /// The most bytes of a value.
 pub const MAX_SAVED_BYTES: usize = 32 << 10;
-/// How the names of saved secrets begin.
-pub const SECRET_PREFIX: &str = "SAVED_";
 
 /// What a value is. The log stores the position of the variant, and the state its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,16 +90,6 @@ pub enum SecretHolder {
 
 impl Savable for SavedSecret {
     const KIND: SavedKind = SavedKind::Secret;
-}
-
-/// The saved secrets of one inquiry, by name.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SavedSecrets(pub BTreeMap<String, String>);
-
-impl fmt::Debug for SavedSecrets {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.keys().fmt(formatter)
-    }
 }
 
 /// A verdict that one webhook has not accepted yet.

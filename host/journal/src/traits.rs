@@ -6,9 +6,9 @@ use std::ops::Range;
 use async_trait::async_trait;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use serde::{Deserialize, Serialize};
+use inquisitor_values::DataFormat;
 
 use crate::command::{Applied, Command};
-use crate::format::DataFormat;
 use crate::ids::{BlobDigest, InquiryId};
 use crate::inquiry::{Inquiry, Outline};
 use crate::lineage::{Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings};

@@ -8,7 +8,8 @@ use futures::future::BoxFuture;
 use inquisitor_journal::execution::{
     Assignment, Declined, Executor, Executors, Lost, Offer, OnMessage, Scope, Worker,
 };
-use inquisitor_journal::{AttemptStore, DataFormat, StepRecord, StepResult, Token};
+use inquisitor_journal::{AttemptStore, StepRecord, StepResult, Token};
+use inquisitor_values::DataFormat;
 use inquisitor_peer::{
     Call, Class, ClientOptions, Credentials, Endpoint, ErrorKind, Handler, LocalMember, PeerIdentity, Peers,
     Protocol, Refusal, Request, Response, ServerOptions, Tunnel, WorkerHandler,

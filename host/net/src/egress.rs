@@ -6,9 +6,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::{BodyExt as _, Full};
-use inquisitor_journal::policy::Bounds;
-use inquisitor_journal::{Failure, Inquiry};
+use inquisitor_policy::Bounds;
+use inquisitor_values::Failure;
 use inquisitor_resources::threads::Threads;
+use inquisitor_manifest::plan::Plan;
 
 use crate::gate::Gate;
 use crate::grants::Grants;
@@ -57,16 +58,16 @@ impl Egress {
         Resolver::new(self.secrets.as_ref(), bounds)
     }
 
-    /// Grants for one authority (`host:port`), with the certificates that the inquiry trusts.
+    /// Grants for one authority (`host:port`), with the certificates that the plan trusts.
     ///
     /// # Errors
     /// If certificates, or the secret of an identity, cannot be read.
-    pub fn grants(&self, inquiry: &Inquiry, authority: String) -> Result<Grants, ResolveError> {
-        let mut secrets = self.resolver(&inquiry.bounds);
-        let trust = inquiry.plan.capabilities.trust.iter().map(|trust| secrets.trust(trust));
+    pub fn grants(&self, plan: &Plan, bounds: &Bounds, authority: String) -> Result<Grants, ResolveError> {
+        let mut secrets = self.resolver(bounds);
+        let trust = plan.capabilities.trust.iter().map(|trust| secrets.trust(trust));
         Ok(Grants {
             trust: trust.collect::<Result<_, _>>()?,
-            ..self.grants_within(&inquiry.bounds, authority)
+            ..self.grants_within(bounds, authority)
         })
     }
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 
 /// What replaces a secret.
 pub const REDACTED: &str = "[secret]";

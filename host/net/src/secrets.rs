@@ -1,6 +1,6 @@
 //! Replaces references such as `${TOKEN}` with secrets at the moment of use, and remembers the secrets for redaction.
 
-use inquisitor_journal::policy::Bounds;
+use inquisitor_policy::Bounds;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{self, AddedHeaders, Parameters};
 

@@ -5,6 +5,7 @@
 pub mod blocking;
 pub mod child;
 pub mod memory;
+pub mod recent;
 pub mod shares;
 pub mod threads;
 mod turns;

@@ -3,7 +3,7 @@
 use std::future::Future;
 use std::time::{Duration, Instant};
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTableError;
 use wasmtime::{PoolConcurrencyLimitError, Store, Trap, WasmBacktrace};
@@ -145,7 +145,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: Outcome<std::convert::I
         return Failure::CapabilityDenied { asked };
     }
     let message = match guest.logs.last_words() {
-        Some(words) => inquisitor_journal::text::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT),
+        Some(words) => inquisitor_values::text::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT),
         None => text,
     };
     Failure::Trap { message }
@@ -195,5 +195,5 @@ fn trap_text(error: &wasmtime::Error) -> String {
             text.push_str(&names.join(" < "));
         }
     }
-    inquisitor_journal::text::escape(&text, MAX_TRAP_TEXT)
+    inquisitor_values::text::escape(&text, MAX_TRAP_TEXT)
 }

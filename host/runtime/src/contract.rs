@@ -2,7 +2,7 @@
 //! degrees is well-formed, and findings decide what it is worth.
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use serde_json::Map;
 
 use crate::description::{ANY_QUANTITY, Capability, Description};
@@ -53,7 +53,7 @@ pub(crate) fn check_observation(observation: &Observation, description: &Descrip
 }
 
 fn violation(kind: &str, index: usize, quantity: &str, wrong: &str) -> Failure {
-    let quantity = inquisitor_journal::text::escape(quantity, 2 * MAX_NAME);
+    let quantity = inquisitor_values::text::escape(quantity, 2 * MAX_NAME);
     Failure::ContractViolation { message: format!("{kind} {index} (`{quantity}`): {wrong}") }
 }
 
@@ -176,7 +176,7 @@ pub(crate) fn schema(field: &str, text: &str) -> Result<Map<String, serde_json::
 pub(crate) fn check_description(description: &Description) -> Result<(), String> {
     check_name("name", &description.name)?;
     semver::Version::parse(&description.version).map_err(|error| {
-        let version = inquisitor_journal::text::escape(&description.version, MAX_NAME);
+        let version = inquisitor_values::text::escape(&description.version, MAX_NAME);
         format!("`version` is `{version}`, not a semantic version such as 1.0.0: {error}")
     })?;
     check_prose("summary", &description.summary)?;
@@ -231,7 +231,7 @@ fn check_name(field: &str, name: &str) -> Result<(), String> {
     if right {
         return Ok(());
     }
-    let name = inquisitor_journal::text::escape(name, 2 * MAX_NAME);
+    let name = inquisitor_values::text::escape(name, 2 * MAX_NAME);
     Err(format!(
         "`{field}` has `{name}`; a name is 1 to {MAX_NAME} lower-case letters, digits and hyphens, a letter first"
     ))
@@ -240,7 +240,7 @@ fn check_name(field: &str, name: &str) -> Result<(), String> {
 /// Like a name, but with underscores too: manifests of other systems have them.
 fn check_alias(alias: &str) -> Result<(), String> {
     check_name("aliases", &alias.replace('_', "-")).map_err(|_| {
-        let alias = inquisitor_journal::text::escape(alias, 2 * MAX_NAME);
+        let alias = inquisitor_values::text::escape(alias, 2 * MAX_NAME);
         format!(
             "`aliases` has `{alias}`; an alias is 1 to {MAX_NAME} lower-case letters, digits, hyphens and underscores, a letter first"
         )
@@ -255,7 +255,7 @@ fn check_quantity_name(name: &str) -> Result<(), String> {
     if right {
         return Ok(());
     }
-    let name = inquisitor_journal::text::escape(name, 2 * MAX_NAME);
+    let name = inquisitor_values::text::escape(name, 2 * MAX_NAME);
     Err(format!(
         "the quantity `{name}` is not named by 1 to {MAX_NAME} lower-case letters, digits and underscores, a letter first"
     ))

@@ -1,6 +1,6 @@
 //! The error by which the host ends a call of a guest.
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 
 /// A failure on its way through wasmtime's error type.
 #[derive(Debug, thiserror::Error)]

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 
 /// Why a runtime could not be made.
 #[derive(Debug, thiserror::Error)]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_substrate::batch::Source;
 use rand_chacha::ChaCha20Rng;
 use tokio_util::sync::CancellationToken;

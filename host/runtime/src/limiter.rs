@@ -1,6 +1,6 @@
 //! Memory and tables of one session, counted over all memories and tables of all its instances.
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use wasmtime::ResourceLimiter;
 
 use crate::request::Limits;

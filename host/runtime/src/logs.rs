@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::text::escape;
+use inquisitor_values::text::escape;
 use inquisitor_journal::{LogLevel, LogLine};
 use parking_lot::{Mutex, MutexGuard};
 

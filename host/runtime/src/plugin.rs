@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use inquisitor_findings::reading::Observation;
-use inquisitor_journal::{Failure, Transcript, Usage};
+use inquisitor_values::Failure;
+use inquisitor_journal::{Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 
 use crate::description::Description;

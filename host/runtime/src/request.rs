@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_findings::reading::Observation;
-use inquisitor_journal::{Failure, LogLine, Transcript, Usage};
+use inquisitor_values::Failure;
+use inquisitor_journal::{LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;

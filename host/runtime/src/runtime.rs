@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_net::Grants;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;

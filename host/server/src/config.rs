@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use inquisitor_journal::policy::Retention;
+use inquisitor_policy::Retention;
 use inquisitor_peer::Credentials;
 
 use crate::cors::Origin;

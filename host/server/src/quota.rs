@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use inquisitor_conductor::{Conductor, Usage, Volume};
 use inquisitor_executor::{NoRoom, Storage};
 use inquisitor_folder::confine::AllowedBy;
-use inquisitor_journal::policy::Tenant;
+use inquisitor_policy::Tenant;
 use inquisitor_manifest::show_size as size;
 use parking_lot::RwLock;
 use tokio::sync::Mutex;

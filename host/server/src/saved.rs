@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::alarm::{Alarm, AlarmCause};
-use inquisitor_journal::policy::{Access, KeyRecord};
+use inquisitor_policy::{Access, KeyRecord};
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_manifest::spec::Receiver;
 use serde::{Deserialize, Serialize};

@@ -23,7 +23,7 @@ use inquisitor_executor::catalogue::{Catalogue, PluginFiles};
 use inquisitor_executor::{ExecutorConfig, LeaseWorker, LocalExecutor};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::Worker;
-use inquisitor_journal::policy::PluginRecord;
+use inquisitor_policy::PluginRecord;
 use inquisitor_peer::Tunnel;
 use inquisitor_runtime::Runtime;
 use sd_notify::NotifyState;

@@ -7,8 +7,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use inquisitor_folder::confine::substrate_file;
-use inquisitor_journal::policy::Origin;
-use inquisitor_journal::{AttemptStore, Failure, Inquiry};
+use inquisitor_policy::Origin;
+use inquisitor_journal::{AttemptStore, Inquiry};
+use inquisitor_values::Failure;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::secrets::Resolver;
 use inquisitor_net::{Egress, Encryption, Grants, Stream, Trust};
@@ -165,7 +166,8 @@ impl<'a> Context<'a> {
         identity: Option<&str>,
     ) -> Result<Grants, Failure> {
         let authority = self.authority();
-        let mut grants = self.host.egress.grants(self.request.inquiry, authority.clone()).map_err(invalid)?;
+        let inquiry = self.request.inquiry;
+        let mut grants = self.host.egress.grants(&inquiry.plan, &inquiry.bounds, authority.clone()).map_err(invalid)?;
         if certificates.or(identity).is_some() {
             let trust = Trust::new(authority, certificates.unwrap_or_default(), identity);
             grants.trust = vec![trust.map_err(invalid)?];

@@ -4,7 +4,8 @@ use std::fmt::Display;
 
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_folder::confine::Refusal;
-use inquisitor_journal::{Failure, now};
+use inquisitor_values::Failure;
+use inquisitor_journal::now;
 use inquisitor_manifest::ParameterProblem;
 
 /// Why a source gave no rows, with the data that it knows to exist and could not read.

@@ -5,11 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use inquisitor_journal::policy::{Bounds, Origin};
-use inquisitor_journal::{
-    Applied, AttemptStore, BlobDigest, Checkpoint, Command, DataFormat, Inquiry, InquiryId, Interim, Journal,
-    JournalError, Refusal, Status, StepState, Token,
-};
+use inquisitor_policy::{Bounds, Origin};
+use inquisitor_journal::{Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Interim, Journal, JournalError, Refusal, Status, StepState, Token};
+use inquisitor_values::DataFormat;
 use inquisitor_manifest::plan::Plan;
 
 /// When the tests' inquiries are submitted.

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_journal::policy::Role;
+use inquisitor_policy::Role;
 use inquisitor_server::api::keys::{CreatedKey, Key, NewKey};
 use reqwest::Method;
 

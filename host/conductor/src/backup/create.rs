@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use inquisitor_ledger::{Hash, rfc3339};
 use sha2::{Digest as _, Sha256};
 use tokio::runtime::Handle;

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::io::{Read, Write};
 
-use inquisitor_journal::MAX_BLOB_BYTES;
+use inquisitor_values::MAX_BLOB_BYTES;
 use inquisitor_ledger::{Auditor, Checkpoint, Hash};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};

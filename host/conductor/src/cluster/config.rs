@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use inquisitor_ledger::Signer;
 use inquisitor_peer::{Credentials, MemberName, Resolver, SystemResolver};
 use openraft::SnapshotPolicy;

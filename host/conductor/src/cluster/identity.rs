@@ -10,7 +10,7 @@
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use redb::TableDefinition;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

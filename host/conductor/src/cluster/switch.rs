@@ -13,7 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use inquisitor_journal::{DataFormat, JournalError};
+use inquisitor_values::DataFormat;
+use inquisitor_journal::JournalError;
 use inquisitor_peer::{Class, ErrorKind, PeerIdentity, Refusal};
 use tokio::time::{Instant, sleep, timeout};
 

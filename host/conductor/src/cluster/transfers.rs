@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use inquisitor_journal::recent::RecentDigests;
+use inquisitor_resources::recent::RecentDigests;
 use inquisitor_ledger::Hash;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Semaphore;

@@ -11,7 +11,7 @@
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
-use inquisitor_journal::policy::{Access, PluginRecord, Pulled};
+use inquisitor_policy::{Access, PluginRecord, Pulled};
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
@@ -435,7 +435,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&BlobDigest> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::policy::Role;
+    use inquisitor_policy::Role;
 
     use super::*;
     use crate::command::parts::RepeatedSteps;

@@ -3,7 +3,7 @@
 use inquisitor_findings::alarm::{Signature, Transition};
 use inquisitor_journal::BlobDigest;
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::policy::Access;
+use inquisitor_policy::Access;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
 use serde_json::{Map, Value, json};
 

@@ -2,7 +2,7 @@
 //! records and policies.
 
 use bytes::Bytes;
-use inquisitor_journal::policy::Tenant;
+use inquisitor_policy::Tenant;
 use inquisitor_journal::{Attached, BlobDigest, StepRecord, StepResult};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::Plan;

@@ -3,7 +3,7 @@
 //! postcard has no field names, so a new field must come last in a command or a row. A key is not last in its command, so
 //! the fields that every format has are a type of their own.
 
-use inquisitor_journal::policy::{KeyRecord, Role};
+use inquisitor_policy::{KeyRecord, Role};
 use serde::{Deserialize, Serialize};
 
 use crate::storage::encoding::last_if_there;

@@ -1,7 +1,7 @@
 //! What commands and the rows of the state have in common.
 
 use bytes::Bytes;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_ledger::Hash;
 use serde::{Deserialize, Serialize};
 

@@ -6,7 +6,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_journal::{BlobDigest, DataFormat, Inquiry, InquiryId, JournalError, StepRecord};
+use inquisitor_journal::{BlobDigest, Inquiry, InquiryId, JournalError, StepRecord};
+use inquisitor_values::DataFormat;
 use inquisitor_ledger::{Checkpoint, Hash};
 use inquisitor_manifest::plan::Plan;
 use openraft::ServerState;

@@ -2,7 +2,7 @@
 //! in between, and when a member begins from a snapshot.
 
 use bytes::Bytes;
-use inquisitor_journal::policy::{Access, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
+use inquisitor_policy::{Access, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use openraft::RaftSnapshotBuilder;

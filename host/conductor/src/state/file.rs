@@ -9,7 +9,7 @@ use std::ops::Bound;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use itertools::Itertools as _;
 use redb::{
     ReadOnlyTable, ReadTransaction, ReadableDatabase as _, ReadableTable as _, ReadableTableMetadata as _,

@@ -1,6 +1,6 @@
 //! The position of the state, and the membership: rows that every member writes as it applies the log.
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use inquisitor_ledger::{Frontier, Hash};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

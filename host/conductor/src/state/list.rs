@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::finding::Verdict;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_journal::{BlobDigest, InquiryId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

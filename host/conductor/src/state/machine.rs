@@ -8,7 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use openraft::storage::RaftStateMachine;
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::{broadcast, watch};

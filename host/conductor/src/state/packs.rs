@@ -162,7 +162,7 @@ impl<'txn> PackWriter<'txn> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::DataFormat;
+    use inquisitor_values::DataFormat;
     use proptest::prelude::*;
 
     use super::*;

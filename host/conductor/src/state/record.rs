@@ -1,8 +1,8 @@
 //! The rows of the applied state that are not plain JSON: small, typed, in postcard.
 
-use inquisitor_journal::policy::{PluginRecord, Pulled};
 use std::collections::BTreeMap;
 
+use inquisitor_policy::{PluginRecord, Pulled};
 use bytes::Bytes;
 use inquisitor_findings::alarm::{Standing, Topic};
 use inquisitor_journal::lineage::Delivery;

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use inquisitor_journal::lineage::{Chunk, PeriodFinding, SeriesChunk};
-use inquisitor_journal::policy::PluginRecord;
+use inquisitor_policy::PluginRecord;
 
 use crate::command::parts::{Digest, digest};
 use crate::error::Result;

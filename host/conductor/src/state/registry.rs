@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use inquisitor_journal::policy::{DEFAULT_TENANT, KeyRecord, PluginRecord, Policy, Tenant};
+use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, PluginRecord, Policy, Tenant};
 
 use crate::command::key::KeyRow;
 use crate::error::{ConductorError, Result};

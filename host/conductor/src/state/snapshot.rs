@@ -22,7 +22,7 @@ use std::io::{BufReader, Read, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use inquisitor_ledger::Hash;
 use openraft::RaftSnapshotBuilder;
 use sha2::{Digest, Sha256};

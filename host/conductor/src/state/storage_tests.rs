@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_journal::policy::{Access, DEFAULT_TENANT, Policy, Role};
-use inquisitor_journal::{Applied, DataFormat, Refusal};
+use inquisitor_policy::{Access, DEFAULT_TENANT, Policy, Role};
+use inquisitor_journal::{Applied, Refusal};
+use inquisitor_values::DataFormat;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};
 use openraft::{CommittedLeaderId, EntryPayload, RaftLogReader, RaftSnapshotBuilder, StorageHelper};

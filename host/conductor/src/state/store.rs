@@ -14,7 +14,7 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::command::parts::Digest;

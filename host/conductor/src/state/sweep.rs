@@ -15,7 +15,7 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::recent::COUNTS_FOR;
+use inquisitor_resources::recent::COUNTS_FOR;
 use inquisitor_ledger::Hash;
 
 use crate::error::{ConductorError, Result};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use inquisitor_journal::policy::PluginRecord;
+use inquisitor_policy::PluginRecord;
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::Plan;
 use serde::{Deserialize, Serialize};

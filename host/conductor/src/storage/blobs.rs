@@ -10,8 +10,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use inquisitor_journal::recent::RecentDigests;
-use inquisitor_journal::{JournalError, MAX_BLOB_BYTES};
+use inquisitor_resources::recent::RecentDigests;
+use inquisitor_journal::JournalError;
+use inquisitor_values::MAX_BLOB_BYTES;
 use inquisitor_ledger::Hash;
 use parking_lot::{Mutex, MutexGuard};
 

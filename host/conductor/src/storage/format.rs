@@ -6,7 +6,7 @@
 use std::io::Write as _;
 use std::path::Path;
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 
 use crate::error::{ConductorError, Result};
 use crate::storage::blobs::{none_if_missing, sync_dir};

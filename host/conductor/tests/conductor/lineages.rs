@@ -8,10 +8,8 @@ use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::lineage::{
     Chunk, ChunkData, Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, Takeover,
 };
-use inquisitor_journal::{
-    Abort, Applied, AttemptStore as _, Command, DataFormat, Journal as _, LineageStore as _, Refusal,
-    StepRecord, StepResult, Token,
-};
+use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Refusal, StepRecord, StepResult, Token};
+use inquisitor_values::DataFormat;
 
 use crate::support::*;
 

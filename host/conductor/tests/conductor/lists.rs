@@ -2,7 +2,7 @@
 
 use inquisitor_conductor::{Conductor, InquiryFilter, InquiryState, MAX_PAGE_SCAN};
 use inquisitor_findings::finding::Verdict;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal, Status};
 use inquisitor_ledger::{Entry, Hash};
 

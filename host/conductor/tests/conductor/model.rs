@@ -1,6 +1,6 @@
 //! Random commands against a model of a few lines.
 
-use inquisitor_journal::policy::{DEFAULT_TENANT, Tenant};
+use inquisitor_policy::{DEFAULT_TENANT, Tenant};
 use inquisitor_journal::{Abort, AttemptStore as _, Command, Journal, Token};
 use inquisitor_ledger::verify_export;
 use proptest::prelude::*;

@@ -155,7 +155,7 @@ impl Destinations {
             Url::parse(&format!("{}/", folder.trim_end_matches('/'))).map_err(|error| error.to_string())?;
         let grants = self
             .egress
-            .grants(inquiry, store.authority().unwrap_or_default())
+            .grants(&inquiry.plan, &inquiry.bounds, store.authority().unwrap_or_default())
             .map_err(|error| error.to_string())?;
         let place = folder.join(name).map_err(|error| error.to_string())?;
         // A bucket with Object Lock refuses an upload without a checksum. Every store knows this one.

@@ -212,7 +212,7 @@ impl Driver {
                 Ok(Ok(())) => {}
                 Ok(Err(message)) => {
                     return Ok(Some(Outcome::Aborted(Abort::Preflight {
-                        message: inquisitor_journal::text::bounded(message),
+                        message: inquisitor_values::text::bounded(message),
                     })));
                 }
                 // The steps see the same signal. They know whether an inquiry of this kind aborts or concludes.

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use inquisitor_executor::{Attempt, LocalExecutor};
 use inquisitor_journal::events::Silent;
-use inquisitor_journal::{Failure, Inquiry, StepResult};
+use inquisitor_values::Failure;
+use inquisitor_journal::{Inquiry, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::PreflightCheck;
 use tokio_util::sync::CancellationToken;

@@ -3,8 +3,9 @@
 use futures::future::BoxFuture;
 use inquisitor_findings::loss::{Loss, MAX_WHY, Part};
 use inquisitor_findings::reading::{Observation, Observed};
-use inquisitor_journal::text::escape;
-use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult, decode_readings};
+use inquisitor_values::text::escape;
+use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult};
+use inquisitor_codec::decode_readings;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;

@@ -6,9 +6,9 @@ use std::ops::Range;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, time, whole_second};
 use inquisitor_journal::LineageStore;
-use inquisitor_journal::archive::Archive;
+use inquisitor_codec::archive::Archive;
 use inquisitor_journal::lineage::Takeover;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_manifest::plan::Plan;
 
 use crate::error::EngineError;

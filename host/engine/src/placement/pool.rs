@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_journal::execution::{Executor, Executors, Offer};
 use inquisitor_resources::shares::share;
 use parking_lot::{Mutex, MutexGuard};

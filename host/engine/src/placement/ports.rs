@@ -1,6 +1,6 @@
 //! Finds the one host that has the serial ports of a step. Pure.
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 
 /// The serial ports of one host.
 pub(super) struct Attached<'a> {

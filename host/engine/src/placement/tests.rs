@@ -11,9 +11,8 @@ use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::execution::{
     Assignment, Executor, Executors as _, InstrumentMessage, Lost, Offer, OnMessage,
 };
-use inquisitor_journal::{
-    Abort, Applied, Command, Failure, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult,
-};
+use inquisitor_journal::{Abort, Applied, Command, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult};
+use inquisitor_values::Failure;
 use inquisitor_testing::{EPOCH, Heard, MemoryJournal, plan};
 use tokio::sync::Notify;
 

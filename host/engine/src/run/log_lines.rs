@@ -5,8 +5,9 @@ use std::num::NonZeroU32;
 
 use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
 use inquisitor_journal::events::Ending;
-use inquisitor_journal::text::bounded;
-use inquisitor_journal::{Failure, Inquiry};
+use inquisitor_values::text::bounded;
+use inquisitor_values::Failure;
+use inquisitor_journal::Inquiry;
 use inquisitor_manifest::plan::PlannedStep;
 
 /// Most lines of each kind in a second.

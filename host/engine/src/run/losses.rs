@@ -56,7 +56,7 @@ impl RoundLosses {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::Failure;
+    use inquisitor_values::Failure;
 
     use super::*;
 

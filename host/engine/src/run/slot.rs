@@ -1,6 +1,6 @@
 //! Finds the slot in which the next attempt at a step runs.
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;

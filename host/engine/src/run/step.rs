@@ -6,10 +6,9 @@ use std::time::Duration;
 use inquisitor_executor::Attempt;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
-use inquisitor_journal::text::bounded;
-use inquisitor_journal::{
-    Applied, Command, Failure, JournalError, KeptState, StepRecord, StepResult, StepState, Token, now,
-};
+use inquisitor_values::text::bounded;
+use inquisitor_journal::{Applied, Command, JournalError, KeptState, StepRecord, StepResult, StepState, Token, now};
+use inquisitor_values::Failure;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::keeps_listening;

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_journal::archive::{Archive, Provenance};
+use inquisitor_codec::archive::{Archive, Provenance};
 use inquisitor_journal::lineage::{Chunk, ChunkData, Lineage};
-use inquisitor_journal::text::bounded;
-use inquisitor_journal::{AttemptStore, DataFormat, Inquiry, Journal};
+use inquisitor_values::text::bounded;
+use inquisitor_journal::{AttemptStore, Inquiry, Journal};
+use inquisitor_values::DataFormat;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 

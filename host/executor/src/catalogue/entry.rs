@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use inquisitor_journal::policy::PluginRecord;
+use inquisitor_policy::PluginRecord;
 use inquisitor_manifest::PluginInfo;
 use inquisitor_runtime::Plugin;
 

@@ -23,8 +23,8 @@ use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
 use inquisitor_journal::AttemptStore;
-use inquisitor_journal::policy::{DEFAULT_TENANT, PluginRecord};
-use inquisitor_journal::text::bounded;
+use inquisitor_policy::{DEFAULT_TENANT, PluginRecord};
+use inquisitor_values::text::bounded;
 use inquisitor_manifest::spec::Manifest;
 use inquisitor_manifest::{
     ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Validated,

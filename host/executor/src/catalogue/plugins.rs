@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use inquisitor_journal::policy::PluginRecord;
+use inquisitor_policy::PluginRecord;
 use inquisitor_manifest::{PluginInfo, Quantity, WantedCapability};
 use inquisitor_runtime::{Capability, Description, Plugin};
 

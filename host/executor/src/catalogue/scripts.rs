@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{Diagnostic, Validated};
 use inquisitor_net::Grants;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use inquisitor_journal::text::bounded;
+use inquisitor_values::text::bounded;
 use inquisitor_runtime::{Plugin, Runtime};
 
 use super::built_in::BuiltIn;

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
-use inquisitor_journal::{Failure, Usage, now};
+use inquisitor_values::Failure;
+use inquisitor_journal::{Usage, now};
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};

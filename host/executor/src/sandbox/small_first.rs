@@ -5,7 +5,7 @@
 
 use std::num::NonZeroUsize;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_runtime::request::{Limits, Report};
 use lru::LruCache;
 use parking_lot::Mutex;

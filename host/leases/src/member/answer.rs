@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use inquisitor_journal::{DataFormat, JournalError};
+use inquisitor_values::DataFormat;
+use inquisitor_journal::JournalError;
 use inquisitor_peer::{
     Body, Credentials, Payload, PeerIdentity, Refusal, Request, Response, Tunnel, WorkerHandler,
 };

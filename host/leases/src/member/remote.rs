@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
-use inquisitor_journal::{BlobDigest, DataFormat, Failure, StepRecord, StepResult};
+use inquisitor_journal::{BlobDigest, StepRecord, StepResult};
+use inquisitor_values::{DataFormat, Failure};
 use inquisitor_peer::Body;
 use lru::LruCache;
 use parking_lot::Mutex;

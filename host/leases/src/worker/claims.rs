@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_journal::DataFormat;
+use inquisitor_values::DataFormat;
 use inquisitor_journal::execution::{Offer, Worker};
 use inquisitor_peer::{Call, Channel, Class, ErrorKind, PeerError, Refusal};
 use tokio::time::sleep;

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use inquisitor_journal::saved::SECRET_PREFIX;
-use inquisitor_journal::{AttemptStore, BlobDigest, DataFormat, Inquiry, JournalError, MAX_BLOB_BYTES};
+use inquisitor_policy::SECRET_PREFIX;
+use inquisitor_journal::{AttemptStore, BlobDigest, Inquiry, JournalError};
+use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
 use inquisitor_peer::{Call, Channel, Class};
 use parking_lot::Mutex;
 use serde::Serialize;

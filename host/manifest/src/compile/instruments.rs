@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::Value;
+use inquisitor_values::serial_port::is_port_name;
 
 use super::broker;
 use super::compiler::Compiler;
@@ -11,7 +12,7 @@ use crate::catalogue::{PluginInfo, PluginReference, ResolveError, WantedCapabili
 use crate::diagnostic::{Code, Diagnostic, list, nearest, quote};
 use crate::plan::{ANY_QUANTITY, Plan, PlannedInstrument};
 use crate::shape::TextRule;
-use crate::spec::{Capabilities, Parameters, is_port_name};
+use crate::spec::{Capabilities, Parameters};
 use crate::tree::At;
 
 /// The plugin of each instrument, in the manifest's order; `None` if it could not be resolved.

@@ -4,9 +4,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use inquisitor_values::serial_port::is_port_name;
 
-/// The most characters in the name of a port. Instruments look it up as a host name, whose labels are no longer.
-const MAX_PORT_NAME: usize = 63;
 
 /// The rule for names of serial ports, in words.
 pub const PORT_NAME_RULE: &str =
@@ -22,13 +21,6 @@ pub(crate) const MIN_BAUD: u32 = 50;
 pub(crate) const MAX_BAUD: u32 = 12_000_000;
 /// The speed of a line that states none.
 pub(crate) const DEFAULT_BAUD: u32 = 9600;
-
-/// Whether a text can be the name of a serial port.
-pub fn is_port_name(text: &str) -> bool {
-    text.len() <= MAX_PORT_NAME
-        && text.starts_with(|first: char| first.is_ascii_lowercase())
-        && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
-}
 
 /// A named serial port and the settings of its line. It is written as `balance=/dev/ttyUSB0,9600,8N1,rtscts`, where everything
 /// after the device is optional.

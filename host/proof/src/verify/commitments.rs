@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_findings::format::{counted, elapsed};
-use inquisitor_journal::archive::Archive;
+use inquisitor_codec::archive::Archive;
 
 use super::audit::{Audit, Result, compute};
 use super::ledger::Entries;

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use inquisitor_executor::{Replay, Replayed};
 use inquisitor_findings::reading::Observation;
-use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse, decompress};
-use inquisitor_journal::{Attached, Failure, StepRecord, StepResult};
+use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse};
+use inquisitor_codec::decompress;
+use inquisitor_journal::{Attached, StepRecord, StepResult};
+use inquisitor_values::Failure;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;

@@ -6,7 +6,8 @@ use inquisitor_engine::redraw::{FinalRecord, FinalRecords};
 use inquisitor_findings::format::counted;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::Recording;
-use inquisitor_journal::{StepRecord, StepResult, decode_readings};
+use inquisitor_journal::{StepRecord, StepResult};
+use inquisitor_codec::decode_readings;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::StepOutcome;
 

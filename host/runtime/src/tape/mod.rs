@@ -7,7 +7,7 @@ mod encoding;
 
 use std::sync::Arc;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use parking_lot::Mutex;
 
 pub(crate) use self::encoding::{Reader, Taped, Writer, fields, variants};

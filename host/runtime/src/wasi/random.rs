@@ -1,6 +1,6 @@
 //! `wasi:random`: one seeded generator for all three interfaces, so that a replay needs only the seed.
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use rand::{Rng, SeedableRng as _};
 use rand_chacha::ChaCha20Rng;
 use wasmtime_wasi::p2::bindings::random::{insecure, insecure_seed, random};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
-use inquisitor_journal::Failure;
-use inquisitor_journal::text::escape;
+use inquisitor_values::Failure;
+use inquisitor_values::text::escape;
 
 use super::bindings::exports::inquisitor::instrument::metadata;
 use super::bindings::inquisitor::instrument::types;

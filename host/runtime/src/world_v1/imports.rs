@@ -23,7 +23,7 @@ impl Guest {
             return;
         }
         self.last_progress = Some(now);
-        listener.progress(fraction, &inquisitor_journal::text::escape(message, MAX_PROGRESS_MESSAGE));
+        listener.progress(fraction, &inquisitor_values::text::escape(message, MAX_PROGRESS_MESSAGE));
     }
 }
 

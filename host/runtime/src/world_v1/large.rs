@@ -3,7 +3,7 @@
 
 use std::marker::PhantomData;
 
-use inquisitor_journal::packed::{pack_times, pack_values};
+use inquisitor_codec::packed::{pack_times, pack_values};
 use wasmtime::Store;
 use wasmtime::component::__internal::{CanonicalAbiInfo, InstanceType, InterfaceType, LiftContext};
 use wasmtime::component::{ComponentType, Func, Lift, ResourceAny};

@@ -10,7 +10,7 @@ mod reader;
 mod substrate;
 
 use inquisitor_findings::reading::Observation;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use wasmtime::Store;
 use wasmtime::component::{HasSelf, InstancePre, Linker, ResourceAny};
 
@@ -19,7 +19,6 @@ use crate::description::{Calibration, Description};
 use crate::guest::Guest;
 use crate::inspect::Inspection;
 use crate::version::serves;
-
 use bindings::exports::inquisitor::instrument::instrument::Step;
 use bindings::inquisitor::instrument as own;
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_substrate::batch::{
     Batch, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source, SourceError,

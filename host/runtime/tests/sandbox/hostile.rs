@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_runtime::LoadError;
 use inquisitor_runtime::request::{Limits, SessionRequest};
 use serde_json::json;

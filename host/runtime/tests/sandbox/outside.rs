@@ -3,7 +3,8 @@
 
 use inquisitor_folder::Folder;
 use inquisitor_folder::confine::FolderGrant;
-use inquisitor_journal::{Failure, LogLevel};
+use inquisitor_values::Failure;
+use inquisitor_journal::LogLevel;
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::SessionRequest;
 use serde_json::json;

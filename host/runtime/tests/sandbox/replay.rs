@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_net::Grants;
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use inquisitor_findings::reading::Value;
-use inquisitor_journal::{Failure, LogLevel};
+use inquisitor_values::Failure;
+use inquisitor_journal::LogLevel;
 use inquisitor_runtime::request::SessionRequest;
 use serde_json::json;
 

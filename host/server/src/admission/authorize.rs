@@ -4,7 +4,7 @@ use inquisitor_conductor::Usage;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_journal::Command;
-use inquisitor_journal::policy::{Bounds, Origin, Tenant};
+use inquisitor_policy::{Bounds, Origin, Tenant};
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};

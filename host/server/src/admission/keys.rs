@@ -1,6 +1,6 @@
 //! Creates and revokes keys, and the invitations that lead to one.
 
-use inquisitor_journal::policy::{Access, DEFAULT_TENANT, KeyRecord, Role};
+use inquisitor_policy::{Access, DEFAULT_TENANT, KeyRecord, Role};
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Applied, Command, Journal as _};
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use inquisitor_journal::InquiryId;
 use inquisitor_journal::lineage::Takeover;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_manifest::plan::Plan;
 
 use crate::app::App;

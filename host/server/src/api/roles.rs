@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::policy::Role;
+use inquisitor_policy::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;

@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use inquisitor_journal::policy::Role;
+use inquisitor_policy::Role;
 use serde_json::Value;
 use strum::VariantArray as _;
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::policy::Retention;
+use inquisitor_policy::Retention;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
 

@@ -1,6 +1,6 @@
 //! The actions that can be asked for, and the roles that may do them.
 
-use inquisitor_journal::policy::Role;
+use inquisitor_policy::Role;
 use strum::VariantArray as _;
 
 /// What a request asks for. The names are in the ledger and in the API's documentation.

@@ -2,7 +2,7 @@
 
 use axum::extract::Request;
 use inquisitor_conductor::Registry;
-use inquisitor_journal::policy::{KeyRecord, Role};
+use inquisitor_policy::{KeyRecord, Role};
 use rand::Rng as _;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq as _;

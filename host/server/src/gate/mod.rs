@@ -23,13 +23,13 @@ use std::time::{Duration, Instant};
 
 use axum::extract::Request;
 use inquisitor_conductor::Conductor;
-use inquisitor_journal::policy::{Access, DEFAULT_TENANT, Role, Tenant};
+use inquisitor_policy::{Access, DEFAULT_TENANT, Role, Tenant};
 use inquisitor_journal::{Applied, Command, Journal as _};
-use key::SecretHash;
 use parking_lot::Mutex;
+
+use key::SecretHash;
 use rates::RateLimits;
 use refusals::Refusals;
-
 use crate::clock::now;
 use crate::config::ServerConfig;
 use crate::metrics::{Denied, Metrics};

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path};
 
 use inquisitor_folder::confine::AllowedBy;
-use inquisitor_journal::policy::{Bounds, Policy};
-use inquisitor_journal::saved::SECRET_PREFIX;
+use inquisitor_policy::{Bounds, Policy, SECRET_PREFIX};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Receiver, Route, Substrate};
 use inquisitor_manifest::{secret, show_duration as duration, show_size as size};

@@ -1,7 +1,7 @@
 //! The sender of a request: the tenants that it sees, and the actions that its role allows.
 
 use inquisitor_conductor::Registry;
-use inquisitor_journal::policy::{Access, Role, Tenant};
+use inquisitor_policy::{Access, Role, Tenant};
 
 use super::action::Action;
 use crate::clock::now;

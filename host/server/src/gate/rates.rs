@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use governor::clock::{Clock as _, DefaultClock};
 use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
 use inquisitor_conductor::Registry;
-use inquisitor_journal::policy::{Rates, Tenant};
+use inquisitor_policy::{Rates, Tenant};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::problem::{Kind, Problem, Result};
@@ -136,7 +136,7 @@ fn check(
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::policy::Policy;
+    use inquisitor_policy::Policy;
 
     use super::*;
 

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_journal::policy::Access;
+use inquisitor_policy::Access;
 use inquisitor_journal::{Command, Journal as _};
 use parking_lot::{Mutex, MutexGuard};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use inquisitor_conductor::Registry;
 use inquisitor_executor::catalogue::View;
 use inquisitor_folder::confine::AllowedBy;
-use inquisitor_journal::policy::{Pulled, Tenant};
+use inquisitor_policy::{Pulled, Tenant};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_registry::signer;
 

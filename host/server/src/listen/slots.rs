@@ -206,7 +206,7 @@ async fn probes_alone(request: Request, next: Next) -> Response {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::policy::Role;
+    use inquisitor_policy::Role;
 
     use super::*;
     use crate::gate::Principal;

@@ -184,7 +184,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use inquisitor_journal::policy::Role;
+    use inquisitor_policy::Role;
 
     use super::*;
 

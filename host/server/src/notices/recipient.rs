@@ -122,7 +122,7 @@ impl Recipient {
                 for text in receiver.secret_texts() {
                     *text = secrets.text(text)?;
                 }
-                (egress.grants(inquiry, authority.clone())?, secrets.redactor())
+                (egress.grants(&inquiry.plan, &inquiry.bounds, authority.clone())?, secrets.redactor())
             }
             Source::Tenant(origin) => {
                 pages = origin.clone().filter(|_| !is_stated).unwrap_or(pages);

@@ -130,7 +130,7 @@ impl Frame {
     /// The name of a tenant, if the reader may confuse it with another one.
     pub(super) fn tenant<'t>(&self, name: &'t str) -> Option<&'t str> {
         let sees_all = self.principal.as_ref().is_some_and(|principal| principal.sees().is_none());
-        Some(name).filter(|name| sees_all && *name != inquisitor_journal::policy::DEFAULT_TENANT)
+        Some(name).filter(|name| sees_all && *name != inquisitor_policy::DEFAULT_TENANT)
     }
 
     /// The present state of an inquiry. Without a majority, the stored one may be of any age.

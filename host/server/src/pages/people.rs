@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use inquisitor_journal::policy::{DEFAULT_TENANT, Role};
+use inquisitor_policy::{DEFAULT_TENANT, Role};
 use inquisitor_journal::saved::Saved;
 
 use super::form::{Field, Form, Group};

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
 
-use inquisitor_journal::policy::Bounds;
+use inquisitor_policy::Bounds;
 use inquisitor_net::Guarded;
 use inquisitor_proof::timestamp::Authority;
 use inquisitor_proof::{ArchiveError, ExportError, Wanted};

@@ -1,7 +1,7 @@
 //! Lists and finds the keys that a principal sees.
 
 use inquisitor_conductor::Registry;
-use inquisitor_journal::policy::{KeyRecord, Role};
+use inquisitor_policy::{KeyRecord, Role};
 use inquisitor_journal::saved::Saved;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};

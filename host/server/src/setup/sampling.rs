@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use inquisitor_engine::observed_in;
 use inquisitor_findings::format::plain;
-use inquisitor_journal::policy::Bounds;
-use inquisitor_journal::saved::{SECRET_PREFIX, SavedSecret, SecretHolder};
+use inquisitor_policy::{Bounds, SECRET_PREFIX};
+use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_journal::{AttemptStore as _, InquiryId};
 
 use super::document::Document;

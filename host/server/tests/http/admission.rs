@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_journal::policy::PluginRecord;
+use inquisitor_policy::PluginRecord;
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_manifest::digest;
 use reqwest::Method;

@@ -44,7 +44,7 @@ async fn one_backup_is_made_at_a_time() {
     // More than the buffers of a connection hold, so that the first backup stays under way while nobody reads it.
     let component = vec![0xa5; 24 << 20];
     let blob = inquisitor_journal::AttemptStore::put_blob(&*host.conductor, component).await.unwrap();
-    let plugin = inquisitor_journal::policy::PluginRecord {
+    let plugin = inquisitor_policy::PluginRecord {
         digest: blob,
         name: "large".into(),
         version: "1.0.0".into(),

@@ -79,7 +79,7 @@ impl Connector for Http {
         let grants = context
             .host
             .egress
-            .grants(inquiry, context.authority())
+            .grants(&inquiry.plan, &inquiry.bounds, context.authority())
             .map_err(|error| invalid_at("url", error))?;
         let grants = Grants { headers: vec![headers], ..grants };
         let request = serde_json::to_vec(&(&url, &parameters)).unwrap_or_default();

@@ -5,7 +5,7 @@ use std::io::{self, Seek as _};
 
 use http::header::ETAG;
 use http::{HeaderValue, StatusCode};
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 use tokio::time::{Instant, timeout_at};
 

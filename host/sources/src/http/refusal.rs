@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderMap, StatusCode};
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_net::Answer;
 use inquisitor_net::redact::Redactor;
 use jiff::Timestamp;

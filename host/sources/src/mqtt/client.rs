@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use futures::{SinkExt as _, StreamExt as _};
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_net::{Encryption, Stream};
 use tokio::time::timeout;
 use tokio_util::codec::Framed;

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::networks::named;
 use inquisitor_net::{Encryption, Grants, Trust};

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use inquisitor_findings::loss::Loss;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;

@@ -11,7 +11,7 @@ use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_net::{Encryption, Stream};

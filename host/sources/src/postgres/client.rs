@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::{BufMut as _, BytesMut};
 use futures::TryStreamExt as _;
 use futures::channel::oneshot;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_net::Stream;
 use jiff::tz::TimeZone;
 use serde_json::Value;

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::file;

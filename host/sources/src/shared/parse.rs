@@ -4,7 +4,7 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_resources::threads::StopOnDrop;

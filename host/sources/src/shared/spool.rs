@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{Seek as _, Write as _};
 use std::os::fd::AsFd;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_resources::threads::Threads;
 use tokio::io::AsyncWriteExt as _;
 

@@ -1,7 +1,7 @@
 //! No round of a continuous inquiry is left out unnoticed, and a period outlasts the recordings of its rounds.
 
-use inquisitor_journal::DataFormat;
-use inquisitor_journal::archive::Archive;
+use inquisitor_values::DataFormat;
+use inquisitor_codec::archive::Archive;
 use inquisitor_tests::server::Server;
 
 use super::bundles::{concluded, counter};

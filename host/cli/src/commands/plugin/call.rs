@@ -3,7 +3,8 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use inquisitor_journal::{Failure, now};
+use inquisitor_values::Failure;
+use inquisitor_journal::now;
 use inquisitor_net::conversation::{Recorder, Tap};
 
 use super::callable::{Callable, parameters};

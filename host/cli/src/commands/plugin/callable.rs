@@ -9,7 +9,7 @@ use inquisitor_component_build::Python;
 use inquisitor_executor::catalogue::{BuiltIn, Catalogue};
 use inquisitor_findings::loss::MAX_WHY;
 use inquisitor_folder::confine::open_grant;
-use inquisitor_journal::text::escape;
+use inquisitor_values::text::escape;
 use inquisitor_journal::{LogLevel, LogLine};
 use inquisitor_manifest::Severity;
 use inquisitor_manifest::plan::Plan;

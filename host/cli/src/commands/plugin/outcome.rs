@@ -4,7 +4,8 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
-use inquisitor_journal::{Failure, LogLine, Usage};
+use inquisitor_values::Failure;
+use inquisitor_journal::{LogLine, Usage};
 use inquisitor_runtime::request::Report;
 use serde::Serialize;
 

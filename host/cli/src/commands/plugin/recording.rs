@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use inquisitor_findings::reading::Value as Measured;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::conversation::secrets::Secrets;
 use inquisitor_net::conversation::{Conversation, Data};

@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use anyhow::bail;
-use inquisitor_journal::policy::Retention;
+use inquisitor_policy::Retention;
 use inquisitor_server::{ServerConfig, TlsFiles};
 
 use crate::args::serve::Serve;

@@ -7,7 +7,8 @@
 
 use bytes::Bytes;
 use inquisitor_journal::execution::{Assignment, Offer};
-use inquisitor_journal::{Applied, DataFormat};
+use inquisitor_journal::Applied;
+use inquisitor_values::DataFormat;
 use inquisitor_peer::Protocol;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

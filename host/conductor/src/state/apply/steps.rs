@@ -1,6 +1,7 @@
 //! Leases and records of steps.
 
-use inquisitor_journal::{Applied, DataFormat, Refusal, Token};
+use inquisitor_journal::{Applied, Refusal, Token};
+use inquisitor_values::DataFormat;
 
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::outcome::{Outcome, already_done, no_such_inquiry, refused};

@@ -1,6 +1,6 @@
 //! Accepting a submitted inquiry.
 
-use inquisitor_journal::policy::DEFAULT_TENANT;
+use inquisitor_policy::DEFAULT_TENANT;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;

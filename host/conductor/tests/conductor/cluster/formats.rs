@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use inquisitor_conductor::{Conductor, restore};
-use inquisitor_journal::policy::{DEFAULT_TENANT, KeyRecord};
-use inquisitor_journal::{AttemptStore as _, Command, DataFormat, Journal, JournalError};
+use inquisitor_policy::{DEFAULT_TENANT, KeyRecord};
+use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
+use inquisitor_values::DataFormat;
 use inquisitor_manifest::spec::Substrate;
 use serde_json::json;
 

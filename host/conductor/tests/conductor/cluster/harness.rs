@@ -8,7 +8,8 @@ use std::time::Duration;
 use inquisitor_conductor::{
     ClusterConfig, Conductor, ConductorConfig, ConductorError, Credentials, RaftStatus,
 };
-use inquisitor_journal::{Applied, AttemptStore as _, Command, DataFormat, Journal as _, JournalError};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, JournalError};
+use inquisitor_values::DataFormat;
 use inquisitor_ledger::verify_export;
 use tempfile::TempDir;
 

@@ -7,13 +7,9 @@ use std::path::Path;
 use inquisitor_conductor::{Conductor, ConductorConfig, InquiryFilter, InquiryState};
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observation, Reading, Value};
-use inquisitor_journal::policy::{
-    Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant,
-};
-use inquisitor_journal::{
-    Abort, Applied, AttemptStore as _, Command, Failure, Journal, Refusal, StepRecord, StepResult, Token,
-    Usage,
-};
+use inquisitor_policy::{Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant};
+use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token, Usage};
+use inquisitor_values::Failure;
 use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{

@@ -7,7 +7,8 @@ use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use inquisitor_findings::reading::{Observation, Value};
-use inquisitor_journal::{Failure, LogLine};
+use inquisitor_values::Failure;
+use inquisitor_journal::LogLine;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, Listener, Report, SessionRequest};

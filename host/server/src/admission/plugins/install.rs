@@ -7,7 +7,7 @@ use std::io;
 use std::sync::Arc;
 
 use inquisitor_executor::catalogue::{Installed, Source};
-use inquisitor_journal::policy::{PluginRecord, Pulled};
+use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, Refusal};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Share;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::Request;
-use inquisitor_journal::policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
+use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
 use inquisitor_net::Guarded;
 use inquisitor_net::http::{Destination, Exchange, Transport};
 use inquisitor_net::networks::named;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_journal::{AttemptStore as _, InquiryId};
 use inquisitor_manifest::plan::Plan;
 

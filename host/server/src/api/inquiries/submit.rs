@@ -7,7 +7,7 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
 use inquisitor_journal::LineageStore as _;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_manifest::Severity;
 use serde::Deserialize;
 use utoipa::IntoParams;

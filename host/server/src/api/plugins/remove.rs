@@ -1,7 +1,7 @@
 //! Removing plugins.
 
 use http::StatusCode;
-use inquisitor_journal::policy::PluginRecord;
+use inquisitor_policy::PluginRecord;
 
 use crate::admission::plugins::install::uninstall;
 use crate::api::auth::Caller;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use inquisitor_journal::InquiryId;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use sha2::{Digest as _, Sha256};
 
 use super::check::{DECLARED, validate};

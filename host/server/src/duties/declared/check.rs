@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use inquisitor_journal::Journal as _;
-use inquisitor_journal::policy::{DEFAULT_TENANT, Role};
+use inquisitor_policy::{DEFAULT_TENANT, Role};
 use inquisitor_manifest::{
     Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
 };

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_conductor::{Conductor, ConductorError, InquiryFilter, Summary, SummaryStage};
 use inquisitor_journal::InquiryId;
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 
 use super::plan::{End, Last, Live, Wanted};
 

@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use inquisitor_journal::policy::{Quota, Rates, Retention};
+use inquisitor_policy::{Quota, Rates, Retention};
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::spec::{
     AddedHeaders, Analysis, Arbitration, Capabilities, Execution, Falsification, Reporting,

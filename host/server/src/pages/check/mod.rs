@@ -13,7 +13,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use inquisitor_check::{Files, Options, Question};
-use inquisitor_journal::policy::Origin;
+use inquisitor_policy::Origin;
 use inquisitor_report::{Audience, Times};
 
 use self::fields::{groups, label_of};

@@ -16,7 +16,7 @@ use crate::violation::{Remedy, Violation};
 pub use inquisitor_conductor::InquiryState as InquiryStatus;
 pub use inquisitor_journal::Checkpoint as LedgerCheckpoint;
 pub use inquisitor_journal::LogLine as LogItem;
-pub use inquisitor_journal::policy::Origin as InquiryOrigin;
+pub use inquisitor_policy::Origin as InquiryOrigin;
 
 /// An inquiry in the list.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]

@@ -92,7 +92,7 @@ fn choose(recent: Vec<Summary>) -> Vec<Shown> {
 #[cfg(test)]
 mod tests {
     use inquisitor_findings::finding::Verdict;
-    use inquisitor_journal::policy::Origin;
+    use inquisitor_policy::Origin;
 
     use super::*;
 

@@ -8,7 +8,7 @@ use inquisitor_findings::finding::{
     Verdict,
 };
 use inquisitor_journal::lineage::StoredAlarm;
-use inquisitor_journal::policy::Quota;
+use inquisitor_policy::Quota;
 use inquisitor_manifest::plan::Plan;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 

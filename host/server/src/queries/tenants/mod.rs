@@ -2,11 +2,11 @@
 
 pub mod policy;
 
-use inquisitor_journal::policy as stored;
-use policy::Policy;
+use inquisitor_policy as stored;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
+use policy::Policy;
 use super::page::{self, Page};
 use crate::app::App;
 use crate::gate::{Action, Principal};

@@ -6,8 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
-use inquisitor_journal::policy as stored;
-use inquisitor_manifest::spec::{PORT_NAME_RULE, is_port_name};
+use inquisitor_policy as stored;
+use inquisitor_manifest::spec::PORT_NAME_RULE;
+use inquisitor_values::serial_port::is_port_name;
 use inquisitor_manifest::{show_duration as duration, show_size as size};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -16,7 +17,7 @@ use utoipa::ToSchema;
 use crate::gate::policy::secret_entry;
 use crate::problem::Result;
 
-pub use inquisitor_journal::policy::{Rates, Recordings};
+pub use inquisitor_policy::{Rates, Recordings};
 
 /// What the inquiries of a tenant may do. The default allows every kind of inquiry and every plugin that the tenant can see,
 /// but no network, files or secrets.

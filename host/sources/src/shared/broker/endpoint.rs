@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_net::{Encryption, Grants, Stream};
 use inquisitor_resources::threads::Threads;
 

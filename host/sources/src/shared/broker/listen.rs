@@ -3,7 +3,7 @@
 use std::fs::File;
 
 use inquisitor_findings::loss::Loss;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 

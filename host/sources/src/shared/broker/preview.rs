@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::{Grants, Trust};
 use tokio::sync::mpsc;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_net::Encryption;
 
 use super::endpoint::Endpoint;

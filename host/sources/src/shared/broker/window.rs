@@ -4,7 +4,8 @@ use std::fs::File;
 use std::time::Duration;
 
 use inquisitor_findings::loss::{Loss, Part};
-use inquisitor_journal::{Failure, now};
+use inquisitor_values::Failure;
+use inquisitor_journal::now;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::decode::Outcome;

@@ -1,6 +1,6 @@
 //! What the parent and the child agree on: the task, the exit codes and the errors.
 
-use inquisitor_journal::Failure;
+use inquisitor_values::Failure;
 use inquisitor_substrate::table::Table;
 
 use crate::failure::{ReadError, failed, unavailable};

@@ -1,8 +1,8 @@
 use inquisitor_findings::reading::Observation;
 use proptest::prelude::*;
+use inquisitor_values::DataFormat;
 
 use super::*;
-use crate::DataFormat;
 
 const MINUTE: i64 = 60_000_000_000;
 const START: i64 = 1_800_000_000_000_000_000;

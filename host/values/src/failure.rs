@@ -196,7 +196,7 @@ fn grant(asked: &str) -> String {
         format!("; to grant it, add `capabilities: {{ {field}: [\"{address}\"] }}` to the instrument");
     if let Some(name) = asked.strip_prefix("lookup ")
         && name != "localhost"
-        && inquisitor_manifest::spec::is_port_name(name)
+        && crate::serial_port::is_port_name(name)
     {
         advice.push_str(&format!(", or `capabilities: {{ serial: [{name}] }}` if it is a serial port"));
     }

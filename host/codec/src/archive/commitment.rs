@@ -38,7 +38,7 @@ impl Archive {
             (one.key(), (&one.times, stored(&one.numbers), &one.others, stored(&one.uncertainties)))
         });
         let bytes = postcard::to_stdvec(&BTreeMap::from_iter(columns)).unwrap_or_default();
-        Commitment { span: self.span().unwrap_or_default(), digest: inquisitor_manifest::digest(&bytes) }
+        Commitment { span: self.span().unwrap_or_default(), digest: inquisitor_values::Digest::of(bytes).into() }
     }
 }
 
@@ -47,7 +47,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::DataFormat;
+    use inquisitor_values::DataFormat;
     use crate::archive::Provenance;
 
     fn batch(batch: u32, times: [i64; 3], values: [f64; 3]) -> Archive {

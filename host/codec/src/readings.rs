@@ -15,11 +15,12 @@
 use std::io::{self, Write};
 
 use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
 
-use crate::format::DataFormat;
-use crate::ids::MAX_BLOB_BYTES;
 use crate::packed;
-use crate::record::MAX_INLINE_READINGS_BYTES;
+
+/// Largest readings, in bytes of JSON, that lie in the log entry itself. Larger ones go to a blob.
+pub const MAX_INLINE_READINGS_BYTES: usize = 16 << 10;
 
 /// Most readings that are stored as JSON. Versions that read no columns never recorded more.
 pub const MAX_JSON_READINGS: usize = 1_000_000;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// A format of everything that members store and send each other: log, snapshots, backups and the data directory.
 ///
 /// A program reads every format up to [`DataFormat::NEWEST`]. A cluster keeps its format until a command needs a later one
-/// ([`Command::format`](crate::Command::format)) and all members read that.
+/// (see `Command::format` in the journal) and all members read that.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct DataFormat(pub u16);

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use inquisitor_findings::reading::Value;
 use serde::{Deserialize, Serialize};
+use inquisitor_values::DataFormat;
 
 use super::{Archive, Column, Provenance, Shape};
-use crate::format::DataFormat;
 use crate::packed::{decimals, from_decimals};
-use crate::recording::decompress;
+use crate::compression::decompress;
 
 /// The most bytes of an archive before compression. Three million readings take some 30 MB.
 const MAX_PACKED_BYTES: usize = 1 << 30;

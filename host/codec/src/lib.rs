@@ -1,0 +1,15 @@
+//! The stored forms of readings.
+//!
+//! [`encode_readings`] writes the readings of one step as a blob. An [`archive`] holds a chunk of a series in columns.
+//!
+//! This crate does no I/O. What it writes belongs to a [`DataFormat`](inquisitor_values::DataFormat).
+
+pub mod archive;
+mod compression;
+pub mod packed;
+mod readings;
+
+pub use self::compression::decompress;
+pub use self::readings::{
+    DecodeError, Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, decode_readings, encode_readings,
+};

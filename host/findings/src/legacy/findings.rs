@@ -1,0 +1,1 @@
+//! Findings that hold only sentences.

@@ -1,0 +1,1 @@
+//! The stored sentences of losses.

@@ -1,0 +1,7 @@
+//! The sentences of released programs. This module is frozen.
+//!
+//! Earlier releases stored reasons and causes only as sentences, and read some of those sentences back. This is the only module
+//! that writes or parses them. Its texts are a part of the stored data, so never reword one: `report` words what users read.
+
+pub mod findings;
+pub mod losses;

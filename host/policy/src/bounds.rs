@@ -1,0 +1,61 @@
+//! The permissions that an inquiry carries with it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use inquisitor_manifest::spec::Limits;
+use serde::{Deserialize, Serialize};
+
+use crate::tenant::{DEFAULT_TENANT, Recordings};
+
+/// How the names of saved secrets begin.
+pub const SECRET_PREFIX: &str = "SAVED_";
+
+/// The tenant of an inquiry, and what that tenant allowed when it was submitted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Bounds {
+    /// The tenant's name.
+    pub tenant: String,
+    /// Secrets that the manifest may refer to. `None`: all that the host allows.
+    pub secrets: Option<BTreeSet<String>>,
+    /// The saved ones among them. The conductor adds them when it reads the inquiry, and they are never written with it.
+    #[serde(skip)]
+    pub saved_secrets: SavedSecrets,
+    /// Authorities that the tenant's policy grants by their IP address. `None`: those that the manifest names by their address.
+    /// Only these can lead to the host itself and its cluster.
+    #[serde(default)]
+    pub addresses: Option<Vec<String>>,
+    /// Folders and files of the substrate folder that may be read. `None`: all of it.
+    #[serde(default)]
+    pub substrate_files: Option<BTreeSet<String>>,
+    /// The most that a call may use.
+    pub limits: Limits,
+    /// What is kept of what instruments saw.
+    #[serde(default, skip_serializing_if = "Recordings::is_whole")]
+    pub recordings: Recordings,
+}
+
+impl Bounds {
+    /// Bounds of the default tenant, limited by the host alone.
+    pub fn of_host() -> Self {
+        Self {
+            tenant: DEFAULT_TENANT.to_owned(),
+            secrets: None,
+            saved_secrets: SavedSecrets::default(),
+            addresses: None,
+            substrate_files: None,
+            limits: Limits::default(),
+            recordings: Recordings::Whole,
+        }
+    }
+}
+
+/// The saved secrets of one inquiry, by name.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedSecrets(pub BTreeMap<String, String>);
+
+impl fmt::Debug for SavedSecrets {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.keys().fmt(formatter)
+    }
+}

@@ -1,0 +1,23 @@
+//! Small types that all crates of the host share.
+//!
+//! This crate does no I/O and depends on no other crate of the host. Most of its types are stored or sent to other members, so
+//! their serialized form belongs to a [`DataFormat`].
+//!
+//! Start with [`Timestamp`] and [`TimeSpan`].
+
+mod data_format;
+mod digest;
+mod failure;
+mod inquiry_id;
+pub mod serial_port;
+mod setting;
+pub mod text;
+mod time_span;
+mod timestamp;
+
+pub use self::data_format::DataFormat;
+pub use self::digest::{Digest, MAX_BLOB_BYTES};
+pub use self::failure::Failure;
+pub use self::inquiry_id::InquiryId;
+pub use self::time_span::TimeSpan;
+pub use self::timestamp::Timestamp;

@@ -1,0 +1,11 @@
+//! The names by which manifests refer to a host's serial ports.
+
+/// The maximum length of a name. Instruments look the name up like a host name, whose labels have the same limit.
+const MAX_PORT_NAME: usize = 63;
+
+/// Whether a text can be the name of a serial port.
+pub fn is_port_name(text: &str) -> bool {
+    text.len() <= MAX_PORT_NAME
+        && text.starts_with(|first: char| first.is_ascii_lowercase())
+        && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
+}

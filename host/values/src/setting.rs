@@ -1,0 +1,1 @@
+//! A parameter with a value that a user could write.
