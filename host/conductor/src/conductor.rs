@@ -15,7 +15,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use inquisitor_journal::{AttemptStore, Applied, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError, LineageStore, Outline};
+use inquisitor_journal::{
+    Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError,
+    LineageStore, Outline,
+};
 use parking_lot::Mutex;
 
 pub use members::{MemberStatus, Staleness};
@@ -25,9 +28,9 @@ use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_values::DataFormat;
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
+use inquisitor_values::DataFormat;
 use openraft::ServerState;
 use tokio::time::timeout;
 

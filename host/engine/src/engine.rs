@@ -6,9 +6,9 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::Observer;
-use inquisitor_policy::{Bounds, Origin};
 use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::{Bounds, Origin};
 
 use crate::clock::Clock;
 use crate::conclude::{Concluder, Present, Presents, UnsavedNotices};

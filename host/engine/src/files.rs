@@ -5,10 +5,10 @@ use std::path::Path;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_folder::Folder;
 use inquisitor_folder::confine::{AllowedBy, Refusal, destination_folder, substrate_file};
-use inquisitor_policy::{Bounds, Origin};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Destination, Substrate};
+use inquisitor_policy::{Bounds, Origin};
 
 /// A file of a manifest that the inquiry may not use.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_codec::archive::Archive;
 use inquisitor_findings::alarm::mark_pauses;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_findings::revisions::{Edits, Replaced};
 use inquisitor_findings::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
-use inquisitor_codec::archive::Archive;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 

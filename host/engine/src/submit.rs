@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_journal::lineage::Takeover;
-use inquisitor_policy::{Access, Bounds, Origin};
-use inquisitor_resources::recent::RecentDigests;
 use inquisitor_journal::{Applied, Command, InquiryId, Journal, JournalError, now};
-use inquisitor_values::DataFormat;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::{Access, Bounds, Origin};
 use inquisitor_resources::blocking::spawn_blocking;
+use inquisitor_resources::recent::RecentDigests;
+use inquisitor_values::DataFormat;
 
 use crate::commit::commit;
 use crate::error::EngineError;

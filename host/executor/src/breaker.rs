@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use inquisitor_values::Failure;
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Limits;
+use inquisitor_values::Failure;
 use parking_lot::Mutex;
 use serde_json::Value;
 

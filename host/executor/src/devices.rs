@@ -10,9 +10,9 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Capabilities;
+use inquisitor_values::Failure;
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout_at};

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_journal::Inquiry;
 use inquisitor_manifest::spec;
 use inquisitor_runtime::request::Limits;
+use inquisitor_values::Failure;
 
 /// By default, an attempt may take this many times the limit of one call. It also opens and calibrates the instrument.
 const ATTEMPT_CALLS: u32 = 3;

@@ -1,11 +1,13 @@
 //! Turns the report of a call into the record of an attempt. Small data lie in the record, and large data in blobs.
 
-use inquisitor_findings::reading::Observation;
-use inquisitor_values::text::bounded;
-use inquisitor_journal::{Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult, now};
-use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES};
 use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
+use inquisitor_findings::reading::Observation;
+use inquisitor_journal::{
+    Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult, now,
+};
 use inquisitor_runtime::request::Report;
+use inquisitor_values::text::bounded;
+use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES};
 
 use crate::attempt::AttemptError;
 use crate::disk::Disk;

@@ -2,13 +2,13 @@
 
 use std::cell::RefCell;
 
-use inquisitor_policy::Recordings;
+use inquisitor_codec::MAX_INLINE_READINGS_BYTES;
 use inquisitor_journal::recording::{
     COMPRESSION_LEVEL, KeptFile, MAX_TAPE_BYTES, Recording, SessionUse, StoredTape,
 };
 use inquisitor_journal::{AttemptStore, Inquiry, JournalError};
-use inquisitor_codec::MAX_INLINE_READINGS_BYTES;
 use inquisitor_net::redact::Redactor;
+use inquisitor_policy::Recordings;
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::Limits;
 use inquisitor_sources::{FileCopy, Host};

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use inquisitor_findings::loss::Loss;
 use inquisitor_findings::reading::Observation;
-use inquisitor_values::Failure;
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;
@@ -15,6 +14,7 @@ use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
 use inquisitor_runtime::{Plugin, Session, Tape};
 use inquisitor_sources::seed;
 use inquisitor_substrate::batch::Source;
+use inquisitor_values::Failure;
 use tokio_util::sync::CancellationToken;
 
 use crate::limits::LONGEST_CALL;

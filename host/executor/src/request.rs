@@ -3,11 +3,8 @@
 use std::sync::Arc;
 
 use inquisitor_folder::confine::{FolderGrant, Refusal, open_grant};
-use inquisitor_journal::events::{Event, Observer};
-use inquisitor_policy::Origin;
-use inquisitor_values::text::bounded;
-use inquisitor_values::Failure;
 use inquisitor_journal::LogLine;
+use inquisitor_journal::events::{Event, Observer};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{self, FileGrant, Parameters};
 use inquisitor_net::Grants;
@@ -16,9 +13,12 @@ use inquisitor_net::networks::named;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::ResolveError;
 use inquisitor_net::serial::Ports;
+use inquisitor_policy::Origin;
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
 use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
+use inquisitor_values::Failure;
+use inquisitor_values::text::bounded;
 
 use crate::attempt::Attempt;
 use crate::limits::HostLimits;

@@ -116,9 +116,9 @@ fn redact_value(value: &mut Value, secrets: &Redactor) {
 #[cfg(test)]
 mod tests {
     use inquisitor_findings::reading::Reading;
-    use inquisitor_values::Failure;
     use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
     use inquisitor_net::redact::REDACTED;
+    use inquisitor_values::Failure;
 
     use super::*;
 

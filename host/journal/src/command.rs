@@ -1,11 +1,11 @@
 //! The commands that change the journal, and their results.
 
+use inquisitor_codec::MAX_JSON_READINGS;
 use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
-use serde::{Deserialize, Serialize};
-use inquisitor_values::DataFormat;
 use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
-use inquisitor_codec::MAX_JSON_READINGS;
+use inquisitor_values::DataFormat;
+use serde::{Deserialize, Serialize};
 
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 use crate::inquiry::{Abort, Token};

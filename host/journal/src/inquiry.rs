@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_manifest::plan::{Plan, memory_of};
-use serde::{Deserialize, Serialize};
 use inquisitor_policy::{Bounds, Origin};
+use serde::{Deserialize, Serialize};
 
 use crate::ids::{BlobDigest, InquiryId};
 use crate::record::StepRecord;

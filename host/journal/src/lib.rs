@@ -23,9 +23,7 @@ pub use self::call::{LogLevel, LogLine, Transcript, Usage};
 pub use self::command::{Applied, Command, Refusal};
 pub use self::ids::{BASIS, BlobDigest, InlineReports, InquiryId};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
-pub use self::record::{
-    Attached, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
-};
+pub use self::record::{Attached, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult};
 pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, LineageStore};
 
 /// The current time as commands and records have it: nanoseconds since the Unix epoch. It saturates in the year 2262.

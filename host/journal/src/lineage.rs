@@ -7,11 +7,11 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use inquisitor_codec::archive::Commitment;
 use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_findings::finding::Verdict;
-use serde::{Deserialize, Serialize};
-use inquisitor_codec::archive::Commitment;
 use inquisitor_values::DataFormat;
+use serde::{Deserialize, Serialize};
 
 use crate::ids::{BlobDigest, InlineReports, InquiryId};
 

@@ -6,9 +6,9 @@ use inquisitor_findings::Carryover;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::Observation;
+use inquisitor_values::Failure;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use inquisitor_values::Failure;
 
 use crate::call::{LogLine, Transcript, Usage};
 use crate::ids::BlobDigest;

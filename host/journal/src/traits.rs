@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use inquisitor_findings::alarm::{Alarm, Pause, Watch};
-use serde::{Deserialize, Serialize};
 use inquisitor_values::DataFormat;
+use serde::{Deserialize, Serialize};
 
 use crate::command::{Applied, Command};
 use crate::ids::{BlobDigest, InquiryId};

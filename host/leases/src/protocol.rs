@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use inquisitor_journal::InquiryId;
 use inquisitor_journal::execution::{Assignment, Offer};
 use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
-use inquisitor_journal::InquiryId;
 use serde::{Deserialize, Serialize};
 
 /// Any member answers with a [`MemberReport`]. Only the leader answers the other requests.

@@ -9,12 +9,12 @@ use inquisitor_journal::execution::{
     Assignment, Declined, Executor, Executors, Lost, Offer, OnMessage, Scope, Worker,
 };
 use inquisitor_journal::{AttemptStore, StepRecord, StepResult, Token};
-use inquisitor_values::DataFormat;
 use inquisitor_peer::{
     Call, Class, ClientOptions, Credentials, Endpoint, ErrorKind, Handler, LocalMember, PeerIdentity, Peers,
     Protocol, Refusal, Request, Response, ServerOptions, Tunnel, WorkerHandler,
 };
 use inquisitor_testing::{MemoryJournal, plan};
+use inquisitor_values::DataFormat;
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 

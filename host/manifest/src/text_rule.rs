@@ -4,7 +4,10 @@ use inquisitor_values::serial_port::is_port_name;
 
 use crate::diagnostic::{nearest, quote};
 use crate::shape::{MAX_NAME, TextRule};
-use crate::spec::{AMAZON, BROKERS, CharacterFormat, DATABASES, FORMAT_RULE, HTTP, PORT_NAME_RULE, Schemes, authority, server, time_zone_named};
+use crate::spec::{
+    AMAZON, BROKERS, CharacterFormat, DATABASES, FORMAT_RULE, HTTP, PORT_NAME_RULE, Schemes, authority,
+    server, time_zone_named,
+};
 use crate::{secret, units};
 
 /// Bytes of a path, a unit or an expression. Longer ones are not mistakes but an attack on the compiler.

@@ -6,10 +6,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::{BodyExt as _, Full};
-use inquisitor_policy::Bounds;
-use inquisitor_values::Failure;
-use inquisitor_resources::threads::Threads;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Bounds;
+use inquisitor_resources::threads::Threads;
+use inquisitor_values::Failure;
 
 use crate::gate::Gate;
 use crate::grants::Grants;
@@ -65,10 +65,7 @@ impl Egress {
     pub fn grants(&self, plan: &Plan, bounds: &Bounds, authority: String) -> Result<Grants, ResolveError> {
         let mut secrets = self.resolver(bounds);
         let trust = plan.capabilities.trust.iter().map(|trust| secrets.trust(trust));
-        Ok(Grants {
-            trust: trust.collect::<Result<_, _>>()?,
-            ..self.grants_within(bounds, authority)
-        })
+        Ok(Grants { trust: trust.collect::<Result<_, _>>()?, ..self.grants_within(bounds, authority) })
     }
 
     /// Grants for one authority, outside an inquiry.

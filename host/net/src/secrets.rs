@@ -1,8 +1,8 @@
 //! Replaces references such as `${TOKEN}` with secrets at the moment of use, and remembers the secrets for redaction.
 
-use inquisitor_policy::Bounds;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{self, AddedHeaders, Parameters};
+use inquisitor_policy::Bounds;
 
 use crate::grants::{HostHeaders, InvalidHeader};
 use crate::redact::Redactor;

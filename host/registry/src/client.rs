@@ -7,8 +7,8 @@ use http::header::{
     ACCEPT, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, LOCATION, USER_AGENT, WWW_AUTHENTICATE,
 };
 use http::{HeaderName, Method, Request, Response, StatusCode};
-use inquisitor_values::text::escape;
 use inquisitor_net::http::{Destination, Transport, authority};
+use inquisitor_values::text::escape;
 use serde_json::Value;
 use url::{Url, form_urlencoded};
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use inquisitor_values::Failure;
 use inquisitor_substrate::batch::Source;
+use inquisitor_values::Failure;
 use rand_chacha::ChaCha20Rng;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTable;

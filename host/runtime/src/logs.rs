@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use inquisitor_values::text::escape;
 use inquisitor_journal::{LogLevel, LogLine};
+use inquisitor_values::text::escape;
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::request::Listener;

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use inquisitor_findings::reading::Observation;
-use inquisitor_values::Failure;
 use inquisitor_journal::{Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_values::Failure;
 
 use crate::description::Description;
 use crate::ended::Ended;

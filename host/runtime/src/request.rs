@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_findings::reading::Observation;
-use inquisitor_values::Failure;
 use inquisitor_journal::{LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;
+use inquisitor_values::Failure;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::packed::{unpack_times, unpack_values};
-use inquisitor_values::Failure;
 use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_values::Failure;
 use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::Store;
 use wasmtime::component::ResourceAny;

@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use inquisitor_policy::Retention;
 use inquisitor_peer::Credentials;
+use inquisitor_policy::Retention;
 
 use crate::cors::Origin;
 

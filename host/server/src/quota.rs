@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use inquisitor_conductor::{Conductor, Usage, Volume};
 use inquisitor_executor::{NoRoom, Storage};
 use inquisitor_folder::confine::AllowedBy;
-use inquisitor_policy::Tenant;
 use inquisitor_manifest::show_size as size;
+use inquisitor_policy::Tenant;
 use parking_lot::RwLock;
 use tokio::sync::Mutex;
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::alarm::{Alarm, AlarmCause};
-use inquisitor_policy::{Access, KeyRecord};
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_manifest::spec::Receiver;
+use inquisitor_policy::{Access, KeyRecord};
 use serde::{Deserialize, Serialize};
 
 use crate::clock::MINUTE;

@@ -7,16 +7,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use inquisitor_folder::confine::substrate_file;
-use inquisitor_policy::Origin;
 use inquisitor_journal::{AttemptStore, Inquiry};
-use inquisitor_values::Failure;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::secrets::Resolver;
 use inquisitor_net::{Egress, Encryption, Grants, Stream, Trust};
+use inquisitor_policy::Origin;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_resources::threads::Threads;
 use inquisitor_substrate::table::{Format, unfinished};
+use inquisitor_values::Failure;
 
 use crate::failure::{ReadError, file_failure, invalid, unavailable};
 
@@ -167,7 +167,8 @@ impl<'a> Context<'a> {
     ) -> Result<Grants, Failure> {
         let authority = self.authority();
         let inquiry = self.request.inquiry;
-        let mut grants = self.host.egress.grants(&inquiry.plan, &inquiry.bounds, authority.clone()).map_err(invalid)?;
+        let mut grants =
+            self.host.egress.grants(&inquiry.plan, &inquiry.bounds, authority.clone()).map_err(invalid)?;
         if certificates.or(identity).is_some() {
             let trust = Trust::new(authority, certificates.unwrap_or_default(), identity);
             grants.trust = vec![trust.map_err(invalid)?];

@@ -4,9 +4,9 @@ use std::fmt::Display;
 
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_folder::confine::Refusal;
-use inquisitor_values::Failure;
 use inquisitor_journal::now;
 use inquisitor_manifest::ParameterProblem;
+use inquisitor_values::Failure;
 
 /// Why a source gave no rows, with the data that it knows to exist and could not read.
 #[derive(Debug)]

@@ -5,12 +5,12 @@ use std::sync::atomic::AtomicBool;
 use inquisitor_findings::files::FileRead;
 use inquisitor_findings::reading::Observation;
 use inquisitor_folder::Folder;
-use inquisitor_values::Failure;
 use inquisitor_journal::Inquiry;
 use inquisitor_net::secrets::Resolver;
 use inquisitor_resources::shares::Shares;
 use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
+use inquisitor_values::Failure;
 
 use crate::connector::{Connector, Kind, Output, Registration, unknown_scheme};
 use crate::context::{Context, Host, Leaving, Pools, Request};

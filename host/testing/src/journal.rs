@@ -5,10 +5,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use inquisitor_policy::{Bounds, Origin};
-use inquisitor_journal::{Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Interim, Journal, JournalError, Refusal, Status, StepState, Token};
-use inquisitor_values::DataFormat;
+use inquisitor_journal::{
+    Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Interim, Journal,
+    JournalError, Refusal, Status, StepState, Token,
+};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::{Bounds, Origin};
+use inquisitor_values::DataFormat;
 
 /// When the tests' inquiries are submitted.
 pub const EPOCH: i64 = 1_800_000_000_000_000_000;

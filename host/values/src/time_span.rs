@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 ///
 /// Arithmetic saturates at zero and at [`TimeSpan::MAX`], because lengths come from manifests and devices, and no input may
 /// cause a panic. Timers take a [`Duration`], and `From` converts in both directions.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(transparent)]
 #[schemars(inline, description = "")]
 pub struct TimeSpan(u64);

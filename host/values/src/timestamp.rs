@@ -11,8 +11,9 @@ use crate::time_span::TimeSpan;
 ///
 /// Arithmetic saturates at [`Timestamp::MIN`] and [`Timestamp::MAX`], because times come from files and devices, and no input
 /// may cause a panic. For calendars and RFC 3339, convert with [`Timestamp::to_jiff`].
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(transparent)]
 #[schemars(inline, description = "")]
 pub struct Timestamp(i64);

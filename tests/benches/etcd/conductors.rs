@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_conductor::{ClusterConfig, Conductor, ConductorConfig, Credentials};
-use inquisitor_policy::{Bounds, Origin};
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
+use inquisitor_policy::{Bounds, Origin};
 
 use crate::PAYLOAD_BYTES;
 use crate::load::Client;

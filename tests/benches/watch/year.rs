@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use inquisitor_codec::archive::{Archive, Provenance};
 use inquisitor_conductor::{Conductor, ConductorConfig};
 use inquisitor_findings::reading::{Observation, Observed, Series};
-use inquisitor_codec::archive::{Archive, Provenance};
 use inquisitor_journal::lineage::{Chunk, ChunkData, LineageChange};
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Inquiry, Journal as _, now};
 

@@ -10,12 +10,12 @@ use inquisitor_conductor::Conductor;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_executor::AllowedSecrets;
 use inquisitor_journal::events::Observer;
-use inquisitor_policy::Recordings;
 use inquisitor_journal::{Abort, AttemptStore as _, Checkpoint, Inquiry, InquiryId, Journal, Status};
-use inquisitor_values::DataFormat;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::ArtifactFormat;
+use inquisitor_policy::Recordings;
 use inquisitor_report::{Audience, StepOutcome, Summary};
+use inquisitor_values::DataFormat;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 

@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use inquisitor_executor::catalogue::Catalogue;
-use inquisitor_policy::DEFAULT_TENANT;
 use inquisitor_manifest::{Code, Diagnostic, Diagnostics, Parsed, Style, Validated, render, validate_parsed};
+use inquisitor_policy::DEFAULT_TENANT;
 use inquisitor_report::StepOutcome;
 use inquisitor_runtime::Runtime;
 use serde::Serialize;

@@ -38,7 +38,10 @@ impl Archive {
             (one.key(), (&one.times, stored(&one.numbers), &one.others, stored(&one.uncertainties)))
         });
         let bytes = postcard::to_stdvec(&BTreeMap::from_iter(columns)).unwrap_or_default();
-        Commitment { span: self.span().unwrap_or_default(), digest: inquisitor_values::Digest::of(bytes).into() }
+        Commitment {
+            span: self.span().unwrap_or_default(),
+            digest: inquisitor_values::Digest::of(bytes).into(),
+        }
     }
 }
 
@@ -47,8 +50,8 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use inquisitor_values::DataFormat;
     use crate::archive::Provenance;
+    use inquisitor_values::DataFormat;
 
     fn batch(batch: u32, times: [i64; 3], values: [f64; 3]) -> Archive {
         let series =

@@ -7,12 +7,12 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::reading::Value;
-use serde::{Deserialize, Serialize};
 use inquisitor_values::DataFormat;
+use serde::{Deserialize, Serialize};
 
 use super::{Archive, Column, Provenance, Shape};
-use crate::packed::{decimals, from_decimals};
 use crate::compression::decompress;
+use crate::packed::{decimals, from_decimals};
 
 /// The most bytes of an archive before compression. Three million readings take some 30 MB.
 const MAX_PACKED_BYTES: usize = 1 << 30;

@@ -1,6 +1,6 @@
 use inquisitor_findings::reading::Observation;
-use proptest::prelude::*;
 use inquisitor_values::DataFormat;
+use proptest::prelude::*;
 
 use super::*;
 

@@ -13,8 +13,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_values::DataFormat;
 use inquisitor_ledger::{Hash, rfc3339};
+use inquisitor_values::DataFormat;
 use sha2::{Digest as _, Sha256};
 use tokio::runtime::Handle;
 

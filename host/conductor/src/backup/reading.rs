@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 use std::io::{Read, Write};
 
-use inquisitor_values::MAX_BLOB_BYTES;
 use inquisitor_ledger::{Auditor, Checkpoint, Hash};
+use inquisitor_values::MAX_BLOB_BYTES;
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_values::DataFormat;
 use inquisitor_ledger::Signer;
 use inquisitor_peer::{Credentials, MemberName, Resolver, SystemResolver};
+use inquisitor_values::DataFormat;
 use openraft::SnapshotPolicy;
 
 use crate::cluster::peers::PeerList;

@@ -12,10 +12,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use inquisitor_journal::JournalError;
-use inquisitor_values::MAX_BLOB_BYTES;
 use inquisitor_ledger::Hash;
 use inquisitor_peer::{Body, Call, Class, PeerIdentity, Refusal, Response};
 use inquisitor_resources::blocking::spawn_blocking;
+use inquisitor_values::MAX_BLOB_BYTES;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 

@@ -13,9 +13,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use inquisitor_values::DataFormat;
 use inquisitor_journal::JournalError;
 use inquisitor_peer::{Class, ErrorKind, PeerIdentity, Refusal};
+use inquisitor_values::DataFormat;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::cluster::commit::{COMMIT_TIMEOUT, LEADER_TIMEOUT, PAUSE};

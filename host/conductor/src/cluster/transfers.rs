@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use inquisitor_resources::recent::RecentDigests;
 use inquisitor_ledger::Hash;
+use inquisitor_resources::recent::RecentDigests;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Semaphore;
 

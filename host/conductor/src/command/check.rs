@@ -1,8 +1,8 @@
 //! Checks commands before they are proposed, since applying one must never fail.
 
-use inquisitor_policy::{MAX_RECORD_BYTES, PluginRecord};
 use inquisitor_journal::saved::MAX_SAVED_BYTES;
 use inquisitor_ledger::{Hash, MAX_ENTRY_BYTES, MAX_SAFE_INTEGER};
+use inquisitor_policy::{MAX_RECORD_BYTES, PluginRecord};
 use serde::Serialize;
 
 use crate::command::change::{Change, Proposal};

@@ -3,8 +3,8 @@
 use inquisitor_findings::alarm::{Signature, Transition};
 use inquisitor_journal::BlobDigest;
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_policy::Access;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
+use inquisitor_policy::Access;
 use serde_json::{Map, Value, json};
 
 use crate::command::change::Change;

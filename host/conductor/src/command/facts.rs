@@ -2,10 +2,10 @@
 //! records and policies.
 
 use bytes::Bytes;
-use inquisitor_policy::Tenant;
 use inquisitor_journal::{Attached, BlobDigest, StepRecord, StepResult};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Tenant;
 use itertools::Itertools as _;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,8 @@
 //! What commands and the rows of the state have in common.
 
 use bytes::Bytes;
-use inquisitor_policy::Origin;
 use inquisitor_ledger::Hash;
+use inquisitor_policy::Origin;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ConductorError, Result};

@@ -7,9 +7,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use inquisitor_journal::{BlobDigest, Inquiry, InquiryId, JournalError, StepRecord};
-use inquisitor_values::DataFormat;
 use inquisitor_ledger::{Checkpoint, Hash};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::DataFormat;
 use openraft::ServerState;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, watch};

@@ -2,9 +2,9 @@
 //! in between, and when a member begins from a snapshot.
 
 use bytes::Bytes;
-use inquisitor_policy::{Access, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
+use inquisitor_policy::{Access, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use proptest::prelude::*;

@@ -1,7 +1,7 @@
 //! The position of the state, and the membership: rows that every member writes as it applies the log.
 
-use inquisitor_values::DataFormat;
 use inquisitor_ledger::{Frontier, Hash};
+use inquisitor_values::DataFormat;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;

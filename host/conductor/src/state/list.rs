@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_findings::finding::Verdict;
-use inquisitor_policy::Origin;
 use inquisitor_journal::{BlobDigest, InquiryId};
+use inquisitor_policy::Origin;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -1,7 +1,7 @@
 //! Reads the [saved values](inquisitor_journal::saved) of tenants.
 
-use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use inquisitor_journal::saved::{Saved, SavedKind, SavedSecret};
+use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use serde::de::DeserializeOwned;
 
 use crate::error::Result;

@@ -22,8 +22,8 @@ use std::io::{BufReader, Read, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_values::DataFormat;
 use inquisitor_ledger::Hash;
+use inquisitor_values::DataFormat;
 use openraft::RaftSnapshotBuilder;
 use sha2::{Digest, Sha256};
 use tempfile::NamedTempFile;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_policy::{Access, DEFAULT_TENANT, Policy, Role};
 use inquisitor_journal::{Applied, Refusal};
+use inquisitor_policy::{Access, DEFAULT_TENANT, Policy, Role};
 use inquisitor_values::DataFormat;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};

@@ -15,8 +15,8 @@
 
 use std::time::Duration;
 
-use inquisitor_resources::recent::COUNTS_FOR;
 use inquisitor_ledger::Hash;
+use inquisitor_resources::recent::COUNTS_FOR;
 
 use crate::error::{ConductorError, Result};
 use crate::state::read;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use inquisitor_policy::PluginRecord;
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::PluginRecord;
 use serde::{Deserialize, Serialize};
 
 use crate::command::parts::digest;

@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use inquisitor_resources::recent::RecentDigests;
 use inquisitor_journal::JournalError;
-use inquisitor_values::MAX_BLOB_BYTES;
 use inquisitor_ledger::Hash;
+use inquisitor_resources::recent::RecentDigests;
+use inquisitor_values::MAX_BLOB_BYTES;
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::{ConductorError, Result, chain};

@@ -1,7 +1,7 @@
 //! Tenants, keys, uploaded plugins and decisions: what is kept, what is refused, and what the ledger says of it.
 
-use inquisitor_policy::{DEFAULT_TENANT, MAX_RECORD_BYTES, Policy};
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal};
+use inquisitor_policy::{DEFAULT_TENANT, MAX_RECORD_BYTES, Policy};
 
 use crate::support::*;
 

@@ -8,7 +8,10 @@ use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::lineage::{
     Chunk, ChunkData, Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, Takeover,
 };
-use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Refusal, StepRecord, StepResult, Token};
+use inquisitor_journal::{
+    Abort, Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Refusal, StepRecord,
+    StepResult, Token,
+};
 use inquisitor_values::DataFormat;
 
 use crate::support::*;

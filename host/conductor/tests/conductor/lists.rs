@@ -2,9 +2,9 @@
 
 use inquisitor_conductor::{Conductor, InquiryFilter, InquiryState, MAX_PAGE_SCAN};
 use inquisitor_findings::finding::Verdict;
-use inquisitor_policy::Origin;
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal, Status};
 use inquisitor_ledger::{Entry, Hash};
+use inquisitor_policy::Origin;
 
 use crate::support::*;
 

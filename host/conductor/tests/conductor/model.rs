@@ -1,8 +1,8 @@
 //! Random commands against a model of a few lines.
 
-use inquisitor_policy::{DEFAULT_TENANT, Tenant};
 use inquisitor_journal::{Abort, AttemptStore as _, Command, Journal, Token};
 use inquisitor_ledger::verify_export;
+use inquisitor_policy::{DEFAULT_TENANT, Tenant};
 use proptest::prelude::*;
 
 use crate::reference::Model;

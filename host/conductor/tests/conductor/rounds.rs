@@ -1,9 +1,12 @@
 //! Continuous inquiries: rounds of their steps, what is kept of them, findings before the end, and cancelling.
 
 use inquisitor_conductor::Conductor;
-use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Interim, Journal, Refusal, Status, StepRecord, StepResult, Token};
-use inquisitor_values::Failure;
+use inquisitor_journal::{
+    Abort, Applied, AttemptStore as _, Command, Interim, Journal, Refusal, Status, StepRecord, StepResult,
+    Token,
+};
 use inquisitor_ledger::{Entry, Frontier};
+use inquisitor_values::Failure;
 
 use crate::support::*;
 

@@ -10,10 +10,10 @@ use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::revisions::Edits;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Journal, JournalError, now};
-use inquisitor_values::Failure;
 use inquisitor_report::{AlarmLog, ReportInput};
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::StopOnDrop;
+use inquisitor_values::Failure;
 use tokio::sync::mpsc;
 
 use super::deliver::Destinations;

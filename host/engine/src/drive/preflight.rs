@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use inquisitor_executor::{Attempt, LocalExecutor};
 use inquisitor_journal::events::Silent;
-use inquisitor_values::Failure;
 use inquisitor_journal::{Inquiry, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::PreflightCheck;
+use inquisitor_values::Failure;
 use tokio_util::sync::CancellationToken;
 
 /// Runs the checks in the manifest's order. The error is the message for the first check that fails.

@@ -1,16 +1,16 @@
 //! Turns the journal's records into the rounds of a history, and decides whether that stays in memory.
 
 use futures::future::BoxFuture;
+use inquisitor_codec::decode_readings;
 use inquisitor_findings::loss::{Loss, MAX_WHY, Part};
 use inquisitor_findings::reading::{Observation, Observed};
-use inquisitor_values::text::escape;
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult};
-use inquisitor_codec::decode_readings;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
+use inquisitor_values::text::escape;
 
 use super::losses::Reported;
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};

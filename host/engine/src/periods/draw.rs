@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_codec::archive::Archive;
 use inquisitor_findings::alarm::mark_pauses;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::{CLOCK_TOLERANCE, Carryover};
-use inquisitor_codec::archive::Archive;
-use inquisitor_journal::lineage::Period;
 use inquisitor_journal::BASIS;
-use inquisitor_values::Failure;
+use inquisitor_journal::lineage::Period;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::{AlarmLog, ReportInput, StepOutcome};
+use inquisitor_values::Failure;
 use tokio::sync::mpsc;
 
 use super::judge::{Judged, judge, lead_from, lead_in_of, question};

@@ -3,11 +3,11 @@
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_codec::archive::Archive;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::revisions::{Combined, Replaced};
 use inquisitor_findings::{Carryover, conclude_period, lead_in};
-use inquisitor_codec::archive::Archive;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
 

@@ -1,7 +1,7 @@
 //! Turns the question of an inquiry into that of a range, which may be about one instrument. Pure.
 
-use inquisitor_findings::revisions::Combined;
 use inquisitor_codec::archive::Archive;
+use inquisitor_findings::revisions::Combined;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Subject};
 use inquisitor_report::AlarmLog;
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use inquisitor_codec::archive::Archive;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::{counted, time, whole_second};
 use inquisitor_journal::LineageStore;
-use inquisitor_codec::archive::Archive;
 use inquisitor_journal::lineage::Takeover;
-use inquisitor_policy::Origin;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Origin;
 
 use crate::error::EngineError;
 use crate::series::spans::Span;

@@ -5,9 +5,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_journal::execution::{Executor, Executors, Offer};
 use inquisitor_resources::shares::share;
+use inquisitor_values::Failure;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};

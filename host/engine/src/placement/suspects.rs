@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
+use inquisitor_values::Failure;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 

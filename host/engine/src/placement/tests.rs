@@ -11,9 +11,11 @@ use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::execution::{
     Assignment, Executor, Executors as _, InstrumentMessage, Lost, Offer, OnMessage,
 };
-use inquisitor_journal::{Abort, Applied, Command, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult};
-use inquisitor_values::Failure;
+use inquisitor_journal::{
+    Abort, Applied, Command, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult,
+};
 use inquisitor_testing::{EPOCH, Heard, MemoryJournal, plan};
+use inquisitor_values::Failure;
 use tokio::sync::Notify;
 
 use crate::drive::Drive;

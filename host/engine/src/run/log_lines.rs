@@ -4,11 +4,11 @@
 use std::num::NonZeroU32;
 
 use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
-use inquisitor_journal::events::Ending;
-use inquisitor_values::text::bounded;
-use inquisitor_values::Failure;
 use inquisitor_journal::Inquiry;
+use inquisitor_journal::events::Ending;
 use inquisitor_manifest::plan::PlannedStep;
+use inquisitor_values::Failure;
+use inquisitor_values::text::bounded;
 
 /// Most lines of each kind in a second.
 const MOST: NonZeroU32 = NonZeroU32::new(10).unwrap();

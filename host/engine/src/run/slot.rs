@@ -1,9 +1,9 @@
 //! Finds the slot in which the next attempt at a step runs.
 
-use inquisitor_values::Failure;
 use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;
+use inquisitor_values::Failure;
 
 use super::context::Run;
 use crate::placement::{Affinity, OwnSlots, Slot};

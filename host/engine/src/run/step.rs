@@ -6,12 +6,14 @@ use std::time::Duration;
 use inquisitor_executor::Attempt;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
-use inquisitor_values::text::bounded;
-use inquisitor_journal::{Applied, Command, JournalError, KeptState, StepRecord, StepResult, StepState, Token, now};
-use inquisitor_values::Failure;
+use inquisitor_journal::{
+    Applied, Command, JournalError, KeptState, StepRecord, StepResult, StepState, Token, now,
+};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::keeps_listening;
+use inquisitor_values::Failure;
+use inquisitor_values::text::bounded;
 
 use super::context::Run;
 use super::leases::is_poll;

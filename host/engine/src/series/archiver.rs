@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use inquisitor_journal::Inquiry;
 use inquisitor_codec::archive::Archive;
+use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::{Chunk, LineageChange};
 use inquisitor_manifest::spec::MIN_PERIOD_HISTORY;
 use parking_lot::Mutex;

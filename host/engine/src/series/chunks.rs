@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use inquisitor_codec::archive::{Archive, Provenance};
 use inquisitor_journal::lineage::{Chunk, ChunkData, Lineage};
-use inquisitor_values::text::bounded;
 use inquisitor_journal::{AttemptStore, Inquiry, Journal};
-use inquisitor_values::DataFormat;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
+use inquisitor_values::DataFormat;
+use inquisitor_values::text::bounded;
 
 use crate::commit::STOPPED;
 use crate::error::EngineError;

@@ -1,7 +1,7 @@
 //! Prepares a batch of readings so that the bundle of each period can show its own part of it.
 
-use inquisitor_journal::Inquiry;
 use inquisitor_codec::archive::{Archive, Commitment};
+use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_manifest::spec::Substrate;
 

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
-use inquisitor_journal::Journal;
 use inquisitor_codec::archive::Archive;
+use inquisitor_journal::Journal;
 use inquisitor_journal::lineage::{Chunk, Chunks, StoredReadings};
 use inquisitor_resources::blocking::spawn_blocking;
 

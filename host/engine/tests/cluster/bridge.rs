@@ -9,7 +9,10 @@ use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
     Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
 };
-use inquisitor_journal::{Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError, LineageStore, StepRecord};
+use inquisitor_journal::{
+    Applied, AttemptStore, BlobDigest, Checkpoint, Command, Inquiry, InquiryId, Journal, JournalError,
+    LineageStore, StepRecord,
+};
 use inquisitor_values::DataFormat;
 use tokio::runtime::Handle;
 

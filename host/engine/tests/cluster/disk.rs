@@ -11,9 +11,11 @@ use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_findings::reading::{Observation, Reading, Value};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
-use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult};
-use inquisitor_values::DataFormat;
+use inquisitor_journal::{
+    AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
+};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
+use inquisitor_values::DataFormat;
 use tokio::runtime::Handle;
 
 use crate::bridge::{Bridge, on};

@@ -17,10 +17,12 @@ use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
 use inquisitor_journal::lineage::{Period, Takeover};
-use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult};
-use inquisitor_values::DataFormat;
+use inquisitor_journal::{
+    AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
+};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
+use inquisitor_values::DataFormat;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 

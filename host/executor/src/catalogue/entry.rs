@@ -4,8 +4,8 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use inquisitor_policy::PluginRecord;
 use inquisitor_manifest::PluginInfo;
+use inquisitor_policy::PluginRecord;
 use inquisitor_runtime::Plugin;
 
 use super::built_in::BuiltIn;

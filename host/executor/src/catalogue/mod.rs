@@ -23,13 +23,13 @@ use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
 use inquisitor_journal::AttemptStore;
-use inquisitor_policy::{DEFAULT_TENANT, PluginRecord};
-use inquisitor_values::text::bounded;
 use inquisitor_manifest::spec::Manifest;
 use inquisitor_manifest::{
     ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Validated,
 };
+use inquisitor_policy::{DEFAULT_TENANT, PluginRecord};
 use inquisitor_runtime::{Plugin, Runtime};
+use inquisitor_values::text::bounded;
 use lru::LruCache;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::OnceCell;

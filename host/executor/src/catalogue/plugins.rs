@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use inquisitor_policy::PluginRecord;
 use inquisitor_manifest::{PluginInfo, Quantity, WantedCapability};
+use inquisitor_policy::PluginRecord;
 use inquisitor_runtime::{Capability, Description, Plugin};
 
 use super::built_in::BuiltIn;

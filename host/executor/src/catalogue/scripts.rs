@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{Diagnostic, Validated};
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Tape};
+use inquisitor_values::Failure;
 use tokio_util::sync::CancellationToken;
 
 use super::view::View;

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use inquisitor_values::text::bounded;
 use inquisitor_runtime::{Plugin, Runtime};
+use inquisitor_values::text::bounded;
 
 use super::built_in::BuiltIn;
 use super::entry::{Broken, Source};

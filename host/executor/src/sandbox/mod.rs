@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
-use inquisitor_values::Failure;
 use inquisitor_journal::{Usage, now};
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Session};
+use inquisitor_values::Failure;
 
 use self::idle::{Idle, IdleSessions, Owner};
 use self::small_first::SmallFirst;

@@ -5,8 +5,8 @@
 
 use std::num::NonZeroUsize;
 
-use inquisitor_values::Failure;
 use inquisitor_runtime::request::{Limits, Report};
+use inquisitor_values::Failure;
 use lru::LruCache;
 use parking_lot::Mutex;
 

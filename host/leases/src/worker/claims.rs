@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_values::DataFormat;
 use inquisitor_journal::execution::{Offer, Worker};
 use inquisitor_peer::{Call, Channel, Class, ErrorKind, PeerError, Refusal};
+use inquisitor_values::DataFormat;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;

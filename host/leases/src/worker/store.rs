@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use inquisitor_policy::SECRET_PREFIX;
 use inquisitor_journal::{AttemptStore, BlobDigest, Inquiry, JournalError};
-use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
 use inquisitor_peer::{Call, Channel, Class};
+use inquisitor_policy::SECRET_PREFIX;
+use inquisitor_values::{DataFormat, MAX_BLOB_BYTES};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde_json::Value;
 use inquisitor_values::serial_port::is_port_name;
+use serde_json::Value;
 
 use super::broker;
 use super::compiler::Compiler;

@@ -3,9 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
 use inquisitor_values::serial_port::is_port_name;
-
+use serde::{Deserialize, Serialize};
 
 /// The rule for names of serial ports, in words.
 pub const PORT_NAME_RULE: &str =

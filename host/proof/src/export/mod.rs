@@ -9,11 +9,11 @@ use std::collections::BTreeSet;
 use std::io::{BufWriter, Seek as _, Write};
 
 use futures::future::BoxFuture;
+use inquisitor_codec::decompress;
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::redraw::{Edit, PeriodBasis};
 use inquisitor_journal::lineage::Period;
 use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording};
-use inquisitor_codec::decompress;
 use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, LineageStore as _, StepRecord};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use inquisitor_findings::format::{counted, elapsed};
 use inquisitor_codec::archive::Archive;
+use inquisitor_findings::format::{counted, elapsed};
 
 use super::audit::{Audit, Result, compute};
 use super::ledger::Entries;

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_codec::decompress;
 use inquisitor_executor::{Replay, Replayed};
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse};
-use inquisitor_codec::decompress;
 use inquisitor_journal::{Attached, StepRecord, StepResult};
-use inquisitor_values::Failure;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_runtime::Session;
 use inquisitor_substrate::batch::Source;
+use inquisitor_values::Failure;
 
 use super::audit::{Audit, Result, unreadable};
 use super::compare::first_difference;

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_codec::decode_readings;
 use inquisitor_engine::redraw::{FinalRecord, FinalRecords};
 use inquisitor_findings::format::counted;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{StepRecord, StepResult};
-use inquisitor_codec::decode_readings;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::StepOutcome;
 

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use inquisitor_values::Failure;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_substrate::batch::{
     Batch, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source, SourceError,
 };
+use inquisitor_values::Failure;
 use wasmtime::component::{Linker, Resource};
 
 use super::bindings::inquisitor::instrument::substrate::{self, SubstrateError};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_runtime::LoadError;
 use inquisitor_runtime::request::{Limits, SessionRequest};
+use inquisitor_values::Failure;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use inquisitor_values::Failure;
 use inquisitor_net::Grants;
 use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
+use inquisitor_values::Failure;
 use serde_json::{Value, json};
 
 use crate::outside::{files, granted, server, tcp};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use inquisitor_findings::reading::Value;
-use inquisitor_values::Failure;
 use inquisitor_journal::LogLevel;
 use inquisitor_runtime::request::SessionRequest;
+use inquisitor_values::Failure;
 use serde_json::json;
 
 use crate::support::{Numbers, number, parameters, plain, request};

@@ -4,10 +4,10 @@ use inquisitor_conductor::Usage;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_journal::Command;
-use inquisitor_policy::{Bounds, Origin, Tenant};
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};
+use inquisitor_policy::{Bounds, Origin, Tenant};
 
 use crate::app::App;
 use crate::clock::now;

@@ -1,8 +1,8 @@
 //! Creates and revokes keys, and the invitations that lead to one.
 
-use inquisitor_policy::{Access, DEFAULT_TENANT, KeyRecord, Role};
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_policy::{Access, DEFAULT_TENANT, KeyRecord, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

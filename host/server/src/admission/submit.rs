@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use inquisitor_conductor::SummaryStage;
 use inquisitor_engine::Submission;
-use inquisitor_policy::Origin;
 use inquisitor_journal::{AttemptStore as _, Command, InquiryId};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
+use inquisitor_policy::Origin;
 
 use super::authorize::{admit, review};
 use super::takeover::{Replaces, takeover};

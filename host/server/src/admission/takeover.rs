@@ -2,8 +2,8 @@
 
 use inquisitor_journal::InquiryId;
 use inquisitor_journal::lineage::Takeover;
-use inquisitor_policy::Origin;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Origin;
 
 use crate::app::App;
 use crate::problem::{Problem, Result};

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
-use inquisitor_policy::MAX_RECORD_BYTES;
 use inquisitor_journal::{Applied, Command};
 use inquisitor_policy as stored;
+use inquisitor_policy::MAX_RECORD_BYTES;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;

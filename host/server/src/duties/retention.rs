@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_policy::Retention;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
+use inquisitor_policy::Retention;
 
 use crate::app::App;
 use crate::clock::now;

@@ -23,18 +23,18 @@ use std::time::{Duration, Instant};
 
 use axum::extract::Request;
 use inquisitor_conductor::Conductor;
-use inquisitor_policy::{Access, DEFAULT_TENANT, Role, Tenant};
 use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_policy::{Access, DEFAULT_TENANT, Role, Tenant};
 use parking_lot::Mutex;
 
-use key::SecretHash;
-use rates::RateLimits;
-use refusals::Refusals;
 use crate::clock::now;
 use crate::config::ServerConfig;
 use crate::metrics::{Denied, Metrics};
 use crate::problem::{Kind, Problem, Result};
 use crate::violation::Obstacles;
+use key::SecretHash;
+use rates::RateLimits;
+use refusals::Refusals;
 
 pub(crate) use action::Action;
 pub(crate) use credentials::{NO_GOOD_KEY, PUSH_ROUTES, basic_challenge, has_key};

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path};
 
 use inquisitor_folder::confine::AllowedBy;
-use inquisitor_policy::{Bounds, Policy, SECRET_PREFIX};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Receiver, Route, Substrate};
 use inquisitor_manifest::{secret, show_duration as duration, show_size as size};
 use inquisitor_net::networks::{is_reserved, named};
+use inquisitor_policy::{Bounds, Policy, SECRET_PREFIX};
 use serde_json::Value;
 
 use crate::violation::Obstacle;

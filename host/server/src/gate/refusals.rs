@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_policy::Access;
 use inquisitor_journal::{Command, Journal as _};
+use inquisitor_policy::Access;
 use parking_lot::{Mutex, MutexGuard};
 
 /// How long refusals are counted together.

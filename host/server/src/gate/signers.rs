@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use inquisitor_conductor::Registry;
 use inquisitor_executor::catalogue::View;
 use inquisitor_folder::confine::AllowedBy;
-use inquisitor_policy::{Pulled, Tenant};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::{Pulled, Tenant};
 use inquisitor_registry::signer;
 
 use crate::violation::Obstacle;

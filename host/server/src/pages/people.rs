@@ -2,8 +2,8 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use inquisitor_policy::{DEFAULT_TENANT, Role};
 use inquisitor_journal::saved::Saved;
+use inquisitor_policy::{DEFAULT_TENANT, Role};
 
 use super::form::{Field, Form, Group};
 use super::frame::{Frame, link, render, tenants};

@@ -3,8 +3,8 @@
 use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
 
-use inquisitor_policy::Bounds;
 use inquisitor_net::Guarded;
+use inquisitor_policy::Bounds;
 use inquisitor_proof::timestamp::Authority;
 use inquisitor_proof::{ArchiveError, ExportError, Wanted};
 

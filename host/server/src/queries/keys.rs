@@ -1,8 +1,8 @@
 //! Lists and finds the keys that a principal sees.
 
 use inquisitor_conductor::Registry;
-use inquisitor_policy::{KeyRecord, Role};
 use inquisitor_journal::saved::Saved;
+use inquisitor_policy::{KeyRecord, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use inquisitor_engine::observed_in;
 use inquisitor_findings::format::plain;
-use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_manifest::secret;
@@ -13,6 +12,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_net::Trust;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
+use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;

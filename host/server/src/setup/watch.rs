@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_policy::Origin;
 use inquisitor_journal::{AttemptStore as _, InquiryId};
+use inquisitor_policy::Origin;
 
 use super::document::Document;
 use crate::admission::{self, Draft, Replaces, SentFiles, Validation};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_policy::PluginRecord;
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
 use inquisitor_manifest::digest;
+use inquisitor_policy::PluginRecord;
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::header::{ACCEPT, ETAG, IF_NONE_MATCH, LAST_MODIFIED, RANGE, USER_AGENT};
 use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
-use inquisitor_values::Failure;
 use inquisitor_net::http::HostRange;
 use inquisitor_net::{Answer, Grants};
+use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 use url::Url;
 

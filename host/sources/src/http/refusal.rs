@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderMap, StatusCode};
-use inquisitor_values::Failure;
 use inquisitor_net::Answer;
 use inquisitor_net::redact::Redactor;
+use inquisitor_values::Failure;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use futures::{SinkExt as _, StreamExt as _};
-use inquisitor_values::Failure;
 use inquisitor_net::{Encryption, Stream};
+use inquisitor_values::Failure;
 use tokio::time::timeout;
 use tokio_util::codec::Framed;
 use uuid::Uuid;

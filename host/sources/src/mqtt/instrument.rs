@@ -6,11 +6,11 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::networks::named;
 use inquisitor_net::{Encryption, Grants, Trust};
 use inquisitor_resources::threads::Threads;
+use inquisitor_values::Failure;
 use serde::Deserialize;
 
 use super::filter::unshared;

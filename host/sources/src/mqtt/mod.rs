@@ -10,11 +10,11 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use inquisitor_findings::loss::Loss;
-use inquisitor_values::Failure;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
+use inquisitor_values::Failure;
 
 use self::client::Client;
 use crate::connector::Registration;

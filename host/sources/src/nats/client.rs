@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use futures::{SinkExt as _, StreamExt as _};
-use inquisitor_values::Failure;
 use inquisitor_net::{Encryption, Stream};
+use inquisitor_values::Failure;
 use serde_json::{Value, json};
 use tokio_util::codec::{Decoder, Encoder, Framed};
 

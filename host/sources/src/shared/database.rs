@@ -2,12 +2,12 @@
 
 use std::fs::File;
 
-use inquisitor_values::Failure;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::file;
 use inquisitor_substrate::parameters::{Reader, only};
 use inquisitor_substrate::table::{of_rows, values};
+use inquisitor_values::Failure;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use percent_encoding::percent_decode_str;

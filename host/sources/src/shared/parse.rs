@@ -4,7 +4,6 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-use inquisitor_values::Failure;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_resources::threads::StopOnDrop;
@@ -12,6 +11,7 @@ use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
 use inquisitor_substrate::table::Table;
+use inquisitor_values::Failure;
 
 use super::tables;
 use crate::context::Context;

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{Seek as _, Write as _};
 use std::os::fd::AsFd;
 
-use inquisitor_values::Failure;
 use inquisitor_resources::threads::Threads;
+use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 
 use crate::failure::{failed, unavailable};

@@ -1,8 +1,8 @@
 //! No round of a continuous inquiry is left out unnoticed, and a period outlasts the recordings of its rounds.
 
-use inquisitor_values::DataFormat;
 use inquisitor_codec::archive::Archive;
 use inquisitor_tests::server::Server;
+use inquisitor_values::DataFormat;
 
 use super::bundles::{concluded, counter};
 use super::members::Members;

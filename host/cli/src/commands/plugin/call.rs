@@ -3,9 +3,9 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use inquisitor_values::Failure;
 use inquisitor_journal::now;
 use inquisitor_net::conversation::{Recorder, Tap};
+use inquisitor_values::Failure;
 
 use super::callable::{Callable, parameters};
 use super::recording::{Expected, Recording};

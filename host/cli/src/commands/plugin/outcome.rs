@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
-use inquisitor_values::Failure;
 use inquisitor_journal::{LogLine, Usage};
 use inquisitor_runtime::request::Report;
+use inquisitor_values::Failure;
 use serde::Serialize;
 
 use crate::args::Global;

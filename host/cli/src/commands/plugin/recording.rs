@@ -5,11 +5,11 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use inquisitor_findings::reading::Value as Measured;
-use inquisitor_values::Failure;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::conversation::secrets::Secrets;
 use inquisitor_net::conversation::{Conversation, Data};
 use inquisitor_runtime::request::Report;
+use inquisitor_values::Failure;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -1,8 +1,8 @@
 //! Tenants, and their keys, uploaded plugins and saved values.
 
-use inquisitor_policy::{Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled};
 use inquisitor_journal::saved::{MAX_SAVED, SavedKind};
 use inquisitor_journal::{Applied, Refusal};
+use inquisitor_policy::{Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled};
 
 use super::outcome::{Outcome, already_done, done, done_without_entry, refused};
 use super::submission::tenant_use;

@@ -1,9 +1,9 @@
 //! Accepting a submitted inquiry.
 
-use inquisitor_policy::DEFAULT_TENANT;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
+use inquisitor_policy::DEFAULT_TENANT;
 
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::lineages;

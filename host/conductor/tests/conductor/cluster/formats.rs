@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use inquisitor_conductor::{Conductor, restore};
-use inquisitor_policy::{DEFAULT_TENANT, KeyRecord};
 use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
-use inquisitor_values::DataFormat;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_policy::{DEFAULT_TENANT, KeyRecord};
+use inquisitor_values::DataFormat;
 use serde_json::json;
 
 use super::harness::*;

@@ -9,8 +9,8 @@ use inquisitor_conductor::{
     ClusterConfig, Conductor, ConductorConfig, ConductorError, Credentials, RaftStatus,
 };
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, JournalError};
-use inquisitor_values::DataFormat;
 use inquisitor_ledger::verify_export;
+use inquisitor_values::DataFormat;
 use tempfile::TempDir;
 
 use super::net::Net;

@@ -7,15 +7,19 @@ use std::path::Path;
 use inquisitor_conductor::{Conductor, ConductorConfig, InquiryFilter, InquiryState};
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading::{Observation, Reading, Value};
-use inquisitor_policy::{Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant};
-use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token, Usage};
-use inquisitor_values::Failure;
+use inquisitor_journal::{
+    Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token, Usage,
+};
 use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
     Analysis, Arbitration, Capabilities, Execution, Falsification, Limits, Reporting,
 };
+use inquisitor_policy::{
+    Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant,
+};
 use inquisitor_testing::thermometer;
+use inquisitor_values::Failure;
 
 pub async fn open(dir: &Path) -> Conductor {
     Conductor::open(ConductorConfig::new(dir, "a")).await.expect("the directory opens")

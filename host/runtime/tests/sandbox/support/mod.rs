@@ -7,7 +7,6 @@ use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use inquisitor_findings::reading::{Observation, Value};
-use inquisitor_values::Failure;
 use inquisitor_journal::LogLine;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
@@ -16,6 +15,7 @@ use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, Tape, 
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
+use inquisitor_values::Failure;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 

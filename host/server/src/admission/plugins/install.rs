@@ -7,8 +7,8 @@ use std::io;
 use std::sync::Arc;
 
 use inquisitor_executor::catalogue::{Installed, Source};
-use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, Refusal};
+use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Share;
 use inquisitor_runtime::{CheckReport, Severity, label};

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::Request;
-use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
 use inquisitor_net::Guarded;
 use inquisitor_net::http::{Destination, Exchange, Transport};
 use inquisitor_net::networks::named;
+use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
 use inquisitor_registry::{Client, Error, Login, Reference};
 use tempfile::NamedTempFile;
 

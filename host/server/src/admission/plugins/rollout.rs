@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use inquisitor_policy::Origin;
 use inquisitor_journal::{AttemptStore as _, InquiryId};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Origin;
 
 use crate::admission::files::SentFiles;
 use crate::admission::submit::submit;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use inquisitor_journal::Journal as _;
-use inquisitor_policy::{DEFAULT_TENANT, Role};
 use inquisitor_manifest::{
     Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
 };
+use inquisitor_policy::{DEFAULT_TENANT, Role};
 
 use super::plan::Wanted;
 use crate::admission::{self, Draft, SentFiles, Validation};

@@ -1,10 +1,10 @@
 use std::collections::BTreeMap;
 
-use inquisitor_policy::{Quota, Rates, Retention};
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::spec::{
     AddedHeaders, Analysis, Arbitration, Capabilities, Execution, Falsification, Reporting,
 };
+use inquisitor_policy::{Quota, Rates, Retention};
 use proptest::prelude::*;
 use serde_json::json;
 

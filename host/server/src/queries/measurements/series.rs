@@ -8,8 +8,8 @@ use inquisitor_findings::finding::{
     Verdict,
 };
 use inquisitor_journal::lineage::StoredAlarm;
-use inquisitor_policy::Quota;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Quota;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
 use crate::problem::Result;

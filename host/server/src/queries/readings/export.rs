@@ -4,9 +4,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
+use inquisitor_codec::archive::{Entry, Provenance};
 use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_journal::LineageStore as _;
-use inquisitor_codec::archive::{Entry, Provenance};
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_ledger::rfc3339;
 use inquisitor_resources::shares::Share;

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
+use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
 use inquisitor_conductor::{Attempted, StoredFinding};
 use inquisitor_findings::finding::{Exclusion, Finding};
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{AttemptStore as _, BlobDigest, StepResult};
-use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_resources::shares::Share;

@@ -6,11 +6,11 @@ use inquisitor_policy as stored;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use policy::Policy;
 use super::page::{self, Page};
 use crate::app::App;
 use crate::gate::{Action, Principal};
 use crate::problem::Result;
+use policy::Policy;
 
 pub use inquisitor_conductor::Usage as Stored;
 

@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
-use inquisitor_policy as stored;
 use inquisitor_manifest::spec::PORT_NAME_RULE;
-use inquisitor_values::serial_port::is_port_name;
 use inquisitor_manifest::{show_duration as duration, show_size as size};
+use inquisitor_policy as stored;
+use inquisitor_values::serial_port::is_port_name;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;

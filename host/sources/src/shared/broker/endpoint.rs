@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use inquisitor_values::Failure;
 use inquisitor_net::{Encryption, Grants, Stream};
 use inquisitor_resources::threads::Threads;
+use inquisitor_values::Failure;
 
 #[derive(Clone)]
 pub(crate) struct Endpoint {

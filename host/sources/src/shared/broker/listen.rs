@@ -3,9 +3,9 @@
 use std::fs::File;
 
 use inquisitor_findings::loss::Loss;
-use inquisitor_values::Failure;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_values::Failure;
 
 use super::decode::Outcome;
 use super::endpoint::Endpoint;

@@ -8,8 +8,8 @@ use std::fs::File;
 use std::sync::Arc;
 
 use inquisitor_findings::loss::Loss;
-use inquisitor_values::Failure;
 use inquisitor_journal::{Inquiry, now};
+use inquisitor_values::Failure;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use inquisitor_values::Failure;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::{Grants, Trust};
+use inquisitor_values::Failure;
 use tokio::sync::mpsc;
 
 use super::decode::{Decode, Rows};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use inquisitor_values::Failure;
 use inquisitor_net::Encryption;
+use inquisitor_values::Failure;
 
 use super::endpoint::Endpoint;
 use super::parameters::Topics;

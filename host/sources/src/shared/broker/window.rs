@@ -4,8 +4,8 @@ use std::fs::File;
 use std::time::Duration;
 
 use inquisitor_findings::loss::{Loss, Part};
-use inquisitor_values::Failure;
 use inquisitor_journal::now;
+use inquisitor_values::Failure;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::decode::Outcome;

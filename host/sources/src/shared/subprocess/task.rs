@@ -1,7 +1,7 @@
 //! What the parent and the child agree on: the task, the exit codes and the errors.
 
-use inquisitor_values::Failure;
 use inquisitor_substrate::table::Table;
+use inquisitor_values::Failure;
 
 use crate::failure::{ReadError, failed, unavailable};
 
