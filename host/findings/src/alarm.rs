@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use inquisitor_values::default_at_end;
+use serde::{Deserialize, Serialize};
 
 use crate::finding::{Finding, Gap, MAX_STRETCHES};
 use crate::format;
@@ -162,18 +163,8 @@ pub struct Alarm {
     /// `None` until somebody acknowledges it.
     pub acknowledgement: Option<Signature>,
     /// `None` until a reading differs from the one that raised the alarm.
-    #[serde(default, deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
-}
-
-/// Reads the last field of a value in postcard. The values of older versions end before it.
-///
-/// # Errors
-/// Never.
-pub fn last_if_there<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
-    deserializer: D,
-) -> Result<T, D::Error> {
-    Ok(T::deserialize(deserializer).unwrap_or_default())
 }
 
 impl Alarm {

@@ -5,6 +5,7 @@
 //!
 //! Start with [`Timestamp`] and [`TimeSpan`].
 
+mod appended_field;
 mod data_format;
 mod digest;
 mod failure;
@@ -15,6 +16,7 @@ pub mod text;
 mod time_span;
 mod timestamp;
 
+pub use self::appended_field::{AppendedField, default_at_end};
 pub use self::data_format::DataFormat;
 pub use self::digest::{Digest, MAX_BLOB_BYTES};
 pub use self::failure::Failure;

@@ -11,10 +11,11 @@
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
-use inquisitor_policy::{Access, PluginRecord, Pulled};
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{BlobDigest, Command, InlineReports};
 use inquisitor_ledger::Hash;
+use inquisitor_policy::{Access, PluginRecord, Pulled};
+use inquisitor_values::default_at_end;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -24,7 +25,7 @@ use crate::command::facts::{
 use crate::command::key::{KeyFacts, KeyRow};
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
-use crate::storage::encoding::{encode, last_if_there};
+use crate::storage::encoding::encode;
 
 /// Bytes of one encoded command. A plan of ten thousand steps has about four million; an entry is held in memory and sent
 /// to every member as a whole.
@@ -59,7 +60,7 @@ pub(crate) enum Change {
         bounds: Bytes,
         origin: OriginRow,
         at: i64,
-        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         takeover: Option<Takeover>,
     },
     Lease {
@@ -99,7 +100,7 @@ pub(crate) enum Change {
         verdict: String,
         artifacts: Vec<(String, BlobDigest)>,
         at: i64,
-        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "InlineReports::is_empty")]
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "InlineReports::is_empty")]
         inline: InlineReports,
     },
     Abort {
@@ -125,7 +126,7 @@ pub(crate) enum Change {
     CreateKey {
         key: KeyFacts,
         at: i64,
-        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         push_to: Option<String>,
     },
     RevokeKey {
@@ -136,7 +137,7 @@ pub(crate) enum Change {
         plugin: PluginRecord,
         at: i64,
         /// Since data format 9.
-        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         pulled: Option<Pulled>,
     },
     RemovePlugin {

@@ -4,9 +4,8 @@
 //! the fields that every format has are a type of their own.
 
 use inquisitor_policy::{KeyRecord, Role};
+use inquisitor_values::default_at_end;
 use serde::{Deserialize, Serialize};
-
-use crate::storage::encoding::last_if_there;
 
 /// The fields of a [`KeyRecord`] that every data format has.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +25,7 @@ pub(crate) struct KeyFacts {
 pub(crate) struct KeyRow {
     pub(crate) key: KeyFacts,
     /// Since data format 9.
-    #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) push_to: Option<String>,
 }
 
@@ -41,5 +40,31 @@ impl From<KeyRow> for KeyRecord {
     fn from(KeyRow { key, push_to }: KeyRow) -> Self {
         let KeyFacts { id, name, secret_hash, role, tenant, created, expires, revoked } = key;
         Self { id, name, secret_hash, role, tenant, created, expires, revoked, push_to }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::encoding::{decode, encode};
+
+    #[test]
+    fn a_damaged_row_does_not_lift_the_restriction_to_pushing() {
+        let key = KeyFacts {
+            id: "k".into(),
+            name: "gateway".into(),
+            secret_hash: "ab".into(),
+            role: Role::Submitter,
+            tenant: None,
+            created: 1,
+            expires: None,
+            revoked: None,
+        };
+        let older_fields = encode(&key).unwrap().len();
+        let bytes = encode(&KeyRow { key, push_to: Some("fridges".into()) }).unwrap();
+        assert_eq!(decode::<KeyRow>("a key", &bytes[..older_fields]).unwrap().push_to, None);
+        for length in older_fields + 1..bytes.len() {
+            assert!(decode::<KeyRow>("a key", &bytes[..length]).is_err(), "cut after {length} bytes");
+        }
     }
 }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_policy::{PluginRecord, Pulled};
 use bytes::Bytes;
 use inquisitor_findings::alarm::{Standing, Topic};
 use inquisitor_journal::lineage::Delivery;
 use inquisitor_journal::{BlobDigest, InlineReports, InquiryId};
+use inquisitor_policy::{PluginRecord, Pulled};
+use inquisitor_values::default_at_end;
 use serde::{Deserialize, Serialize};
 
 use crate::command::parts::{Digest, OriginRow, RepeatedSteps};
-use crate::storage::encoding::last_if_there;
 
 /// The parts of an inquiry that change, and those that lists show.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ pub(crate) struct InquiryRow {
     pub(crate) cancel_requested: Option<i64>,
     pub(crate) stage: InquiryStage,
     /// About how many bytes of memory its plan takes. `None` if an older version submitted it.
-    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "last_if_there")]
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "default_at_end")]
     pub(crate) plan_memory: Option<usize>,
 }
 
@@ -116,7 +116,7 @@ pub(crate) enum EndRow {
         /// JSON of the finding.
         finding: Bytes,
         artifacts: Vec<(String, BlobDigest)>,
-        #[serde(deserialize_with = "last_if_there", skip_serializing_if = "InlineReports::is_empty")]
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "InlineReports::is_empty")]
         inline: InlineReports,
     },
     Aborted {
@@ -146,10 +146,10 @@ pub(crate) struct StepRow {
     /// Rounds with a final record that are still kept.
     pub(crate) kept: u32,
     /// When it was leased, in nanoseconds since the Unix epoch.
-    #[serde(deserialize_with = "last_if_there")]
+    #[serde(deserialize_with = "default_at_end")]
     pub(crate) leased: Option<i64>,
     /// The last round whose records were removed, from data format 9 on. The search for the oldest round begins after it.
-    #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) pruned: Option<u32>,
 }
 
@@ -164,7 +164,7 @@ pub(crate) struct PushCursorRow {
     /// round reads, exclusive.
     pub(crate) steps: Vec<(u32, u64, u64)>,
     /// The steps that failed to read rows.
-    #[serde(deserialize_with = "last_if_there", skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) behind: BTreeMap<u32, Backlog>,
 }
 
@@ -225,7 +225,7 @@ pub(crate) struct RecordRow {
 pub(crate) struct PluginRow {
     pub(crate) plugin: PluginRecord,
     /// Since data format 9.
-    #[serde(deserialize_with = "last_if_there", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) pulled: Option<Pulled>,
 }
 

@@ -1,6 +1,5 @@
 //! The encoding of rows and entries in files: postcard, and JSON for data that others read too.
 
-pub(crate) use inquisitor_findings::alarm::last_if_there;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

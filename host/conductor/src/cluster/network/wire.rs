@@ -6,10 +6,10 @@
 //! raises the version in [`protocol`].
 
 use bytes::Bytes;
-use inquisitor_journal::execution::{Assignment, Offer};
 use inquisitor_journal::Applied;
-use inquisitor_values::DataFormat;
+use inquisitor_journal::execution::{Assignment, Offer};
 use inquisitor_peer::Protocol;
+use inquisitor_values::{DataFormat, default_at_end};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -236,10 +236,7 @@ pub(crate) struct StepOrder {
     pub(crate) assignment: Assignment,
     pub(crate) applied: Option<u64>,
     /// See [`Assignment::predecessor`].
-    #[serde(
-        deserialize_with = "crate::storage::encoding::last_if_there",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
     pub(crate) predecessor: Option<String>,
 }
 
