@@ -3,6 +3,7 @@
 use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::{Advice, Finding, RequirementFinding};
 use inquisitor_findings::format;
+use inquisitor_values::{Parameter, Setting};
 
 use crate::text::shell_word;
 use crate::times::Times;
@@ -56,6 +57,72 @@ pub fn label_of(option: &str) -> Option<&'static str> {
 }
 
 impl Audience {
+    /// A setting within a sentence: `` `max_gap: 2h` ``, `--max-gap 2h` or `“Longest gap” 2h`.
+    pub fn setting(self, setting: &Setting) -> String {
+        self.option_for(setting).unwrap_or_else(|| format!("`{setting}`"))
+    }
+
+    /// A parameter within a sentence: `` `max_gap` ``, `--max-gap` or `“Longest gap”`.
+    pub fn parameter(self, parameter: Parameter) -> String {
+        match option_of(parameter) {
+            Some(_) if self == Self::Manifest => format!("`{parameter}`"),
+            Some(READ) => format!("{} {parameter}=VALUE", self.option(READ)),
+            Some(option) => self.option(option),
+            None => format!("`{parameter}`"),
+        }
+    }
+
+    /// An option of `check`, given without its dashes: `--min`, or `“Lowest value”` for the reader of the form.
+    pub fn option(self, option: &str) -> String {
+        match label_of(option) {
+            Some(label) if self == Self::Form => format!("“{label}”"),
+            _ => format!("--{option}"),
+        }
+    }
+
+    /// The options or fields that stand for a setting. `None` if the reader wrote a manifest, or if only a manifest has the setting.
+    pub(crate) fn option_for(self, setting: &Setting) -> Option<String> {
+        if self == Self::Manifest {
+            return None;
+        }
+        let (option, values) = as_option(setting)?;
+        let option = self.option(option);
+        let each: Vec<String> =
+            values.iter().map(|value| format!("{option} {}", shell_word(value))).collect();
+        Some(each.join(" "))
+    }
+
+    /// What a user of `check` or of its form does for a setting that would settle the requirement `asked`. `None` means that the
+    /// reader gets the manifest's line.
+    pub fn remedy(
+        self,
+        setting: &Setting,
+        finding: &Finding,
+        asked: &RequirementFinding,
+        times: &Times,
+    ) -> Option<String> {
+        if self == Self::Manifest {
+            return None;
+        }
+        let is_beside = finding.requirements.len() > 1 && asked.quantity == "humidity";
+        let accuracy = self.option(if is_beside { "humidity-accuracy" } else { "accuracy" });
+        match setting {
+            // `check` refuses an offset for files that have no zone.
+            Setting::From { .. } | Setting::Until { .. } if times.is_as_written() => {
+                Some(format!("{} {}", self.option(setting.field()), setting.value().trim_end_matches('Z')))
+            }
+            Setting::Accuracy { .. } => {
+                let value = setting.value();
+                Some(format!("{accuracy} {}", in_unit_of_limits(asked, &value).unwrap_or(value)))
+            }
+            Setting::SimpleAcceptance => Some(format!("leave out {accuracy}")),
+            Setting::OnChange => Some(self.option("on-change")),
+            Setting::OfEachInstrument => Some(format!("leave out {}", self.option("consensus"))),
+            Setting::BoundAxiom { .. } => Some(format!("leave out {}", self.option("stuck"))),
+            _ => self.option_for(setting),
+        }
+    }
+
     /// A sentence with the reader's own terms in place of each `parameter` and each --option. Stored findings and the errors
     /// of plugins are text, so backticks are all that marks a parameter. A last clause that the reader cannot follow is left out.
     pub fn words(self, sentence: &str) -> String {
@@ -124,6 +191,57 @@ impl Audience {
             Some(option) => (self.named(&option), times.local(condition)),
             None => (advice.line(), times.local(&advice.condition)),
         }
+    }
+}
+
+/// The option of `check` that sets any further parameter of a file.
+const READ: &str = "read";
+
+/// The option of `check` that sets a parameter.
+fn option_of(parameter: Parameter) -> Option<&'static str> {
+    match parameter {
+        Parameter::TimeZone => Some("time-zone"),
+        Parameter::DateOrder => Some("date-order"),
+        Parameter::TimestampFormat => Some("time-format"),
+        Parameter::Sheet => Some("sheet"),
+        Parameter::NullValues => Some("null-value"),
+        Parameter::Units => Some("file-unit"),
+        Parameter::MaxGap => Some("max-gap"),
+        Parameter::MaxLoss => Some("max-loss"),
+        Parameter::Frozen => Some("stuck"),
+        Parameter::MaxFaulty => Some("max-faulty"),
+        Parameter::Instruments => Some("sensor"),
+        Parameter::From => Some("from"),
+        Parameter::Until => Some("until"),
+        Parameter::Decimal
+        | Parameter::Delimiter
+        | Parameter::HasHeader
+        | Parameter::SkipRows
+        | Parameter::UnitRows
+        | Parameter::Since
+        | Parameter::Join
+        | Parameter::Encoding => Some(READ),
+        _ => None,
+    }
+}
+
+/// The option of `check` that stands for a setting, without its dashes, and the values with each of which it is given once.
+pub fn as_option(setting: &Setting) -> Option<(&'static str, Vec<String>)> {
+    let values = match setting {
+        Setting::FrozenAxiom { length, .. } => return as_option(&Setting::Frozen { length: *length }),
+        Setting::TextColumn { column } | Setting::NumberColumn { column } => {
+            return Some(("ignore-column", vec![column.clone()]));
+        }
+        Setting::NullValues { texts } | Setting::Instruments { ids: texts } => texts.clone(),
+        Setting::NullNumber { number } => vec![number.to_string()],
+        Setting::TimeZone { zone: Some(text) }
+        | Setting::TimestampFormat { format: text }
+        | Setting::Sheet { name: text } => vec![text.clone()],
+        _ => vec![setting.value()],
+    };
+    match option_of(setting.parameter())? {
+        READ => Some((READ, vec![format!("{}={}", setting.field(), setting.value())])),
+        option => Some((option, values)),
     }
 }
 

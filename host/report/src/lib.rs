@@ -48,7 +48,7 @@ use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, 
 use serde::Serialize;
 
 use crate::attachments::Attachments;
-pub use crate::audience::{Audience, label_of};
+pub use crate::audience::{Audience, as_option, label_of};
 pub use crate::chart::{Chart, Line, Plot, chart, check_chart};
 pub use crate::console::console_summary;
 use crate::document::Properties;

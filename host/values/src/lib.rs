@@ -21,5 +21,6 @@ pub use self::data_format::DataFormat;
 pub use self::digest::{Digest, MAX_BLOB_BYTES};
 pub use self::failure::Failure;
 pub use self::inquiry_id::InquiryId;
+pub use self::setting::{Parameter, Setting};
 pub use self::time_span::TimeSpan;
 pub use self::timestamp::Timestamp;
