@@ -1,7 +1,5 @@
 //! What an attempt keeps so that it can be replayed.
 
-use std::io;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::{Deserialize, Serialize};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use inquisitor_codec::packed::{unpack_times, unpack_values};
 use inquisitor_findings::reading::{Observation, Value};
-use inquisitor_journal::packed::{unpack_times, unpack_values};
 use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_values::Failure;

@@ -20,13 +20,13 @@ const MAX_UNDER_WAY: usize = 4;
 const MAX_WAITING: usize = 1024;
 
 /// The leader's answer to a command.
-type Answer = Result<ProposeReply, AskError>;
+type ForwardResult = Result<ProposeReply, AskError>;
 
 struct Forwarded {
     to: Target,
     command: Bytes,
     deadline: Instant,
-    answer: oneshot::Sender<Answer>,
+    answer: oneshot::Sender<ForwardResult>,
 }
 
 /// Takes commands for the leader. Those in the queue are sent even after this is dropped.
@@ -41,7 +41,12 @@ impl Forwarder {
     }
 
     /// Hands a command to the leader and returns the answer; `None` if this member is stopping.
-    pub(crate) async fn forward(&self, to: Target, command: Bytes, deadline: Instant) -> Option<Answer> {
+    pub(crate) async fn forward(
+        &self,
+        to: Target,
+        command: Bytes,
+        deadline: Instant,
+    ) -> Option<ForwardResult> {
         let (answer, answered) = oneshot::channel();
         self.0.send(Forwarded { to, command, deadline, answer }).await.ok()?;
         answered.await.ok()

@@ -36,11 +36,11 @@ pub(crate) struct Committed {
 /// Why a command got no answer. It may be committed all the same.
 type NotNow = String;
 /// Where the answer of one command goes.
-type Answer = oneshot::Sender<Result<Committed, NotNow>>;
+type ReplySender = oneshot::Sender<Result<Committed, NotNow>>;
 
 struct Command {
     change: Bytes,
-    answer: Answer,
+    answer: ReplySender,
 }
 
 /// Takes commands in and commits them in batches.
@@ -120,7 +120,7 @@ async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<(
         if commands.is_empty() {
             continue;
         }
-        let (changes, answers): (_, Vec<Answer>) =
+        let (changes, answers): (_, Vec<ReplySender>) =
             commands.into_iter().map(|command| (command.change, command.answer)).unzip();
         let committed = commit(&raft, Batch { format: COMMAND_FORMAT, changes }).await;
         let mut applied = committed.map(|written| (written.log_id.index, written.data.0.into_iter()));

@@ -20,11 +20,9 @@ const MAX_WAITING: usize = 4096;
 /// that is cut off must not hold it up until their deadlines.
 const ANSWER_WITHIN: u32 = 2;
 
-type Answer = ReadIndexReply;
-
 /// Finds the index for many readers at once.
 pub(crate) struct ReadIndex {
-    waiting: mpsc::Sender<oneshot::Sender<Answer>>,
+    waiting: mpsc::Sender<oneshot::Sender<ReadIndexReply>>,
     /// Held while this member asks a majority to confirm it.
     gate: Arc<Mutex<()>>,
 }
@@ -32,7 +30,7 @@ pub(crate) struct ReadIndex {
 impl ReadIndex {
     /// Starts the task, which ends when this is dropped.
     pub(crate) fn start(id: u64, raft: Raft, links: Option<Arc<Links>>) -> Self {
-        let (waiting, mut queue) = mpsc::channel::<oneshot::Sender<Answer>>(MAX_WAITING);
+        let (waiting, mut queue) = mpsc::channel::<oneshot::Sender<ReadIndexReply>>(MAX_WAITING);
         let gate = Arc::<Mutex<()>>::default();
         let own_gate = gate.clone();
         tokio::spawn(async move {
@@ -54,7 +52,7 @@ impl ReadIndex {
     }
 
     /// The index that must be applied before the read.
-    pub(crate) async fn index(&self) -> Answer {
+    pub(crate) async fn index(&self) -> ReadIndexReply {
         let stopped = || "this member has stopped".to_owned();
         let (answer, answered) = oneshot::channel();
         self.waiting.send(answer).await.map_err(|_| stopped())?;
@@ -63,7 +61,7 @@ impl ReadIndex {
 }
 
 /// The leader asks a majority to confirm it; any other member asks the leader.
-async fn round(id: u64, raft: &Raft, links: Option<&Links>, gate: &Mutex<()>) -> Answer {
+async fn round(id: u64, raft: &Raft, links: Option<&Links>, gate: &Mutex<()>) -> ReadIndexReply {
     if let (Some(links), Some(leader)) = (links, Target::leader(raft).filter(|leader| leader.id != id)) {
         return ask(id, raft, links, &leader).await;
     }
@@ -73,12 +71,12 @@ async fn round(id: u64, raft: &Raft, links: Option<&Links>, gate: &Mutex<()>) ->
 }
 
 /// Asks the leader, and gives up once the leader has changed.
-async fn ask(id: u64, raft: &Raft, links: &Links, leader: &Target) -> Answer {
+async fn ask(id: u64, raft: &Raft, links: &Links, leader: &Target) -> ReadIndexReply {
     let question = Question::new(wire::READ_INDEX, &(), ANSWER_WITHIN * links.config.election_timeout);
     let mut metrics = raft.server_metrics();
     let changed = metrics.wait_for(|metrics| metrics.current_leader != Some(leader.id));
     tokio::select! {
-        answer = links.ask::<Answer>(id, leader, Class::Request, &question) => {
+        answer = links.ask::<ReadIndexReply>(id, leader, Class::Request, &question) => {
             answer.unwrap_or_else(|error| Err(error.to_string()))
         }
         _ = changed => Err("the leader has changed".to_owned()),

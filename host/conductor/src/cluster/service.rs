@@ -27,14 +27,14 @@ pub(crate) struct Service {
 }
 
 /// What became of a request: the answer's body, or why there is none.
-type Answer = Result<Payload, Response>;
+type HandlerResult = Result<Payload, Response>;
 
 impl Service {
     pub(crate) fn new(node: Arc<Node>, links: Arc<Links>, snapshots: Receiver) -> Self {
         Self { node, links, snapshots: Arc::new(snapshots) }
     }
 
-    async fn answer(&self, peer: &PeerIdentity, request: Request) -> Answer {
+    async fn answer(&self, peer: &PeerIdentity, request: Request) -> HandlerResult {
         let path = request.path;
         // A new disk reports why it may not join, but not why a hello failed.
         if path != wire::HELLO
@@ -157,7 +157,7 @@ impl Service {
         running.is_some_and(|running| running.membership().membership().get_node(&id).is_some())
     }
 
-    async fn append(&self, running: &Running, request: AppendEntriesRequest<TypeConfig>) -> Answer {
+    async fn append(&self, running: &Running, request: AppendEntriesRequest<TypeConfig>) -> HandlerResult {
         let reply = running.raft.append_entries(request).await.map_err(|error| failed(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
             self.links.contacts.heard_leader();
@@ -165,7 +165,7 @@ impl Service {
         encode(&reply)
     }
 
-    async fn snapshot(&self, running: &Running, bytes: &[u8]) -> Answer {
+    async fn snapshot(&self, running: &Running, bytes: &[u8]) -> HandlerResult {
         let (piece, data): (SnapshotPiece, _) =
             postcard::take_from_bytes(bytes).map_err(|error| invalid(&error.to_string()))?;
         let (raft, snapshots, data) = (running.raft.clone(), self.snapshots.clone(), data.to_vec());
@@ -205,7 +205,9 @@ async fn propose(node: &Node, running: &Running, command: Bytes) -> ProposeReply
 }
 
 /// Does all of the work, even if the asking member no longer waits for the answer.
-async fn whole<T: Serialize + Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> Answer {
+async fn whole<T: Serialize + Send + 'static>(
+    work: impl Future<Output = T> + Send + 'static,
+) -> HandlerResult {
     encode(&tokio::spawn(work).await.map_err(|error| failed(&error))?)
 }
 
@@ -217,7 +219,7 @@ fn message<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Response> {
     wire::message(bytes).map_err(|problem| invalid(&problem))
 }
 
-fn encode(reply: &impl Serialize) -> Answer {
+fn encode(reply: &impl Serialize) -> HandlerResult {
     postcard::to_stdvec(reply).map(Payload::from).map_err(|error| failed(&error))
 }
 

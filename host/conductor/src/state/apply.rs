@@ -6,13 +6,13 @@
 //! - `gating`: tenants and what they keep; `once`: commands that may arrive twice; `pushed`: rows that wait for
 //!   instruments; `lineages`: alarms, pauses, periods and takeovers.
 
+mod effect;
 mod ending;
 mod gathered;
 mod gating;
 mod inquiries;
 mod lineages;
 mod once;
-mod outcome;
 pub(crate) mod progress;
 mod pushed;
 mod removal;
@@ -24,8 +24,8 @@ use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::{Entry, Frontier};
 use uuid::Uuid;
 
+use self::effect::{Effect, already_done};
 use self::gathered::Place;
-use self::outcome::{Outcome, already_done};
 use self::progress::{Gathered, Progress};
 use crate::command::change::{Change, Proposal};
 use crate::command::entry::{Note, access_entry};
@@ -110,11 +110,11 @@ fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change
             apply_and_tell(rows, progress, &Change::Lineage { inquiry: inquiry.clone(), change, at: *at })?;
         }
     }
-    let outcome = apply_change(rows, progress, change)?;
-    if !outcome.changed {
-        return Ok(outcome.applied);
+    let effect = apply_change(rows, progress, change)?;
+    if !effect.changed {
+        return Ok(effect.applied);
     }
-    tell(rows, progress, change, &outcome.note)?;
+    tell(rows, progress, change, &effect.note)?;
     if let Change::Submit { inquiry, takeover: Some(takeover), at, .. } = change {
         let cancel = Change::Cancel { inquiry: takeover.predecessor.clone(), at: *at };
         apply_change(rows, progress, &cancel)?;
@@ -122,7 +122,7 @@ fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change
         entry.body.insert("successor".to_owned(), inquiry.as_str().into());
         append_to_ledger(rows, &mut progress.ledger, &entry)?;
     }
-    Ok(outcome.applied)
+    Ok(effect.applied)
 }
 
 /// Records what a change did: in the ledger, or among the gathered entries of its inquiry.
@@ -164,7 +164,7 @@ fn found(rows: &mut RowWriter, cluster: &Uuid) -> Result<Applied> {
     Ok(Applied::Done)
 }
 
-fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Outcome> {
+fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Effect> {
     match change {
         Change::Submit { .. } => submission::submit(rows, progress, change),
         Change::Lease { inquiry, step, round, attempt, executor, at } => {
@@ -196,9 +196,9 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
     }
 }
 
-fn close_rounds(rows: &mut RowWriter, inquiry: &str) -> Result<Outcome> {
+fn close_rounds(rows: &mut RowWriter, inquiry: &str) -> Result<Effect> {
     match gathered::close(rows, inquiry)? {
-        Some(note) => Ok(Outcome { applied: Applied::Done, changed: true, note }),
+        Some(note) => Ok(Effect { applied: Applied::Done, changed: true, note }),
         None => already_done(),
     }
 }

@@ -28,7 +28,7 @@ pub struct WorkerService {
     large_puts: Semaphore,
 }
 
-type Answer = Result<Payload, Response>;
+type HandlerResult = Result<Payload, Response>;
 
 impl WorkerService {
     /// A service for the workers that have these credentials.
@@ -48,7 +48,7 @@ impl WorkerService {
         self.roster.connected()
     }
 
-    async fn answer(&self, peer: &PeerIdentity, Request { path, body }: Request) -> Answer {
+    async fn answer(&self, peer: &PeerIdentity, Request { path, body }: Request) -> HandlerResult {
         match path.as_str() {
             protocol::STATUS => return encode(&self.member.report()),
             protocol::POLL => return self.poll(peer, decode(body).await?).await,
@@ -112,7 +112,7 @@ impl WorkerService {
         }
     }
 
-    async fn poll(&self, peer: &PeerIdentity, poll: Poll) -> Answer {
+    async fn poll(&self, peer: &PeerIdentity, poll: Poll) -> HandlerResult {
         let (format, newest) = (self.member.store().format(), poll.newest_format);
         if newest < format {
             let why = format!(
@@ -131,7 +131,7 @@ impl WorkerService {
         encode(&worker.take_orders())
     }
 
-    async fn put(&self, worker: &RemoteWorker, body: Body) -> Answer {
+    async fn put(&self, worker: &RemoteWorker, body: Body) -> HandlerResult {
         if self.member.is_full() {
             return Err(Response::refuse(Refusal::Busy, "the leader's disk is almost full"));
         }
@@ -160,7 +160,7 @@ impl Drop for Unanswered<'_> {
 }
 
 /// Accepts a claim. The answer has a byte for each [`BEAT`], and ends when the attempt is over.
-fn claim(worker: &RemoteWorker, path: &str, body: Body) -> Answer {
+fn claim(worker: &RemoteWorker, path: &str, body: Body) -> HandlerResult {
     let ticket = path.strip_prefix(protocol::CLAIM).and_then(|ticket| ticket.parse().ok());
     let over = ticket.and_then(|ticket| worker.claim(ticket, body)).ok_or_else(not_leased)?;
     Ok(Payload::stream(futures::stream::unfold(over, |over| async {
@@ -196,7 +196,7 @@ async fn decode<T: DeserializeOwned>(body: Body) -> Result<T, Response> {
         .map_err(|error| Response::refuse(Refusal::Invalid, error.to_string()))
 }
 
-fn encode(reply: &impl Serialize) -> Answer {
+fn encode(reply: &impl Serialize) -> HandlerResult {
     serde_json::to_vec(reply).map(Payload::from).map_err(failed)
 }
 

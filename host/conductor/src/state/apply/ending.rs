@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use inquisitor_journal::Refusal;
 
+use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
-use super::outcome::{Outcome, already_done, done, no_such_inquiry, refused};
 use super::pushed;
 use super::submission::release;
 use crate::command::change::Change;
@@ -16,7 +16,7 @@ use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
 /// Replaces the finding of an inquiry that has not ended.
-pub(super) fn update(rows: &mut RowWriter, inquiry: &str, finding: &Bytes, at: i64) -> Result<Outcome> {
+pub(super) fn update(rows: &mut RowWriter, inquiry: &str, finding: &Bytes, at: i64) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
@@ -30,7 +30,7 @@ pub(super) fn update(rows: &mut RowWriter, inquiry: &str, finding: &Bytes, at: i
 }
 
 /// Notes that somebody asked to cancel the inquiry.
-pub(super) fn cancel(rows: &mut RowWriter, inquiry: &str, at: i64) -> Result<Outcome> {
+pub(super) fn cancel(rows: &mut RowWriter, inquiry: &str, at: i64) -> Result<Effect> {
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
@@ -44,7 +44,7 @@ pub(super) fn cancel(rows: &mut RowWriter, inquiry: &str, at: i64) -> Result<Out
 }
 
 /// Concludes or aborts.
-pub(super) fn end(rows: &mut RowWriter, change: &Change) -> Result<Outcome> {
+pub(super) fn end(rows: &mut RowWriter, change: &Change) -> Result<Effect> {
     let (inquiry, end, stage) = match change {
         Change::Conclude { inquiry, finding, verdict, artifacts, inline, at } => (
             inquiry,

@@ -4,7 +4,7 @@ use inquisitor_journal::saved::{MAX_SAVED, SavedKind};
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_policy::{Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled};
 
-use super::outcome::{Outcome, already_done, done, done_without_entry, refused};
+use super::effect::{Effect, already_done, done, done_without_entry, refused};
 use super::submission::tenant_use;
 use crate::command::entry::Note;
 use crate::command::facts::TenantFacts;
@@ -18,7 +18,7 @@ use crate::state::saved;
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, encode};
 
-pub(super) fn create_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Result<Outcome> {
+pub(super) fn create_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Result<Effect> {
     let new = tenant_row(tenant, tenant.created);
     if let Some(there) = rows.get(Table::Tenants, tenant.name.as_bytes())?
         && there == encode(&new)?
@@ -43,7 +43,7 @@ pub(super) fn create_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Resul
     done()
 }
 
-pub(super) fn update_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Result<Outcome> {
+pub(super) fn update_tenant(rows: &mut RowWriter, tenant: &TenantFacts) -> Result<Effect> {
     let Some(mut usage) = tenant_use(rows, &tenant.name)? else { return no_such_tenant(&tenant.name) };
     let there: Option<TenantRow> = rows.row(Table::Tenants, tenant.name.as_bytes())?;
     let new = tenant_row(tenant, there.as_ref().map_or(0, |there| there.created));
@@ -60,12 +60,12 @@ fn tenant_row(tenant: &TenantFacts, created: i64) -> TenantRow {
     TenantRow { created, description: tenant.description.clone(), policy: tenant.policy.clone() }
 }
 
-fn no_such_tenant(tenant: &str) -> Result<Outcome> {
+fn no_such_tenant(tenant: &str) -> Result<Effect> {
     refused(Refusal::NoSuchTenant { tenant: tenant.to_owned() })
 }
 
 /// Removes a tenant, its keys and its plugins. Its ended inquiries stay, and so its name stays taken.
-pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Outcome> {
+pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Effect> {
     let in_use = |reason: String| refused(Refusal::TenantInUse { tenant: tenant.to_owned(), reason });
     if tenant == DEFAULT_TENANT {
         return in_use("it is the one that always exists".into());
@@ -101,10 +101,10 @@ pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Outcom
     rows.delete(Table::TenantUse, tenant.as_bytes())?;
     rows.put(Table::RemovedTenants, tenant.as_bytes(), &[])?;
     let note = Note::Removed { keys, plugins: plugins.len() as u64 };
-    Ok(Outcome { applied: Applied::Done, changed: true, note })
+    Ok(Effect { applied: Applied::Done, changed: true, note })
 }
 
-pub(super) fn create_key(rows: &mut RowWriter, key: &KeyFacts, push_to: Option<&String>) -> Result<Outcome> {
+pub(super) fn create_key(rows: &mut RowWriter, key: &KeyFacts, push_to: Option<&String>) -> Result<Effect> {
     if let Some(tenant) = &key.tenant
         && tenant_use(rows, tenant)?.is_none()
     {
@@ -134,7 +134,7 @@ pub(super) fn revoked<'a>(rows: &impl ReadRows, access: &'a Access) -> Result<Op
     Ok(row.is_some_and(|row| row.key.revoked.is_some()).then_some(id))
 }
 
-pub(super) fn revoke_key(rows: &mut RowWriter, id: &str, at: i64) -> Result<Outcome> {
+pub(super) fn revoke_key(rows: &mut RowWriter, id: &str, at: i64) -> Result<Effect> {
     let Some(mut row) = rows.row::<KeyRow>(Table::Keys, id.as_bytes())? else {
         return refused(Refusal::NoSuchKey { id: id.to_owned() });
     };
@@ -150,7 +150,7 @@ pub(super) fn install_plugin(
     rows: &mut RowWriter,
     plugin: &PluginRecord,
     pulled: Option<Pulled>,
-) -> Result<Outcome> {
+) -> Result<Effect> {
     if let Some(tenant) = &plugin.tenant
         && tenant_use(rows, tenant)?.is_none()
     {
@@ -200,11 +200,7 @@ fn version_key(tenant: Option<&str>, plugin: &PluginRecord) -> Vec<u8> {
     text_key(&[tenant.unwrap_or_default(), &plugin.name, &plugin.version])
 }
 
-pub(super) fn remove_plugin(
-    rows: &mut RowWriter,
-    digest_text: &str,
-    tenant: Option<&str>,
-) -> Result<Outcome> {
+pub(super) fn remove_plugin(rows: &mut RowWriter, digest_text: &str, tenant: Option<&str>) -> Result<Effect> {
     // Without this, an empty name would stand for everybody.
     if let Some(tenant) = tenant
         && tenant_use(rows, tenant)?.is_none()
@@ -233,7 +229,7 @@ pub(super) fn save(
     tenant: &str,
     name: &str,
     row: Option<(i64, &str)>,
-) -> Result<Outcome> {
+) -> Result<Effect> {
     let key = text_key(&[kind.name(), tenant, name]);
     let is_full = || {
         Ok::<_, ConductorError>(

@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 
 use inquisitor_journal::Refusal;
 
+use super::effect::{Effect, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
-use super::outcome::{Outcome, done, no_such_inquiry, refused};
 use crate::error::Result;
 use crate::raft::TRACKS_UNREAD_ROWS;
 use crate::state::keys::{inquiry_prefix, numbered_key};
@@ -24,7 +24,7 @@ use crate::state::table::Table;
 /// Most bytes of unread rows of one inquiry. They are in the state, so every member has them.
 const MAX_UNREAD: u64 = 16 << 20;
 
-pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u16) -> Result<Outcome> {
+pub(super) fn push(rows: &mut RowWriter, inquiry: &str, pushed: &[u8], format: u16) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     // After a cancellation the last round may have begun, and nobody would read these rows.
     if row.stage != InquiryStage::Running || (row.cancel_requested.is_some() && format >= TRACKS_UNREAD_ROWS)

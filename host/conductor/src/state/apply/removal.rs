@@ -3,8 +3,8 @@
 
 use inquisitor_journal::Refusal;
 
+use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
-use super::outcome::{Outcome, already_done, done, no_such_inquiry, refused};
 use super::submission::count_manifest;
 use super::{gathered, lineages};
 use crate::error::Result;
@@ -13,7 +13,7 @@ use crate::state::record::{InquiryStage, Removed};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-pub(super) fn remove(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Outcome> {
+pub(super) fn remove(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage == InquiryStage::Running {
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });
@@ -44,7 +44,7 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -
 }
 
 /// Removes the records of an ended inquiry's steps: readings, logs and transcripts.
-pub(super) fn remove_readings(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Outcome> {
+pub(super) fn remove_readings(rows: &mut RowWriter, inquiry: &str, rule: &str, at: i64) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage == InquiryStage::Running {
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });

@@ -3,8 +3,8 @@
 use inquisitor_journal::{Applied, Refusal, Token};
 use inquisitor_values::DataFormat;
 
+use super::effect::{Effect, already_done, no_such_inquiry, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
-use super::outcome::{Outcome, already_done, no_such_inquiry, refused};
 use super::pushed;
 use crate::command::change::Change;
 use crate::command::entry::Note;
@@ -29,7 +29,7 @@ pub(super) struct Lease {
     pub(super) at: i64,
 }
 
-pub(super) fn lease(rows: &mut RowWriter, inquiry: &str, asked: &Lease, executor: &str) -> Result<Outcome> {
+pub(super) fn lease(rows: &mut RowWriter, inquiry: &str, asked: &Lease, executor: &str) -> Result<Effect> {
     let Some(mut row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if asked.step >= row.steps {
         return refused(Refusal::NoSuchStep { step: asked.step as usize });
@@ -51,7 +51,7 @@ pub(super) fn lease(rows: &mut RowWriter, inquiry: &str, asked: &Lease, executor
         && (step.term, step.attempt, step.executor.as_str()) == (asked.term, asked.attempt, executor);
     if is_again && !rows.has(Table::Records, &record_key(inquiry, asked.step, asked.round, asked.attempt))? {
         let applied = Applied::Leased(Token { term: asked.term, attempt: asked.attempt });
-        return Ok(Outcome { applied, changed: false, note: Note::None });
+        return Ok(Effect { applied, changed: false, note: Note::None });
     }
     if step.attempt.checked_add(1) != Some(asked.attempt) {
         return refused(Refusal::AttemptOutOfOrder { asked: asked.attempt, last: step.attempt });
@@ -92,7 +92,7 @@ pub(super) fn renew(
     Ok(())
 }
 
-pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Result<Outcome> {
+pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Result<Effect> {
     let Change::Record { inquiry, step, round, term, attempt, record, facts, is_final } = change else {
         return Err(ConductorError::damaged("a command in the log", "it is no record"));
     };
@@ -149,7 +149,7 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
         row.recorded += 1;
         put_inquiry(rows, inquiry, &row)?;
     }
-    Ok(Outcome { applied: Applied::Done, changed: true, note })
+    Ok(Effect { applied: Applied::Done, changed: true, note })
 }
 
 /// Removes the oldest round's records if there are more than the history keeps.

@@ -5,9 +5,9 @@ use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
 use inquisitor_policy::DEFAULT_TENANT;
 
+use super::effect::{Effect, already_done, done, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::lineages;
-use super::outcome::{Outcome, already_done, done, refused};
 use super::progress::Progress;
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::PlanFacts;
@@ -34,7 +34,7 @@ pub(super) fn is_there(rows: &impl ReadRows, inquiry: &str, facts: &PlanFacts) -
     Ok(inquiry_row(rows, inquiry)?.is_some_and(|there| there.content == facts.content))
 }
 
-pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Outcome> {
+pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Change) -> Result<Effect> {
     let Change::Submit { inquiry: id, plan, facts, manifest, base_dir, bounds, origin, at, takeover } =
         change
     else {
@@ -164,7 +164,7 @@ pub(super) fn count_manifest(
 }
 
 /// The answer if the idempotency key was used before.
-fn made_before(rows: &impl ReadRows, facts: &PlanFacts) -> Result<Option<Outcome>> {
+fn made_before(rows: &impl ReadRows, facts: &PlanFacts) -> Result<Option<Effect>> {
     let Some(key) = &facts.idempotency else { return Ok(None) };
     let Some(made) = rows.row::<MadeRow>(Table::Idempotency, key)? else { return Ok(None) };
     if made.manifest_digest == facts.manifest_digest {

@@ -6,8 +6,8 @@ use inquisitor_journal::{Applied, Refusal};
 
 use crate::command::entry::Note;
 use crate::error::Result;
+use crate::state::apply::effect::{Effect, already_done, done, done_without_entry, refused};
 use crate::state::apply::inquiries::inquiry_row;
-use crate::state::apply::outcome::{Outcome, already_done, done, done_without_entry, refused};
 use crate::state::keys::{numbered_key, pause_key, topic_key};
 use crate::state::lineages;
 use crate::state::record::{InquiryRow, InquiryStage, OutboxRow, TopicRow};
@@ -21,7 +21,7 @@ pub(super) fn transition(
     transition: &Transition,
     entry: u64,
     at: i64,
-) -> Result<Outcome> {
+) -> Result<Effect> {
     let topic = transition.topic();
     let key = topic_key(&link.lineage, topic);
     let latest: Option<TopicRow> = rows.row(Table::Topics, &key)?;
@@ -72,11 +72,11 @@ pub(super) fn transition(
     let alarm = stored.alarm.id;
     rows.put_row(Table::Topics, &key, &TopicRow { topic: topic.clone(), standing, alarm })?;
     put(rows, &stored)?;
-    Ok(Outcome { applied: Applied::Done, changed: true, note: Note::Alarm(alarm) })
+    Ok(Effect { applied: Applied::Done, changed: true, note: Note::Alarm(alarm) })
 }
 
 /// An edit may have changed the unit of the limits. Converting here could differ between releases, so such readings are left out.
-fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Outcome> {
+fn go_on(rows: &mut RowWriter, id: u64, seen: Progress, unit: &str) -> Result<Effect> {
     let Some(mut stored) = lineages::alarm(rows, id)?.filter(|stored| stored.alarm.incident.unit == unit)
     else {
         return already_done();
@@ -99,7 +99,7 @@ pub(in crate::state::apply) fn left_open(
     Ok(open.map(|row| Transition::Close(row.topic, Closing { until: at, value: None })).collect())
 }
 
-pub(super) fn acknowledge(rows: &mut RowWriter, alarm: u64, signature: &Signature) -> Result<Outcome> {
+pub(super) fn acknowledge(rows: &mut RowWriter, alarm: u64, signature: &Signature) -> Result<Effect> {
     let Some(mut stored) = lineages::alarm(rows, alarm)? else {
         return refused(Refusal::NoSuchAlarm { alarm });
     };
@@ -147,7 +147,7 @@ pub(super) fn notified(
     alarm: u64,
     receiver: &str,
     delivery: Delivery,
-) -> Result<Outcome> {
+) -> Result<Effect> {
     let Some(mut row) = rows.row::<OutboxRow>(Table::Outbox, &alarm.to_be_bytes())? else {
         return already_done();
     };
@@ -156,7 +156,7 @@ pub(super) fn notified(
     done_without_entry()
 }
 
-pub(super) fn keep_receipt(rows: &mut RowWriter, alarm: u64, receipt: &Receipt) -> Result<Outcome> {
+pub(super) fn keep_receipt(rows: &mut RowWriter, alarm: u64, receipt: &Receipt) -> Result<Effect> {
     if rows.has(Table::Alarms, &alarm.to_be_bytes())? {
         let mut all = lineages::receipts(rows, alarm)?;
         all.retain(|one| (&one.receiver, one.notice) != (&receipt.receiver, receipt.notice));
@@ -166,7 +166,7 @@ pub(super) fn keep_receipt(rows: &mut RowWriter, alarm: u64, receipt: &Receipt) 
     done_without_entry()
 }
 
-pub(super) fn settle(rows: &mut RowWriter, alarm: u64) -> Result<Outcome> {
+pub(super) fn settle(rows: &mut RowWriter, alarm: u64) -> Result<Effect> {
     rows.delete(Table::Outbox, &alarm.to_be_bytes())?;
     done_without_entry()
 }
@@ -177,7 +177,7 @@ pub(super) fn pause(
     pause: &Pause,
     entry: u64,
     at: i64,
-) -> Result<Outcome> {
+) -> Result<Effect> {
     if lineages::pauses(rows, lineage, at)?.len() >= MAX_PAUSES {
         return refused(Refusal::TooMany {
             what: "pauses that have not ended".to_owned(),
@@ -190,7 +190,7 @@ pub(super) fn pause(
 }
 
 /// A pause that has not begun is removed. The ledger keeps both entries.
-pub(super) fn end_pause(rows: &mut RowWriter, lineage: &str, id: u64, at: i64) -> Result<Outcome> {
+pub(super) fn end_pause(rows: &mut RowWriter, lineage: &str, id: u64, at: i64) -> Result<Effect> {
     let Some(pause) = lineages::pauses(rows, lineage, at)?.into_iter().find(|pause| pause.id == id) else {
         return refused(Refusal::NoSuchPause { pause: id });
     };

@@ -4,8 +4,8 @@ use inquisitor_journal::lineage::{Link, Takeover};
 
 use super::{alarms, periods};
 use crate::error::Result;
+use crate::state::apply::effect::{Effect, already_done, done};
 use crate::state::apply::inquiries::inquiry_row;
-use crate::state::apply::outcome::{Outcome, already_done, done};
 use crate::state::keys::{text_key, timed_key};
 use crate::state::lineages;
 use crate::state::record::InquiryStage;
@@ -77,7 +77,7 @@ pub(in crate::state::apply) fn remove_readings(rows: &mut RowWriter, inquiry: &s
     periods::remove(rows, &link.lineage, true, |period| period.inquiry == inquiry).map(drop)
 }
 
-pub(super) fn expire(rows: &mut RowWriter, id: &str, before: i64, only_readings: bool) -> Result<Outcome> {
+pub(super) fn expire(rows: &mut RowWriter, id: &str, before: i64, only_readings: bool) -> Result<Effect> {
     let before = lineages::expiry(&lineages::lineage(rows, id)?, before);
     let mut removed = periods::remove(rows, id, only_readings, |period| period.until < before)?;
     if !only_readings {

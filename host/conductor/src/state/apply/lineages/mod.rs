@@ -12,9 +12,9 @@ use inquisitor_journal::lineage::LineageChange;
 pub(super) use self::alarms::left_open;
 use self::links::stored_link;
 pub(super) use self::links::{may_take_over, remove, remove_readings, take_over};
+use super::effect::{Effect, already_done, no_such_inquiry, refused};
 use super::gathered;
 use super::inquiries::inquiry_row;
-use super::outcome::{Outcome, already_done, no_such_inquiry, refused};
 use crate::error::Result;
 use crate::state::record::InquiryStage;
 use crate::state::rows::RowWriter;
@@ -26,7 +26,7 @@ pub(super) fn change(
     change: &LineageChange,
     entry: u64,
     at: i64,
-) -> Result<Outcome> {
+) -> Result<Effect> {
     // An alarm outlives the inquiry that opened it.
     match change {
         LineageChange::Acknowledge { alarm, signature } => {
@@ -57,7 +57,7 @@ pub(super) fn change(
         LineageChange::Commit { batch, .. } if link.batches != *batch => already_done(),
         LineageChange::Commit { batch, archived, chunk, .. } => {
             let archived = periods::archive(rows, inquiry, link, *batch, archived, chunk.as_ref())?;
-            Ok(Outcome { changed: true, note: gathered::close_even_if_empty(rows, inquiry)?, ..archived })
+            Ok(Effect { changed: true, note: gathered::close_even_if_empty(rows, inquiry)?, ..archived })
         }
         LineageChange::Append { batch, archived, chunk } => {
             if link.batches == *batch {

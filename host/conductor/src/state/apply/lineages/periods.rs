@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use inquisitor_journal::lineage::{Chunk, ClosedPeriod, Link, Period};
 
 use crate::error::Result;
-use crate::state::apply::outcome::{Outcome, already_done, done, done_without_entry};
+use crate::state::apply::effect::{Effect, already_done, done, done_without_entry};
 use crate::state::keys::{numbered_key, text_key, timed_key};
 use crate::state::lineages;
 use crate::state::rows::{ReadRows as _, RowWriter};
@@ -19,7 +19,7 @@ pub(super) fn archive(
     batch: u64,
     archived: &BTreeMap<usize, u32>,
     chunk: Option<&Chunk>,
-) -> Result<Outcome> {
+) -> Result<Effect> {
     if link.batches != batch {
         return already_done();
     }
@@ -38,7 +38,7 @@ pub(super) fn archive(
     done_without_entry()
 }
 
-pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Result<Outcome> {
+pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Result<Effect> {
     let ClosedPeriod { period, finding, readings, chunks_until, rest } = closed;
     let mut lineage = lineages::lineage(rows, id)?;
     if lineage.closed.as_ref().is_some_and(|(_, until)| *until > period.from) {
@@ -64,7 +64,7 @@ pub(super) fn close(rows: &mut RowWriter, id: &str, closed: &ClosedPeriod) -> Re
     done()
 }
 
-pub(super) fn delivered(rows: &mut RowWriter, id: &str, until: i64) -> Result<Outcome> {
+pub(super) fn delivered(rows: &mut RowWriter, id: &str, until: i64) -> Result<Effect> {
     let mut lineage = lineages::lineage(rows, id)?;
     lineage.delivered = lineage.delivered.max(until);
     rows.put_row(Table::Lineages, id.as_bytes(), &lineage)?;

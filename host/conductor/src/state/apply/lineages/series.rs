@@ -3,7 +3,7 @@
 use inquisitor_journal::lineage::{Chunk, SeriesChunk};
 
 use crate::error::Result;
-use crate::state::apply::outcome::{Outcome, already_done, done};
+use crate::state::apply::effect::{Effect, already_done, done};
 use crate::state::keys::{numbered_key, text_key};
 use crate::state::lineages;
 use crate::state::rows::{ReadRows as _, RowWriter};
@@ -31,7 +31,7 @@ pub(super) fn append(
 }
 
 /// The merged chunk takes the place of the last one.
-pub(super) fn seal(rows: &mut RowWriter, id: &str, numbers: &[u64], chunk: &Chunk) -> Result<Outcome> {
+pub(super) fn seal(rows: &mut RowWriter, id: &str, numbers: &[u64], chunk: &Chunk) -> Result<Effect> {
     let mut last = None;
     for number in numbers {
         last = rows
@@ -51,7 +51,7 @@ pub(super) fn seal(rows: &mut RowWriter, id: &str, numbers: &[u64], chunk: &Chun
     done()
 }
 
-pub(super) fn expire(rows: &mut RowWriter, id: &str, before: i64) -> Result<Outcome> {
+pub(super) fn expire(rows: &mut RowWriter, id: &str, before: i64) -> Result<Effect> {
     let mut outcome = already_done();
     while let Some((key, row)) = rows.starting_with(Table::Series, &text_key(&[id]), 1)?.pop()
         && decode::<SeriesChunk>("a chunk", &row)?.archived < before

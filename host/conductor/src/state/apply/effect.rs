@@ -1,4 +1,4 @@
-//! The outcome of one change, and its common cases.
+//! The effect of one change, and its common cases.
 
 use inquisitor_journal::{Applied, Refusal};
 
@@ -6,37 +6,37 @@ use crate::command::entry::Note;
 use crate::error::Result;
 
 /// What became of a change, and what the ledger should say of it beside the change.
-pub(super) struct Outcome {
+pub(super) struct Effect {
     pub(super) applied: Applied,
     /// Whether anything was changed, so that it needs a ledger entry.
     pub(super) changed: bool,
     pub(super) note: Note,
 }
 
-impl From<Applied> for Outcome {
+impl From<Applied> for Effect {
     fn from(applied: Applied) -> Self {
         let changed = matches!(applied, Applied::Done | Applied::Leased(_));
         Self { applied, changed, note: Note::None }
     }
 }
 
-pub(super) fn refused(refusal: Refusal) -> Result<Outcome> {
+pub(super) fn refused(refusal: Refusal) -> Result<Effect> {
     Ok(Applied::Refused(refusal).into())
 }
 
-pub(super) fn done() -> Result<Outcome> {
+pub(super) fn done() -> Result<Effect> {
     Ok(Applied::Done.into())
 }
 
 /// The change was made, and is only bookkeeping that the ledger does not need.
-pub(super) fn done_without_entry() -> Result<Outcome> {
-    Ok(Outcome { applied: Applied::Done, changed: false, note: Note::None })
+pub(super) fn done_without_entry() -> Result<Effect> {
+    Ok(Effect { applied: Applied::Done, changed: false, note: Note::None })
 }
 
-pub(super) fn already_done() -> Result<Outcome> {
+pub(super) fn already_done() -> Result<Effect> {
     Ok(Applied::AlreadyDone.into())
 }
 
-pub(super) fn no_such_inquiry(inquiry: &str) -> Result<Outcome> {
+pub(super) fn no_such_inquiry(inquiry: &str) -> Result<Effect> {
     refused(Refusal::NoSuchInquiry { inquiry: inquiry.to_owned() })
 }
