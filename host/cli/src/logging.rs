@@ -147,19 +147,32 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
     let own = |part: &str| match part.trim() {
         "info" => "warn,inquisitor=info,openraft=off".to_owned(),
         "warn" => "warn,openraft=off".to_owned(),
-        // Filters that were written for the engine also cover the executor, which was a part of it.
-        part => match part.strip_prefix("inquisitor_engine=") {
-            Some(level) if !text.contains("inquisitor_executor") => {
-                format!("{part},inquisitor_executor={level}")
-            }
-            _ => part.to_owned(),
-        },
+        part => with_related_crates(part, &text),
     };
     let text = text.split(',').map(own).collect::<Vec<_>>().join(",");
     let text = if text.contains("tokio_postgres") { text } else { format!("{text},tokio_postgres=warn") };
     EnvFilter::builder()
         .parse(&text)
         .map_err(|_| anyhow::anyhow!("write a level, or directives such as `warn,inquisitor_runtime=debug`"))
+}
+
+/// A level for the first of these crates also covers the others, because operators see them as one part of the host.
+const RELATED_CRATES: [(&str, &[&str]); 2] = [
+    ("inquisitor_engine", &["inquisitor_executor"]),
+    ("inquisitor_server", &["inquisitor_app", "inquisitor_notices", "inquisitor_pages"]),
+];
+
+/// A directive, followed by the same for each related crate that the whole filter does not name.
+fn with_related_crates(directive: &str, filter: &str) -> String {
+    let mut directives = directive.to_owned();
+    if let Some((target, level)) = directive.split_once('=')
+        && let Some((_, related)) = RELATED_CRATES.iter().find(|(name, _)| *name == target)
+    {
+        for name in related.iter().filter(|name| !filter.contains(**name)) {
+            directives.push_str(&format!(",{name}={level}"));
+        }
+    }
+    directives
 }
 
 #[cfg(test)]
@@ -182,6 +195,14 @@ mod tests {
         assert!(
             filtered("inquisitor_executor=off,inquisitor_engine=debug").contains("inquisitor_executor=off")
         );
+    }
+
+    #[test]
+    fn a_level_for_the_server_covers_the_crates_behind_it() {
+        let filtered = filter("warn,inquisitor_server=debug,inquisitor_pages=off").unwrap().to_string();
+        for directive in ["inquisitor_app=debug", "inquisitor_notices=debug", "inquisitor_pages=off"] {
+            assert!(filtered.contains(directive), "{filtered}");
+        }
     }
 
     #[test]

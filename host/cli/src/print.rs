@@ -6,7 +6,7 @@ use std::io::{IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context as _;
-use inquisitor_server::Problem;
+use inquisitor_api_types::problem::Problem;
 use serde::Serialize;
 
 use crate::args::{Color, Global, Output};

@@ -62,7 +62,7 @@ impl Display {
         match self.0.as_ref() {
             Kind::Silent => {}
             Kind::Lines(tenths) => {
-                if let Some(line) = line(progress).filter(|_| tenths.is_news(progress)) {
+                if let Some(line) = line(progress).filter(|_| tenths.has_advanced(progress)) {
                     print::note(&line);
                 }
             }
@@ -114,7 +114,7 @@ fn of_engine(event: Event) -> Option<Progress> {
 struct Tenths(Mutex<HashMap<String, (f64, String)>>);
 
 impl Tenths {
-    fn is_news(&self, progress: &Progress) -> bool {
+    fn has_advanced(&self, progress: &Progress) -> bool {
         let Progress::StepAdvanced { step, fraction, message } = progress else { return true };
         let now = ((fraction * 10.0).floor(), message.clone());
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(step.clone(), now.clone()) != Some(now)
@@ -281,7 +281,11 @@ mod tests {
         let tenths = Tenths::default();
         let reports = [(0.01, "reading"), (0.09, "reading"), (0.12, "reading"), (0.13, "sorting")];
         let shown = reports.map(|(fraction, message)| {
-            tenths.is_news(&Progress::StepAdvanced { step: "a".into(), fraction, message: message.into() })
+            tenths.has_advanced(&Progress::StepAdvanced {
+                step: "a".into(),
+                fraction,
+                message: message.into(),
+            })
         });
         assert_eq!(shown, [true, false, true, true]);
     }

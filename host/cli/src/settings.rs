@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use etcetera::BaseStrategy as _;
+use inquisitor_app::origin::Origin;
 use inquisitor_manifest::spec::SerialPort;
-use inquisitor_server::Origin;
 use serde::{Deserialize, Serialize};
 
 use crate::print;

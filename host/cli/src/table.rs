@@ -3,6 +3,7 @@
 use std::io::IsTerminal as _;
 
 use comfy_table::{CellAlignment, ContentArrangement, presets};
+use inquisitor_api_types::time::Rfc3339;
 use inquisitor_report::printable;
 
 use crate::print;
@@ -63,10 +64,9 @@ pub(crate) fn fields(pairs: &[(&str, String)]) -> String {
     pairs.iter().filter(|(_, value)| !value.is_empty()).map(line).collect()
 }
 
-/// A time of the API (RFC 3339), without fractions of a second.
-pub(crate) fn time(text: &str) -> String {
-    text.parse::<jiff::Timestamp>()
-        .map_or_else(|_| text.to_owned(), |time| time.strftime("%Y-%m-%d %H:%M:%SZ").to_string())
+/// A time of the API, without fractions of a second.
+pub(crate) fn time(time: &Rfc3339) -> String {
+    time.0.to_jiff().strftime("%Y-%m-%d %H:%M:%SZ").to_string()
 }
 
 #[cfg(test)]
@@ -98,7 +98,10 @@ mod tests {
 
     #[test]
     fn times_are_shown_to_the_second() {
-        assert_eq!(time("2026-11-24T19:31:55.123456789Z"), "2026-11-24 19:31:55Z");
-        assert_eq!(time("soon"), "soon");
+        let read = |text: &str| serde_json::from_value::<Rfc3339>(text.into());
+        let sent = "2026-11-24T19:31:55.123456789Z";
+        assert_eq!(time(&read(sent).unwrap()), "2026-11-24 19:31:55Z");
+        assert_eq!(read(sent).unwrap().to_string(), sent);
+        assert!(read("soon").is_err() && read("9999-01-01T00:00:00Z").is_err());
     }
 }

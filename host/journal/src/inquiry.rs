@@ -169,6 +169,23 @@ impl Abort {
     }
 }
 
+impl std::fmt::Display for Abort {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Cancelled => write!(formatter, "the inquiry was cancelled"),
+            Self::TimedOut => write!(formatter, "the inquiry reached its time limit (execution.timeout)"),
+            Self::Preflight { message } => write!(formatter, "a preflight check did not pass: {message}"),
+            Self::NoFinding { message } => write!(formatter, "no finding can be drawn: {message}"),
+            Self::Broken { step, message } => {
+                write!(
+                    formatter,
+                    "the step `{step}` failed, and break_on_failure ends the inquiry: {message}"
+                )
+            }
+        }
+    }
+}
+
 /// A step as it stands.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StepState {

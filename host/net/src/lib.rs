@@ -12,6 +12,7 @@ mod gate;
 mod grants;
 pub mod http;
 pub mod networks;
+pub mod policy;
 pub mod redact;
 pub mod secrets;
 pub mod serial;

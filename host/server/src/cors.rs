@@ -1,57 +1,11 @@
 //! Cross-origin requests (CORS, in the Fetch Standard of WHATWG): the sites whose pages may call this host.
 
 use std::collections::BTreeSet;
-use std::str::FromStr;
 use std::time::Duration;
 
 use http::{HeaderValue, header};
-use serde::{Deserialize, Serialize};
+use inquisitor_app::origin::Origin;
 use tower_http::cors::{AllowHeaders, AllowMethods, AllowOrigin, CorsLayer};
-use url::Url;
-
-/// The origin of a page, such as `https://dashboard.example.com`.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
-pub struct Origin(String);
-
-/// Why a text is not an [`Origin`].
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidOrigin {
-    /// Browsers spell this origin differently. The field has their spelling.
-    #[error("write it as browsers do, `{0}`")]
-    Spelling(String),
-    /// The scheme or the host is missing.
-    #[error("write scheme and host, as `https://dashboard.example.com`")]
-    Incomplete,
-}
-
-impl FromStr for Origin {
-    type Err = InvalidOrigin;
-
-    fn from_str(text: &str) -> Result<Self, InvalidOrigin> {
-        // Accept an origin only as browsers send it: in lower case, without the default port.
-        let origin = Url::parse(text).map(|address| address.origin().ascii_serialization());
-        match origin {
-            Ok(origin) if origin == text => Ok(Self(origin)),
-            Ok(origin) if origin != "null" => Err(InvalidOrigin::Spelling(origin)),
-            _ => Err(InvalidOrigin::Incomplete),
-        }
-    }
-}
-
-impl TryFrom<String> for Origin {
-    type Error = InvalidOrigin;
-
-    fn try_from(text: String) -> Result<Self, InvalidOrigin> {
-        text.parse()
-    }
-}
-
-impl From<Origin> for String {
-    fn from(origin: Origin) -> Self {
-        origin.0
-    }
-}
 
 /// Tells browsers that pages of these origins may call this host. They send a key in a header, and never the cookie. `None`
 /// if there are no origins.
@@ -59,7 +13,8 @@ pub(crate) fn cross_origin(origins: &[Origin]) -> Option<CorsLayer> {
     if origins.is_empty() {
         return None;
     }
-    let origins: BTreeSet<Vec<u8>> = origins.iter().map(|origin| origin.0.clone().into_bytes()).collect();
+    let origins: BTreeSet<Vec<u8>> =
+        origins.iter().map(|origin| String::from(origin.clone()).into_bytes()).collect();
     let is_allowed = move |origin: &HeaderValue, _: &_| origins.contains(origin.as_bytes());
     let layer = CorsLayer::new()
         .allow_origin(AllowOrigin::predicate(is_allowed))
@@ -68,26 +23,4 @@ pub(crate) fn cross_origin(origins: &[Origin]) -> Option<CorsLayer> {
         .expose_headers([header::ETAG, header::LOCATION, header::RETRY_AFTER])
         .max_age(Duration::from_secs(3600));
     Some(layer)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_origin_is_what_browsers_send() {
-        for right in ["https://a.example", "http://localhost:3000", "http://[::1]:3000"] {
-            assert_eq!(right.parse::<Origin>().map(String::from).as_deref(), Ok(right));
-        }
-        for wrong in [
-            "*",
-            "a.example",
-            "https://a.example/",
-            "https://A.example",
-            "https://x@a.example",
-            "https://a.example:443",
-        ] {
-            assert!(wrong.parse::<Origin>().is_err(), "{wrong}");
-        }
-    }
 }

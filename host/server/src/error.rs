@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use inquisitor_app::start::StartError;
 use inquisitor_journal::JournalError;
 
 /// Why a host does not start or had to stop.
@@ -38,31 +39,15 @@ pub enum ServerError {
         /// What is wrong.
         message: String,
     },
-    /// A folder cannot be used.
-    #[error("{}: {error}", path.display())]
-    Folder {
-        /// The folder.
-        path: PathBuf,
-        /// What is wrong.
-        error: std::io::Error,
-    },
-    /// A plugin that was named cannot be used.
-    #[error("cannot use {} for plugins: {message}", path.display())]
-    Plugin {
-        /// The file.
-        path: PathBuf,
-        /// What is wrong.
-        message: String,
-    },
     /// Consensus ended by itself: a file could not be written, or one is damaged.
     #[error("this member has stopped: {0}")]
     Stopped(String),
     /// The system gives no threads.
     #[error("no threads for instruments")]
     Threads(#[source] std::io::Error),
-    /// A metric is declared wrongly: a defect.
-    #[error("the metrics cannot be made: {0}")]
-    Metrics(prometheus::Error),
+    /// The state of the host cannot be set up.
+    #[error(transparent)]
+    Start(#[from] StartError),
     /// The state could not be read.
     #[error(transparent)]
     Journal(#[from] JournalError),

@@ -34,6 +34,15 @@ pub fn escape(text: &str, bytes: usize) -> String {
     out
 }
 
+/// The beginning of a text, with an ellipsis if there is more.
+pub fn cut(text: &str, bytes: usize) -> String {
+    if text.len() <= bytes {
+        text.to_owned()
+    } else {
+        format!("{}…", &text[..text.floor_char_boundary(bytes)])
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

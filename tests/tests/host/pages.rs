@@ -1,8 +1,8 @@
-//! The pages of a cluster. The tests in `tests/browser` look at those of one host.
+//! The pages without a browser. The tests in `tests/browser` use one.
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{self, Request};
-use inquisitor_tests::server::{API_KEY, PATIENCE};
+use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 
 #[test]
 fn every_member_takes_the_cookie_and_says_what_it_cannot_know() {
@@ -33,4 +33,30 @@ fn every_member_takes_the_cookie_and_says_what_it_cannot_know() {
     shows(&cluster, follower, "/host", "This member does not lead");
     cluster.kill(leader);
     shows(&cluster, follower, "/", "This member reaches no majority");
+}
+
+#[test]
+fn a_key_that_only_pushes_rows_opens_no_page() {
+    let server = Server::start();
+    let ask = |method, path: &str, headers: &[(&str, &str)], body: &str| {
+        let request = Request { method, path, headers, body: body.as_bytes() };
+        http::ask(server.url().trim_start_matches("http://"), &request, PATIENCE).unwrap()
+    };
+    let as_admin = [("x-inquisitor-key", API_KEY), ("content-type", "application/json")];
+    let manifest = r#"{
+        "id": "tank",
+        "substrate": { "source": { "type": "push", "parameters": { "types": { "level": "number" }, "units": { "level": "m" } } } },
+        "instruments": [{ "type": "table", "id": "gauge", "probeInterval": "200ms", "parameters": { "value": "level" } }]
+    }"#;
+    let own = ask("POST", "/v1/inquiries", &as_admin, manifest).json();
+    let key = ask("POST", "/v1/keys", &as_admin, r#"{ "name": "gateway", "push_to": "tank" }"#).json();
+    let key = key["secret"].as_str().unwrap();
+
+    let own_page = format!("/inquiries/{}", own["id"].as_str().unwrap());
+    for page in ["/", &own_page, "/inquiries/01a20f5b-0818-7263-b10f-6d464597c4a4"] {
+        assert_eq!(ask("GET", page, &[("x-inquisitor-key", key)], "").status, 403, "{page}");
+    }
+    let as_form = [("content-type", "application/x-www-form-urlencoded")];
+    let signed_in = ask("POST", "/sign-in", &as_form, &format!("key={key}"));
+    assert_eq!((signed_in.status, signed_in.header("set-cookie")), (403, None));
 }

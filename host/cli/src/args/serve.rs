@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use inquisitor_app::origin::Origin;
 use inquisitor_manifest::spec::SerialPort;
-use inquisitor_server::Origin;
 
 use super::plugin_sources::PluginSources;
 use crate::quantity::{Network, Period, Size};

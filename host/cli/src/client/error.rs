@@ -4,8 +4,10 @@ use std::error::Error;
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use inquisitor_api_types::problem::Problem;
+use inquisitor_api_types::violation::{Remedy, Violation};
 use inquisitor_report::printable;
-use inquisitor_server::{Problem, Remedy, Violation};
+use rustls::CertificateError;
 use serde_json::Value;
 
 /// Entries of `errors` that are shown; `--output json` has them all.
@@ -29,13 +31,8 @@ pub(crate) enum ClientError {
         /// The beginning of the answer.
         body: String,
     },
-    #[error("cannot reach {server}: {}; {hint}", printable(reason))]
-    Unreachable {
-        server: String,
-        reason: String,
-        /// What to try.
-        hint: &'static str,
-    },
+    #[error("cannot reach {server}: {}; {}", printable(reason), cause.hint())]
+    Unreachable { server: String, reason: String, cause: ConnectFailure },
     #[error("the connection to {server} broke: {}", printable(reason))]
     Broken {
         server: String,
@@ -73,7 +70,7 @@ impl ClientError {
             };
             return Self::Broken { server: server.to_owned(), reason: reason + hint };
         }
-        Self::Unreachable { server: server.to_owned(), hint: hint(&reason), reason }
+        Self::Unreachable { server: server.to_owned(), reason, cause: ConnectFailure::of(error) }
     }
 }
 
@@ -86,15 +83,66 @@ fn root_cause(error: &reqwest::Error) -> String {
     inner.to_string()
 }
 
-fn hint(reason: &str) -> &'static str {
-    if reason.contains("CaUsedAsEndEntity") {
-        "its certificate is marked as an authority's: the host needs one with CA:FALSE"
-    } else if reason.contains("UnknownIssuer") || reason.contains("certificate") {
-        "--ca-file names the authority that signed its certificate"
-    } else if reason.contains("InvalidContentType") || reason.contains("corrupt message") {
-        "it does not speak TLS there: should the address begin with http://?"
-    } else {
-        "is the host running, and is the address right? --server and INQUISITOR_SERVER name another"
+/// Why no connection was made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ConnectFailure {
+    /// The host's certificate is that of a certificate authority.
+    AuthorityCertificate,
+    /// The host's certificate is not trusted for another reason.
+    UntrustedCertificate,
+    /// The answer to the handshake is no TLS.
+    NoTls,
+    Other,
+}
+
+impl ConnectFailure {
+    fn of(error: &(dyn Error + 'static)) -> Self {
+        match tls_error(error) {
+            // rustls passes this error of its verifier on without a type that we could name.
+            Some(rustls::Error::InvalidCertificate(CertificateError::Other(other)))
+                if format!("{other:?}").contains("CaUsedAsEndEntity") =>
+            {
+                Self::AuthorityCertificate
+            }
+            Some(rustls::Error::InvalidCertificate(_) | rustls::Error::NoCertificatesPresented) => {
+                Self::UntrustedCertificate
+            }
+            Some(rustls::Error::InvalidMessage(_)) => Self::NoTls,
+            _ => Self::Other,
+        }
+    }
+
+    /// Whether the host's certificate was refused, which no retry changes.
+    pub(super) fn is_of_certificate(self) -> bool {
+        matches!(self, Self::AuthorityCertificate | Self::UntrustedCertificate)
+    }
+
+    /// What to try.
+    fn hint(self) -> &'static str {
+        match self {
+            Self::AuthorityCertificate => {
+                "its certificate is marked as an authority's: the host needs one with CA:FALSE"
+            }
+            Self::UntrustedCertificate => "--ca-file names the authority that signed its certificate",
+            Self::NoTls => "it does not speak TLS there: should the address begin with http://?",
+            Self::Other => {
+                "is the host running, and is the address right? --server and INQUISITOR_SERVER name another"
+            }
+        }
+    }
+}
+
+/// The error of TLS among the causes of an error.
+fn tls_error<'a>(mut error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
+    loop {
+        if let Some(found) = error.downcast_ref() {
+            return Some(found);
+        }
+        // The `source` of an I/O error skips the error that it wraps.
+        error = match error.downcast_ref::<std::io::Error>() {
+            Some(io_error) => io_error.get_ref()?,
+            None => error.source()?,
+        };
     }
 }
 
@@ -222,7 +270,7 @@ mod tests {
         for error in [
             ClientError::NotUnderstood { url: url.clone(), reason: reason.clone() },
             ClientError::Broken { server: server.clone(), reason: reason.clone() },
-            ClientError::Unreachable { server, reason: reason.clone(), hint: "" },
+            ClientError::Unreachable { server, reason: reason.clone(), cause: ConnectFailure::Other },
             ClientError::NotAHost { url, status: 200, body: reason },
             ClientError::Problem(Box::new(odd)),
         ] {
@@ -233,7 +281,10 @@ mod tests {
 
     #[test]
     fn a_private_authority_is_hinted_at() {
-        assert!(hint("invalid peer certificate: UnknownIssuer").starts_with("--ca-file"));
-        assert!(hint("Connection refused (os error 111)").contains("INQUISITOR_SERVER"));
+        // The connector wraps the I/O error of the handshake in another one.
+        let hint = |error: std::io::Error| ConnectFailure::of(&std::io::Error::other(error)).hint();
+        let unknown = rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer);
+        assert!(hint(std::io::Error::other(unknown)).starts_with("--ca-file"));
+        assert!(hint(std::io::ErrorKind::ConnectionRefused.into()).contains("INQUISITOR_SERVER"));
     }
 }

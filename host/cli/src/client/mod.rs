@@ -1,6 +1,6 @@
 //! Requests to a host: one connection, one key, one kind of error.
 //!
-//! Answers stay as they came ([`Answer`]): `--output json` prints the host's document member by member. Text is made
+//! Answers stay as they came ([`JsonResponse`]): `--output json` prints the host's document member by member. Text is made
 //! from the types that the server's crate declares.
 
 mod error;
@@ -17,13 +17,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-pub(crate) use error::{ClientError, explained};
-pub(crate) use events::{Following, HostEvent};
-pub(crate) use target::address;
-
 use crate::args::remote::Remote;
 use crate::print;
 use crate::settings::Settings;
+
+pub(crate) use error::{ClientError, explained};
+pub(crate) use events::{Following, HostEvent};
+pub(crate) use target::address;
 
 /// Largest answer that is read into memory, in bytes. Pages of readings are the largest. Once parsed, a hostile
 /// answer may take fifty times its size.
@@ -87,7 +87,7 @@ impl Request {
     }
 }
 
-pub(crate) struct Answer {
+pub(crate) struct JsonResponse {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
     /// The document; null if there is none.
@@ -97,7 +97,7 @@ pub(crate) struct Answer {
     url: Url,
 }
 
-impl Answer {
+impl JsonResponse {
     /// Parse the document into its type.
     ///
     /// # Errors
@@ -204,7 +204,11 @@ impl Client {
     ///
     /// # Errors
     /// See [`ClientError`].
-    pub(crate) async fn get(&self, path: &[&str], query: &[(&str, String)]) -> Result<Answer, ClientError> {
+    pub(crate) async fn get(
+        &self,
+        path: &[&str],
+        query: &[(&str, String)],
+    ) -> Result<JsonResponse, ClientError> {
         self.answer(&self.request(Method::GET, path, query)?).await
     }
 
@@ -217,7 +221,7 @@ impl Client {
         method: Method,
         path: &[&str],
         document: &T,
-    ) -> anyhow::Result<Answer> {
+    ) -> anyhow::Result<JsonResponse> {
         let body = serde_json::to_vec(document).context("encoding the request")?;
         Ok(self.answer(&self.request(method, path, &[])?.body("application/json", body)).await?)
     }
@@ -241,7 +245,7 @@ impl Client {
             query.push(("limit", missing.min(PAGE).to_string()));
             query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
             let answer = self.get(path, &query).await?;
-            let page: inquisitor_server::api::page::Page<Value> = answer.typed()?;
+            let page: inquisitor_api_types::page::Page<Value> = answer.typed()?;
             empty = if page.items.is_empty() { empty + 1 } else { 0 };
             bytes += answer.bytes;
             items.extend(page.items);
@@ -263,7 +267,7 @@ impl Client {
     ///
     /// # Errors
     /// See [`ClientError`].
-    pub(crate) async fn answer(&self, request: &Request) -> Result<Answer, ClientError> {
+    pub(crate) async fn answer(&self, request: &Request) -> Result<JsonResponse, ClientError> {
         let response = self.open(request).await?;
         let (status, headers) = (response.status(), response.headers().clone());
         let body = self.whole(response).await?;
@@ -273,7 +277,7 @@ impl Client {
         } else {
             serde_json::from_slice(&body).map_err(|_| strange(&url, status, &body))?
         };
-        Ok(Answer { status, headers, value, bytes: body.len(), url })
+        Ok(JsonResponse { status, headers, value, bytes: body.len(), url })
     }
 
     /// Send a request and return the response before its body is read. Retries if that is safe and may help.
@@ -375,7 +379,7 @@ impl Client {
         request: Request,
         body: reqwest::Body,
         patience: Duration,
-    ) -> Result<Answer, ClientError> {
+    ) -> Result<JsonResponse, ClientError> {
         let url = request.url.clone();
         let sent = self.http.request(request.method, request.url).headers(request.headers).body(body).send();
         let response = match tokio::time::timeout(patience, sent).await {
@@ -386,7 +390,7 @@ impl Client {
         let (status, headers) = (response.status(), response.headers().clone());
         let body = self.whole(response).await?;
         let value = serde_json::from_slice(&body).map_err(|_| strange(&url, status, &body))?;
-        Ok(Answer { status, headers, value, bytes: body.len(), url })
+        Ok(JsonResponse { status, headers, value, bytes: body.len(), url })
     }
 
     /// The next piece of a body; `None` at its end.
@@ -461,7 +465,7 @@ fn is_passing(error: &ClientError) -> bool {
             problem.status == 503 || (problem.status == 429 && problem.retry_after.is_some())
         }
         ClientError::NotAHost { status, .. } => matches!(status, 502..=504),
-        ClientError::Unreachable { reason, .. } => !reason.contains("certificate"),
+        ClientError::Unreachable { cause, .. } => !cause.is_of_certificate(),
         ClientError::Broken { .. } => true,
         ClientError::TimedOut { .. } | ClientError::BadName(_) | ClientError::NotUnderstood { .. } => false,
     }

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
+use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
 use inquisitor_findings::format::{significant, with_unit};
-use inquisitor_server::api::alarms::{Alarm, NewAcknowledgement};
 use reqwest::Method;
 
 use crate::args::Global;

@@ -5,15 +5,14 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_api_types::inquiries::{
+    Artifacts, FindingDocument, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary, StepLogs,
+};
+use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
+use inquisitor_api_types::rows::Pushed;
 use inquisitor_findings::format::significant;
 use inquisitor_report::{Audience, printable};
-use inquisitor_server::api::alarms::Alarm;
-use inquisitor_server::api::artifacts::Artifacts;
-use inquisitor_server::api::inquiries::{
-    FindingDocument, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary, StepLogs,
-};
-use inquisitor_server::api::readings::{ReadingItem, ReadingUse};
-use inquisitor_server::api::rows::Pushed;
 use jiff::Timestamp;
 use reqwest::Method;
 use reqwest::header::ACCEPT;
@@ -157,7 +156,7 @@ fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
         ("changes", predecessor.map(|one| one.changes.join("; ")).unwrap_or_default()),
         ("replaced by", details.successor.clone().unwrap_or_default()),
         ("period", details.period.clone().unwrap_or_default()),
-        ("ended", inquiry.ended.as_deref().map(time).unwrap_or_default()),
+        ("ended", inquiry.ended.as_ref().map(time).unwrap_or_default()),
         ("missed", if inquiry.missed > 0 { format!("{} rounds", inquiry.missed) } else { String::new() }),
         ("artifacts", details.artifacts.join(", ")),
     ]);
@@ -254,8 +253,12 @@ fn event_line(event: &HostEvent) -> String {
     let index = event.index.map(|index| index.to_string()).unwrap_or_default();
     let mut line = format!("{index:>8}  ");
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    if let Some(at) = event.data.get("time").and_then(Value::as_str) {
-        let _ = write!(line, "{}  ", time(at));
+    if let Some(at) = event.data.get("time").filter(|at| at.is_string()) {
+        let shown = match serde_json::from_value(at.clone()) {
+            Ok(at) => time(&at),
+            Err(_) => text(at),
+        };
+        let _ = write!(line, "{shown}  ");
     }
     line.push_str(&event.kind);
     for (name, value) in event.data.as_object().into_iter().flatten() {
@@ -309,7 +312,7 @@ async fn chosen(client: &Client, args: &InquiryRemoval) -> anyhow::Result<Vec<St
     let before = args.older_than.map(|period| Timestamp::now() - period.0);
     let listed: Vec<InquirySummary> = client.items(&["v1", "inquiries"], &query, None).await?.typed()?;
     let ended = listed.into_iter().filter(|inquiry| {
-        let ended = inquiry.ended.as_ref().and_then(|ended| ended.parse::<Timestamp>().ok());
+        let ended = inquiry.ended.map(|ended| ended.0.to_jiff());
         ended.is_some_and(|ended| before.is_none_or(|before| ended < before))
     });
     Ok(ended.map(|inquiry| inquiry.id).collect())

@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
+use inquisitor_api_types::keys::{CreatedKey, Key, NewKey};
 use inquisitor_policy::Role;
-use inquisitor_server::api::keys::{CreatedKey, Key, NewKey};
 use reqwest::Method;
 
 use crate::args::client::{KeyArgs, KeyCommand, RoleName};

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_server::api::pauses::{NewPause, Pause, Pauses};
+use inquisitor_api_types::pauses::{NewPause, Pause, Pauses};
 use jiff::{SignedDuration, Timestamp};
 use reqwest::Method;
 

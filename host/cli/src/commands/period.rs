@@ -4,8 +4,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
+use inquisitor_api_types::periods::{Period, PeriodDetails};
 use inquisitor_report::{Audience, Summary};
-use inquisitor_server::api::periods::{Period, PeriodDetails};
 use reqwest::Method;
 
 use super::download;

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use inquisitor_server::api::inquiries::ValidationReport;
+use inquisitor_api_types::inquiries::ValidationReport;
 use serde_json::json;
 
 use crate::args::Global;

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::ensure;
-use inquisitor_server::api::receivers::{FailingReceiver, ReceiverSummary, Receivers, TestResults};
+use inquisitor_api_types::receivers::{FailingReceiver, ReceiverSummary, Receivers, TestResults};
 use reqwest::Method;
 
 use crate::args::Global;

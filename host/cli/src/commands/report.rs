@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use anyhow::bail;
+use inquisitor_api_types::periods::range_name;
 use inquisitor_check::is_report;
-use inquisitor_server::api::periods::range_name;
 
 use super::{download, period};
 use crate::args::Global;

@@ -9,8 +9,8 @@ use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_executor::AllowedSecrets;
+use inquisitor_journal::{AttemptStore as _, Checkpoint, Inquiry, InquiryId, Journal, Status};
 use inquisitor_journal::events::Observer;
-use inquisitor_journal::{Abort, AttemptStore as _, Checkpoint, Inquiry, InquiryId, Journal, Status};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::ArtifactFormat;
 use inquisitor_policy::Recordings;
@@ -19,12 +19,12 @@ use inquisitor_values::DataFormat;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
+use crate::{exit, host, input, ledger_key, print, progress};
 use crate::args::{Global, Output, Run};
-use crate::commands::signals::Signals;
 use crate::commands::{export, validate};
+use crate::commands::signals::Signals;
 use crate::new_file::NewFile;
 use crate::settings::Settings;
-use crate::{exit, host, input, ledger_key, print, progress};
 
 /// How long the command waits for the webhooks of its verdict.
 const NOTICES_PATIENCE: Duration = Duration::from_secs(15);
@@ -121,7 +121,7 @@ pub(super) async fn execute(
     let outcome = drive(&host.engine, &host.conductor, submission, args.quiet).await;
     let shown = match outcome {
         Ok(Some(driven)) => {
-            inquisitor_server::send_verdicts(host.conductor.clone(), &host.engine, NOTICES_PATIENCE).await;
+            inquisitor_notices::send_verdicts(host.conductor.clone(), &host.engine, NOTICES_PATIENCE).await;
             let shown =
                 show(global, artifact_dir.map(PathBuf::as_path), delivery, &host.conductor, &driven).await;
             let steps = outcomes(&driven.inquiry);
@@ -302,25 +302,13 @@ async fn show(
             Ok(if driven.delivered { exit::of(finding.verdict) } else { ExitCode::from(exit::ERROR) })
         }
         Status::Aborted { reason, .. } => {
-            print::note(&format!("error: {}", aborted(reason)));
+            print::note(&format!("error: {reason}"));
             for step in steps.iter().filter(|step| step.message.is_some()) {
                 print::note(&format!("  {}: {}", step.step, step.message.as_deref().unwrap_or_default()));
             }
             Ok(ExitCode::from(exit::ERROR))
         }
         Status::Running => bail!("the inquiry {} is still running", inquiry.id),
-    }
-}
-
-fn aborted(reason: &Abort) -> String {
-    match reason {
-        Abort::Cancelled => "the inquiry was cancelled".to_owned(),
-        Abort::TimedOut => "the inquiry reached its time limit (execution.timeout)".to_owned(),
-        Abort::Preflight { message } => format!("a preflight check did not pass: {message}"),
-        Abort::NoFinding { message } => format!("no finding can be drawn: {message}"),
-        Abort::Broken { step, message } => {
-            format!("the step `{step}` failed, and break_on_failure ends the inquiry: {message}")
-        }
     }
 }
 

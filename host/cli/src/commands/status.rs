@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use inquisitor_server::api::ops::HostStatus;
-use inquisitor_server::api::raft::Raft;
+use inquisitor_api_types::raft::Raft;
+use inquisitor_api_types::status::HostStatus;
 
 use super::raft::leader;
 use crate::args::Global;

@@ -7,11 +7,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use inquisitor_api_types::inquiries::{SubmittedInquiry, ValidationReport};
 use inquisitor_folder::Folder;
 use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Style};
 use inquisitor_report::{Audience, printable};
-use inquisitor_server::api::inquiries::{SubmittedInquiry, ValidationReport};
 use inquisitor_substrate::table::unfinished;
 use reqwest::Method;
 use reqwest::header::{CONTENT_TYPE, HeaderName};
@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use crate::args::client::Submit;
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
-use crate::client::{Answer, Client, ClientError, Request, explained};
+use crate::client::{Client, ClientError, JsonResponse, Request, explained};
 use crate::commands::watch;
 use crate::settings::Settings;
 use crate::{exit, input, print};
@@ -223,7 +223,7 @@ pub(super) fn refused(
     }
 }
 
-fn validated(global: &Global, manifest: &input::Text, answer: &Answer) -> anyhow::Result<ExitCode> {
+fn validated(global: &Global, manifest: &input::Text, answer: &JsonResponse) -> anyhow::Result<ExitCode> {
     let report: ValidationReport = answer.typed()?;
     let valid = report.valid;
     print::result(global.output, &answer.value, || {

@@ -5,8 +5,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_server::api::policy::{FileGrant, Policy, Recordings};
-use inquisitor_server::api::tenants::{NewTenant, Stored, Tenant, TenantChange};
+use inquisitor_api_types::policy::{FileGrant, Policy};
+use inquisitor_api_types::tenants::{NewTenant, Stored, Tenant, TenantChange};
+use inquisitor_policy::Recordings;
 use reqwest::Method;
 use serde_json::Value;
 

@@ -3,15 +3,15 @@
 use std::collections::HashMap;
 use std::process::ExitCode;
 
+use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
+use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails};
 use inquisitor_journal::LogLevel;
 use inquisitor_report::{Audience, Summary};
-use inquisitor_server::api::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
-use inquisitor_server::api::inquiries::{FindingDocument, InquiryDetails};
 use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 
 use crate::args::{Global, Output};
-use crate::client::{Answer, Client, Following, HostEvent};
+use crate::client::{Client, Following, HostEvent, JsonResponse};
 use crate::progress::{self, Progress};
 use crate::{exit, print};
 
@@ -73,7 +73,7 @@ pub(crate) async fn to_its_end(
 async fn conclusion(
     global: &Global,
     client: &Client,
-    answer: &Answer,
+    answer: &JsonResponse,
     audience: Audience,
 ) -> anyhow::Result<ExitCode> {
     let details: InquiryDetails = answer.typed()?;

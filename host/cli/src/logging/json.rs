@@ -28,7 +28,7 @@ pub(super) struct JsonLines {
 }
 
 #[derive(Serialize)]
-struct Line<'a> {
+struct JsonRecord<'a> {
     timestamp: jiff::Timestamp,
     level: &'a str,
     message: String,
@@ -46,7 +46,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, JsonFields> for Json
         mut writer: Writer<'_>,
         event: &Event<'_>,
     ) -> fmt::Result {
-        let mut line = Line {
+        let mut line = JsonRecord {
             timestamp: jiff::Timestamp::now(),
             level: event.metadata().level().as_str(),
             message: String::new(),
@@ -66,7 +66,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> FormatEvent<S, JsonFields> for Json
     }
 }
 
-impl Line<'_> {
+impl JsonRecord<'_> {
     fn put(&mut self, field: &Field, value: impl Into<Value>) {
         match (field.name(), value.into()) {
             ("message", Value::String(text)) => self.message = text,
@@ -75,7 +75,7 @@ impl Line<'_> {
     }
 }
 
-impl Visit for Line<'_> {
+impl Visit for JsonRecord<'_> {
     fn record_f64(&mut self, field: &Field, value: f64) {
         // JSON has no NaN and no infinity, so they are written as text.
         self.put(field, Number::from_f64(value).map_or_else(|| value.to_string().into(), Value::Number));

@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use inquisitor_api_types::alarms::{Alarm, ListQuery, NewAcknowledgement};
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::queries::alarms;
+use inquisitor_app::{App, admission};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -9,14 +14,7 @@ use super::auth::Caller;
 use super::extract::{NoQuery, Path, Query};
 use super::json::Json;
 use super::problems::OfSomething;
-use crate::admission;
-use crate::app::App;
-use crate::problem::{Problem, Result};
-use crate::queries::alarms::{self, ListQuery};
-use crate::queries::page::Page;
-
-pub use crate::admission::alarms::NewAcknowledgement;
-pub use crate::queries::alarms::{Alarm, Signature, Told};
+use crate::problem::Result;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(show)).routes(routes!(acknowledge))
@@ -33,7 +31,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Alarm>>> {
-    alarms::list(&app, &principal, query).await.map(axum::Json)
+    Ok(axum::Json(alarms::list(&app, &principal, query).await?))
 }
 
 /// Show an alarm.
@@ -47,7 +45,7 @@ async fn show(
     Path(id): Path<String>,
     _: NoQuery,
 ) -> Result<axum::Json<Alarm>> {
-    alarms::show(&app, &principal, &id).await.map(axum::Json)
+    Ok(axum::Json(alarms::show(&app, &principal, &id).await?))
 }
 
 /// Acknowledge an alarm.
@@ -71,5 +69,5 @@ async fn acknowledge(
     _: NoQuery,
     Json(new): Json<NewAcknowledgement>,
 ) -> Result<axum::Json<Alarm>> {
-    admission::alarms::acknowledge(&app, &principal, &id, &new).await.map(axum::Json)
+    Ok(axum::Json(admission::alarms::acknowledge(&app, &principal, &id, &new).await?))
 }

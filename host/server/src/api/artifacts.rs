@@ -5,6 +5,10 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_api_types::inquiries::{Artifact, Artifacts};
+use inquisitor_app::App;
+use inquisitor_app::error::shortened;
+use inquisitor_app::queries::inquiries;
 use inquisitor_report::media_type;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -14,11 +18,7 @@ use super::binary::Binary;
 use super::download;
 use super::extract::{NoQuery, Path, has_already};
 use super::problems::OfSomething;
-use crate::app::App;
-use crate::problem::{Problem, Result, shortened};
-use crate::queries::inquiries;
-
-pub use crate::queries::inquiries::{Artifact, Artifacts};
+use crate::problem::{HttpError, Result};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(artifact))
@@ -33,7 +33,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     responses((status = 200, description = "The reports.", body = Artifacts), OfSomething)
 )]
 async fn list(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Json<Artifacts>> {
-    inquiries::artifacts(&app, &principal, &id).await.map(Json)
+    Ok(Json(inquiries::artifacts(&app, &principal, &id).await?))
 }
 
 /// A report of an inquiry.
@@ -65,7 +65,7 @@ async fn artifact(
     // The name is only compared with those of the inquiry. It never becomes a path.
     let found = artifacts.items.into_iter().find(|known| known.name == name);
     let Artifact { name, digest, .. } = found.ok_or_else(|| {
-        Problem::not_found(format!("the inquiry {id} has no report `{}`", shortened(&name)))
+        HttpError::not_found(format!("the inquiry {id} has no report `{}`", shortened(&name)))
     })?;
     let tag = [(header::ETAG, format!("\"{digest}\""))];
     if has_already(&headers, &digest) {

@@ -7,13 +7,15 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use http::request::Parts;
 use http::{HeaderValue, StatusCode, header};
+use inquisitor_app::App;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::{NO_GOOD_KEY, Principal, SESSION_COOKIE};
+use inquisitor_app::queries::inquiries;
 
 use super::extract::Path;
-use crate::app::App;
-use crate::gate::{Cookies, NO_GOOD_KEY, Principal, SESSION_COOKIE, basic_challenge, cookie};
+use crate::credentials::{Cookies, basic_challenge, cookie, is_push, route, sent_credentials};
 use crate::listen::{OpenConnection, RequestId};
-use crate::problem::{Kind, Problem, Result};
-use crate::queries::inquiries;
+use crate::problem::{HttpError, Result};
 
 /// Middleware before every route that takes a key: lets a request in if its key is good and its tenant is within its rate.
 ///
@@ -34,16 +36,23 @@ pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
 }
 
 /// Runs a request if the gate lets it in.
-pub(crate) async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next) -> Result<Response> {
-    let (principal, _slot) = app.gate.enter(&request, cookies, RequestId::of(request.extensions()))?;
+pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next) -> Result<Response> {
+    let credentials = sent_credentials(&request, cookies);
+    let (principal, _slot) = app.gate.enter(credentials, RequestId::of(request.extensions()))?;
     if let Some(connection) = request.extensions().get::<Arc<OpenConnection>>() {
         connection.has_good_key();
     }
     request.extensions_mut().insert(principal.clone());
-    let reached = app.gate.may_reach(&principal, &request);
-    let mut response = match reached.await {
+    // No handler has looked anything up yet, so refusing a limited key here reveals nothing.
+    let allowed = if principal.push_to.is_none() || is_push(&request) {
+        Ok(())
+    } else {
+        let route = format!("{} {}", request.method(), route(&request));
+        app.gate.require_unlimited(&principal, &route).await
+    };
+    let mut response = match allowed {
         Ok(()) => next.run(request).await,
-        Err(problem) => problem.into_response(),
+        Err(error) => HttpError::App(error).into_response(),
     };
     // The access log is outside of this middleware and needs the principal too.
     response.extensions_mut().insert(principal);
@@ -51,24 +60,24 @@ pub(crate) async fn pass(app: &App, cookies: Cookies, mut request: Request, next
 }
 
 /// Extracts the host and the principal of a request.
-pub(crate) struct Caller(pub(crate) Arc<App>, pub(crate) Principal);
+pub struct Caller(pub Arc<App>, pub Principal);
 
 impl FromRequestParts<Arc<App>> for Caller {
-    type Rejection = Problem;
+    type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
         // Only a route outside of `enter` has no principal.
         let principal = parts.extensions.get().cloned();
-        let nobody = || Problem::new(Kind::Unauthorized, NO_GOOD_KEY);
+        let nobody = || HttpError::App(AppError::Unauthenticated(NO_GOOD_KEY.to_owned()));
         Ok(Self(app.clone(), principal.ok_or_else(nobody)?))
     }
 }
 
 /// Extracts the id of the inquiry that the path's `{id}` names, which may be the id of its manifest.
-pub(crate) struct Named(pub(crate) String);
+pub struct Named(pub String);
 
 impl FromRequestParts<Arc<App>> for Named {
-    type Rejection = Problem;
+    type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
         #[derive(serde::Deserialize)]
@@ -77,6 +86,6 @@ impl FromRequestParts<Arc<App>> for Named {
         }
         let Caller(_, principal) = Caller::from_request_parts(parts, app).await?;
         let Path(Id { id }) = Path::from_request_parts(parts, app).await?;
-        Box::pin(inquiries::resolve(app, &principal, id)).await.map(Self)
+        Ok(Self(Box::pin(inquiries::resolve(app, &principal, id)).await?))
     }
 }

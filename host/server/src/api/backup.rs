@@ -6,6 +6,10 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use futures::stream;
 use http::{HeaderValue, header};
+use inquisitor_app::App;
+use inquisitor_app::clock::now;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::{Action, Principal};
 use inquisitor_conductor::{Backup, Volume};
 use tokio::sync::OwnedSemaphorePermit;
 use utoipa_axum::router::OpenApiRouter;
@@ -15,10 +19,7 @@ use super::auth::Caller;
 use super::binary::Binary;
 use super::extract::NoQuery;
 use super::problems::Usual;
-use crate::app::App;
-use crate::clock::now;
-use crate::gate::{Action, Principal};
-use crate::problem::{BodyProblem, Kind, Problem, Result};
+use crate::problem::{HttpError, Result};
 
 /// Seconds after which a client may ask again if another backup is being made.
 const RETRY_SECONDS: u64 = 30;
@@ -48,11 +49,11 @@ async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
     let permit = app.gate.permit(&principal, Action::HostBackup, "", None).await?;
     let turn = app.backups.begin().ok_or_else(|| {
         let detail = "this member is making a backup already; ask again later, or another member";
-        Problem::new(Kind::TooManyRequests, detail).retry_after(RETRY_SECONDS)
+        HttpError::App(AppError::limit_reached(detail, RETRY_SECONDS))
     })?;
     if Volume::of(&app.plugins.uploads.incoming)?.free < MIN_FREE_BYTES {
         let detail = "the disk of this member is full; enlarge it, or ask another member for the backup";
-        return Err(Problem::new(Kind::Unavailable, detail).retry_after(RETRY_SECONDS));
+        return Err(AppError::unavailable(detail, RETRY_SECONDS).into());
     }
     app.gate.record(permit).await?;
     let backup = app.conductor.backup(now()).await?;
@@ -78,8 +79,8 @@ async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
     let sending = Sending { app, principal, left: backup.bytes(), backup, _turn: turn };
     let pieces = stream::try_unfold(sending, |mut sending| async move {
         // The headers are already sent, so an error can only cut the answer off.
-        let piece = sending.piece().await.map_err(BodyProblem)?;
-        Ok::<_, BodyProblem>(piece.map(|piece| (piece, sending)))
+        let piece = sending.piece().await?;
+        Ok::<_, HttpError>(piece.map(|piece| (piece, sending)))
     });
     Ok((headers, Body::from_stream(pieces)).into_response())
 }
@@ -96,9 +97,9 @@ struct Sending {
 impl Sending {
     async fn piece(&mut self) -> Result<Option<bytes::Bytes>> {
         if !self.app.gate.still_holds(&self.principal) {
-            return Err(Problem::new(Kind::Unauthorized, "the key was revoked or has expired"));
+            return Err(AppError::Unauthenticated("the key was revoked or has expired".to_owned()).into());
         }
-        let piece = self.backup.next().await.map_err(|error| Problem::internal(&error))?;
+        let piece = self.backup.next().await.map_err(|error| HttpError::internal(&error))?;
         let sent = piece.as_ref().map_or(0, |piece| piece.len() as u64);
         self.left = self.left.saturating_sub(sent);
         // Nobody asks for another piece after the last byte.

@@ -5,6 +5,10 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::Response;
 use futures::StreamExt as _;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::App;
+use inquisitor_app::gate::Principal;
+use inquisitor_app::queries::bundle;
 use serde::Deserialize;
 use tokio_util::io::ReaderStream;
 use utoipa::{IntoParams, ToSchema};
@@ -16,10 +20,7 @@ use super::binary::Binary;
 use super::download;
 use super::extract::{Path, Query};
 use super::problems::OfSomething;
-use crate::app::App;
-use crate::gate::Principal;
-use crate::problem::{Problem, Result};
-use crate::queries::bundle;
+use crate::problem::{HttpError, Result};
 
 /// Bytes that are read from the disk at once.
 const CHUNK: usize = 256 << 10;
@@ -98,7 +99,7 @@ async fn send(
     let (ending, media_type) = if as_pdf { ("pdf", "application/pdf") } else { ("tar", "application/x-tar") };
     let turn = app.budgets.large_response(principal.sees()).await?;
     let file = bundle::export(app, principal, id, period, as_pdf).await?;
-    let length = file.metadata().map_err(|error| Problem::internal(&error))?.len();
+    let length = file.metadata().map_err(|error| HttpError::internal(&error))?.len();
     let name = period.map_or_else(|| format!("{id}.{ending}"), |period| format!("{period}_{id}.{ending}"));
     // The body keeps the turn until it is dropped.
     let chunks = ReaderStream::with_capacity(tokio::fs::File::from(file), CHUNK).inspect(move |_| {

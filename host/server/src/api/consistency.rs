@@ -8,12 +8,12 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http::uri::PathAndQuery;
 use http::{HeaderName, HeaderValue, Uri};
+use inquisitor_app::App;
+use inquisitor_app::gate::Principal;
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
 use utoipa::openapi::{ObjectBuilder, Required, Type};
 
-use crate::app::App;
-use crate::gate::Principal;
-use crate::problem::{Problem, Result};
+use crate::problem::{HttpError, Result};
 
 const PARAMETER: &str = "consistency";
 /// Header of local reads: index of the last log entry that this member has applied.
@@ -78,12 +78,12 @@ fn take(uri: &Uri) -> Result<Option<(bool, Uri)>> {
     for pair in query.split('&') {
         match pair.split_once('=').unwrap_or((pair, "")) {
             (PARAMETER, _) if asked.is_some() => {
-                return Err(Problem::bad_request(format!("`{PARAMETER}` is given twice")));
+                return Err(HttpError::bad_request(format!("`{PARAMETER}` is given twice")));
             }
             (PARAMETER, "local") => asked = Some(true),
             (PARAMETER, "linearizable") => asked = Some(false),
             (PARAMETER, _) => {
-                return Err(Problem::bad_request(format!("`{PARAMETER}` is `linearizable` or `local`")));
+                return Err(HttpError::bad_request(format!("`{PARAMETER}` is `linearizable` or `local`")));
             }
             _ => rest.push(pair),
         }
@@ -91,10 +91,11 @@ fn take(uri: &Uri) -> Result<Option<(bool, Uri)>> {
     let Some(local) = asked else { return Ok(None) };
     let path =
         if rest.is_empty() { uri.path().to_owned() } else { format!("{}?{}", uri.path(), rest.join("&")) };
-    let path: PathAndQuery = path.parse().map_err(|_| Problem::bad_request("the address cannot be read"))?;
+    let path: PathAndQuery =
+        path.parse().map_err(|_| HttpError::bad_request("the address cannot be read"))?;
     let mut parts = uri.clone().into_parts();
     parts.path_and_query = Some(path);
-    let uri = Uri::from_parts(parts).map_err(|_| Problem::bad_request("the address cannot be read"))?;
+    let uri = Uri::from_parts(parts).map_err(|_| HttpError::bad_request("the address cannot be read"))?;
     Ok(Some((local, uri)))
 }
 
@@ -137,7 +138,7 @@ mod tests {
     #[test]
     fn another_value_and_a_second_one_are_refused() {
         for bad in ["/x?consistency=eventual", "/x?consistency", "/x?consistency=local&consistency=local"] {
-            assert_eq!(take(&bad.parse().unwrap()).unwrap_err().status, 400, "{bad}");
+            assert_eq!(take(&bad.parse().unwrap()).unwrap_err().status(), 400, "{bad}");
         }
     }
 }

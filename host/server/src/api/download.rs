@@ -6,10 +6,10 @@
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderValue, header};
+use inquisitor_app::queries::readings::Lines;
 use inquisitor_resources::shares::Share;
 
 use super::large;
-use crate::queries::readings::Lines;
 
 /// Browsers may only show an artifact, with its inline styles and `data:` images.
 const POLICY: &str =

@@ -1,24 +1,25 @@
-//! What handlers read from a request. Whatever is wrong with it becomes a [`Problem`].
+//! What handlers read from a request. Whatever is wrong with it becomes a [`HttpError`].
 
 use axum::extract::{FromRequestParts, rejection};
 use bytes::Bytes;
 use http::request::Parts;
 use http::{HeaderMap, header};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
+use inquisitor_app::error::AppError;
 use serde::de::DeserializeOwned;
 
-use crate::problem::{BodyProblem, Kind, Problem, Result};
+use crate::problem::{HttpError, Result};
 
 /// Parameters of the query. Types deny unknown fields, so that a misspelt parameter is a 400 that names it.
-pub(crate) struct Query<T>(pub(crate) T);
+pub struct Query<T>(pub T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
-    type Rejection = Problem;
+    type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self> {
         match axum::extract::Query::<T>::try_from_uri(&parts.uri) {
             Ok(query) => Ok(Self(query.0)),
-            Err(error) => Err(Problem::bad_request(format!(
+            Err(error) => Err(HttpError::bad_request(format!(
                 "the query is not what this endpoint takes: {}",
                 text(&error)
             ))),
@@ -30,7 +31,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
 pub(crate) struct NoQuery;
 
 impl<S: Send + Sync> FromRequestParts<S> for NoQuery {
-    type Rejection = Problem;
+    type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self> {
         let first = parts.uri.query().and_then(|query| query.split(['&', '=']).find(|name| !name.is_empty()));
@@ -38,26 +39,26 @@ impl<S: Send + Sync> FromRequestParts<S> for NoQuery {
             None => Ok(Self),
             Some(name) => {
                 let name: String = name.chars().take(64).collect();
-                Err(Problem::bad_request(format!("this endpoint takes no parameters, and `{name}` is one")))
+                Err(HttpError::bad_request(format!("this endpoint takes no parameters, and `{name}` is one")))
             }
         }
     }
 }
 
 /// Parameters of the path.
-pub(crate) struct Path<T>(pub(crate) T);
+pub struct Path<T>(pub T);
 
 impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for Path<T> {
-    type Rejection = Problem;
+    type Rejection = HttpError;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self> {
         match axum::extract::Path::<T>::from_request_parts(parts, state).await {
             Ok(path) => Ok(Self(path.0)),
             // A path that does not parse cannot name anything that exists.
             Err(rejection::PathRejection::FailedToDeserializePathParams(_)) => {
-                Err(Problem::not_found("there is nothing under this path"))
+                Err(HttpError::not_found("there is nothing under this path"))
             }
-            Err(error) => Err(Problem::internal(&error)),
+            Err(error) => Err(HttpError::internal(&error)),
         }
     }
 }
@@ -76,7 +77,7 @@ fn text(error: &dyn std::error::Error) -> String {
 /// # Errors
 /// 413 if it is longer, whatever `Content-Length` says. 400 if the connection ends early. Otherwise the problem of the layer
 /// that stopped the body, such as a timeout.
-pub(crate) async fn body(body: axum::body::Body, limit: u64) -> Result<Bytes> {
+pub async fn body(body: axum::body::Body, limit: u64) -> Result<Bytes> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     match Limited::new(body, limit).collect().await {
         Ok(whole) => Ok(whole.to_bytes()),
@@ -85,34 +86,33 @@ pub(crate) async fn body(body: axum::body::Body, limit: u64) -> Result<Bytes> {
 }
 
 /// Why a body could not be read. Layers of [`crate::listen`] wrap their own problem in the error.
-pub(crate) fn unread(error: &(dyn std::error::Error + 'static), limit: u64) -> Problem {
+pub(crate) fn unread(error: &(dyn std::error::Error + 'static), limit: u64) -> HttpError {
     let mut cause = Some(error);
     while let Some(error) = cause {
         if error.is::<LengthLimitError>() {
             return too_large(limit);
         }
-        if let Some(problem) = error.downcast_ref::<BodyProblem>() {
-            return problem.0.clone();
+        if let Some(own) = error.downcast_ref::<HttpError>() {
+            return own.clone();
         }
         cause = error.source();
     }
-    Problem::bad_request("the body ended before it was whole")
+    HttpError::bad_request("the body ended before it was whole")
 }
 
-pub(crate) fn too_large(limit: u64) -> Problem {
-    Problem::new(
-        Kind::TooLarge,
-        format!("the body is larger than the {limit} bytes that are read here at most"),
-    )
+pub(crate) fn too_large(limit: u64) -> HttpError {
+    HttpError::App(AppError::TooLarge(format!(
+        "the body is larger than the {limit} bytes that are read here at most"
+    )))
 }
 
 /// The content type without its parameters, in lower case. `None` if the header is missing.
 ///
 /// # Errors
 /// If the header is not text.
-pub(crate) fn content_type(headers: &HeaderMap) -> Result<Option<String>> {
+pub fn content_type(headers: &HeaderMap) -> Result<Option<String>> {
     let Some(value) = headers.get(header::CONTENT_TYPE) else { return Ok(None) };
-    let value = value.to_str().map_err(|_| Problem::bad_request("the header Content-Type is not text"))?;
+    let value = value.to_str().map_err(|_| HttpError::bad_request("the header Content-Type is not text"))?;
     let essence = value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
     Ok(Some(essence))
 }
@@ -125,18 +125,18 @@ pub(crate) fn expect_type(headers: &HeaderMap, types: &[&str]) -> Result<()> {
     };
     if is_other(header::CONTENT_ENCODING, b"identity") {
         let detail = "a body with Content-Encoding is not read here; send it as it is";
-        return Err(Problem::new(Kind::UnsupportedMediaType, detail));
+        return Err(HttpError::UnsupportedMediaType(detail.to_owned()));
     }
     // Nothing here would unpack `gzip, chunked`.
     if is_other(header::TRANSFER_ENCODING, b"chunked") {
         let detail =
             "a body with another Transfer-Encoding than `chunked` is not read here; send it as it is";
-        return Err(Problem::new(Kind::UnsupportedMediaType, detail));
+        return Err(HttpError::UnsupportedMediaType(detail.to_owned()));
     }
     match content_type(headers)? {
         Some(given) if !types.contains(&given.as_str()) => {
             let detail = format!("`{given}` is not read here; send {}", types.join(" or "));
-            Err(Problem::new(Kind::UnsupportedMediaType, detail))
+            Err(HttpError::UnsupportedMediaType(detail))
         }
         _ => Ok(()),
     }
@@ -217,11 +217,11 @@ mod tests {
             HeaderMap::from_iter([(header::CONTENT_TYPE, "Text/YAML; charset=utf-8".parse().unwrap())]);
         assert_eq!(content_type(&headers).unwrap().as_deref(), Some("text/yaml"));
         assert!(expect_type(&headers, &["application/yaml", "text/yaml"]).is_ok());
-        let problem = expect_type(&headers, &["application/json"]).unwrap_err();
-        assert_eq!(problem.status, 415);
+        let error = expect_type(&headers, &["application/json"]).unwrap_err();
+        assert_eq!(error.status(), 415);
         assert!(
-            problem.detail.contains("text/yaml") && problem.detail.contains("application/json"),
-            "{problem:?}"
+            error.detail().contains("text/yaml") && error.detail().contains("application/json"),
+            "{error:?}"
         );
         assert!(expect_type(&HeaderMap::new(), &["application/json"]).is_ok());
     }
@@ -230,7 +230,7 @@ mod tests {
     fn a_compressed_body_is_not_read() {
         let of = |encoding: &str| {
             let headers = HeaderMap::from_iter([(header::CONTENT_ENCODING, encoding.parse().unwrap())]);
-            expect_type(&headers, &["application/json"]).map_err(|problem| problem.status)
+            expect_type(&headers, &["application/json"]).map_err(|error| error.status().as_u16())
         };
         assert_eq!(of("identity"), Ok(()));
         for encoding in ["gzip", "br", "identity, gzip", ""] {
@@ -238,7 +238,7 @@ mod tests {
         }
         let in_parts = |coding: &str| {
             let headers = HeaderMap::from_iter([(header::TRANSFER_ENCODING, coding.parse().unwrap())]);
-            expect_type(&headers, &["application/json"]).map_err(|problem| problem.status)
+            expect_type(&headers, &["application/json"]).map_err(|error| error.status().as_u16())
         };
         assert_eq!(in_parts("Chunked"), Ok(()));
         assert_eq!(in_parts("gzip, chunked"), Err(415));
@@ -255,6 +255,6 @@ mod tests {
     async fn a_body_is_read_up_to_its_bound() {
         let whole = body(axum::body::Body::from("four"), 4).await.unwrap();
         assert_eq!(whole, "four");
-        assert_eq!(body(axum::body::Body::from("four!"), 4).await.unwrap_err().status, 413);
+        assert_eq!(body(axum::body::Body::from("four!"), 4).await.unwrap_err().status(), 413);
     }
 }

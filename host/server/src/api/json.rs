@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use axum::extract::{FromRequest, Request};
+use inquisitor_app::App;
 use serde::de::DeserializeOwned;
 
 use super::extract::{body, expect_type};
-use crate::app::App;
-use crate::problem::{Problem, Result};
+use crate::problem::{HttpError, Result};
 
 /// A body in JSON. Types deny unknown fields, so that a misspelt one is a 400 that names it and its place.
 pub(crate) struct Json<T>(pub(crate) T);
 
 impl<T: DeserializeOwned> FromRequest<Arc<App>> for Json<T> {
-    type Rejection = Problem;
+    type Rejection = HttpError;
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self> {
         expect_type(request.headers(), &["application/json"])?;
@@ -24,20 +24,20 @@ impl<T: DeserializeOwned> FromRequest<Arc<App>> for Json<T> {
 
 fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     if bytes.is_empty() {
-        return Err(Problem::bad_request("the body is empty; this endpoint takes a JSON object"));
+        return Err(HttpError::bad_request("the body is empty; this endpoint takes a JSON object"));
     }
     let mut parser = serde_json::Deserializer::from_slice(bytes);
     let value = serde_path_to_error::deserialize(&mut parser).map_err(|error| {
         let path = error.path().to_string();
         let message = error.into_inner().to_string();
         match path.as_str() {
-            "." | "?" => Problem::bad_request(format!("the body: {message}")),
-            path => Problem::bad_request(format!("the body, at `{path}`: {message}")),
+            "." | "?" => HttpError::bad_request(format!("the body: {message}")),
+            path => HttpError::bad_request(format!("the body, at `{path}`: {message}")),
         }
     })?;
     match parser.end() {
         Ok(()) => Ok(value),
-        Err(error) => Err(Problem::bad_request(format!("the body goes on after its JSON: {error}"))),
+        Err(error) => Err(HttpError::bad_request(format!("the body goes on after its JSON: {error}"))),
     }
 }
 
@@ -61,7 +61,7 @@ mod tests {
     }
 
     fn detail(text: &str) -> String {
-        parse::<Outer>(text.as_bytes()).unwrap_err().detail
+        parse::<Outer>(text.as_bytes()).unwrap_err().to_string()
     }
 
     #[test]

@@ -4,6 +4,12 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
+use inquisitor_api_types::keys::{CreatedKey, Key, ListQuery, NewKey};
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::App;
+use inquisitor_app::admission::keys as admission;
+use inquisitor_app::queries::keys;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -11,14 +17,7 @@ use super::auth::Caller;
 use super::extract::{NoQuery, Path, Query};
 use super::json::Json;
 use super::problems::OfSomething;
-use crate::admission::keys as admission;
-use crate::app::App;
-use crate::problem::{Problem, Result};
-use crate::queries::keys::{self, ListQuery};
-use crate::queries::page::Page;
-
-pub use crate::admission::keys::{CreatedKey, NewKey};
-pub use crate::queries::keys::Key;
+use crate::problem::Result;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(show, revoke))
@@ -35,7 +34,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Key>>> {
-    keys::list(&app, &principal, query).await.map(axum::Json)
+    Ok(axum::Json(keys::list(&app, &principal, query).await?))
 }
 
 /// Create a key.
@@ -65,7 +64,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewK
     responses((status = 200, description = "The key, without its secret.", body = Key), OfSomething)
 )]
 async fn show(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<axum::Json<Key>> {
-    keys::show(&app, &principal, &id).await.map(axum::Json)
+    Ok(axum::Json(keys::show(&app, &principal, &id).await?))
 }
 
 /// Revoke a key.

@@ -8,6 +8,15 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use futures::stream;
 use http::{HeaderMap, header};
+use inquisitor_api_types::inquiries::LedgerCheckpoint;
+use inquisitor_api_types::ledger::{ConsistencyProof, EntriesQuery, InclusionProof, LedgerItem};
+use inquisitor_api_types::page::Page;
+use inquisitor_app::App;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::Principal;
+use inquisitor_app::obstacle::Obstacles;
+use inquisitor_app::queries::entry::ROUNDS;
+use inquisitor_app::queries::ledger;
 use inquisitor_ledger::{Checkpoint, export_checkpoint_line};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -18,16 +27,7 @@ use super::auth::Caller;
 use super::extract::{NoQuery, Query, prefers};
 use super::large;
 use super::problems::{OfSomething, Usual};
-use crate::app::App;
-use crate::gate::Principal;
-use crate::problem::{BodyProblem, Problem, Result};
-use crate::queries::entry::ROUNDS;
-use crate::queries::inquiries::LedgerCheckpoint;
-use crate::queries::ledger::{self, EntriesQuery};
-use crate::queries::page::Page;
-use crate::violation::Obstacles;
-
-pub use crate::queries::ledger::{ConsistencyProof, InclusionProof, LedgerItem};
+use crate::problem::{HttpError, Result};
 
 /// Entries that an export reads at once.
 const SLICE: usize = 500;
@@ -90,7 +90,7 @@ async fn entries(
     Caller(app, principal): Caller,
     Query(query): Query<EntriesQuery>,
 ) -> Result<Json<Page<LedgerItem>>> {
-    ledger::entries(&app, &principal, query).await.map(Json)
+    Ok(Json(ledger::entries(&app, &principal, query).await?))
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -121,7 +121,7 @@ async fn inclusion(Caller(app, principal): Caller, Query(query): Query<Inclusion
     if rounds.len() as u64 != count {
         return Ok(Json(proof).into_response());
     }
-    let mut document = serde_json::to_vec(&proof).map_err(|error| Problem::internal(&error))?;
+    let mut document = serde_json::to_vec(&proof).map_err(|error| HttpError::internal(&error))?;
     // The rounds are JSON already, so they are put into the document without parsing them.
     document.pop();
     document.extend_from_slice(b",\"rounds\":[");
@@ -168,7 +168,7 @@ async fn consistency(
     Caller(app, principal): Caller,
     Query(query): Query<ConsistencyQuery>,
 ) -> Result<Json<ConsistencyProof>> {
-    ledger::consistency(&app, &principal, query.from, query.to).await.map(Json)
+    Ok(Json(ledger::consistency(&app, &principal, query.from, query.to).await?))
 }
 
 /// The whole ledger.
@@ -184,14 +184,14 @@ async fn export(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
     if principal.sees().is_some() {
         let why =
             "the whole ledger takes a key above tenants; `GET /v1/ledger/entries` has what this key may see";
-        return Err(Problem::forbidden(why, Obstacles::of_key("ledger.read", why, "auditor", None)));
+        return Err(AppError::forbidden(why, Obstacles::of_key("ledger.read", why, "auditor", None)).into());
     }
     let checkpoint = ledger::checkpoint(&app, &principal, None).await?;
     let export = Export { app, principal, checkpoint, next: 0, is_over: false };
     let lines = stream::try_unfold(export, |mut export| async move {
         // The headers are already sent, so an error can only cut the answer off.
-        let lines = export.lines().await.map_err(BodyProblem)?;
-        Ok::<_, BodyProblem>(lines.map(|lines| (lines, export)))
+        let lines = export.lines().await?;
+        Ok::<_, HttpError>(lines.map(|lines| (lines, export)))
     });
     let headers = [
         (header::CONTENT_TYPE, "application/jsonl"),
@@ -220,7 +220,7 @@ impl Export {
         if left == 0 {
             self.is_over = true;
             let mut line =
-                export_checkpoint_line(&self.checkpoint).map_err(|error| Problem::internal(&error))?;
+                export_checkpoint_line(&self.checkpoint).map_err(|error| HttpError::internal(&error))?;
             line.push(b'\n');
             return Ok(Some(line.into()));
         }
@@ -228,7 +228,7 @@ impl Export {
         let entries = self.app.conductor.ledger_entries(self.next, wanted).await?;
         if entries.is_empty() {
             let missing = std::io::Error::other(format!("ledger entry {} is missing", self.next));
-            return Err(Problem::internal(&missing));
+            return Err(HttpError::internal(&missing));
         }
         let mut lines = Vec::new();
         for (index, bytes) in entries {

@@ -3,18 +3,16 @@
 use std::sync::Arc;
 
 use axum::Json;
+use inquisitor_api_types::manifests::{DeclaredManifest, DeclaredManifests, ListQuery};
+use inquisitor_app::App;
+use inquisitor_app::queries::manifests;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::auth::Caller;
 use super::extract::{NoQuery, Path, Query};
 use super::problems::{OfSomething, Usual};
-use crate::app::App;
 use crate::problem::Result;
-use crate::queries::manifests::{self, ListQuery};
-
-pub use crate::app::declared::DeclaredManifest;
-pub use crate::queries::manifests::DeclaredManifests;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list)).routes(routes!(show))
@@ -38,7 +36,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<Json<DeclaredManifests>> {
-    manifests::list(&app, &principal, query).await.map(Json)
+    Ok(Json(manifests::list(&app, &principal, query).await?))
 }
 
 /// Show a declared manifest.
@@ -57,5 +55,5 @@ async fn show(
     Path(file): Path<String>,
     _: NoQuery,
 ) -> Result<Json<DeclaredManifest>> {
-    manifests::show(&app, &principal, &file).await.map(Json)
+    Ok(Json(manifests::show(&app, &principal, &file).await?))
 }

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::header;
+use inquisitor_app::App;
+use inquisitor_app::queries::measurements;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -12,9 +14,7 @@ use utoipa_axum::routes;
 use super::auth::Caller;
 use super::extract::Query;
 use super::problems::OfSomething;
-use crate::app::App;
 use crate::problem::Result;
-use crate::queries::measurements;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(show))

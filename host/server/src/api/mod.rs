@@ -4,39 +4,36 @@
 //! Each file has a function `routes`, and `guarded` merges them. `openapi.json` is made from the same declarations, so every
 //! route is described.
 
-pub mod alarms;
-pub mod artifacts;
-pub(crate) mod auth;
+mod alarms;
+mod artifacts;
+pub mod auth;
 mod backup;
 mod binary;
 mod bundles;
 mod consistency;
 mod download;
-pub mod events;
-pub(crate) mod extract;
-pub mod inquiries;
+mod events;
+pub mod extract;
+mod inquiries;
 mod json;
-pub mod keys;
+mod keys;
 mod large;
-pub mod ledger;
-pub mod manifests;
+mod ledger;
+mod manifests;
 mod measurements;
-pub mod ops;
-pub mod pauses;
-pub mod periods;
-pub mod plugins;
+pub(crate) mod ops;
+mod pauses;
+mod periods;
+mod plugins;
 mod problems;
-pub mod raft;
-pub mod readings;
-pub(crate) mod receive;
-pub mod receivers;
-pub mod roles;
-pub mod rows;
-pub mod signed;
-pub mod tenants;
-#[cfg(test)]
-mod tests;
-pub mod uploads;
+mod raft;
+mod readings;
+pub mod receive;
+mod receivers;
+mod roles;
+mod rows;
+mod signed;
+mod tenants;
 
 use std::io::Write as _;
 use std::sync::{Arc, LazyLock};
@@ -47,6 +44,9 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use flate2::write::GzEncoder;
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::App;
 use sha2::{Digest as _, Sha256};
 use tower::ServiceBuilder;
 use tower_http::CompressionLevel;
@@ -60,14 +60,14 @@ use utoipa::{Modify, OpenApi as _};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::app::App;
-use crate::gate::PUSH_ROUTES;
-use crate::listen::accepts_gzip;
-use crate::{cors, listen, metrics, problem};
+use crate::cors;
+use crate::credentials::PUSH_ROUTES;
+use crate::listen::{self, accepts_gzip};
 use extract::has_already;
 
-pub use crate::queries::page;
-pub use crate::queries::tenants::policy;
+#[cfg(test)]
+mod tests;
+mod uploads;
 
 /// Routes that take a key: all under `/v1` except `openapi.json`, and the one for clients of InfluxDB.
 fn guarded() -> OpenApiRouter<Arc<App>> {
@@ -122,7 +122,7 @@ pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest).compress_when(is_text))
         .layer(from_fn(listen::outermost))
         .layer(from_fn(listen::linger))
-        .layer(from_fn_with_state(app.metrics.http.clone(), metrics::http))
+        .layer(from_fn_with_state(app.metrics.http.clone(), listen::count))
         .layer(from_fn_with_state(app.metrics.clone(), listen::panics))
         .layer(from_fn_with_state(app.clone(), listen::weighed));
     router.merge(pages).layer(around_all).with_state(app)
@@ -243,7 +243,7 @@ fn operation_id(method: &str, path: &str) -> String {
         license(name = "Apache-2.0", identifier = "Apache-2.0"),
     ),
     servers((url = "/", description = "This host")),
-    components(schemas(problem::Problem, events::DurableEvent, events::LogEvent, events::ProgressEvent, events::EndEvent)),
+    components(schemas(Problem, DurableEvent, LogEvent, ProgressEvent, EndEvent)),
     security(("bearer" = []), ("key" = [])),
     tags(
         (name = "plugins", description = "Components that measure."),

@@ -5,20 +5,18 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_api_types::status::{Health, HostStatus, Ready};
+use inquisitor_app::App;
+use inquisitor_app::duties::metrics::scrape;
+use inquisitor_app::queries::status;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::auth::Caller;
 use super::extract::NoQuery;
 use super::problems::Usual;
-use crate::app::App;
-use crate::duties::metrics::scrape;
-use crate::problem::{Problem, Result};
-use crate::queries::status;
-
-pub use crate::queries::status::{HostStatus, InquiryCounts, PluginCounts, Ready, StoreBytes, WorkerStatus};
+use crate::problem::Result;
 
 /// Routes that take no key.
 pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
@@ -27,14 +25,6 @@ pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(host_status))
-}
-
-/// The answer of a host that lives.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Health {
-    /// Always `ok`.
-    #[schema(example = "ok")]
-    pub status: String,
 }
 
 /// Say that the host lives.

@@ -3,6 +3,10 @@
 use std::sync::Arc;
 
 use http::StatusCode;
+use inquisitor_api_types::pauses::{NewPause, Pause, Pauses};
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::queries::pauses;
+use inquisitor_app::{App, admission};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -10,13 +14,7 @@ use super::auth::{Caller, Named};
 use super::extract::{NoQuery, Path};
 use super::json::Json;
 use super::problems::OfSomething;
-use crate::admission;
-use crate::app::App;
-use crate::problem::{Problem, Result};
-use crate::queries::pauses;
-
-pub use crate::admission::alarms::NewPause;
-pub use crate::queries::pauses::{Pause, Pauses};
+use crate::problem::Result;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list, plan)).routes(routes!(end))
@@ -29,7 +27,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     responses((status = 200, description = "The pauses.", body = Pauses), OfSomething)
 )]
 async fn list(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<axum::Json<Pauses>> {
-    pauses::list(&app, &principal, &id).await.map(axum::Json)
+    Ok(axum::Json(pauses::list(&app, &principal, &id).await?))
 }
 
 /// Plan a pause.
@@ -75,5 +73,6 @@ async fn end(
     Path((_id, pause)): Path<(String, u64)>,
     _: NoQuery,
 ) -> Result<StatusCode> {
-    admission::alarms::end_pause(&app, &principal, &id, pause).await.map(|()| StatusCode::NO_CONTENT)
+    admission::alarms::end_pause(&app, &principal, &id, pause).await?;
+    Ok(StatusCode::NO_CONTENT)
 }

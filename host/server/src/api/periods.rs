@@ -4,6 +4,10 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::response::Response;
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::periods::{ListQuery, Period, PeriodDetails};
+use inquisitor_app::App;
+use inquisitor_app::queries::periods;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -12,13 +16,7 @@ use super::binary::Binary;
 use super::download;
 use super::extract::{NoQuery, Path, Query};
 use super::problems::OfSomething;
-use crate::app::App;
 use crate::problem::Result;
-use crate::queries::page::Page;
-use crate::queries::periods::{self, ListQuery};
-
-pub use crate::queries::periods::{Period, PeriodDetails};
-pub use crate::queries::range::range_name;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
@@ -41,7 +39,7 @@ async fn list(
     Named(id): Named,
     Query(query): Query<ListQuery>,
 ) -> Result<Json<Page<Period>>> {
-    periods::list(&app, &principal, &id, query).await.map(Json)
+    Ok(Json(periods::list(&app, &principal, &id, query).await?))
 }
 
 /// A period with its finding.
@@ -59,7 +57,7 @@ async fn details(
     Path((_id, period)): Path<(String, String)>,
     _: NoQuery,
 ) -> Result<Json<PeriodDetails>> {
-    periods::details(&app, &principal, &id, &period).await.map(Json)
+    Ok(Json(periods::details(&app, &principal, &id, &period).await?))
 }
 
 /// A report of a period.

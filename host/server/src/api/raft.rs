@@ -4,8 +4,11 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use http::StatusCode;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_api_types::raft::{Raft, Transfer};
+use inquisitor_app::App;
+use inquisitor_app::gate::Action;
+use inquisitor_app::queries::status;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -13,12 +16,7 @@ use super::auth::Caller;
 use super::extract::{NoQuery, Path};
 use super::json::Json;
 use super::problems::{OfSomething, Usual};
-use crate::app::App;
-use crate::gate::Action;
-use crate::problem::{Problem, Result};
-use crate::queries::status;
-
-pub use inquisitor_conductor::{MemberStatus as Member, RaftStatus as Raft};
+use crate::problem::{HttpError, Result};
 
 /// Routes that take no key.
 pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
@@ -38,17 +36,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     )
 )]
 async fn raft_status(State(app): State<Arc<App>>) -> Result<axum::Json<Raft>> {
-    status::raft(&app).await.map(axum::Json)
-}
-
-/// Who is to lead.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct Transfer {
-    /// Name of the member. If left out, the member that gets this request hands over, if it leads, to the one with the
-    /// longest log.
-    #[schema(max_length = 253)]
-    pub to: Option<String>,
+    Ok(axum::Json(status::raft(&app).await?))
 }
 
 /// Hand leadership over.
@@ -77,14 +65,14 @@ async fn transfer(
     if transfer.to.is_some() || (leads && has_others) {
         app.gate.record(permit).await?;
         let handed = app.conductor.transfer_leader(transfer.to.as_deref()).await;
-        handed.map_err(|error| Problem::conflict(error.to_string()))?;
+        handed.map_err(|error| HttpError::conflict(error.to_string()))?;
     }
-    let Some(wanted) = transfer.to else { return status::raft(&app).await.map(axum::Json) };
+    let Some(wanted) = transfer.to else { return Ok(axum::Json(status::raft(&app).await?)) };
     // This member may not have heard of the election yet, and another election may have followed it.
     app.conductor.linearize().await?;
     let raft = status::raft(&app).await?;
     match raft.members.iter().find(|member| member.leader && member.name != wanted) {
-        Some(other) => Err(Problem::conflict(format!("{} won a later election; try again", other.name))),
+        Some(other) => Err(HttpError::conflict(format!("{} won a later election; try again", other.name))),
         None => Ok(axum::Json(raft)),
     }
 }
@@ -121,9 +109,9 @@ async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQ
     let permit = app.gate.permit(&principal, Action::HostManage, &name, None).await?;
     if !app.conductor.members().iter().any(|member| member.name == name) {
         let name: String = name.chars().take(64).collect();
-        return Err(Problem::not_found(format!("there is no member `{name}`")));
+        return Err(HttpError::not_found(format!("there is no member `{name}`")));
     }
     app.gate.record(permit).await?;
-    app.conductor.remove_member(&name).await.map_err(|error| Problem::conflict(error.to_string()))?;
+    app.conductor.remove_member(&name).await.map_err(|error| HttpError::conflict(error.to_string()))?;
     Ok(StatusCode::NO_CONTENT)
 }

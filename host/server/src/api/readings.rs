@@ -5,6 +5,10 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::HeaderMap;
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::readings::{Format, ReadingItem, ReadingsQuery};
+use inquisitor_app::App;
+use inquisitor_app::queries::readings;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -12,12 +16,7 @@ use super::auth::{Caller, Named};
 use super::download;
 use super::extract::{Query, prefers};
 use super::problems::OfSomething;
-use crate::app::App;
 use crate::problem::Result;
-use crate::queries::page::Page;
-use crate::queries::readings::{self, Format, ReadingsQuery};
-
-pub use crate::queries::readings::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list))

@@ -6,16 +6,17 @@ use std::path::Path;
 use axum::body::Body;
 use futures::StreamExt as _;
 use http::{HeaderMap, header};
+use inquisitor_app::App;
+use inquisitor_app::admission::plugins::install::Received;
 use inquisitor_resources::blocking::spawn_blocking;
 use sha2::{Digest as _, Sha256};
 use tokio::io::AsyncWriteExt as _;
 
 use super::extract::{expect_type, too_large, unread};
-use crate::admission::plugins::install::Received;
-use crate::app::App;
-use crate::problem::{Problem, Result};
+use crate::problem::{HttpError, Result};
 
-pub(crate) async fn component(app: &App, headers: &HeaderMap, body: Body) -> Result<Received> {
+/// Writes the component in the body of a request to a file.
+pub async fn component(app: &App, headers: &HeaderMap, body: Body) -> Result<Received> {
     expect_type(headers, &["application/wasm", "application/octet-stream"])?;
     receive(&app.plugins.uploads.incoming, app.config.max_plugin_bytes, headers, body).await
 }
@@ -29,14 +30,14 @@ async fn receive(incoming: &Path, limit: u64, headers: &HeaderMap, body: Body) -
     if said.is_some_and(|said| said > limit) {
         return Err(too_large(limit));
     }
-    let failed = |error: io::Error| Problem::internal(&error);
+    let failed = |error: io::Error| HttpError::internal(&error);
     let folder = incoming.to_owned();
     let file = spawn_blocking(move || {
         let file = tempfile::Builder::new().prefix("upload-").suffix(".wasm").tempfile_in(folder)?;
         let handle = file.reopen()?;
         io::Result::Ok((file, handle))
     });
-    let (file, handle) = file.await.map_err(|error| Problem::internal(&error))?.map_err(failed)?;
+    let (file, handle) = file.await.map_err(|error| HttpError::internal(&error))?.map_err(failed)?;
     let mut out = tokio::fs::File::from_std(handle);
     let mut hash = Sha256::new();
     let mut size = 0_u64;
@@ -52,7 +53,7 @@ async fn receive(incoming: &Path, limit: u64, headers: &HeaderMap, body: Body) -
     }
     out.flush().await.map_err(failed)?;
     if size == 0 {
-        return Err(Problem::bad_request("the body is empty; send the bytes of a component"));
+        return Err(HttpError::bad_request("the body is empty; send the bytes of a component"));
     }
     Ok(Received { file, digest: hex::encode(hash.finalize()), size, pulled: None })
 }
@@ -81,15 +82,15 @@ mod tests {
     async fn nothing_stays_of_a_body_that_is_too_large_or_breaks_off() {
         let folder = tempfile::tempdir().unwrap();
         let too_large = receive(folder.path(), 3, &HeaderMap::new(), Body::from("abcd")).await.err().unwrap();
-        assert_eq!(too_large.status, 413);
+        assert_eq!(too_large.status(), 413);
         let headers = HeaderMap::from_iter([(header::CONTENT_LENGTH, 4.into())]);
-        assert_eq!(receive(folder.path(), 3, &headers, Body::empty()).await.err().unwrap().status, 413);
+        assert_eq!(receive(folder.path(), 3, &headers, Body::empty()).await.err().unwrap().status(), 413);
         let broken = stream::iter([Ok("ab"), Err(io::Error::other("reset"))]);
         let broken =
             receive(folder.path(), 3, &HeaderMap::new(), Body::from_stream(broken)).await.err().unwrap();
-        assert_eq!(broken.status, 400);
+        assert_eq!(broken.status(), 400);
         let empty = receive(folder.path(), 3, &HeaderMap::new(), Body::empty()).await.err().unwrap();
-        assert!(empty.detail.contains("empty"), "{empty:?}");
+        assert!(empty.detail().contains("empty"), "{empty:?}");
         assert_eq!(files(folder.path()), 0);
     }
 }

@@ -3,7 +3,13 @@
 use std::sync::Arc;
 
 use http::StatusCode;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_api_types::receivers::{ReceiverSummary, Receivers, TestResults};
+use inquisitor_app::App;
+use inquisitor_app::admission::receivers as admission;
+use inquisitor_app::queries::receivers;
 use inquisitor_manifest::spec::Receiver;
+use inquisitor_notices::NamedReceiver;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -13,14 +19,7 @@ use super::auth::{Caller, Named};
 use super::extract::{NoQuery, Path, Query};
 use super::json::Json;
 use super::problems::OfSomething;
-use crate::admission::receivers as admission;
-use crate::app::App;
-use crate::problem::{Problem, Result};
-use crate::queries::receivers;
-use crate::saved::NamedReceiver;
-
-pub use crate::admission::receivers::{TestResult, TestResults};
-pub use crate::queries::receivers::{FailingReceiver, ReceiverSummary, Receivers};
+use crate::problem::Result;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
@@ -49,7 +48,7 @@ async fn list(
     Query(query): Query<TenantQuery>,
 ) -> Result<axum::Json<Receivers>> {
     let tenant = app.gate.tenant_of(&principal, query.tenant.as_deref())?;
-    receivers::list(&app, &principal, &tenant).await.map(axum::Json)
+    Ok(axum::Json(receivers::list(&app, &principal, &tenant).await?))
 }
 
 /// Add or replace a receiver.
@@ -73,9 +72,8 @@ async fn save(
     Json(receiver): Json<Receiver>,
 ) -> Result<axum::Json<ReceiverSummary>> {
     let tenant = app.gate.tenant_of(&principal, query.tenant.as_deref())?;
-    admission::save(&app, &principal, (&tenant, &name), NamedReceiver { receiver, origin: None }, false)
-        .await
-        .map(axum::Json)
+    let named = NamedReceiver { receiver, origin: None };
+    Ok(axum::Json(admission::save(&app, &principal, (&tenant, &name), named, false).await?))
 }
 
 /// Remove a receiver.
@@ -94,7 +92,8 @@ async fn remove(
     Query(query): Query<TenantQuery>,
 ) -> Result<StatusCode> {
     let tenant = app.gate.tenant_of(&principal, query.tenant.as_deref())?;
-    admission::remove(&app, &principal, &tenant, &name).await.map(|()| StatusCode::NO_CONTENT)
+    admission::remove(&app, &principal, &tenant, &name).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Send a test to a receiver.
@@ -109,7 +108,7 @@ async fn test_named(
     Query(query): Query<TenantQuery>,
 ) -> Result<axum::Json<TestResults>> {
     let tenant = app.gate.tenant_of(&principal, query.tenant.as_deref())?;
-    admission::test_named(&app, &principal, &tenant, &name).await.map(axum::Json)
+    Ok(axum::Json(admission::test_named(&app, &principal, &tenant, &name).await?))
 }
 
 /// Send a test to each receiver of an inquiry's alarms.
@@ -127,5 +126,5 @@ async fn test_inquiry(
     Named(id): Named,
     _: NoQuery,
 ) -> Result<axum::Json<TestResults>> {
-    admission::test_inquiry(&app, &principal, &id).await.map(axum::Json)
+    Ok(axum::Json(admission::test_inquiry(&app, &principal, &id).await?))
 }

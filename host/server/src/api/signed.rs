@@ -3,6 +3,9 @@
 use std::sync::Arc;
 
 use axum::Json;
+use inquisitor_api_types::ledger::LedgerKeys;
+use inquisitor_app::App;
+use inquisitor_app::queries::ledger;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -10,11 +13,7 @@ use super::auth::Caller;
 use super::extract::{NoQuery, Query};
 use super::ledger::{CheckpointQuery, InclusionQuery};
 use super::problems::{OfSomething, Usual};
-use crate::app::App;
 use crate::problem::Result;
-use crate::queries::ledger;
-
-pub use crate::queries::ledger::LedgerKeys;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(keys)).routes(routes!(signed_checkpoint)).routes(routes!(tlog_proof))
@@ -26,7 +25,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     responses((status = 200, description = "The origin and the keys.", body = LedgerKeys), Usual)
 )]
 async fn keys(Caller(app, principal): Caller, _: NoQuery) -> Result<Json<LedgerKeys>> {
-    ledger::keys(&app, &principal).await.map(Json)
+    Ok(Json(ledger::keys(&app, &principal).await?))
 }
 
 /// The checkpoint as a signed note.
@@ -53,5 +52,5 @@ async fn signed_checkpoint(
     responses((status = 200, description = "The proof.", body = String, content_type = "text/plain"), OfSomething)
 )]
 async fn tlog_proof(Caller(app, principal): Caller, Query(query): Query<InclusionQuery>) -> Result<String> {
-    ledger::tlog_proof(&app, &principal, query.index, query.size).await.map(|proof| proof.to_string())
+    Ok(ledger::tlog_proof(&app, &principal, query.index, query.size).await?.to_string())
 }

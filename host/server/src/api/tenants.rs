@@ -4,11 +4,17 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::policy::Policy;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_api_types::tenants::{ListQuery, NewTenant, Tenant, TenantChange};
+use inquisitor_app::App;
+use inquisitor_app::clock::now;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::{Action, no_tenant};
+use inquisitor_app::queries::tenants;
 use inquisitor_journal::{Applied, Command};
-use inquisitor_policy as stored;
-use inquisitor_policy::MAX_RECORD_BYTES;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use inquisitor_policy::{self as stored, MAX_RECORD_BYTES};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -16,15 +22,7 @@ use super::auth::Caller;
 use super::extract::{NoQuery, Path, Query};
 use super::json::Json;
 use super::problems::{OfSomething, Usual};
-use crate::app::App;
-use crate::clock::now;
-use crate::gate::{Action, no_tenant};
-use crate::problem::{Problem, Result};
-use crate::queries::page::Page;
-use crate::queries::tenants::policy::Policy;
-use crate::queries::tenants::{self, ListQuery};
-
-pub use crate::queries::tenants::{Stored, Tenant};
+use crate::problem::{HttpError, Result};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(show, replace, remove))
@@ -32,35 +30,6 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 const MAX_NAME: usize = 63;
 const MAX_DESCRIPTION: usize = 1000;
-
-/// A tenant to be created.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewTenant {
-    /// Name: lower-case letters, digits and hyphens, with a letter or digit at both ends.
-    #[schema(example = "acme", max_length = 63, pattern = "^[a-z0-9]([a-z0-9-]*[a-z0-9])?$")]
-    pub name: String,
-    /// What it is for.
-    #[serde(default)]
-    #[schema(max_length = 1000)]
-    pub description: String,
-    /// What it may do. If left out, the default policy.
-    #[serde(default)]
-    pub policy: Policy,
-}
-
-/// What replaces a tenant's description and policy.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TenantChange {
-    /// What it is for.
-    #[serde(default)]
-    #[schema(max_length = 1000)]
-    pub description: String,
-    /// What it may do. If left out, the default policy.
-    #[serde(default)]
-    pub policy: Policy,
-}
 
 /// List tenants.
 ///
@@ -73,7 +42,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Tenant>>> {
-    tenants::list(&app, &principal, query).await.map(axum::Json)
+    Ok(axum::Json(tenants::list(&app, &principal, query).await?))
 }
 
 /// Create a tenant.
@@ -90,13 +59,13 @@ async fn list(
 async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewTenant>) -> Result<Response> {
     let permit = app.gate.permit(&principal, Action::TenantManage, &new.name, None).await?;
     if !is_name(&new.name) {
-        return Err(Problem::bad_request(format!(
+        return Err(HttpError::bad_request(format!(
             "`name` is not a tenant's name: at most {MAX_NAME} lower-case letters, digits and hyphens, with a letter or digit \
              at both ends"
         )));
     }
     let tenant = checked(new.name, new.description, &new.policy, now())?;
-    let answer = Tenant::new(&tenant, &app);
+    let answer = tenants::view(&tenant, &app);
     let at = tenant.created;
     app.gate.commit(permit, Command::CreateTenant { tenant: Box::new(tenant), at }).await?;
     let location = [(header::LOCATION, format!("/v1/tenants/{}", answer.name))];
@@ -114,7 +83,7 @@ async fn show(
     Path(name): Path<String>,
     _: NoQuery,
 ) -> Result<axum::Json<Tenant>> {
-    tenants::show(&app, &principal, &name).await.map(axum::Json)
+    Ok(axum::Json(tenants::show(&app, &principal, &name).await?))
 }
 
 /// Replace a tenant's description and policy.
@@ -139,7 +108,7 @@ async fn replace(
     let created = principal.tenant(&app.conductor.registry(), &name)?.created;
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     let tenant = checked(name, change.description, &change.policy, created)?;
-    let answer = Tenant::new(&tenant, &app);
+    let answer = tenants::view(&tenant, &app);
     app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(tenant), at: now() }).await?;
     Ok(axum::Json(answer))
 }
@@ -160,25 +129,26 @@ async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQ
     principal.tenant(&app.conductor.registry(), &name)?;
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     match app.gate.commit(permit, Command::RemoveTenant { tenant: name.clone(), at: now() }).await? {
-        Applied::AlreadyDone => Err(no_tenant(&name)),
+        Applied::AlreadyDone => Err(no_tenant(&name).into()),
         _ => Ok(StatusCode::NO_CONTENT),
     }
 }
 
 fn checked(name: String, description: String, policy: &Policy, created: i64) -> Result<stored::Tenant> {
     if description.chars().count() > MAX_DESCRIPTION {
-        return Err(Problem::bad_request(format!(
+        return Err(HttpError::bad_request(format!(
             "`description` has more than {MAX_DESCRIPTION} characters"
         )));
     }
-    let policy = policy.check().map_err(|errors| {
-        Problem::bad_request("the policy has mistakes; `errors` has them all").errors(errors)
+    let policy = tenants::policy::to_stored(policy).map_err(|mistakes| AppError::Invalid {
+        detail: "the policy has mistakes; `errors` has them all".to_owned(),
+        mistakes,
     })?;
     let tenant = stored::Tenant { name, description, policy, created };
-    let bytes = serde_json::to_vec(&tenant).map_err(|error| Problem::internal(&error))?.len();
+    let bytes = serde_json::to_vec(&tenant).map_err(|error| HttpError::internal(&error))?.len();
     if bytes > MAX_RECORD_BYTES {
         let detail = format!("the tenant takes {bytes} bytes to keep; {MAX_RECORD_BYTES} are possible");
-        return Err(Problem::bad_request(detail));
+        return Err(HttpError::bad_request(detail));
     }
     Ok(tenant)
 }

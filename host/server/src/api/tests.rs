@@ -1,13 +1,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use inquisitor_api_types::problem::ProblemKind;
+use inquisitor_app::gate::Action;
 use inquisitor_policy::Role;
 use serde_json::Value;
 use strum::VariantArray as _;
 
 use super::*;
-use crate::gate::Action;
-use crate::problem::Kind;
 
 fn description() -> Value {
     serde_json::from_slice(&document().bytes).unwrap()
@@ -177,8 +177,8 @@ fn the_manual_lists_every_kind_of_problem_with_its_status() {
     let page = reference_page("http-api.md");
     let rows: BTreeSet<String> =
         page.lines().filter(|line| line.starts_with("| `")).map(|line| line.replace('`', "")).collect();
-    for kind in Kind::VARIANTS {
-        let row = format!("| {} | {} | ", kind.slug(), kind.parts().0.as_u16());
+    for kind in ProblemKind::VARIANTS {
+        let row = format!("| {} | {} | ", kind.slug(), kind.status());
         assert!(rows.iter().any(|line| line.starts_with(&row)), "no row for {}", kind.slug());
     }
 }

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use axum::Json;
+use inquisitor_api_types::plugins::{Upload, UploadStatus};
+use inquisitor_app::App;
+use inquisitor_app::gate::Action;
+use inquisitor_app::plugins::UploadRecord;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::auth::Caller;
 use super::extract::{NoQuery, Path};
 use super::problems::OfSomething;
-use crate::app::App;
-use crate::gate::Action;
-use crate::problem::{Problem, Result};
-
-pub use crate::plugins::{Upload, UploadStatus};
+use crate::problem::{HttpError, Result};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(upload))
@@ -31,14 +31,27 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 )]
 async fn upload(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<Json<Upload>> {
     let missing = || {
-        Problem::not_found(
+        HttpError::not_found(
             "there is no such upload; its status is forgotten after a restart and after many others",
         )
     };
-    let (tenant, upload) = app.plugins.uploads.get(&id).ok_or_else(missing)?;
-    if !principal.sees_of(tenant.as_deref()) {
+    let upload = app.plugins.uploads.get(&id).ok_or_else(missing)?;
+    if !principal.sees_of(upload.tenant.as_deref()) {
         return Err(missing());
     }
-    app.gate.permit(&principal, Action::PluginRead, &id, tenant.as_deref()).await.map(drop)?;
-    Ok(Json(upload))
+    app.gate.permit(&principal, Action::PluginRead, &id, upload.tenant.as_deref()).await.map(drop)?;
+    Ok(Json(view(upload)))
+}
+
+/// An upload as clients see it.
+pub(super) fn view(upload: UploadRecord) -> Upload {
+    let UploadRecord { id, digest, size, result, .. } = upload;
+    let pending = Upload { id, status: UploadStatus::Pending, digest, size, plugin: None, problem: None };
+    match result {
+        None => pending,
+        Some(Ok(plugin)) => Upload { status: UploadStatus::Done, plugin: Some(plugin), ..pending },
+        Some(Err(error)) => {
+            Upload { status: UploadStatus::Failed, problem: Some(HttpError::App(error).problem()), ..pending }
+        }
+    }
 }

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::Router;
+use inquisitor_app::config::ServerConfig;
 use inquisitor_peer::Tunnel;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
@@ -19,7 +20,6 @@ use super::connection;
 use super::slots::{Slot, Slots};
 use super::tls::Tls;
 use super::turns::ReadInTurns;
-use crate::config::ServerConfig;
 use crate::error::ServerError;
 
 /// How long a write may wait for the client. Otherwise one that takes nothing would hold its connection for ever.

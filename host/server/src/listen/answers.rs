@@ -7,10 +7,11 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, Version, header};
 use hyper::body::Body as _;
+use inquisitor_app::App;
+use inquisitor_app::gate::Principal;
 
 use super::slots::OpenConnection;
-use crate::app::App;
-use crate::gate::{Principal, has_key};
+use crate::credentials::has_key;
 
 /// KiB that an answer takes in addition to its bytes, with its stream.
 const EACH: usize = 16;

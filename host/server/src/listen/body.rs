@@ -8,20 +8,13 @@ use std::time::Duration;
 use axum::body::Body;
 use bytes::Bytes;
 use hyper::body::{Body as HttpBody, Frame, SizeHint};
-use inquisitor_resources::shares::{Share, Shares, share};
+use inquisitor_app::error::AppError;
+use inquisitor_app::state::BODY_WEIGHT;
+use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::Mutex;
 use tokio::time::{Instant, Sleep, sleep_until};
 
-use crate::problem::{BodyProblem, Kind, Problem, Result};
-
-/// A complete body reserves this many times its size, because parsing a manifest takes much more than its text. An
-/// incomplete one reserves only what has arrived, so that a body that never ends keeps nobody else out.
-const WEIGHT: usize = 8;
-
-/// Bytes of the largest body that one tenant can send, if all bodies share this memory.
-pub(crate) fn largest_body(memory: &Shares) -> u64 {
-    (share(memory.whole()) * 1024 / WEIGHT) as u64
-}
+use crate::problem::{HttpError, Result};
 
 /// Memory of the host, in KiB, that the body of one request takes until the request is answered.
 #[derive(Clone)]
@@ -46,7 +39,7 @@ impl BodyMemory {
 
 fn take(memory: &Shares, tenant: Option<&str>, kibibytes: usize) -> Result<Share> {
     let share = memory.take(tenant, kibibytes, "KiB for bodies of requests");
-    share.map_err(|full| Problem::new(Kind::Unavailable, full.to_string()).retry_after(1))
+    share.map_err(|full| HttpError::App(AppError::unavailable(full.to_string(), 1)))
 }
 
 /// Memory for what a body becomes when it is unpacked.
@@ -54,7 +47,7 @@ fn take(memory: &Shares, tenant: Option<&str>, kibibytes: usize) -> Result<Share
 /// # Errors
 /// If there is not enough.
 pub(crate) fn reserve(memory: &Shares, tenant: Option<&str>, bytes: usize) -> Result<Share> {
-    take(memory, tenant, bytes * WEIGHT / 1024)
+    take(memory, tenant, bytes * BODY_WEIGHT / 1024)
 }
 
 /// A body that fails when nothing of it came for `idle`, or when not all of it came within `whole`.
@@ -93,7 +86,7 @@ impl TimedBody {
         self.came += frame.and_then(Frame::data_ref).map_or(0, Bytes::len);
         let mut kibibytes = self.came / 1024 - before / 1024;
         if frame.is_none() || self.body.is_end_stream() {
-            kibibytes += std::mem::take(&mut self.came) * (WEIGHT - 1) / 1024;
+            kibibytes += std::mem::take(&mut self.came) * (BODY_WEIGHT - 1) / 1024;
         }
         weighed.take(kibibytes)
     }
@@ -115,8 +108,8 @@ impl HttpBody for TimedBody {
         if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) {
             self.waiting = None;
             let frame = frame.transpose()?;
-            if let Err(problem) = self.weigh(frame.as_ref()) {
-                return Poll::Ready(Some(Err(axum::Error::new(BodyProblem(problem)))));
+            if let Err(error) = self.weigh(frame.as_ref()) {
+                return Poll::Ready(Some(Err(axum::Error::new(error))));
             }
             return Poll::Ready(frame.map(Ok));
         }
@@ -125,9 +118,9 @@ impl HttpBody for TimedBody {
         if waiting.as_mut().poll(cx).is_pending() {
             return Poll::Pending;
         }
-        let problem =
-            Problem::new(Kind::Timeout, "the body did not come in time; what had come was thrown away");
-        Poll::Ready(Some(Err(axum::Error::new(BodyProblem(problem)))))
+        let error =
+            HttpError::Timeout("the body did not come in time; what had come was thrown away".to_owned());
+        Poll::Ready(Some(Err(axum::Error::new(error))))
     }
 
     fn is_end_stream(&self) -> bool {
@@ -158,28 +151,28 @@ mod tests {
     async fn read(body: Body) -> Result<Bytes> {
         axum::body::to_bytes(body, 1 << 20).await.map_err(|error| {
             let mut causes = std::iter::successors(Some(&error as &dyn Error), |&error| error.source());
-            causes.find_map(|cause| cause.downcast_ref::<BodyProblem>()).unwrap().0.clone()
+            causes.find_map(|cause| cause.downcast_ref::<HttpError>()).unwrap().clone()
         })
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_body_that_stops_is_a_timeout() {
         let stopped = Body::from_stream(stream::pending::<Result<Bytes, std::io::Error>>());
-        let problem = read(TimedBody::wrap(stopped, Duration::from_secs(5), None, None)).await.unwrap_err();
-        assert_eq!(problem.status, 408);
+        let error = read(TimedBody::wrap(stopped, Duration::from_secs(5), None, None)).await.unwrap_err();
+        assert_eq!(error.status(), 408);
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_body_may_be_slow_only_as_a_whole_allows() {
         let (idle, whole) = (Duration::from_secs(5), Duration::from_secs(30));
         assert_eq!(read(TimedBody::wrap(slow(7), idle, Some(whole), None)).await.unwrap().len(), 28);
-        assert_eq!(read(TimedBody::wrap(slow(8), idle, Some(whole), None)).await.unwrap_err().status, 408);
+        assert_eq!(read(TimedBody::wrap(slow(8), idle, Some(whole), None)).await.unwrap_err().status(), 408);
         assert_eq!(read(TimedBody::wrap(slow(100), idle, None, None)).await.unwrap().len(), 400);
     }
 
     #[tokio::test]
     async fn a_body_takes_memory_until_its_request_is_answered() {
-        let memory = Shares::new(8 * WEIGHT);
+        let memory = Shares::new(8 * BODY_WEIGHT);
         let taken = Arc::default();
         let weighed = |tenant: &str| BodyMemory {
             memory: memory.clone(),
@@ -193,7 +186,7 @@ mod tests {
         let read_of =
             |tenant, count| read(TimedBody::wrap(parts(count), second, None, Some(weighed(tenant))));
         assert_eq!(read_of("a", 6).await.unwrap().len(), 6 << 10);
-        assert_eq!(read_of("a", 1).await.unwrap_err().status, 503);
+        assert_eq!(read_of("a", 1).await.unwrap_err().status(), 503);
         assert_eq!(read_of("b", 1).await.unwrap().len(), 1 << 10);
         // An incomplete body takes only as much as has come.
         taken.lock().clear();

@@ -10,13 +10,14 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use futures::FutureExt as _;
 use http::{Extensions, HeaderMap, HeaderName, HeaderValue, Method, Version, header};
+use inquisitor_app::App;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::Principal;
+use inquisitor_app::metrics::Metrics;
 use tracing::Instrument as _;
 
 use super::body::{BodyMemory, TimedBody};
-use crate::app::App;
-use crate::gate::Principal;
-use crate::metrics::Metrics;
-use crate::problem::{self, Kind, Problem, Result};
+use crate::problem::{self, HttpError, Result};
 
 static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 /// Characters of a request id that a client may choose.
@@ -28,11 +29,11 @@ const UPLOADS: [(&Method, &str); 2] = [(&Method::POST, "/v1/plugins"), (&Method:
 
 /// Id of a request: the client's, if it sent a good one, or else a generated one.
 #[derive(Debug, Clone)]
-pub(crate) struct RequestId(Arc<str>);
+pub struct RequestId(Arc<str>);
 
 impl RequestId {
     /// The id of the request with these extensions; empty only outside of [`outermost`].
-    pub(crate) fn of(extensions: &Extensions) -> &str {
+    pub fn of(extensions: &Extensions) -> &str {
         extensions.get::<Self>().map_or("", |id| &id.0)
     }
 
@@ -60,10 +61,10 @@ pub(crate) async fn outermost(mut request: Request, next: Next) -> Response {
     let span = tracing::info_span!("request", request = &*id.0, %method, route);
     let response = match which_host(&request) {
         Ok(()) => next.run(request).instrument(span.clone()).await,
-        Err(problem) => problem.into_response(),
+        Err(error) => error.into_response(),
     };
     let why: Option<String> =
-        response.extensions().get::<Problem>().map(|problem| problem.detail.chars().take(MAX_WHY).collect());
+        response.extensions().get::<HttpError>().map(|error| error.detail().chars().take(MAX_WHY).collect());
     let mut response = problem::with_request(response, &id.0);
     span.in_scope(|| log(&method, &response, why.as_deref(), began));
     if let Ok(value) = HeaderValue::from_str(&id.0) {
@@ -79,9 +80,11 @@ fn which_host(request: &Request) -> Result<()> {
     let said = request.headers().get_all(header::HOST).iter().count();
     let must_say = request.version() == Version::HTTP_11;
     match said {
-        0 if must_say => Err(Problem::bad_request("the header Host is missing; HTTP/1.1 requests have one")),
+        0 if must_say => {
+            Err(HttpError::bad_request("the header Host is missing; HTTP/1.1 requests have one"))
+        }
         0 | 1 => Ok(()),
-        _ => Err(Problem::bad_request("the header Host is there more than once; send one")),
+        _ => Err(HttpError::bad_request("the header Host is there more than once; send one")),
     }
 }
 
@@ -116,20 +119,19 @@ pub(crate) async fn panics(State(metrics): State<Arc<Metrics>>, request: Request
                 .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
                 .unwrap_or("no message");
             tracing::error!(panic = message, "a request met a defect");
-            Problem::new(Kind::Internal, "the host's log has the reason, under the id of this request")
-                .into_response()
+            HttpError::App(AppError::Internal).into_response()
         }
     }
 }
 
 /// Limits how many requests are answered at once, and how long a body may take. Probes are outside of this: they must be
 /// answered above all when the host is busy.
-pub(crate) async fn bounded(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
+pub async fn bounded(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let tenant = request.extensions().get::<Principal>().and_then(|principal| principal.tenant.as_deref());
     let _place = match app.budgets.requests.take(tenant, 1, "requests under way") {
         Ok(place) => place,
         Err(detail) => {
-            return Problem::new(Kind::TooManyRequests, detail.to_string()).retry_after(1).into_response();
+            return HttpError::App(AppError::limit_reached(detail.to_string(), 1)).into_response();
         }
     };
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
@@ -183,7 +185,7 @@ mod tests {
         let response = router.oneshot(request).await.unwrap();
         assert_eq!(response.status(), 500);
         let text = axum::body::to_bytes(response.into_body(), 4096).await.unwrap();
-        let problem: Problem = serde_json::from_slice(&text).unwrap();
+        let problem: inquisitor_api_types::problem::Problem = serde_json::from_slice(&text).unwrap();
         assert_eq!(problem.request.as_deref(), Some("r-1"));
         assert!(!problem.detail.contains("secret"), "{problem:?}");
     }

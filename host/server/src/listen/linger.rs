@@ -17,9 +17,8 @@ use bytes::Bytes;
 use http::{Version, header};
 use http_body_util::BodyExt as _;
 use hyper::body::{Body as HttpBody, Frame, SizeHint};
+use inquisitor_app::gate::Principal;
 use parking_lot::Mutex;
-
-use crate::gate::Principal;
 
 /// Bytes that are thrown away for the holder of a key, and how long that may take.
 const KNOWN: (usize, Duration) = (64 << 20, Duration::from_secs(5));

@@ -5,6 +5,7 @@
 //! - `turns`: which connection is served next.
 //! - `sender`: whose request a worker has passed on.
 //! - `linger`: reading on after a refusal.
+//! - `counting`: the metrics of requests.
 //! - `tls`: certificates, and reloading them.
 //! - `layers`: middleware around every request: its id, the access log, panics; `body`: time and memory for bodies of
 //!   requests; `answers`: memory for answers that clients have not read yet.
@@ -14,6 +15,7 @@ mod activity;
 mod answers;
 mod body;
 mod connection;
+mod counting;
 mod layers;
 mod linger;
 mod sender;
@@ -23,8 +25,10 @@ mod turns;
 
 pub(crate) use accept::{bind, run};
 pub(crate) use answers::{COMPRESSED_FROM, accepts_gzip, gzip_or_plain, weighed};
-pub(crate) use body::{largest_body, reserve};
-pub(crate) use layers::{RequestId, bounded, outermost, panics};
+pub(crate) use body::reserve;
+pub(crate) use counting::count;
+pub use layers::{RequestId, bounded};
+pub(crate) use layers::{outermost, panics};
 pub(crate) use linger::linger;
 pub(crate) use sender::learn_sender;
 pub(crate) use slots::OpenConnection;

@@ -3,8 +3,7 @@
 
 use axum::response::Response;
 use http::{HeaderName, HeaderValue};
-
-use crate::gate::Principal;
+use inquisitor_app::gate::Principal;
 
 /// This header is sent only to workers, which remove it.
 static SENDER: HeaderName = HeaderName::from_static("inquisitor-sender");

@@ -16,13 +16,14 @@ use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderValue, Version, header};
+use inquisitor_app::error::AppError;
 use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::turns::{Queues, Turns};
-use crate::problem::{Kind, Problem};
+use crate::problem::HttpError;
 
 /// Reserved connections for probes, beyond the others.
 const KEPT: usize = 64;
@@ -196,7 +197,7 @@ async fn probes_alone(request: Request, next: Next) -> Response {
     } else {
         let detail =
             "all connections are taken, or all that one address may have; this one answers probes alone";
-        Problem::new(Kind::Unavailable, detail).retry_after(1).into_response()
+        HttpError::App(AppError::unavailable(detail, 1)).into_response()
     };
     if !is_http2 {
         response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
@@ -209,7 +210,7 @@ mod tests {
     use inquisitor_policy::Role;
 
     use super::*;
-    use crate::gate::Principal;
+    use inquisitor_app::gate::Principal;
 
     fn is_usual(slot: &Slot) -> bool {
         slot.bounds.others.is_some()

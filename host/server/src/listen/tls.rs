@@ -4,6 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_app::config::TlsFiles;
+use inquisitor_app::metrics::Metrics;
 use parking_lot::RwLock;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
@@ -14,9 +16,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use crate::config::TlsFiles;
 use crate::error::ServerError;
-use crate::metrics::Metrics;
 
 /// How often the files are read. Their contents are compared, so it does not matter how a file is replaced.
 const LOOK_EVERY: Duration = Duration::from_secs(10);

@@ -16,12 +16,11 @@ use std::task::{Context, Poll, ready};
 
 use futures::FutureExt as _;
 use futures::future::{Fuse, FusedFuture as _};
+use inquisitor_app::gate::Principal;
 use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::tcp::OwnedReadHalf;
-
-use crate::gate::Principal;
 
 /// Connections of tenants that may stand in the scheduler's queue, for each processor. Strangers have one.
 const QUEUED: usize = 8;

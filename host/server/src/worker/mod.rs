@@ -13,6 +13,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use inquisitor_app::config::ServerConfig;
+use inquisitor_app::duties::{CLOSING, addresses};
+use inquisitor_app::metrics::WorkerMetrics;
+use inquisitor_app::start::StartError;
 use inquisitor_executor::{ExecutorConfig, LeaseWorker, LocalExecutor};
 use inquisitor_leases::STATUS_EVERY;
 use inquisitor_leases::worker::{LeaderStore, Members, take_steps};
@@ -25,12 +29,8 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use self::routes::Worker;
-use crate::config::ServerConfig;
-use crate::duties::addresses;
 use crate::error::ServerError;
 use crate::listen::{self, Tls};
-use crate::metrics::WorkerMetrics;
-use crate::serve::CLOSING;
 use crate::systemd::{self, notify};
 use crate::yielding::Yielding;
 
@@ -69,7 +69,7 @@ pub fn serve_worker(
         let store = Arc::<LeaderStore>::default();
         // The catalogue is empty: each plugin is fetched by its digest when a step needs it.
         let executor = Arc::new(LocalExecutor::new(store.clone(), runtime, Arc::default(), executor));
-        let metrics = WorkerMetrics::new().map_err(ServerError::Metrics)?;
+        let metrics = WorkerMetrics::new().map_err(StartError::Metrics)?;
         let worker = Arc::new(Worker {
             proxy: proxy::Proxy::new(Members::new(name, credentials, members)),
             leased: LeaseWorker::new(executor.clone(), metrics.common.clone()),

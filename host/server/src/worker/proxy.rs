@@ -9,12 +9,13 @@ use axum::extract::Request;
 use axum::response::Response;
 use futures::StreamExt as _;
 use http::{HeaderMap, HeaderName, HeaderValue, Uri, Version, header};
+use inquisitor_app::error::AppError;
 use inquisitor_leases::worker::Members;
 use tokio_util::sync::CancellationToken;
 
 use super::tunnels::{SendError, Tunnels};
 use crate::listen::{self, OpenConnection, RequestId};
-use crate::problem::{Kind, Problem, Result};
+use crate::problem::{HttpError, Result};
 
 /// Headers that describe one connection, and are not passed on (RFC 9110, section 7.6.1).
 const HOP_BY_HOP: [&str; 6] =
@@ -108,6 +109,6 @@ fn remove_hop_by_hop(headers: &mut HeaderMap) {
     }
 }
 
-fn unavailable(detail: String) -> Problem {
-    Problem::new(Kind::Unavailable, detail).retry_after(1)
+fn unavailable(detail: String) -> HttpError {
+    HttpError::App(AppError::unavailable(detail, 1))
 }

@@ -8,14 +8,15 @@ use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use http::header;
+use inquisitor_api_types::status::Ready;
+use inquisitor_app::metrics::{WorkerMetrics, gauge};
 use inquisitor_executor::{LeaseWorker, LocalExecutor};
 use tower::ServiceBuilder;
 
 use super::proxy::Proxy;
-use crate::api::ops::{Ready, answer_probe, answer_scrape, health};
+use crate::api::ops::{answer_probe, answer_scrape, health};
 use crate::listen;
-use crate::metrics::{WorkerMetrics, gauge};
-use crate::problem::{Problem, Result};
+use crate::problem::{HttpError, Result};
 
 /// The state of a running worker.
 pub(super) struct Worker {
@@ -73,7 +74,7 @@ async fn metrics(State(worker): State<Arc<Worker>>) -> Result<Response> {
     gauges.open_breakers.set(gauge(worker.executor.open_breakers() as u64));
     gauges.leased.set(gauge(worker.leased.running() as u64));
     worker.metrics.members_ready.set(gauge(worker.ready_members() as u64));
-    Ok(answer_scrape(worker.metrics.text().map_err(|error| Problem::internal(&error))?.into()))
+    Ok(answer_scrape(worker.metrics.text().map_err(|error| HttpError::internal(&error))?.into()))
 }
 
 async fn forward(State(worker): State<Arc<Worker>>, request: Request) -> Result<Response> {

@@ -3,13 +3,13 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::support::{API_KEY, Answer, Setup};
+use super::support::{API_KEY, Setup, TestResponse};
 
 #[tokio::test]
 async fn without_a_good_key_the_answer_is_always_the_same() {
     let host = Setup::new().start().await;
     let revoked = host.key("auditor", None).await;
-    let id = Answer::of(host.with_key(&revoked, Method::GET, "/v1/me")).await.body["key"]
+    let id = TestResponse::of(host.with_key(&revoked, Method::GET, "/v1/me")).await.body["key"]
         .as_str()
         .unwrap()
         .to_owned();
@@ -17,12 +17,12 @@ async fn without_a_good_key_the_answer_is_always_the_same() {
     let malformed = "x".repeat(600);
 
     let mut answers = vec![
-        Answer::of(host.request(Method::GET, "/v1/me")).await,
-        Answer::of(host.request(Method::GET, "/v1/me").header("authorization", "Basic YTpi")).await,
-        Answer::of(host.request(Method::GET, "/v1/me").header("x-inquisitor-key", "\u{e9}")).await,
+        TestResponse::of(host.request(Method::GET, "/v1/me")).await,
+        TestResponse::of(host.request(Method::GET, "/v1/me").header("authorization", "Basic YTpi")).await,
+        TestResponse::of(host.request(Method::GET, "/v1/me").header("x-inquisitor-key", "\u{e9}")).await,
     ];
     for key in ["inq_unknown", revoked.as_str(), malformed.as_str()] {
-        answers.push(Answer::of(host.with_key(key, Method::GET, "/v1/me")).await);
+        answers.push(TestResponse::of(host.with_key(key, Method::GET, "/v1/me")).await);
     }
     for answer in answers {
         assert_eq!((answer.status, answer.kind()), (401, "unauthorized"), "{answer:?}");
@@ -39,30 +39,31 @@ async fn without_a_good_key_the_answer_is_always_the_same() {
 #[tokio::test]
 async fn both_headers_work_and_must_not_contradict() {
     let host = Setup::new().start().await;
-    let other = Answer::of(host.request(Method::GET, "/v1/me").header("X-Inquisitor-Key", API_KEY)).await;
+    let other =
+        TestResponse::of(host.request(Method::GET, "/v1/me").header("X-Inquisitor-Key", API_KEY)).await;
     assert_eq!((other.status, &other.body["key"]), (200, &json!("bootstrap")));
-    let same = Answer::of(host.admin(Method::GET, "/v1/me").header("X-Inquisitor-Key", API_KEY)).await;
+    let same = TestResponse::of(host.admin(Method::GET, "/v1/me").header("X-Inquisitor-Key", API_KEY)).await;
     assert_eq!(same.status, 200);
-    let two = Answer::of(host.admin(Method::GET, "/v1/me").header("X-Inquisitor-Key", "another")).await;
+    let two = TestResponse::of(host.admin(Method::GET, "/v1/me").header("X-Inquisitor-Key", "another")).await;
     assert_eq!(two.status, 400);
     let twice = host
         .request(Method::GET, "/v1/me")
         .header("authorization", "Bearer a")
         .header("authorization", "Bearer b");
-    assert_eq!(Answer::of(twice).await.status, 400);
+    assert_eq!(TestResponse::of(twice).await.status, 400);
 }
 
 #[tokio::test]
 async fn without_an_api_key_this_machine_may_and_other_sites_may_not() {
     let host = Setup::new().configure(|config| config.api_key = None).start().await;
-    let me = Answer::of(host.request(Method::GET, "/v1/me")).await;
+    let me = TestResponse::of(host.request(Method::GET, "/v1/me")).await;
     assert_eq!((me.status, &me.body["key"], &me.body["role"]), (200, &json!("local"), &json!("admin")));
     for (name, value) in [("origin", "https://evil.example"), ("host", "rebound.example")] {
-        let answer = Answer::of(host.request(Method::GET, "/v1/me").header(name, value)).await;
+        let answer = TestResponse::of(host.request(Method::GET, "/v1/me").header(name, value)).await;
         assert_eq!(answer.status, 403, "{name}: {answer:?}");
     }
     // A key that is sent is checked all the same.
-    assert_eq!(Answer::of(host.with_key("inq_no", Method::GET, "/v1/me")).await.status, 401);
+    assert_eq!(TestResponse::of(host.with_key("inq_no", Method::GET, "/v1/me")).await.status, 401);
 }
 
 #[tokio::test]
@@ -81,7 +82,7 @@ async fn a_key_is_shown_once_works_and_stops_working() {
     assert!(secret.starts_with("inq_") && secret.len() == 47, "{secret}");
     assert_eq!(created.header("location"), format!("/v1/keys/{id}"));
 
-    let me = Answer::of(host.with_key(secret, Method::GET, "/v1/me")).await;
+    let me = TestResponse::of(host.with_key(secret, Method::GET, "/v1/me")).await;
     assert_eq!((&me.body["key"], &me.body["tenant"]), (&json!(id), &json!("acme")));
     assert_eq!(me.body["policy"]["substrate_files"], json!([]));
     let shown = host.get(&format!("/v1/keys/{id}")).await;
@@ -89,7 +90,7 @@ async fn a_key_is_shown_once_works_and_stops_working() {
 
     assert_eq!(host.delete(&format!("/v1/keys/{id}")).await.status, 204);
     assert_eq!(host.delete(&format!("/v1/keys/{id}")).await.status, 204);
-    assert_eq!(Answer::of(host.with_key(secret, Method::GET, "/v1/me")).await.status, 401);
+    assert_eq!(TestResponse::of(host.with_key(secret, Method::GET, "/v1/me")).await.status, 401);
     let shown = host.get(&format!("/v1/keys/{id}")).await;
     assert_eq!(shown.body["works"], false);
     assert!(shown.body["revoked"].is_string());
@@ -123,13 +124,13 @@ async fn a_tenants_admin_rules_its_tenant_and_nothing_else() {
     host.tenant("acme", json!({})).await;
     host.tenant("other", json!({})).await;
     let others = host.key("admin", Some("other")).await;
-    let others_id = Answer::of(host.with_key(&others, Method::GET, "/v1/me")).await.body["key"]
+    let others_id = TestResponse::of(host.with_key(&others, Method::GET, "/v1/me")).await.body["key"]
         .as_str()
         .unwrap()
         .to_owned();
     let admin = host.key("admin", Some("acme")).await;
     let as_admin = async |method, path: &str, body: Value| {
-        Answer::of(host.with_key(&admin, method, path).json(&body)).await
+        TestResponse::of(host.with_key(&admin, method, path).json(&body)).await
     };
 
     let made = as_admin(Method::POST, "/v1/keys", json!({"name": "a", "role": "author"})).await;
@@ -165,10 +166,10 @@ async fn a_tenants_admin_rules_its_tenant_and_nothing_else() {
 async fn roles_may_what_the_table_says_and_refusals_are_recorded() {
     let host = Setup::new().start().await;
     let auditor = host.key("auditor", None).await;
-    let roles = Answer::of(host.with_key(&auditor, Method::GET, "/v1/roles")).await;
+    let roles = TestResponse::of(host.with_key(&auditor, Method::GET, "/v1/roles")).await;
     assert_eq!(roles.body["items"].as_array().unwrap().len(), 6);
 
-    let refused = Answer::of(
+    let refused = TestResponse::of(
         host.with_key(&auditor, Method::POST, "/v1/tenants")
             .header("x-request-id", "try-1")
             .json(&json!({"name": "mine"})),
@@ -188,7 +189,7 @@ async fn roles_may_what_the_table_says_and_refusals_are_recorded() {
     // Many more refusals add only a few entries.
     for _ in 0..50 {
         let request = host.with_key(&auditor, Method::POST, "/v1/tenants").json(&json!({"name": "mine"}));
-        assert_eq!(Answer::of(request).await.status, 403);
+        assert_eq!(TestResponse::of(request).await.status, 403);
     }
     let refusals = host.ledger().await.iter().filter(|entry| entry["body"]["allowed"] == false).count();
     assert_eq!(refusals, 10);
@@ -200,10 +201,10 @@ async fn what_was_only_counted_is_recorded_when_the_host_stops() {
     let auditor = host.key("auditor", None).await;
     for _ in 0..15 {
         let request = host.with_key(&auditor, Method::POST, "/v1/tenants").json(&json!({"name": "mine"}));
-        assert_eq!(Answer::of(request).await.status, 403);
+        assert_eq!(TestResponse::of(request).await.status, 403);
     }
     for _ in 0..200 {
-        assert_eq!(Answer::of(host.with_key("inq_guess", Method::GET, "/v1/me")).await.status, 401);
+        assert_eq!(TestResponse::of(host.with_key("inq_guess", Method::GET, "/v1/me")).await.status, 401);
     }
     let before = host.ledger().await.len();
     let folder = host.stop().await;
@@ -222,10 +223,11 @@ async fn what_was_only_counted_is_recorded_when_the_host_stops() {
 async fn without_any_key_the_host_stays_open_to_its_own_machine() {
     let host = Setup::new().configure(|config| config.api_key = None).start().await;
     let created =
-        Answer::of(host.request(Method::POST, "/v1/keys").json(&json!({"name": "a", "role": "admin"}))).await;
+        TestResponse::of(host.request(Method::POST, "/v1/keys").json(&json!({"name": "a", "role": "admin"})))
+            .await;
     let path = format!("/v1/keys/{}", created.body["id"].as_str().unwrap());
-    assert_eq!(Answer::of(host.request(Method::DELETE, &path)).await.status, 204);
-    assert_eq!(Answer::of(host.request(Method::GET, "/v1/keys")).await.status, 200);
+    assert_eq!(TestResponse::of(host.request(Method::DELETE, &path)).await.status, 204);
+    assert_eq!(TestResponse::of(host.request(Method::GET, "/v1/keys")).await.status, 200);
 }
 
 #[tokio::test]
@@ -244,7 +246,8 @@ async fn tenants_are_created_changed_listed_and_removed() {
     assert_eq!(host.post("/v1/tenants", &json!({"name": "acme"})).await.status, 409);
 
     let changed =
-        Answer::of(host.admin(Method::PUT, "/v1/tenants/acme").json(&json!({"description": "second"}))).await;
+        TestResponse::of(host.admin(Method::PUT, "/v1/tenants/acme").json(&json!({"description": "second"})))
+            .await;
     assert_eq!((changed.status, &changed.body["description"]), (200, &json!("second")));
     assert_eq!(changed.body["policy"]["rates"]["steps"], Value::Null);
     assert_eq!(changed.body["created"], created.body["created"]);
@@ -263,7 +266,7 @@ async fn tenants_are_created_changed_listed_and_removed() {
     let key = host.key("submitter", Some("acme")).await;
     assert_eq!(host.delete("/v1/tenants/acme").await.status, 204);
     assert_eq!(host.delete("/v1/tenants/acme").await.status, 404);
-    assert_eq!(Answer::of(host.with_key(&key, Method::GET, "/v1/me")).await.status, 401);
+    assert_eq!(TestResponse::of(host.with_key(&key, Method::GET, "/v1/me")).await.status, 401);
     assert_eq!(host.delete("/v1/tenants/default").await.status, 409);
 }
 
@@ -294,7 +297,7 @@ async fn a_tenants_rate_bounds_it_and_nobody_else() {
     let mut statuses = Vec::new();
     // The slower the requests, the more of them it takes to use up the allowance.
     while statuses.len() < 300 && !statuses.contains(&429) {
-        let answer = Answer::of(host.with_key(&key, Method::GET, "/v1/me")).await;
+        let answer = TestResponse::of(host.with_key(&key, Method::GET, "/v1/me")).await;
         if answer.status == 429 {
             assert!(answer.header("retry-after").parse::<u64>().is_ok_and(|seconds| seconds >= 1));
         }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::declared::{Directory, metric, once, until, until_state};
 use crate::inquiries::{ended, submission};
-use crate::support::{Answer, Host, Setup, plugin};
+use crate::support::{Host, Setup, TestResponse, plugin};
 
 /// A manifest whose script lacks a colon in line 10.
 const BAD_SCRIPT: &str = "version: 1.0.0
@@ -33,8 +33,8 @@ protocol:
         - { name: read, type: measurement, instrument: probe }
 ";
 
-async fn validate(host: &Host, manifest: &str) -> Answer {
-    Answer::of(submission(host.admin(Method::POST, "/v1/inquiries/validate"), manifest)).await
+async fn validate(host: &Host, manifest: &str) -> TestResponse {
+    TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries/validate"), manifest)).await
 }
 
 /// A host that finds only this plugin in its folder of plugins.
@@ -152,7 +152,7 @@ async fn a_repeated_submission_of_a_file_needs_no_quota() {
     let key = digest(format!("a.yaml\0{}\0\0", digest(manifest.as_bytes())).as_bytes());
     let request =
         host.admin(Method::POST, "/v1/inquiries").header("idempotency-key", format!("declared:{key}"));
-    let first = Answer::of(submission(request, &manifest)).await.body["id"].clone();
+    let first = TestResponse::of(submission(request, &manifest)).await.body["id"].clone();
     ended(&host, first.as_str().unwrap()).await;
     directory.write("a.yaml", &manifest);
     assert_eq!(until_state(&host, "a.yaml", "ended").await["inquiry"], first);

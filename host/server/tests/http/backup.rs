@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::inquiries::{echoing, ended, submit};
-use super::support::{Answer, Setup};
+use super::support::{Setup, TestResponse};
 
 #[tokio::test]
 async fn an_administrator_above_tenants_gets_a_whole_backup_and_nobody_else() {
@@ -31,10 +31,10 @@ async fn an_administrator_above_tenants_gets_a_whole_backup_and_nobody_else() {
 
     for (role, tenant) in [("operator", None), ("auditor", None), ("admin", Some("acme"))] {
         let key = host.key(role, tenant).await;
-        let refused = Answer::of(host.with_key(&key, Method::POST, "/v1/backup")).await;
+        let refused = TestResponse::of(host.with_key(&key, Method::POST, "/v1/backup")).await;
         assert_eq!((refused.status, refused.kind()), (403, "forbidden"), "{role}");
     }
-    let odd = Answer::of(host.admin(Method::POST, "/v1/backup?all=true")).await;
+    let odd = TestResponse::of(host.admin(Method::POST, "/v1/backup?all=true")).await;
     assert_eq!(odd.status, 400);
 }
 
@@ -57,7 +57,7 @@ async fn one_backup_is_made_at_a_time() {
     let command = inquisitor_journal::Command::InstallPlugin { plugin: Box::new(plugin), at: 1 };
     inquisitor_journal::Journal::propose(&*host.conductor, command).await.unwrap();
     let first = host.admin(Method::POST, "/v1/backup").send().await.unwrap();
-    let second = Answer::of(host.admin(Method::POST, "/v1/backup")).await;
+    let second = TestResponse::of(host.admin(Method::POST, "/v1/backup")).await;
     assert_eq!((second.status, second.kind()), (429, "too-many-requests"), "{second:?}");
     assert!(!second.header("retry-after").is_empty());
     verify(&first.bytes().await.unwrap()[..], None).unwrap();

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::inquiries::{echoing, endless, submission};
 use super::plugins::component;
-use super::support::{Answer, Host, Setup};
+use super::support::{Host, Setup, TestResponse};
 
 /// Part of the name of everything that the other tenant has.
 const MARK: &str = "confidential";
@@ -30,13 +30,13 @@ impl Theirs {
         let secret = key["secret"].as_str().unwrap();
         let manifest = endless("watched").replace("Echo of watched", MARK);
         let submitted = submission(host.with_key(secret, Method::POST, "/v1/inquiries"), &manifest);
-        let inquiry = Answer::of(submitted).await;
+        let inquiry = TestResponse::of(submitted).await;
         assert_eq!(inquiry.status, 201, "{inquiry:?}");
         let upload = host.with_key(secret, Method::POST, "/v1/plugins").header("prefer", "respond-async");
         let upload = upload.header("content-type", "application/wasm").body(component("thermal-probe"));
-        let upload = Answer::of(upload).await.body;
+        let upload = TestResponse::of(upload).await.body;
         let plugin = upload["digest"].as_str().unwrap().to_owned();
-        let own = |path: String| Answer::of(host.with_key(secret, Method::GET, &path));
+        let own = |path: String| TestResponse::of(host.with_key(secret, Method::GET, &path));
         let id = upload["id"].as_str().unwrap().to_owned();
         while own(format!("/v1/uploads/{id}")).await.body["status"] == "pending" {
             tokio::time::sleep(std::time::Duration::from_millis(50)).await;
@@ -71,7 +71,7 @@ impl Theirs {
 }
 
 /// The answer without the id of its request, and without the name that was asked for.
-fn plain(answer: &Answer, asked: &str) -> (u16, String) {
+fn plain(answer: &TestResponse, asked: &str) -> (u16, String) {
     let mut body = answer.body.clone();
     if let Some(members) = body.as_object_mut() {
         members.remove("request");
@@ -94,7 +94,8 @@ async fn nothing_of_another_tenant_is_there() {
     for (role, key) in &keys {
         for list in ["inquiries", "keys", "plugins", "tenants", "ledger/entries", "manifests"] {
             for query in ["", "?tenant=theirs"] {
-                let answer = Answer::of(host.with_key(key, Method::GET, &format!("/v1/{list}{query}"))).await;
+                let answer =
+                    TestResponse::of(host.with_key(key, Method::GET, &format!("/v1/{list}{query}"))).await;
                 let text = answer.body.to_string();
                 let tells = [MARK, "theirs", &theirs.inquiry, &theirs.key, &theirs.plugin];
                 // An error may name the parameter that the list does not know, so only a 200 counts.
@@ -118,7 +119,7 @@ async fn nothing_of_another_tenant_is_there() {
                         }
                         _ => request,
                     };
-                    Answer::of(request).await
+                    TestResponse::of(request).await
                 };
                 let (one, other) = (ask(&of_them).await, ask(&of_nobody).await);
                 let name = |filled: &str| filled.split('/').nth(3).unwrap().to_owned();
@@ -154,7 +155,7 @@ async fn an_idempotency_key_belongs_to_its_tenant() {
         host.tenant(tenant, json!({})).await;
         let key = host.key("submitter", Some(tenant)).await;
         let request = host.with_key(&key, Method::POST, "/v1/inquiries").header("idempotency-key", "same");
-        let answer = Answer::of(submission(request, &echoing("same", 1, 0))).await;
+        let answer = TestResponse::of(submission(request, &echoing("same", 1, 0))).await;
         assert_eq!((answer.status, &answer.body["tenant"]), (201, &json!(tenant)), "{answer:?}");
         made.push(answer.body["id"].clone());
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::support::{Answer, Host, PATIENCE, Setup};
+use crate::support::{Host, PATIENCE, Setup, TestResponse};
 
 pub(crate) struct Directory(tempfile::TempDir);
 
@@ -66,7 +66,7 @@ fn continuous(id: &str, message: &str) -> String {
     manifest(id, message, "", ", probeInterval: 200ms")
 }
 
-async fn shown(host: &Host, file: &str) -> Answer {
+async fn shown(host: &Host, file: &str) -> TestResponse {
     host.get(&format!("/v1/manifests/{file}")).await
 }
 
@@ -108,7 +108,7 @@ async fn until_no_inquiry_runs(host: &Host) {
 }
 
 pub(crate) async fn metric(host: &Host, line: &str) -> String {
-    let answer = Answer::of(host.request(Method::GET, "/metrics")).await;
+    let answer = TestResponse::of(host.request(Method::GET, "/metrics")).await;
     let text = answer.body.as_str().unwrap();
     let value = text.lines().find_map(|there| there.strip_prefix(line));
     value.unwrap_or_else(|| panic!("{line} is missing:\n{text}")).trim().to_owned()
@@ -256,16 +256,17 @@ async fn tenants_are_looked_up_and_their_policy_applies() {
 
     // A key of the tenant sees its own files and no others.
     let key = host.key("operator", Some("lab")).await;
-    let list = Answer::of(host.with_key(&key, Method::GET, "/v1/manifests")).await;
+    let list = TestResponse::of(host.with_key(&key, Method::GET, "/v1/manifests")).await;
     let files: Vec<&str> =
         list.body["items"].as_array().unwrap().iter().map(|item| item["file"].as_str().unwrap()).collect();
     assert_eq!(files, ["l.yaml"]);
     for file in ["mine.yaml", "nobody.yaml", "none.yaml"] {
-        let answer = Answer::of(host.with_key(&key, Method::GET, &format!("/v1/manifests/{file}"))).await;
+        let answer =
+            TestResponse::of(host.with_key(&key, Method::GET, &format!("/v1/manifests/{file}"))).await;
         assert_eq!(answer.status, 404, "{file}");
     }
     let submitter = host.key("submitter", Some("lab")).await;
-    let answer = Answer::of(host.with_key(&submitter, Method::GET, "/v1/manifests")).await;
+    let answer = TestResponse::of(host.with_key(&submitter, Method::GET, "/v1/manifests")).await;
     assert_eq!(answer.status, 403);
     host.stop().await;
 }
@@ -362,7 +363,7 @@ async fn the_list_has_pages_and_names_what_it_does_not_know() {
         let answer = host.get(&format!("/v1/manifests/{name}")).await;
         assert_eq!(answer.status, 404, "{name}");
     }
-    let denied = Answer::of(host.request(Method::GET, "/v1/manifests")).await;
+    let denied = TestResponse::of(host.request(Method::GET, "/v1/manifests")).await;
     assert_eq!(denied.status, 401);
     host.stop().await;
 }

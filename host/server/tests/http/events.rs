@@ -7,7 +7,7 @@ use reqwest::{Method, Response};
 use serde_json::{Value, json};
 
 use super::inquiries::{echoing, endless, submit};
-use super::support::{API_KEY, Answer, Host, PATIENCE, Setup};
+use super::support::{API_KEY, Host, PATIENCE, Setup, TestResponse};
 
 #[derive(Debug, Clone, PartialEq)]
 struct Event {
@@ -164,7 +164,7 @@ async fn a_stream_goes_on_where_it_was_cut_off() {
         host.admin(Method::GET, &format!("/v1/inquiries/{id}/events?after={after}")).send().await.unwrap();
     let rest: Vec<Event> = rest.text().await.unwrap().split("\n\n").filter_map(parse).collect();
     assert_eq!(durable(&rest), whole[5..]);
-    let wrong = Answer::of(
+    let wrong = TestResponse::of(
         host.admin(Method::GET, &format!("/v1/inquiries/{id}/events")).header("last-event-id", "x"),
     )
     .await;
@@ -280,7 +280,7 @@ async fn one_tenant_leaves_streams_to_the_others() {
         assert_eq!(stream.status(), 200);
         streams.push(stream);
     }
-    let refused = Answer::of(host.with_key(&greedy, Method::GET, &path)).await;
+    let refused = TestResponse::of(host.with_key(&greedy, Method::GET, &path)).await;
     assert_eq!((refused.status, refused.header("retry-after")), (429, "5"), "{refused:?}");
     assert!(refused.detail().starts_with("this tenant has 3 event streams"), "{refused:?}");
     // The other tenant can still follow an inquiry of its own.
@@ -288,7 +288,7 @@ async fn one_tenant_leaves_streams_to_the_others() {
         .with_key(&other, Method::POST, "/v1/inquiries")
         .header("content-type", "application/yaml")
         .body(endless("own"));
-    let own = Answer::of(submitted).await.body["id"].as_str().unwrap().to_owned();
+    let own = TestResponse::of(submitted).await.body["id"].as_str().unwrap().to_owned();
     let path = format!("/v1/inquiries/{own}/events");
     assert_eq!(host.with_key(&other, Method::GET, &path).send().await.unwrap().status(), 200);
 }

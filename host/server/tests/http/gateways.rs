@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::declared::{Directory, until};
 use super::inquiries::{ended, submission, submit};
-use super::support::{API_KEY, Answer, Host, Setup};
+use super::support::{API_KEY, Host, Setup, TestResponse};
 
 /// A well-formed id of no inquiry.
 const NOBODY: &str = "01a20f5b-0818-7263-b10f-6d464597c4a4";
@@ -33,7 +33,7 @@ fn push(host: &Host, address: &str) -> RequestBuilder {
 }
 
 async fn assert_taken(request: RequestBuilder) {
-    let answer = Answer::of(request).await;
+    let answer = TestResponse::of(request).await;
     assert!(matches!(answer.status, 200 | 204), "{answer:?}");
 }
 
@@ -45,7 +45,7 @@ async fn limited(host: &Host, manifest: &str) -> (String, String) {
     (text("secret"), text("id"))
 }
 
-fn challenges(answer: &Answer) -> Vec<&str> {
+fn challenges(answer: &TestResponse) -> Vec<&str> {
     answer.headers.get_all("www-authenticate").iter().map(|value| value.to_str().unwrap()).collect()
 }
 
@@ -58,20 +58,20 @@ async fn basic_credentials_push_rows_and_give_another_site_nothing() {
         assert_taken(push().basic_auth("gateway", Some(API_KEY))).await;
         assert_taken(push().basic_auth(API_KEY, Some(""))).await;
         for stranger in [push(), push().basic_auth(API_KEY, Some("wrong"))] {
-            let answer = Answer::of(stranger).await;
+            let answer = TestResponse::of(stranger).await;
             assert_eq!(answer.status, 401, "{address}");
             assert_eq!(challenges(&answer), ["Bearer", "Basic realm=\"inquisitor\""], "{address}");
         }
         let foreign = push().basic_auth("gateway", Some(API_KEY)).header("origin", "https://other.example");
         for of_browser in [foreign, push().header("origin", &host.url)] {
-            let answer = Answer::of(of_browser).await;
+            let answer = TestResponse::of(of_browser).await;
             assert_eq!((answer.status, challenges(&answer)), (401, vec!["Bearer"]), "{address}");
         }
     }
     for (method, path) in
         [(Method::GET, "/v1/me".into()), (Method::POST, format!("/v1/inquiries/{id}/cancel"))]
     {
-        let answer = Answer::of(host.request(method, &path).basic_auth("gateway", Some(API_KEY))).await;
+        let answer = TestResponse::of(host.request(method, &path).basic_auth("gateway", Some(API_KEY))).await;
         assert_eq!((answer.status, challenges(&answer)), (401, vec!["Bearer"]), "{path}");
     }
 }
@@ -83,13 +83,17 @@ async fn an_empty_token_is_answered_like_no_token() {
         let host = Setup::new().configure(|config| config.api_key = api_key).start().await;
         if is_open {
             let submitted = submission(host.request(Method::POST, "/v1/inquiries"), &manifest("tank"));
-            assert_eq!(Answer::of(submitted).await.status, 201);
+            assert_eq!(TestResponse::of(submitted).await.status, 201);
         }
         for empty in ["Token", "Bearer", "Basic", "Basic Og=="] {
             let write = || push(&host, "/api/v2/write?bucket=tank").header("authorization", empty);
-            assert_eq!(Answer::of(write()).await.status, own, "{empty}");
+            assert_eq!(TestResponse::of(write()).await.status, own, "{empty}");
             for (name, value) in [("origin", "https://other.example"), ("host", "rebound.example")] {
-                assert_eq!(Answer::of(write().header(name, value)).await.status, foreign, "{empty}, {name}");
+                assert_eq!(
+                    TestResponse::of(write().header(name, value)).await.status,
+                    foreign,
+                    "{empty}, {name}"
+                );
             }
         }
     }
@@ -109,7 +113,7 @@ async fn a_limited_key_pushes_to_its_manifest_and_learns_of_no_other() {
     let (stopped, removed) =
         (submit(&host, &manifest("stopped")).await, submit(&host, &manifest("removed")).await);
     for id in [&stopped, &removed] {
-        Answer::of(host.admin(Method::POST, &format!("/v1/inquiries/{id}/cancel"))).await;
+        TestResponse::of(host.admin(Method::POST, &format!("/v1/inquiries/{id}/cancel"))).await;
         ended(&host, id).await;
     }
     assert_eq!(host.delete(&format!("/v1/inquiries/{removed}")).await.status, 204);
@@ -117,7 +121,8 @@ async fn a_limited_key_pushes_to_its_manifest_and_learns_of_no_other() {
         let mut all = Vec::new();
         for address in addresses(manifest, inquiry) {
             let answer =
-                Answer::of(push(&host, &address).bearer_auth(&key).header("x-request-id", "same")).await;
+                TestResponse::of(push(&host, &address).bearer_auth(&key).header("x-request-id", "same"))
+                    .await;
             all.push((answer.status, answer.body.to_string().replace(inquiry, "ID")));
         }
         all
@@ -132,7 +137,7 @@ async fn a_limited_key_pushes_to_its_manifest_and_learns_of_no_other() {
     host.tenant("acme", json!({})).await;
     let theirs = submit(&host, &format!("{}tenant: acme\n", manifest("tank"))).await;
     for address in [format!("/v1/inquiries/{theirs}/rows"), "/api/v2/write?bucket=tank&org=acme".to_owned()] {
-        assert_eq!(Answer::of(push(&host, &address).bearer_auth(&key)).await.status, 404, "{address}");
+        assert_eq!(TestResponse::of(push(&host, &address).bearer_auth(&key)).await.status, 404, "{address}");
     }
 }
 
@@ -153,7 +158,7 @@ async fn a_limited_key_does_not_follow_a_successor_to_another_manifest() {
     until(&host, "tank.yaml", "taken over", |shown| shown["state"] == "running" && shown["inquiry"] != first)
         .await;
     assert_taken(push(&host, &address).bearer_auth(API_KEY)).await;
-    assert_eq!(Answer::of(push(&host, &address).bearer_auth(&key)).await.status, 403);
+    assert_eq!(TestResponse::of(push(&host, &address).bearer_auth(&key)).await.status, 403);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -169,21 +174,13 @@ async fn a_limited_key_can_do_nothing_else() {
         for (method, _) in guarded {
             let method = Method::from_bytes(method.to_uppercase().as_bytes()).unwrap();
             let filled = path.replace("{id}", &own).replace(['{', '}'], "");
-            let answer = Answer::of(host.with_key(&key, method.clone(), &filled)).await;
+            let answer = TestResponse::of(host.with_key(&key, method.clone(), &filled)).await;
             let refusal = (403, "this key may only push rows to the manifest `tank`");
             assert_eq!((answer.status, answer.detail()), refusal, "{method} {path}");
             asked += 1;
         }
     }
     assert!(asked >= 40, "{asked}");
-
-    for page in ["/".to_owned(), format!("/inquiries/{own}"), format!("/inquiries/{NOBODY}")] {
-        assert_eq!(host.with_key(&key, Method::GET, &page).send().await.unwrap().status(), 403, "{page}");
-    }
-    let form =
-        host.request(Method::POST, "/sign-in").header("content-type", "application/x-www-form-urlencoded");
-    let signed_in = form.body(format!("key={key}")).send().await.unwrap();
-    assert_eq!((signed_in.status().as_u16(), signed_in.headers().get("set-cookie")), (403, None));
 }
 
 #[tokio::test]
@@ -196,10 +193,16 @@ async fn the_limit_of_a_key_is_listed_recorded_and_kept() {
     assert_eq!(format(&host).await, 9);
 
     let host = Setup::new().start_in(host.stop().await).await;
-    assert_eq!(Answer::of(host.with_key(&key, Method::GET, "/v1/inquiries")).await.status, 403);
-    assert_eq!(Answer::of(push(&host, "/api/v2/write?bucket=silo").bearer_auth(&key)).await.status, 403);
+    assert_eq!(TestResponse::of(host.with_key(&key, Method::GET, "/v1/inquiries")).await.status, 403);
+    assert_eq!(
+        TestResponse::of(push(&host, "/api/v2/write?bucket=silo").bearer_auth(&key)).await.status,
+        403
+    );
     assert_eq!(host.delete(&format!("/v1/keys/{id}")).await.status, 204);
-    assert_eq!(Answer::of(push(&host, "/api/v2/write?bucket=tank").bearer_auth(&key)).await.status, 401);
+    assert_eq!(
+        TestResponse::of(push(&host, "/api/v2/write?bucket=tank").bearer_auth(&key)).await.status,
+        401
+    );
 
     let fields = |of: &Value, names: &[&str]| Value::from_iter(names.iter().map(|name| of[name].clone()));
     let keys = host.get("/v1/keys").await.body;

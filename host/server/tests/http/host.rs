@@ -7,21 +7,21 @@ use std::time::Duration;
 use reqwest::Method;
 use serde_json::json;
 
-use super::support::{API_KEY, Answer, COMPILE, PATIENCE, Setup, plugin};
+use super::support::{API_KEY, COMPILE, PATIENCE, Setup, TestResponse, plugin};
 
 #[tokio::test]
 async fn probes_ask_for_no_key() {
     let host = Setup::new().start().await;
-    let health = Answer::of(host.request(Method::GET, "/health")).await;
+    let health = TestResponse::of(host.request(Method::GET, "/health")).await;
     assert_eq!((health.status, health.body), (200, json!({"status": "ok"})));
-    let ready = Answer::of(host.request(Method::GET, "/ready")).await;
+    let ready = TestResponse::of(host.request(Method::GET, "/ready")).await;
     assert_eq!((ready.status, ready.body), (200, json!({"status": "ready", "reasons": []})));
-    let raft = Answer::of(host.request(Method::GET, "/raft/status")).await;
+    let raft = TestResponse::of(host.request(Method::GET, "/raft/status")).await;
     assert_eq!(
         (raft.status, &raft.body["role"], &raft.body["name"]),
         (200, &json!("leader"), &json!("test"))
     );
-    let metrics = Answer::of(host.request(Method::GET, "/metrics")).await;
+    let metrics = TestResponse::of(host.request(Method::GET, "/metrics")).await;
     assert_eq!(metrics.status, 200);
     let text = metrics.body.as_str().unwrap().to_owned();
     assert!(text.contains("inquisitor_raft_leader 1"), "{text}");
@@ -49,7 +49,7 @@ async fn a_host_without_the_plugins_that_came_with_it_is_not_ready_until_it_has_
     let host = setup.start_unready(folder.clone()).await;
     let lacks = async {
         loop {
-            let ready = Answer::of(host.request(Method::GET, "/ready")).await;
+            let ready = TestResponse::of(host.request(Method::GET, "/ready")).await;
             let reasons = ready.body["reasons"].to_string();
             assert_eq!(ready.status, 503, "{ready:?}");
             if reasons.contains("could not be loaded") {
@@ -81,11 +81,12 @@ async fn the_status_counts_what_is_there() {
 #[tokio::test]
 async fn the_description_is_served_with_a_tag() {
     let host = Setup::new().start().await;
-    let described = Answer::of(host.request(Method::GET, "/openapi.json")).await;
+    let described = TestResponse::of(host.request(Method::GET, "/openapi.json")).await;
     assert_eq!((described.status, described.header("content-type")), (200, "application/json"));
     assert_eq!(described.body["openapi"], "3.1.0");
     let tag = described.header("etag");
-    let again = Answer::of(host.request(Method::GET, "/v1/openapi.json").header("if-none-match", tag)).await;
+    let again =
+        TestResponse::of(host.request(Method::GET, "/v1/openapi.json").header("if-none-match", tag)).await;
     assert_eq!((again.status, again.header("etag")), (304, tag));
 }
 
@@ -98,7 +99,7 @@ async fn what_was_there_is_there_after_a_restart() {
     let folder = host.stop().await;
 
     let host = Setup::new().start_in(folder).await;
-    let me = Answer::of(host.with_key(&key, Method::GET, "/v1/me")).await;
+    let me = TestResponse::of(host.with_key(&key, Method::GET, "/v1/me")).await;
     assert_eq!((me.status, &me.body["policy"]["secrets"]), (200, &json!(["TOKEN"])));
     let now = host.ledger().await;
     assert_eq!(now[..ledger.len()], ledger[..]);
@@ -155,8 +156,8 @@ async fn an_address_that_is_taken_is_told() {
 #[tokio::test]
 async fn a_host_that_loads_its_plugins_lives_and_says_how_far_it_is() {
     let host = Setup::new().start_loading().await;
-    assert_eq!(Answer::of(host.request(Method::GET, "/health")).await.status, 200);
-    let ready = Answer::of(host.request(Method::GET, "/ready")).await;
+    assert_eq!(TestResponse::of(host.request(Method::GET, "/health")).await.status, 200);
+    let ready = TestResponse::of(host.request(Method::GET, "/ready")).await;
     let reasons = json!(["plugins are loading: 0 of 2"]);
     assert_eq!((ready.status, &ready.body["reasons"]), (503, &reasons));
     assert_eq!(host.get("/v1/status").await.body["ready"]["reasons"], reasons);

@@ -5,7 +5,7 @@ use std::path::Path;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
-use super::support::{Answer, Host, PATIENCE, Setup};
+use super::support::{Host, PATIENCE, Setup, TestResponse};
 
 /// A manifest with one instrument, which answers each step after `delay_ms`.
 pub(crate) fn echoing(id: &str, steps: usize, delay_ms: u64) -> String {
@@ -32,7 +32,7 @@ pub(crate) fn submission(request: RequestBuilder, manifest: &str) -> RequestBuil
 
 /// Submit and give the id.
 pub(crate) async fn submit(host: &Host, manifest: &str) -> String {
-    let answer = Answer::of(submission(host.admin(Method::POST, "/v1/inquiries"), manifest)).await;
+    let answer = TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries"), manifest)).await;
     assert_eq!(answer.status, 201, "{answer:?}");
     answer.body["id"].as_str().unwrap().to_owned()
 }
@@ -72,7 +72,7 @@ async fn one_that_waits_is_queued_and_says_behind_how_many() {
 async fn an_inquiry_from_its_manifest_to_its_finding() {
     let host = Setup::new().start().await;
     let manifest = echoing("whole", 3, 0);
-    let answer = Answer::of(submission(host.admin(Method::POST, "/v1/inquiries"), &manifest)).await;
+    let answer = TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries"), &manifest)).await;
     assert_eq!(
         (answer.status, &answer.body["tenant"], &answer.body["steps"]),
         (201, &json!("default"), &json!(3))
@@ -100,14 +100,14 @@ async fn an_inquiry_from_its_manifest_to_its_finding() {
     let artifacts = host.get(&format!("/v1/inquiries/{id}/artifacts")).await.body;
     assert_eq!(artifacts["items"][0]["name"], "detailed_report.html");
     let path = format!("/v1/inquiries/{id}/artifacts/detailed_report.html");
-    let report = Answer::of(host.admin(Method::GET, &path)).await;
+    let report = TestResponse::of(host.admin(Method::GET, &path)).await;
     assert_eq!((report.status, report.header("content-type")), (200, "text/html; charset=utf-8"));
     assert!(report.header("content-security-policy").starts_with("sandbox; default-src 'none'"));
     assert_eq!(report.header("x-content-type-options"), "nosniff");
     assert_eq!(report.header("content-disposition"), "attachment; filename=\"detailed_report.html\"");
     assert!(report.body.as_str().unwrap().contains("Echo of whole"));
     let again =
-        Answer::of(host.admin(Method::GET, &path).header("if-none-match", report.header("etag"))).await;
+        TestResponse::of(host.admin(Method::GET, &path).header("if-none-match", report.header("etag"))).await;
     assert_eq!((again.status, again.body), (304, Value::Null));
     assert_eq!(host.get(&format!("/v1/inquiries/{id}/artifacts/other.html")).await.status, 404);
     assert_eq!(host.get(&format!("/v1/inquiries/{id}/artifacts/..%2f..%2fdata")).await.status, 404);
@@ -148,7 +148,7 @@ async fn a_manifest_with_mistakes_is_told_all_of_them() {
     let wrong = echoing("wrong", 1, 0)
         .replace("instrument: probe", "instrument: nobody")
         .replace("mode: echo", "mode: 3");
-    let answer = Answer::of(submission(host.admin(Method::POST, "/v1/inquiries"), &wrong)).await;
+    let answer = TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries"), &wrong)).await;
     assert_eq!((answer.status, answer.kind()), (422, "invalid-manifest"), "{answer:?}");
     let errors = answer.body["errors"].as_array().unwrap();
     let codes: Vec<&str> = errors.iter().map(|error| error["code"].as_str().unwrap()).collect();
@@ -157,9 +157,11 @@ async fn a_manifest_with_mistakes_is_told_all_of_them() {
         assert!(error["line"].as_u64().unwrap() > 0 && error["column"].as_u64().unwrap() > 0, "{error}");
         assert_eq!(error["file"], "manifest");
     }
-    let dry = Answer::of(submission(host.admin(Method::POST, "/v1/inquiries?dry_run=true"), &wrong)).await;
+    let dry =
+        TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries?dry_run=true"), &wrong)).await;
     assert_eq!(dry.body["errors"], answer.body["errors"]);
-    let report = Answer::of(submission(host.admin(Method::POST, "/v1/inquiries/validate"), &wrong)).await;
+    let report =
+        TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries/validate"), &wrong)).await;
     assert_eq!(
         (report.status, &report.body["valid"], &report.body["plan"]),
         (200, &json!(false), &Value::Null)
@@ -172,7 +174,8 @@ async fn a_manifest_with_mistakes_is_told_all_of_them() {
 async fn a_good_manifest_is_validated_and_nothing_is_kept() {
     let host = Setup::new().start().await;
     for path in ["/v1/inquiries/validate", "/v1/inquiries?dry_run=true"] {
-        let answer = Answer::of(submission(host.admin(Method::POST, path), &echoing("dry", 2, 0))).await;
+        let answer =
+            TestResponse::of(submission(host.admin(Method::POST, path), &echoing("dry", 2, 0))).await;
         assert_eq!((answer.status, &answer.body["valid"]), (200, &json!(true)), "{answer:?}");
         let plan = &answer.body["plan"];
         assert_eq!((&plan["tenant"], &plan["continuous"]), (&json!("default"), &json!(false)));
@@ -187,7 +190,7 @@ async fn a_dry_run_says_what_the_policy_does_not_allow() {
     host.tenant("strict", json!({ "kinds": ["COMPLIANCE"] })).await;
     let key = host.key("submitter", Some("strict")).await;
     let post = |path: &'static str| {
-        Answer::of(submission(host.with_key(&key, Method::POST, path), &echoing("refused", 1, 0)))
+        TestResponse::of(submission(host.with_key(&key, Method::POST, path), &echoing("refused", 1, 0)))
     };
     let refused = post("/v1/inquiries").await;
     assert_eq!(refused.status, 403, "{refused:?}");
@@ -206,7 +209,7 @@ async fn bodies_that_are_no_manifest() {
     let host = Setup::new().configure(|config| config.max_body_bytes = 200_000).start().await;
     let post = |kind: Option<&str>, body: Vec<u8>| {
         let request = host.admin(Method::POST, "/v1/inquiries").body(body);
-        Answer::of(match kind {
+        TestResponse::of(match kind {
             Some(kind) => request.header("content-type", kind),
             None => request,
         })
@@ -257,7 +260,7 @@ async fn an_idempotency_key_makes_one_inquiry() {
     let host = Setup::new().start().await;
     let post = |key: &str, manifest: String| {
         let request = host.admin(Method::POST, "/v1/inquiries").header("idempotency-key", key);
-        Answer::of(submission(request, &manifest))
+        TestResponse::of(submission(request, &manifest))
     };
     let first = post("k-1", echoing("once", 1, 0)).await;
     assert_eq!((first.status, first.header("idempotent-replayed")), (201, ""));
@@ -280,7 +283,7 @@ async fn another_manifest_of_a_running_id_is_a_conflict_until_it_is_cancelled() 
     assert_eq!(findings.status, 404);
     assert!(findings.detail().contains("no finding yet"), "{}", findings.detail());
     let other =
-        Answer::of(submission(host.admin(Method::POST, "/v1/inquiries"), &echoing("busy", 2, 0))).await;
+        TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries"), &echoing("busy", 2, 0))).await;
     assert_eq!((other.status, other.kind()), (409, "conflict"), "{other:?}");
     assert!(other.detail().contains(&id), "{}", other.detail());
 
@@ -309,7 +312,7 @@ async fn lists_are_filtered_and_come_in_pages() {
         ids.push(id);
     }
     ids.reverse();
-    let of = |answer: &Answer| -> Vec<String> {
+    let of = |answer: &TestResponse| -> Vec<String> {
         let items = answer.body["items"].as_array().unwrap();
         items.iter().map(|item| item["id"].as_str().unwrap().to_owned()).collect()
     };
@@ -341,9 +344,11 @@ async fn an_inquiry_of_another_tenant_is_not_there() {
     host.tenant("one", json!({})).await;
     host.tenant("two", json!({})).await;
     let (own, other) = (host.key("submitter", Some("one")).await, host.key("admin", Some("two")).await);
-    let answer =
-        Answer::of(submission(host.with_key(&own, Method::POST, "/v1/inquiries"), &echoing("mine", 1, 0)))
-            .await;
+    let answer = TestResponse::of(submission(
+        host.with_key(&own, Method::POST, "/v1/inquiries"),
+        &echoing("mine", 1, 0),
+    ))
+    .await;
     assert_eq!((answer.status, &answer.body["tenant"]), (201, &json!("one")), "{answer:?}");
     let id = answer.body["id"].as_str().unwrap();
     ended(&host, id).await;
@@ -361,20 +366,20 @@ async fn an_inquiry_of_another_tenant_is_not_there() {
         (Method::POST, "/cancel"),
     ] {
         let path = |id: &str| format!("/v1/inquiries/{id}{end}");
-        let theirs = Answer::of(host.with_key(&other, method.clone(), &path(id))).await;
-        let none = Answer::of(host.with_key(&other, method.clone(), &path(nobody))).await;
+        let theirs = TestResponse::of(host.with_key(&other, method.clone(), &path(id))).await;
+        let none = TestResponse::of(host.with_key(&other, method.clone(), &path(nobody))).await;
         assert_eq!((theirs.status, none.status), (404, 404), "{end}");
         assert_eq!(theirs.detail().replace(id, ""), none.detail().replace(nobody, ""), "{end}");
-        let mine = Answer::of(host.with_key(&own, method, &path(id))).await;
+        let mine = TestResponse::of(host.with_key(&own, method, &path(id))).await;
         assert!(mine.status == 200 || (end == "/cancel" && mine.status == 409), "{end}: {mine:?}");
     }
-    let list = Answer::of(host.with_key(&other, Method::GET, "/v1/inquiries")).await;
+    let list = TestResponse::of(host.with_key(&other, Method::GET, "/v1/inquiries")).await;
     assert_eq!(list.body["items"], json!([]));
     let named = echoing("mine", 1, 0).replace("  name:", "  tenant: one\n  name:");
     for path in ["/v1/inquiries", "/v1/inquiries/validate"] {
-        let theirs = Answer::of(submission(host.with_key(&other, Method::POST, path), &named)).await;
+        let theirs = TestResponse::of(submission(host.with_key(&other, Method::POST, path), &named)).await;
         let none = named.replace("tenant: one", "tenant: six");
-        let none = Answer::of(submission(host.with_key(&other, Method::POST, path), &none)).await;
+        let none = TestResponse::of(submission(host.with_key(&other, Method::POST, path), &none)).await;
         assert_eq!((theirs.status, none.status), (404, 404), "{path}: {theirs:?}");
         assert_eq!(theirs.detail().replace("one", ""), none.detail().replace("six", ""));
     }
@@ -387,20 +392,21 @@ async fn who_may_not_submit_may_not_whatever_is_sent() {
     for role in ["auditor", "author"] {
         let key = host.key(role, Some("default")).await;
         let answer =
-            Answer::of(submission(host.with_key(&key, Method::POST, "/v1/inquiries"), "nonsense")).await;
+            TestResponse::of(submission(host.with_key(&key, Method::POST, "/v1/inquiries"), "nonsense"))
+                .await;
         assert_eq!(answer.status, 403, "{role}: {answer:?}");
         let remedy = "inquisitor key create submitter --role submitter --tenant default";
         assert_eq!(answer.body["remedies"], json!([{ "cause": "key", "command": remedy }]));
         assert_eq!(answer.body["errors"][0]["cause"], "key");
     }
     let author = host.key("author", Some("default")).await;
-    let valid = Answer::of(submission(
+    let valid = TestResponse::of(submission(
         host.with_key(&author, Method::POST, "/v1/inquiries/validate"),
         &echoing("a", 1, 0),
     ))
     .await;
     assert_eq!(valid.status, 200);
-    assert_eq!(Answer::of(host.with_key(&author, Method::GET, "/v1/inquiries")).await.status, 403);
+    assert_eq!(TestResponse::of(host.with_key(&author, Method::GET, "/v1/inquiries")).await.status, 403);
 }
 
 fn example(name: &str) -> std::path::PathBuf {
@@ -494,7 +500,7 @@ async fn an_inquiry_that_has_ended_is_removed_and_its_proofs_verify() {
         ended(&host, id).await;
     }
     let remove =
-        async |id: &str| Answer::of(host.admin(Method::DELETE, &format!("/v1/inquiries/{id}"))).await;
+        async |id: &str| TestResponse::of(host.admin(Method::DELETE, &format!("/v1/inquiries/{id}"))).await;
     let refused = remove(&running).await;
     assert!(
         refused.status == 409 && refused.detail().contains("has not ended; cancel it first"),
@@ -527,13 +533,16 @@ async fn a_full_quota_allows_a_retry_and_has_room_at_once_after_a_removal() {
     let key = host.key("submitter", Some("acme")).await;
     let send = |once: &str| {
         let request = host.with_key(&key, Method::POST, "/v1/inquiries").header("idempotency-key", once);
-        Answer::of(submission(request, &echoing("only", 1, 0)))
+        TestResponse::of(submission(request, &echoing("only", 1, 0)))
     };
     let (first, again, other) = (send("a").await, send("a").await, send("b").await);
     assert_eq!((first.status, again.status, other.status), (201, 200, 403));
     let id = first.body["id"].as_str().unwrap();
     assert_eq!(again.body["id"], id);
     ended(&host, id).await;
-    assert_eq!(Answer::of(host.admin(Method::DELETE, &format!("/v1/inquiries/{id}"))).await.status, 204);
+    assert_eq!(
+        TestResponse::of(host.admin(Method::DELETE, &format!("/v1/inquiries/{id}"))).await.status,
+        204
+    );
     assert_eq!(send("b").await.status, 201);
 }

@@ -7,7 +7,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::inquiries::{echoing, ended, submission, submit};
-use super::support::{Answer, Host, Setup};
+use super::support::{Host, Setup, TestResponse};
 
 fn hash(value: &Value) -> Hash {
     value.as_str().unwrap().parse().unwrap()
@@ -30,7 +30,8 @@ async fn a_checkpoint_comes_in_both_forms_and_of_any_size() {
     let now = host.get("/v1/ledger/checkpoint").await;
     let size = now.body["size"].as_u64().unwrap();
     let text =
-        Answer::of(host.admin(Method::GET, "/v1/ledger/checkpoint").header("accept", "text/plain")).await;
+        TestResponse::of(host.admin(Method::GET, "/v1/ledger/checkpoint").header("accept", "text/plain"))
+            .await;
     let text: Checkpoint = text.body.as_str().unwrap().parse().unwrap();
     assert_eq!((text.size, text.root), (size, hash(&now.body["root"])));
     let empty = host.get("/v1/ledger/checkpoint?size=0").await;
@@ -86,7 +87,7 @@ async fn an_export_verifies_offline() {
     );
     host.tenant("one", json!({})).await;
     let key = host.key("auditor", Some("one")).await;
-    assert_eq!(Answer::of(host.with_key(&key, Method::GET, "/v1/ledger/export")).await.status, 403);
+    assert_eq!(TestResponse::of(host.with_key(&key, Method::GET, "/v1/ledger/export")).await.status, 403);
 }
 
 #[tokio::test]
@@ -95,9 +96,11 @@ async fn a_tenant_sees_its_own_entries_and_can_check_the_whole_tree() {
     host.tenant("one", json!({})).await;
     host.tenant("two", json!({})).await;
     let key = host.key("admin", Some("one")).await;
-    let mine =
-        Answer::of(submission(host.with_key(&key, Method::POST, "/v1/inquiries"), &echoing("mine", 1, 0)))
-            .await;
+    let mine = TestResponse::of(submission(
+        host.with_key(&key, Method::POST, "/v1/inquiries"),
+        &echoing("mine", 1, 0),
+    ))
+    .await;
     let mine = mine.body["id"].as_str().unwrap().to_owned();
     let theirs = echoing("theirs", 1, 0).replace("  name:", "  tenant: two\n  name:");
     let theirs = submit(&host, &theirs).await;
@@ -108,7 +111,7 @@ async fn a_tenant_sees_its_own_entries_and_can_check_the_whole_tree() {
     let mut items = Vec::new();
     let mut path = "/v1/ledger/entries?limit=4".to_owned();
     loop {
-        let page = Answer::of(host.with_key(&key, Method::GET, &path)).await.body;
+        let page = TestResponse::of(host.with_key(&key, Method::GET, &path)).await.body;
         items.extend(page["items"].as_array().unwrap().clone());
         let Some(next) = page["next"].as_str() else { break };
         path = format!("/v1/ledger/entries?limit=4&cursor={next}");
@@ -129,12 +132,16 @@ async fn a_tenant_sees_its_own_entries_and_can_check_the_whole_tree() {
     }
     let size = items.len();
     let checkpoint =
-        Answer::of(host.with_key(&key, Method::GET, &format!("/v1/ledger/checkpoint?size={size}"))).await;
+        TestResponse::of(host.with_key(&key, Method::GET, &format!("/v1/ledger/checkpoint?size={size}")))
+            .await;
     assert_eq!(hash(&checkpoint.body["root"]), tree.checkpoint().root);
     let hidden = items.iter().position(|item| item.get("entry").is_none()).unwrap();
-    let proof =
-        Answer::of(host.with_key(&key, Method::GET, &format!("/v1/ledger/proofs/inclusion?index={hidden}")))
-            .await;
+    let proof = TestResponse::of(host.with_key(
+        &key,
+        Method::GET,
+        &format!("/v1/ledger/proofs/inclusion?index={hidden}"),
+    ))
+    .await;
     assert!(proof.body.get("entry").is_none() && proof.body["proof"].is_array(), "{proof:?}");
     assert_eq!(host.get("/v1/ledger/entries?from=1&cursor=2").await.status, 400);
     assert_eq!(host.get("/v1/ledger/entries?from=100000").await.body["items"], json!([]));

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use reqwest::Method;
 
-use crate::support::{Answer, Setup};
+use crate::support::{Setup, TestResponse};
 
 async fn scrape(host: &crate::support::Host) -> String {
-    let answer = Answer::of(host.request(Method::GET, "/metrics")).await;
+    let answer = TestResponse::of(host.request(Method::GET, "/metrics")).await;
     assert_eq!(answer.status, 200);
     assert_eq!(answer.header("content-type"), "text/plain; version=0.0.4; charset=utf-8");
     answer.body.as_str().unwrap().to_owned()
@@ -32,7 +32,7 @@ instruments:
     let submitted = host.admin(Method::POST, "/v1/inquiries").body(manifest).send().await.unwrap();
     assert_eq!(submitted.status(), 201);
     assert_eq!(host.admin(Method::POST, "/v1/inquiries").body("id: [").send().await.unwrap().status(), 422);
-    let denied = Answer::of(host.request(Method::GET, "/v1/inquiries")).await;
+    let denied = TestResponse::of(host.request(Method::GET, "/v1/inquiries")).await;
     assert_eq!(denied.status, 401);
     let ended = async {
         loop {
@@ -113,11 +113,12 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     let stranger = host.key("auditor", Some("other")).await;
     let author = host.key("author", Some("acme")).await;
     let submitted =
-        Answer::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(ROOM.to_owned())).await;
+        TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(ROOM.to_owned()))
+            .await;
     assert_eq!(submitted.status, 201, "{submitted:?}");
 
     let measured = async |key: &str, query: &str| {
-        Answer::of(host.with_key(key, Method::GET, &format!("/v1/metrics{query}"))).await
+        TestResponse::of(host.with_key(key, Method::GET, &format!("/v1/metrics{query}"))).await
     };
     let value = |text: &str, series: &str| {
         let value = text.lines().find_map(|line| line.strip_prefix(series)?.strip_prefix(' '));
@@ -184,7 +185,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     assert_eq!((foreign.status, missing.status), (404, 404));
     assert_eq!(foreign.detail().replace("acme", "nobody"), missing.detail());
     assert_eq!(measured(&author, "").await.status, 403);
-    assert_eq!(Answer::of(host.request(Method::GET, "/v1/metrics")).await.status, 401);
+    assert_eq!(TestResponse::of(host.request(Method::GET, "/v1/metrics")).await.status, 401);
     // A key above tenants names the tenant.
     let above = host.get("/v1/metrics").await;
     assert!(above.status == 200 && !above.body.as_str().unwrap().contains("cold-room"));
@@ -192,7 +193,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
 
     // Once it has ended, its finding stays, and nothing waits for its readings.
     let id = submitted.body["id"].as_str().unwrap();
-    Answer::of(host.with_key(&submitter, Method::POST, &format!("/v1/inquiries/{id}/cancel"))).await;
+    TestResponse::of(host.with_key(&submitter, Method::POST, &format!("/v1/inquiries/{id}/cancel"))).await;
     super::inquiries::ended(&host, id).await;
     let ended = async {
         loop {

@@ -3,14 +3,14 @@
 use std::path::Path;
 use std::time::Duration;
 
-use inquisitor_server::api::plugins::{PluginDetails, PluginSource};
+use inquisitor_api_types::plugins::{PluginDetails, PluginSource};
 use reqwest::Method;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::inquiries::{echoing, ended, endless, submission, submit};
 use super::sockets::connect;
-use super::support::{API_KEY, Answer, Host, PATIENCE, Setup, plugin};
+use super::support::{API_KEY, Host, PATIENCE, Setup, TestResponse, plugin};
 
 pub(crate) fn component(name: &str) -> Vec<u8> {
     std::fs::read(plugin(name)).unwrap()
@@ -38,12 +38,12 @@ fn digest(bytes: &[u8]) -> String {
     hex::encode(Sha256::digest(bytes))
 }
 
-async fn upload_with(host: &Host, key: &str, query: &str, bytes: Vec<u8>) -> Answer {
+async fn upload_with(host: &Host, key: &str, query: &str, bytes: Vec<u8>) -> TestResponse {
     let request = host.with_key(key, Method::POST, &format!("/v1/plugins{query}"));
-    Answer::of(request.header("content-type", "application/wasm").body(bytes)).await
+    TestResponse::of(request.header("content-type", "application/wasm").body(bytes)).await
 }
 
-async fn upload(host: &Host, bytes: Vec<u8>) -> Answer {
+async fn upload(host: &Host, bytes: Vec<u8>) -> TestResponse {
     upload_with(host, API_KEY, "", bytes).await
 }
 
@@ -105,7 +105,7 @@ async fn a_plugin_from_its_upload_to_its_removal() {
         assert_eq!(details.plugin.size, Some(bytes.len() as u64));
         assert!(!details.plugin.quantities.is_empty() && !details.parameters.is_empty());
     }
-    let schema = Answer::of(host.admin(Method::GET, &format!("/v1/plugins/{name}/schema"))).await;
+    let schema = TestResponse::of(host.admin(Method::GET, &format!("/v1/plugins/{name}/schema"))).await;
     assert_eq!((schema.status, schema.header("content-type")), (200, "application/schema+json"));
     assert!(schema.body["properties"].is_object(), "{schema:?}");
     assert_eq!(host.get(&format!("/v1/plugins/{name}/schema?of=step")).await.status, 200);
@@ -117,7 +117,7 @@ async fn a_plugin_from_its_upload_to_its_removal() {
         let tag = got.headers()["etag"].to_str().unwrap().to_owned();
         assert_eq!(got.headers()["content-type"], "application/wasm");
         assert_eq!(format!("\"{}\"", self::digest(&got.bytes().await.unwrap())), tag);
-        let cached = Answer::of(host.admin(Method::GET, &path).header("if-none-match", tag)).await;
+        let cached = TestResponse::of(host.admin(Method::GET, &path).header("if-none-match", tag)).await;
         assert_eq!(cached.status, 304);
     }
 
@@ -191,10 +191,10 @@ async fn what_cannot_be_installed_is_told_why() {
     // Without a `Content-Length`.
     let parts = futures::stream::iter((0..20).map(|_| Ok::<_, std::io::Error>(vec![0_u8; 10_000])));
     let request = host.admin(Method::POST, "/v1/plugins").body(reqwest::Body::wrap_stream(parts));
-    assert_eq!(Answer::of(request).await.status, 413);
+    assert_eq!(TestResponse::of(request).await.status, 413);
     assert_eq!(upload(&host, Vec::new()).await.status, 400);
     let form = host.admin(Method::POST, "/v1/plugins").header("content-type", "application/json").body("{}");
-    assert_eq!(Answer::of(form).await.status, 415);
+    assert_eq!(TestResponse::of(form).await.status, 415);
     assert_eq!(upload_with(&host, API_KEY, "?tenant=nobody", b"x".to_vec()).await.status, 404);
     assert_eq!(upload_with(&host, API_KEY, "?owner=x", b"x".to_vec()).await.status, 400);
     assert_eq!(incoming(&host), 0);
@@ -212,14 +212,15 @@ async fn a_plugin_of_a_tenant_is_there_for_it_alone() {
     let digest = digest(&bytes);
     let name = uploaded.body["name"].as_str().unwrap();
     for end in [digest.clone(), name.to_owned(), format!("{digest}/component"), format!("{digest}/schema")] {
-        let answer = |key: &str| Answer::of(host.with_key(key, Method::GET, &format!("/v1/plugins/{end}")));
+        let answer =
+            |key: &str| TestResponse::of(host.with_key(key, Method::GET, &format!("/v1/plugins/{end}")));
         assert_eq!((answer(&one).await.status, answer(&two).await.status), (200, 404), "{end}");
     }
-    let list = |key: String, host: &Host| Answer::of(host.with_key(&key, Method::GET, "/v1/plugins"));
+    let list = |key: String, host: &Host| TestResponse::of(host.with_key(&key, Method::GET, "/v1/plugins"));
     assert_eq!(list(two.clone(), &host).await.body["items"].as_array().unwrap().len(), 1);
     assert_eq!(list(one.clone(), &host).await.body["items"].as_array().unwrap().len(), 2);
     let remove = |key: &str, what: &str| {
-        Answer::of(host.with_key(key, Method::DELETE, &format!("/v1/plugins/{what}")))
+        TestResponse::of(host.with_key(key, Method::DELETE, &format!("/v1/plugins/{what}")))
     };
     assert_eq!(remove(&two, &digest).await.status, 404);
     assert_eq!(upload_with(&host, &two, "?tenant=one", bytes.clone()).await.status, 404);
@@ -233,7 +234,7 @@ async fn a_plugin_of_a_tenant_is_there_for_it_alone() {
     assert_eq!(shared.status, 201);
     let shared = shared.body["digest"].as_str().unwrap();
     assert_eq!(
-        Answer::of(host.with_key(&one, Method::GET, &format!("/v1/plugins/{shared}"))).await.status,
+        TestResponse::of(host.with_key(&one, Method::GET, &format!("/v1/plugins/{shared}"))).await.status,
         200
     );
     assert_eq!(remove(&one, shared).await.status, 403);
@@ -252,7 +253,7 @@ async fn a_policys_name_is_not_what_a_tenant_uploads_under_it() {
     let key = host.key("admin", Some("acme")).await;
     let submit = async |manifest: String| {
         let request = host.with_key(&key, Method::POST, "/v1/inquiries");
-        Answer::of(request.header("content-type", "application/yaml").body(manifest)).await
+        TestResponse::of(request.header("content-type", "application/yaml").body(manifest)).await
     };
     assert_eq!(submit(echoing("shipped", 1, 0)).await.status, 201);
     let own = with_version(component("echo"), "9.9.9");
@@ -264,10 +265,10 @@ async fn a_policys_name_is_not_what_a_tenant_uploads_under_it() {
     assert!(refused.detail().contains("`echo@9.9.9` that the tenant uploaded"), "{refused:?}");
     let policy = json!({"plugins": ["echo", format!("sha256:{}", digest(&own))]});
     let update = host.admin(Method::PUT, "/v1/tenants/acme").json(&json!({"policy": policy}));
-    assert_eq!(Answer::of(update).await.status, 200);
+    assert_eq!(TestResponse::of(update).await.status, 200);
     assert_eq!(submit(echoing("own", 1, 0)).await.status, 201);
     // And strangers who read metrics do not learn of it.
-    let metrics = Answer::of(host.request(Method::GET, "/metrics")).await;
+    let metrics = TestResponse::of(host.request(Method::GET, "/metrics")).await;
     let text = metrics.body.as_str().unwrap();
     assert!(text.contains("echo@") && !text.contains("echo@9.9.9"), "{text}");
 }
@@ -277,7 +278,7 @@ async fn a_client_need_not_wait_for_the_compiler() {
     let host = Setup::new().shipping(&["echo"]).start().await;
     let send = |bytes: Vec<u8>| {
         let request = host.admin(Method::POST, "/v1/plugins").header("prefer", "respond-async").body(bytes);
-        Answer::of(request.header("content-type", "application/octet-stream"))
+        TestResponse::of(request.header("content-type", "application/octet-stream"))
     };
     for (bytes, end) in [(component("table"), "done"), (b"no component".to_vec(), "failed")] {
         let accepted = send(bytes).await;
@@ -302,7 +303,7 @@ async fn a_client_need_not_wait_for_the_compiler() {
         assert_eq!(upload["problem"]["status"].as_u64(), (end == "failed").then_some(422), "{upload}");
         host.tenant(&format!("t-{end}"), json!({})).await;
         let stranger = host.key("author", Some(&format!("t-{end}"))).await;
-        assert_eq!(Answer::of(host.with_key(&stranger, Method::GET, location)).await.status, 404);
+        assert_eq!(TestResponse::of(host.with_key(&stranger, Method::GET, location)).await.status, 404);
     }
     assert_eq!(host.get("/v1/uploads/nothing").await.status, 404);
 }
@@ -395,7 +396,7 @@ async fn a_plugin_that_is_used_stays_and_a_new_version_is_live_beside_it() {
     assert_eq!(host.delete(&format!("/v1/plugins/{old_digest}")).await.status, 204);
     let named = echoing("old", 1, 0)
         .replace("type: echo,", &format!("type: \"echo@{}\",", env!("CARGO_PKG_VERSION")));
-    let gone = Answer::of(submission(host.admin(Method::POST, "/v1/inquiries"), &named)).await;
+    let gone = TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries"), &named)).await;
     assert_eq!(gone.status, 422, "{gone:?}");
     assert!(gone.body.to_string().contains("0.2.0"), "{gone:?}");
 }

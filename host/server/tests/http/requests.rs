@@ -1,10 +1,10 @@
 //! Requests that are not what an endpoint takes.
 
-use inquisitor_server::ServerConfig;
+use inquisitor_app::config::ServerConfig;
 use reqwest::Method;
 use serde_json::json;
 
-use super::support::{API_KEY, Answer, Setup};
+use super::support::{API_KEY, Setup, TestResponse};
 
 #[tokio::test]
 async fn unknown_paths_and_methods_are_problems() {
@@ -18,11 +18,11 @@ async fn unknown_paths_and_methods_are_problems() {
         (answer.status, answer.kind(), answer.header("allow")),
         (405, "method-not-allowed", "GET,HEAD")
     );
-    let odd = Answer::of(host.admin(Method::from_bytes(b"BREW").unwrap(), "/health")).await;
+    let odd = TestResponse::of(host.admin(Method::from_bytes(b"BREW").unwrap(), "/health")).await;
     assert_eq!((odd.status, odd.header("allow")), (405, "GET,HEAD"));
-    let head = Answer::of(host.admin(Method::HEAD, "/v1/me")).await;
+    let head = TestResponse::of(host.admin(Method::HEAD, "/v1/me")).await;
     assert_eq!((head.status, head.body.is_null()), (200, true));
-    let head = Answer::of(host.request(Method::HEAD, "/v1/me")).await;
+    let head = TestResponse::of(host.request(Method::HEAD, "/v1/me")).await;
     assert_eq!((head.status, head.body.is_null()), (401, true));
 }
 
@@ -70,7 +70,7 @@ async fn tricks_with_paths_find_nothing() {
 async fn bodies_that_are_not_what_is_taken() {
     let host = Setup::new().configure(|config| config.max_body_bytes = 1000).start().await;
     let post = |kind: &str, body: Vec<u8>| {
-        Answer::of(host.admin(Method::POST, "/v1/tenants").header("content-type", kind).body(body))
+        TestResponse::of(host.admin(Method::POST, "/v1/tenants").header("content-type", kind).body(body))
     };
     let json = "application/json";
     assert_eq!(post("text/plain", b"{}".to_vec()).await.status, 415);
@@ -89,15 +89,16 @@ async fn bodies_that_are_not_what_is_taken() {
         .admin(Method::POST, "/v1/tenants")
         .header("content-type", json)
         .body(reqwest::Body::wrap_stream(parts));
-    assert_eq!(Answer::of(chunked).await.status, 413);
+    assert_eq!(TestResponse::of(chunked).await.status, 413);
 }
 
 #[tokio::test]
 async fn the_id_of_a_request_is_the_clients_or_drawn() {
     let host = Setup::new().start().await;
-    let own = Answer::of(host.request(Method::GET, "/v1/me").header("x-request-id", "order-7")).await;
+    let own = TestResponse::of(host.request(Method::GET, "/v1/me").header("x-request-id", "order-7")).await;
     assert_eq!((own.header("x-request-id"), &own.body["request"]), ("order-7", &json!("order-7")));
-    let bad = Answer::of(host.request(Method::GET, "/health").header("x-request-id", "two words")).await;
+    let bad =
+        TestResponse::of(host.request(Method::GET, "/health").header("x-request-id", "two words")).await;
     assert_eq!(bad.header("x-request-id").len(), 36);
 }
 

@@ -7,7 +7,7 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
 use super::inquiries::{echoing, submission, submit};
-use super::support::{API_KEY, Answer, Host, PATIENCE, Setup};
+use super::support::{API_KEY, Host, PATIENCE, Setup, TestResponse};
 
 const TANK: &str = "version: 1.0.0
 id: tank
@@ -57,11 +57,11 @@ async fn rows_of_every_form_are_read_once() {
     let host = Setup::new().start().await;
     let id = submit(&host, TANK).await;
     let lines = "{\"site\":\"north\",\"level\":1.5,\"time\":\"2026-12-18T06:00:00Z\"}\n{\"site\":\"south\",\"level\":9}\n{\"x\":1}\n";
-    let answer = Answer::of(rows(&host, &id, "application/jsonl", lines)).await;
+    let answer = TestResponse::of(rows(&host, &id, "application/jsonl", lines)).await;
     assert_eq!((answer.status, &answer.body), (200, &json!({"rows": 2, "ignored": 1})));
     assert_eq!(values(&host, &id, 1).await[0]["value"], 1.5);
     let csv = "site,level,time\r\nnorth,2.5,2026-12-18T06:00:01Z\r\n";
-    assert_eq!(Answer::of(rows(&host, &id, "text/csv", csv)).await.status, 200);
+    assert_eq!(TestResponse::of(rows(&host, &id, "text/csv", csv)).await.status, 200);
     values(&host, &id, 2).await;
 
     // As Telegraf sends it.
@@ -76,7 +76,7 @@ async fn rows_of_every_form_are_read_once() {
         .header("content-encoding", "gzip")
         .header("content-type", "text/plain; charset=utf-8")
         .body(packed.finish().unwrap());
-    let answer = Answer::of(sent).await;
+    let answer = TestResponse::of(sent).await;
     assert_eq!((answer.status, &answer.body), (204, &Value::Null));
     let read = values(&host, &id, 3).await;
     let told: Vec<(&Value, &Value, &str)> = read
@@ -106,22 +106,26 @@ async fn rows_of_every_form_are_read_once() {
     assert_eq!(since.body["items"].as_array().unwrap().len(), 2);
 
     // Errors as InfluxDB has them.
-    let error = |answer: &Answer| (answer.status, answer.body["code"].as_str().unwrap().to_owned());
-    let wrong = Answer::of(write("tank", API_KEY).body("tank")).await;
+    let error = |answer: &TestResponse| (answer.status, answer.body["code"].as_str().unwrap().to_owned());
+    let wrong = TestResponse::of(write("tank", API_KEY).body("tank")).await;
     assert_eq!(error(&wrong), (400, "invalid".to_owned()));
     let message = wrong.body["message"].as_str().unwrap();
     assert!(message.starts_with("partial write") && message.contains("line 1"), "{wrong:?}");
-    let packed = Answer::of(write("tank", API_KEY).header("content-encoding", "zstd").body("a b=1")).await;
+    let packed =
+        TestResponse::of(write("tank", API_KEY).header("content-encoding", "zstd").body("a b=1")).await;
     assert_eq!(error(&packed), (400, "invalid".to_owned()));
     assert_eq!(
-        error(&Answer::of(write("tank", "wrong").body("a b=1")).await),
+        error(&TestResponse::of(write("tank", "wrong").body("a b=1")).await),
         (401, "unauthorized".to_owned())
     );
-    assert_eq!(error(&Answer::of(write("none", API_KEY).body("a b=1")).await), (404, "not found".to_owned()));
+    assert_eq!(
+        error(&TestResponse::of(write("none", API_KEY).body("a b=1")).await),
+        (404, "not found".to_owned())
+    );
     // A manifest whose inquiry has ended may run again, so clients are told to send later.
     host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
     super::inquiries::ended(&host, &id).await;
-    let late = Answer::of(write("tank", API_KEY).body("a b=1")).await;
+    let late = TestResponse::of(write("tank", API_KEY).body("a b=1")).await;
     assert_eq!((error(&late), late.header("retry-after")), ((503, "unavailable".to_owned()), "10"));
 }
 
@@ -134,7 +138,7 @@ async fn a_push_keeps_its_good_rows_and_says_what_it_could_not_read() {
     packed.write_all(list.as_bytes()).unwrap();
     let webhook =
         host.admin(Method::POST, "/v1/manifests/tank/rows?event=up").header("content-encoding", "gzip");
-    let answer = Answer::of(webhook.body(packed.finish().unwrap())).await;
+    let answer = TestResponse::of(webhook.body(packed.finish().unwrap())).await;
     assert_eq!(
         (answer.status, &answer.body["rows"], &answer.body["unreadable"]),
         (200, &json!(1), &json!(1))
@@ -149,7 +153,7 @@ async fn a_push_keeps_its_good_rows_and_says_what_it_could_not_read() {
     assert_eq!(finding["finding"]["losses"][0]["why"], format!("pushed rows: {error}"), "{finding:#}");
     for (manifest, status) in [("tank", 503), ("none", 404)] {
         let late = host.admin(Method::POST, &format!("/v1/manifests/{manifest}/rows")).body(list);
-        assert_eq!(Answer::of(late).await.status, status);
+        assert_eq!(TestResponse::of(late).await.status, status);
     }
 }
 
@@ -159,13 +163,14 @@ async fn a_push_without_a_reading_does_not_look_like_a_success() {
     let id = submit(&host, TANK).await;
     let text = async |path: &str| host.admin(Method::GET, path).send().await.unwrap().text().await.unwrap();
     let answer =
-        Answer::of(rows(&host, &id, "application/json", r#"{"site":"north","tank":{"level":1}}"#)).await;
+        TestResponse::of(rows(&host, &id, "application/json", r#"{"site":"north","tank":{"level":1}}"#))
+            .await;
     let detail = r#"no row has "level"; the fields that arrived are "tank.level", "site""#;
     assert_eq!((answer.status, answer.detail()), (200, detail));
     assert!(text(&format!("/inquiries/{id}")).await.contains("tank.level"));
     assert!(text("/metrics").await.contains("inquisitor_pushes_total{outcome=\"no_reading\"} 1"));
     assert_eq!(
-        Answer::of(rows(&host, &id, "application/json", r#"{"level":1}"#)).await.body["detail"],
+        TestResponse::of(rows(&host, &id, "application/json", r#"{"level":1}"#)).await.body["detail"],
         Value::Null
     );
     assert!(!text(&format!("/inquiries/{id}")).await.contains("gave no reading"));
@@ -175,23 +180,23 @@ async fn a_push_without_a_reading_does_not_look_like_a_success() {
 async fn requests_of_which_no_row_can_be_taken_are_refused() {
     let host = Setup::new().start().await;
     let id = submit(&host, TANK).await;
-    let wrong = Answer::of(rows(&host, &id, "application/jsonl", "{\"level\":\"plenty\"}")).await;
+    let wrong = TestResponse::of(rows(&host, &id, "application/jsonl", "{\"level\":\"plenty\"}")).await;
     assert_eq!(wrong.status, 400);
     assert!(wrong.detail().contains("level"), "{wrong:?}");
     let large = "x".repeat((1 << 20) + 1);
-    assert_eq!(Answer::of(rows(&host, &id, "text/plain", &large)).await.status, 413);
-    assert_eq!(Answer::of(rows(&host, &id, "image/png", "")).await.status, 415);
+    assert_eq!(TestResponse::of(rows(&host, &id, "text/plain", &large)).await.status, 413);
+    assert_eq!(TestResponse::of(rows(&host, &id, "image/png", "")).await.status, 415);
     let other = submit(&host, &echoing("other", 1, 0)).await;
-    let none = Answer::of(rows(&host, &other, "application/jsonl", "{\"level\":1}")).await;
+    let none = TestResponse::of(rows(&host, &other, "application/jsonl", "{\"level\":1}")).await;
     assert_eq!((none.status, none.kind()), (409, "conflict"), "{none:?}");
 
     host.tenant("acme", json!({})).await;
     let key = host.key("submitter", Some("acme")).await;
     let path = format!("/v1/inquiries/{id}/rows");
-    let foreign = Answer::of(host.with_key(&key, Method::POST, &path).body("{\"level\":1}")).await;
+    let foreign = TestResponse::of(host.with_key(&key, Method::POST, &path).body("{\"level\":1}")).await;
     assert_eq!(foreign.status, 404);
     let unread = TANK.replace("probeInterval: 200ms, ", "").replace("id: tank", "id: still");
-    let refused = Answer::of(submission(host.admin(Method::POST, "/v1/inquiries"), &unread)).await;
+    let refused = TestResponse::of(submission(host.admin(Method::POST, "/v1/inquiries"), &unread)).await;
     assert!(
         refused.status == 422 && refused.detail().contains("no instrument has a probeInterval"),
         "{refused:?}"
@@ -203,7 +208,7 @@ async fn rows_that_came_after_the_last_round_are_in_the_final_finding() {
     let host = Setup::new().start().await;
     let id = submit(&host, &TANK.replace("200ms", "1h")).await;
     first_round(&host, &id).await;
-    assert_eq!(Answer::of(rows(&host, &id, "text/csv", "site,level\nnorth,50.5\n")).await.status, 200);
+    assert_eq!(TestResponse::of(rows(&host, &id, "text/csv", "site,level\nnorth,50.5\n")).await.status, 200);
     host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
     super::inquiries::ended(&host, &id).await;
     let finding = host.get(&format!("/v1/inquiries/{id}/findings")).await.body;
@@ -219,7 +224,7 @@ async fn rows_that_no_round_could_read_withhold_the_confirmation() {
         .replace("value: level,", "value: level, accuracy: 0.1,")
         + "limits: { fuel: 1000000 }\nrequirements: [{ id: low, quantity: level, unit: m, max: 5 }]\n";
     let id = submit(&host, &manifest).await;
-    let push = |lines: &str| Answer::of(rows(&host, &id, "text/csv", &format!("site,level\n{lines}")));
+    let push = |lines: &str| TestResponse::of(rows(&host, &id, "text/csv", &format!("site,level\n{lines}")));
     assert_eq!(push("north,1\nnorth,1.1\nnorth,1\n").await.status, 200);
     values(&host, &id, 3).await;
     assert_eq!(push(&"north,99\n".repeat(30_000)).await.status, 200);
@@ -242,7 +247,7 @@ async fn rows_that_are_too_many_for_one_round_are_read_in_parts() {
         first_round(&host, &id).await;
         for _ in 0..4 {
             let lines = format!("site,level\n{}", "north,1\n".repeat(5000));
-            assert_eq!(Answer::of(rows(&host, &id, "text/csv", &lines)).await.status, 200);
+            assert_eq!(TestResponse::of(rows(&host, &id, "text/csv", &lines)).await.status, 200);
         }
         host.post(&format!("/v1/inquiries/{id}/cancel"), &json!({})).await;
         super::inquiries::ended(&host, &id).await;
@@ -262,7 +267,7 @@ async fn rows_that_the_instrument_rejects_hide_no_later_ones() {
     let id = submit(&host, &manifest).await;
     for lines in ["north,1\n".repeat(30_000), "north,99\n".to_owned()] {
         assert_eq!(
-            Answer::of(rows(&host, &id, "text/csv", &format!("site,level\n{lines}"))).await.status,
+            TestResponse::of(rows(&host, &id, "text/csv", &format!("site,level\n{lines}"))).await.status,
             200
         );
     }
@@ -274,7 +279,7 @@ async fn a_point_of_the_wrong_type_does_not_take_its_batch_along() {
     let host = Setup::new().start().await;
     let id = submit(&host, TANK).await;
     let points = "tank,site=north level=99.5\ndoor,site=north level=\"open\"";
-    let answer = Answer::of(rows(&host, &id, "text/plain", points)).await;
+    let answer = TestResponse::of(rows(&host, &id, "text/plain", points)).await;
     assert!(answer.status == 400 && answer.detail().starts_with("partial write"), "{answer:?}");
     assert_eq!(values(&host, &id, 1).await[0]["value"], 99.5);
 }

@@ -7,10 +7,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_app::config::ServerConfig;
 use inquisitor_conductor::{Conductor, ConductorConfig};
 use inquisitor_executor::ExecutorConfig;
 use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, compile_child_if_requested};
-use inquisitor_server::{Parts, PluginFiles, ServerConfig, ServerError, serve};
+use inquisitor_server::{Parts, PluginFiles, ServerError, serve};
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
@@ -143,6 +144,7 @@ impl Setup {
             plugins: PluginFiles { files, folders: self.folders.clone(), ..PluginFiles::default() },
             executor: ExecutorConfig::new("test"),
             data_dir,
+            pages: |_| axum::Router::new(),
             on_listening: None,
         }
     }
@@ -237,16 +239,16 @@ impl Host {
         self.with_key(API_KEY, method, path)
     }
 
-    pub(crate) async fn get(&self, path: &str) -> Answer {
-        Answer::of(self.admin(Method::GET, path)).await
+    pub(crate) async fn get(&self, path: &str) -> TestResponse {
+        TestResponse::of(self.admin(Method::GET, path)).await
     }
 
-    pub(crate) async fn post(&self, path: &str, body: &Value) -> Answer {
-        Answer::of(self.admin(Method::POST, path).json(body)).await
+    pub(crate) async fn post(&self, path: &str, body: &Value) -> TestResponse {
+        TestResponse::of(self.admin(Method::POST, path).json(body)).await
     }
 
-    pub(crate) async fn delete(&self, path: &str) -> Answer {
-        Answer::of(self.admin(Method::DELETE, path)).await
+    pub(crate) async fn delete(&self, path: &str) -> TestResponse {
+        TestResponse::of(self.admin(Method::DELETE, path)).await
     }
 
     pub(crate) async fn tenant(&self, name: &str, policy: Value) {
@@ -268,14 +270,14 @@ impl Host {
 }
 
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct TestResponse {
     pub(crate) status: u16,
     pub(crate) headers: reqwest::header::HeaderMap,
     /// The body: JSON if it is, else a string; null if it is empty.
     pub(crate) body: Value,
 }
 
-impl Answer {
+impl TestResponse {
     pub(crate) async fn of(request: RequestBuilder) -> Self {
         let response = request.send().await.unwrap();
         let (status, headers) = (response.status().as_u16(), response.headers().clone());

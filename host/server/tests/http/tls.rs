@@ -3,7 +3,7 @@
 use reqwest::Method;
 
 use super::support::{API_KEY, Setup, client_builder};
-use inquisitor_server::TlsFiles;
+use inquisitor_app::config::TlsFiles;
 
 #[tokio::test]
 async fn both_versions_of_http_are_spoken_over_tls_and_plain_http_is_not() {

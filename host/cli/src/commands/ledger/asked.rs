@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
+use inquisitor_api_types::inquiries::LedgerCheckpoint;
 use inquisitor_ledger::Checkpoint;
-use inquisitor_server::api::inquiries::LedgerCheckpoint;
 use reqwest::Method;
 
 use crate::args::{Global, Output};

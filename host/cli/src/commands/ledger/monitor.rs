@@ -5,9 +5,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
+use inquisitor_api_types::ledger::ConsistencyProof;
 use inquisitor_ledger::{Hash, SignedCheckpoint, verify_consistency};
 use inquisitor_report::printable;
-use inquisitor_server::api::ledger::ConsistencyProof;
 use serde_json::json;
 
 use super::signed::fetch_checkpoint;

@@ -1,11 +1,11 @@
 //! Checks a host's proofs. Needs only the proof, and optionally a checkpoint that was noted earlier. Pure.
 
+use inquisitor_api_types::ledger::{ConsistencyProof, InclusionProof};
 use inquisitor_ledger::{
     Checkpoint, Entry, Frontier, Hash, LedgerError, NoteError, TlogProof, VerifierKey, canonical_bytes,
     leaf_hash, verify_consistency, verify_inclusion,
 };
 use inquisitor_report::printable;
-use inquisitor_server::api::ledger::{ConsistencyProof, InclusionProof};
 use serde_json::{Value, json};
 
 use super::verified::Verified;

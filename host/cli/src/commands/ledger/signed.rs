@@ -4,8 +4,9 @@ use std::process::ExitCode;
 use std::str::FromStr;
 
 use anyhow::Context as _;
+use inquisitor_api_types::ledger::LedgerKeys;
+use inquisitor_app::queries::ledger::keys_of;
 use inquisitor_ledger::{NoteError, SignedCheckpoint, TlogProof};
-use inquisitor_server::api::signed::LedgerKeys;
 use reqwest::Method;
 use serde_json::json;
 
@@ -19,7 +20,7 @@ use crate::{ledger_key, print};
 pub(super) async fn keys(global: &Global, source: Source<'_>) -> anyhow::Result<ExitCode> {
     let keys: LedgerKeys = match source {
         Source::Host(client) => client.get(&["v1", "ledger", "key"], &[]).await?.typed()?,
-        Source::Folder(folder) => folder.read(async |conductor| Ok(LedgerKeys::of(conductor)?)).await?,
+        Source::Folder(folder) => folder.read(async |conductor| Ok(keys_of(conductor)?)).await?,
     };
     print::result(global.output, &keys, || {
         Ok(keys.keys.iter().map(|key| inquisitor_report::printable(key) + "\n").collect())

@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
+use inquisitor_api_types::plugins::{Outdated, Plugin, PluginSource, Rollout, Upload};
 use inquisitor_registry::Login;
 use inquisitor_report::printable;
-use inquisitor_server::api::plugins::{Outdated, Plugin, PluginSource, Rollout};
-use inquisitor_server::api::uploads::Upload;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderName};
 use reqwest::{Method, StatusCode};
 
@@ -16,7 +15,7 @@ use super::build;
 use crate::args::Global;
 use crate::args::plugin::{PluginList, PluginPush};
 use crate::args::remote::Remote;
-use crate::client::{Answer, Client, Request};
+use crate::client::{Client, JsonResponse, Request};
 use crate::progress::{of_bytes, style};
 use crate::settings::Settings;
 use crate::table::Table;
@@ -98,7 +97,7 @@ pub(crate) async fn push(
     Ok(ExitCode::SUCCESS)
 }
 
-async fn send_file(client: &Client, request: Request, args: &PluginPush) -> anyhow::Result<Answer> {
+async fn send_file(client: &Client, request: Request, args: &PluginPush) -> anyhow::Result<JsonResponse> {
     let cannot_read = || format!("cannot read {}", args.file.display());
     let file = tokio::fs::File::open(build::if_project(&args.file)?).await.with_context(cannot_read)?;
     let length = file.metadata().await.with_context(cannot_read)?.len();

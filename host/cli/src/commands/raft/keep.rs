@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use anyhow::bail;
+use inquisitor_api_types::raft::{Member, Raft, Transfer};
 use inquisitor_report::printable;
-use inquisitor_server::api::raft::{Member, Raft, Transfer};
 use itertools::Itertools as _;
 use reqwest::Method;
 

@@ -5,7 +5,7 @@ mod keep;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use inquisitor_server::api::raft::{Raft, Transfer};
+use inquisitor_api_types::raft::{Raft, Transfer};
 use reqwest::Method;
 
 use crate::args::Global;
@@ -70,7 +70,7 @@ pub(crate) async fn run(
 
 /// How far a member is with joining.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Standing {
+enum JoinState {
     /// A voter at its address.
     In,
     /// Still joining; the text says how far it is.
@@ -79,10 +79,10 @@ enum Standing {
     Never(String),
 }
 
-fn standing(raft: &Raft, wanted: &Address) -> Standing {
+fn join_state(raft: &Raft, wanted: &Address) -> JoinState {
     let alone = raft.members.len() <= 1 && raft.members.iter().all(|member| member.address.is_empty());
     if alone {
-        return Standing::Never(format!(
+        return JoinState::Never(format!(
             "{} is alone and listens to nobody; start it with RAFT_PEERS first, itself among them",
             raft.name
         ));
@@ -90,19 +90,19 @@ fn standing(raft: &Raft, wanted: &Address) -> Standing {
     // After the loss of a disk, an old member of the same name may still be listed.
     let mut named = raft.members.iter().filter(|member| member.name == wanted.name).peekable();
     if named.peek().is_none() {
-        return Standing::Joining("it has not asked to be taken in yet".to_owned());
+        return JoinState::Joining("it has not asked to be taken in yet".to_owned());
     }
     let mut how = String::new();
     for member in named {
         how = match (member.voter, member.address == wanted.address, member.lag) {
-            (true, true, _) if member.problem.is_none() => return Standing::In,
+            (true, true, _) if member.problem.is_none() => return JoinState::In,
             (true, true, _) => member.problem.clone().unwrap_or_default(),
             (true, false, _) => format!("a member of this name is at {}", member.address),
             (false, _, Some(lag)) => format!("it is a learner, and lacks {lag} entries of the log or blobs"),
             (false, _, None) => "it is a learner, and catches up".to_owned(),
         };
     }
-    Standing::Joining(how)
+    JoinState::Joining(how)
 }
 
 /// The list of members, including the joining one.
@@ -121,16 +121,16 @@ async fn add(global: &Global, client: &Client, wanted: &Address, wait: Duration)
     loop {
         let answer = client.get(&["raft", "status"], &[]).await?;
         let raft: Raft = answer.typed()?;
-        let how = match standing(&raft, wanted) {
-            Standing::In => {
+        let how = match join_state(&raft, wanted) {
+            JoinState::In => {
                 let member = raft.members.iter().find(|member| member.name == wanted.name && member.voter);
                 print::result(global.output, &member, || {
                     Ok(format!("{} is a voter at {}", wanted.name, wanted.address))
                 })?;
                 return Ok(ExitCode::SUCCESS);
             }
-            Standing::Never(why) => anyhow::bail!("nobody can join: {why}"),
-            Standing::Joining(how) => how,
+            JoinState::Never(why) => anyhow::bail!("nobody can join: {why}"),
+            JoinState::Joining(how) => how,
         };
         if told.is_none() {
             print::note(&format!(
@@ -202,7 +202,7 @@ fn of_member(raft: &Raft) -> String {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_server::api::raft::Member;
+    use inquisitor_api_types::raft::Member;
 
     use super::*;
 
@@ -248,17 +248,17 @@ mod tests {
         let wanted: Address = "d=d.test:4321".parse().unwrap();
         let stands = |one: Option<Member>| {
             let a = member("a", "a.test:4321", true);
-            standing(&raft(std::iter::once(a).chain(one).collect()), &wanted)
+            join_state(&raft(std::iter::once(a).chain(one).collect()), &wanted)
         };
-        let joining = |standing: &Standing, how: &str| {
-            assert!(matches!(standing, Standing::Joining(said) if said.contains(how)), "{standing:?}");
+        let joining = |join_state: &JoinState, how: &str| {
+            assert!(matches!(join_state, JoinState::Joining(said) if said.contains(how)), "{join_state:?}");
         };
         joining(&stands(None), "not asked");
         joining(&stands(Some(member("d", "d.test:4321", false))), "lacks 7 entries");
         joining(&stands(Some(member("d", "e.test:4321", true))), "is at e.test:4321");
-        assert_eq!(stands(Some(member("d", "d.test:4321", true))), Standing::In);
-        let alone = standing(&raft(vec![member("a", "", true)]), &wanted);
-        assert!(matches!(&alone, Standing::Never(why) if why.contains("is alone")), "{alone:?}");
+        assert_eq!(stands(Some(member("d", "d.test:4321", true))), JoinState::In);
+        let alone = join_state(&raft(vec![member("a", "", true)]), &wanted);
+        assert!(matches!(&alone, JoinState::Never(why) if why.contains("is alone")), "{alone:?}");
     }
 
     #[test]

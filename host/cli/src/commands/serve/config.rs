@@ -4,8 +4,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use anyhow::bail;
+use inquisitor_app::config::{ServerConfig, TlsFiles};
 use inquisitor_policy::Retention;
-use inquisitor_server::{ServerConfig, TlsFiles};
 
 use crate::args::serve::Serve;
 use crate::args::{Global, LogFormat};

@@ -16,12 +16,14 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use inquisitor_app::config::ServerConfig;
+use inquisitor_app::start::INCOMING;
 use inquisitor_executor::{AllowedSecrets, ExecutorConfig};
 use inquisitor_leases::MAX_GIVEN;
 use inquisitor_net::networks::Networks;
 use inquisitor_net::serial::Ports;
 use inquisitor_runtime::Runtime;
-use inquisitor_server::{INCOMING, Parts, PluginFiles, ServerConfig, ServerError};
+use inquisitor_server::{Parts, PluginFiles, ServerError};
 use tokio::sync::watch;
 
 use self::mounts::Mounts;
@@ -146,7 +148,15 @@ async fn member_parts(
     // Uploaded rows pass through temporary files, and `/tmp` is memory on many systems. Fails after a restart, when
     // the folder is already set.
     let _ = tempfile::env::override_temp_dir(&data_dir.join(INCOMING));
-    Ok(Parts { plugins, conductor, runtime, executor, data_dir, on_listening: Some(on_listening) })
+    Ok(Parts {
+        plugins,
+        conductor,
+        runtime,
+        executor,
+        data_dir,
+        pages: inquisitor_pages::routes,
+        on_listening: Some(on_listening),
+    })
 }
 
 /// The settings of the executor, for a member and for a worker.

@@ -3,10 +3,11 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context as _, bail};
+use inquisitor_app::config::ServerConfig;
 use inquisitor_conductor::PeerList;
 use inquisitor_executor::ExecutorConfig;
 use inquisitor_runtime::Runtime;
-use inquisitor_server::{ServerConfig, WorkerParts};
+use inquisitor_server::WorkerParts;
 
 use crate::settings::Settings;
 

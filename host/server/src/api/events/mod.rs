@@ -7,8 +7,6 @@
 //! Live events have no id: `log`, `progress`, and the results of later rounds of a continuous inquiry, which share one
 //! ledger entry every few minutes. A client that reads too slowly loses some of them.
 
-mod types;
-
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -18,6 +16,15 @@ use axum::response::sse::{Event as SseEvent, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
 use futures::{Stream, stream};
 use http::{HeaderMap, HeaderValue, header};
+use inquisitor_api_types::events::{DurableEvent, EndEvent, EventValue, LogEvent, ProgressEvent};
+use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary, RequirementState};
+use inquisitor_app::App;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::hub::{LiveEvent, Watcher};
+use inquisitor_app::queries::entry::{Body, Entry, RECORDED, ROUNDS};
+use inquisitor_app::queries::plan::from_plan;
+use inquisitor_app::queries::{inquiries, readings};
+use inquisitor_app::state::caches::Names;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::{StepRecord, StepResult};
@@ -32,17 +39,7 @@ use utoipa_axum::routes;
 use super::auth::{Caller, Named};
 use super::extract::Query;
 use super::problems::OfSomething;
-use crate::app::App;
-use crate::app::caches::Names;
-use crate::gate::{Action, Principal};
-use crate::hub::{LiveEvent, Watcher};
-use crate::problem::{Kind, Problem, Result};
-use crate::queries::entry::{Body, Entry, RECORDED, ROUNDS};
-use crate::queries::inquiries::{self, InquiryStatus, InquirySummary};
-use crate::queries::plan::from_plan;
-use crate::queries::readings;
-
-pub use types::{DurableEvent, EndEvent, EventValue, LogEvent, ProgressEvent};
+use crate::problem::{HttpError, Result};
 
 /// Ledger entries of an inquiry that are read at once.
 const SLICE: usize = 200;
@@ -101,8 +98,7 @@ async fn events(
     let (_, _permit) = inquiries::look_up(&app, &principal, Action::InquiryRead, &id).await?;
     // Subscribe before the key is checked, so that no later revocation is missed.
     let registry = app.hub.registry_changes();
-    let watcher = app.hub.watch(&id, principal.sees());
-    let watcher = watcher.map_err(|detail| Problem::new(Kind::TooManyRequests, detail).retry_after(5))?;
+    let watcher = app.hub.watch(&id, principal.sees())?;
     let names = app.caches.step_names.get_or_read(&id, from_plan(&app, &id, |plan| names(&plan))).await?;
     let next = after.map_or(0, |index| index.saturating_add(1));
     let follow = query.follow.unwrap_or(true);
@@ -131,7 +127,7 @@ async fn events(
 fn last_event_id(headers: &HeaderMap) -> Result<Option<u64>> {
     let Some(value) = headers.get("last-event-id") else { return Ok(None) };
     let wrong = || {
-        Problem::bad_request(
+        HttpError::bad_request(
             "the header Last-Event-ID is the `id` of an event of this stream, a whole number",
         )
     };
@@ -415,10 +411,9 @@ fn live_event(event: &Event) -> Option<SseEvent> {
             let data = ProgressEvent { step: step.clone(), fraction: *fraction, message: message.clone() };
             SseEvent::default().event("progress").json_data(data).ok()
         }
-        Event::StateChanged(state) => SseEvent::default()
-            .event("state")
-            .json_data(inquiries::RequirementState::from(state.clone()))
-            .ok(),
+        Event::StateChanged(state) => {
+            SseEvent::default().event("state").json_data(RequirementState::from(state.clone())).ok()
+        }
         _ => None,
     }
 }
@@ -448,9 +443,9 @@ mod tests {
         assert_eq!(last_event_id(&HeaderMap::new()).unwrap(), None);
         assert_eq!(of("").unwrap(), None);
         assert_eq!(of("12").unwrap(), Some(12));
-        assert_eq!(of("x").unwrap_err().status, 400);
-        assert_eq!(of("-1").unwrap_err().status, 400);
-        assert_eq!(of("99999999999999999999999").unwrap_err().status, 400);
-        assert_eq!(of("ä").unwrap_err().status, 400);
+        assert_eq!(of("x").unwrap_err().status(), 400);
+        assert_eq!(of("-1").unwrap_err().status(), 400);
+        assert_eq!(of("99999999999999999999999").unwrap_err().status(), 400);
+        assert_eq!(of("ä").unwrap_err().status(), 400);
     }
 }

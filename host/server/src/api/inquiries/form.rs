@@ -6,12 +6,13 @@ use std::convert::Infallible;
 use bytes::Bytes;
 use futures::stream;
 use http::{HeaderMap, header};
+use inquisitor_app::admission::{Draft, SentFiles};
+use inquisitor_app::error::shortened;
 use inquisitor_manifest::spec::MAX_FILES;
 use multer::Multipart;
 use utoipa::ToSchema;
 
-use crate::admission::{Draft, SentFiles};
-use crate::problem::{Problem, Result, shortened};
+use crate::problem::{HttpError, Result};
 
 pub(super) const FORM: &str = "multipart/form-data";
 
@@ -33,7 +34,7 @@ pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
     let Some(content_type) = content_type.filter(|given| given.to_ascii_lowercase().starts_with(FORM)) else {
         return Ok(Draft { declared: None, text: body, files: SentFiles::default() });
     };
-    let wrong = |error: multer::Error| Problem::bad_request(format!("the form cannot be read: {error}"));
+    let wrong = |error: multer::Error| HttpError::bad_request(format!("the form cannot be read: {error}"));
     let boundary = multer::parse_boundary(content_type).map_err(wrong)?;
     let mut form = Multipart::new(stream::iter([Ok::<_, Infallible>(body)]), boundary);
     let (mut manifest, mut files) = (None, BTreeMap::new());
@@ -44,29 +45,29 @@ pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
         match (name.as_str(), path) {
             ("manifest", _) if manifest.is_none() => manifest = Some(content),
             ("file", Some(_)) if files.len() == MAX_FILES => {
-                return Err(Problem::bad_request(format!("the form has more than {MAX_FILES} files")));
+                return Err(HttpError::bad_request(format!("the form has more than {MAX_FILES} files")));
             }
             ("file", Some(path)) if files.contains_key(&path) => {
-                return Err(Problem::bad_request(format!(
+                return Err(HttpError::bad_request(format!(
                     "the form has the file `{}` twice",
                     shortened(&path)
                 )));
             }
             ("file", Some(path)) => drop(files.insert(path, content)),
             ("file", None) => {
-                return Err(Problem::bad_request(
+                return Err(HttpError::bad_request(
                     "the part `file` has no `filename`: write the path there as the manifest has it",
                 ));
             }
             _ => {
-                return Err(Problem::bad_request(format!(
+                return Err(HttpError::bad_request(format!(
                     "the form has one part `manifest` and a part `file` for each file, and not another `{}`",
                     shortened(&name)
                 )));
             }
         }
     }
-    let manifest = manifest.ok_or_else(|| Problem::bad_request("the form has no part `manifest`"))?;
+    let manifest = manifest.ok_or_else(|| HttpError::bad_request("the form has no part `manifest`"))?;
     Ok(Draft { declared: None, text: manifest, files: SentFiles(files) })
 }
 
@@ -102,14 +103,14 @@ mod tests {
             format!("{manifest}{}--b--\n", part("name=\"file\"", "")),
             format!("{manifest}{}--b--\n", part("name=\"other\"", "")),
         ] {
-            let problem = read(&wrong).await.map(|_| ()).unwrap_err();
-            assert_eq!(problem.status, 400, "{wrong}");
+            let error = read(&wrong).await.map(|_| ()).unwrap_err();
+            assert_eq!(error.status(), 400, "{wrong}");
         }
     }
 
     #[tokio::test]
     async fn a_body_that_is_no_form_is_the_manifest() {
         let sent = super::read(&HeaderMap::new(), Bytes::from_static(b"id: a")).await.unwrap();
-        assert!(sent.text == "id: a" && sent.files.is_empty());
+        assert!(sent.text == "id: a" && sent.files.0.is_empty());
     }
 }

@@ -9,6 +9,13 @@ use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use http::{StatusCode, header};
+use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, InquirySummary, ListQuery, StepLogs};
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::clock::now;
+use inquisitor_app::gate::Action;
+use inquisitor_app::queries::inquiries;
+use inquisitor_app::{App, admission};
 use inquisitor_conductor::SummaryStage;
 use inquisitor_journal::{Applied, Command};
 use serde::Deserialize;
@@ -19,21 +26,7 @@ use utoipa_axum::routes;
 use super::auth::{Caller, Named};
 use super::extract::{NoQuery, Path, Query};
 use super::problems::{OfSomething, Usual};
-use crate::admission;
-use crate::app::App;
-use crate::clock::now;
-use crate::gate::Action;
-use crate::problem::{Problem, Result};
-use crate::queries::inquiries::{self, ListQuery};
-use crate::queries::page::Page;
-
-pub use crate::queries::inquiries::{
-    AttemptLogs, BroughtFile, FindingDocument, InquiryDetails, InquiryInstrument, InquiryOrigin,
-    InquiryStatus, InquirySummary, InterimFinding, LedgerCheckpoint, LogItem, PlanStep, PlanSummary,
-    Predecessor, Provenance, RequirementState, StepDetails, StepLogs, StepUsage, SubmittedInquiry,
-    ValidationReport,
-};
-
+use crate::problem::{HttpError, Result};
 use submit::{__path_submit, submit};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
@@ -62,7 +55,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<Json<Page<InquirySummary>>> {
-    inquiries::list(&app, &principal, query).await.map(Json)
+    Ok(Json(inquiries::list(&app, &principal, query).await?))
 }
 
 /// An inquiry with its instruments, steps and finding.
@@ -83,7 +76,7 @@ async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -
         return Ok((headers, cached).into_response());
     }
     let json = inquiries::details(&app, summary, removed, serde_json::to_vec).await?;
-    let json = Bytes::from(json.map_err(|error| Problem::internal(&error))?);
+    let json = Bytes::from(json.map_err(|error| HttpError::internal(&error))?);
     if is_final {
         app.caches.ended.keep(&id, &json);
     }
@@ -186,7 +179,7 @@ async fn logs(
     Path((_id, position)): Path<(String, usize)>,
     Query(query): Query<LogsQuery>,
 ) -> Result<Json<StepLogs>> {
-    inquiries::logs(&app, &principal, &id, position, query.round).await.map(Json)
+    Ok(Json(inquiries::logs(&app, &principal, &id, position, query.round).await?))
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

@@ -6,6 +6,13 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_api_types::inquiries::{SubmittedInquiry, ValidationReport};
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::App;
+use inquisitor_app::admission::{self, Replaces, Submitted, Validation};
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::inquiries;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_manifest::Severity;
 use inquisitor_policy::Origin;
@@ -15,14 +22,10 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::form::{self, FORM, SubmissionForm};
-use crate::admission::{self, Replaces, Submitted, Validation};
 use crate::api::auth::Caller;
 use crate::api::extract::{self, NoQuery, Query, expect_type};
 use crate::api::problems::Usual;
-use crate::app::App;
-use crate::gate::{Action, Principal};
-use crate::problem::{Problem, Result};
-use crate::queries::inquiries::{self, SubmittedInquiry, ValidationReport};
+use crate::problem::{HttpError, Result};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(validate))
@@ -161,7 +164,7 @@ async fn validate(
 ) -> Result<Json<ValidationReport>> {
     app.gate.require(&principal, Action::InquiryValidate).await?;
     let validation = receive(&app, &principal, &headers, body).await?;
-    admission::report(&app, validation).await.map(Json)
+    Ok(Json(admission::report(&app, validation).await?))
 }
 
 /// Read the manifest and its files from a request, and validate them.
@@ -172,13 +175,12 @@ async fn receive(
     body: Body,
 ) -> Result<Validation> {
     expect_type(headers, &MANIFEST_TYPES)?;
-    let bytes = extract::body(body, app.config.max_body_bytes).await.map_err(|mut problem| {
-        if problem.status == 413 {
-            problem
-                .detail
+    let bytes = extract::body(body, app.config.max_body_bytes).await.map_err(|mut error| {
+        if let HttpError::App(AppError::TooLarge(detail)) = &mut error {
+            detail
                 .push_str("; compress a data file by gzip, or start the host with a larger --max-body-size");
         }
-        problem
+        error
     })?;
     let validation = admission::validate(app, principal, form::read(headers, bytes).await?).await?;
     app.metrics.validation(validation.validated.plan.is_some());
@@ -187,7 +189,7 @@ async fn receive(
 
 fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>> {
     let wrong = || {
-        Problem::bad_request(format!(
+        HttpError::bad_request(format!(
             "the header Idempotency-Key has 1 to {MAX_IDEMPOTENCY_KEY} visible ASCII characters, once"
         ))
     };
@@ -217,7 +219,7 @@ mod tests {
         assert_eq!(of(&["a-1"]).unwrap().as_deref(), Some("a-1"));
         assert_eq!(of(&[&"x".repeat(255)]).unwrap().unwrap().len(), 255);
         for wrong in [vec![""], vec!["a b"], vec!["ä"], vec!["a", "b"]] {
-            assert_eq!(of(&wrong).unwrap_err().status, 400, "{wrong:?}");
+            assert_eq!(of(&wrong).unwrap_err().status(), 400, "{wrong:?}");
         }
         assert!(of(&[&"x".repeat(256)]).is_err());
     }

@@ -8,9 +8,15 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
+use inquisitor_api_types::plugins::{ListQuery, OneQuery, PluginDetails, PluginPage, Rollout};
+use inquisitor_app::App;
+use inquisitor_app::admission::plugins::rollout;
+use inquisitor_app::gate::Principal;
+use inquisitor_app::queries::plugins;
+use inquisitor_app::state::off_thread;
 use inquisitor_executor::catalogue::{Source, read_component};
 use inquisitor_journal::AttemptStore as _;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -20,14 +26,7 @@ use super::binary::Binary;
 use super::extract::{Path, Query, has_already};
 use super::large;
 use super::problems::OfSomething;
-use crate::admission::plugins::rollout;
-use crate::app::{App, off_thread};
-use crate::gate::Principal;
-use crate::problem::{Problem, Result};
-use crate::queries::plugins::{self, ListQuery, OneQuery, PluginPage};
-
-pub use crate::plugins::{Outdated, Plugin, PluginCapability, PluginDetails, PluginQuantity, PluginSource};
-
+use crate::problem::{HttpError, Result};
 use remove::{__path_remove, remove};
 use upload::{__path_upload, upload};
 
@@ -51,7 +50,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     responses((status = 200, description = "A page of plugins.", body = PluginPage), OfSomething)
 )]
 async fn list(Caller(app, principal): Caller, Query(query): Query<ListQuery>) -> Result<Json<PluginPage>> {
-    plugins::list(&app, &principal, query).await.map(Json)
+    Ok(Json(plugins::list(&app, &principal, query).await?))
 }
 
 /// Details of a plugin.
@@ -70,14 +69,7 @@ async fn details(
     Path(reference): Path<String>,
     Query(query): Query<OneQuery>,
 ) -> Result<Json<PluginDetails>> {
-    plugins::details(&app, &principal, &reference, query.tenant.as_deref()).await.map(Json)
-}
-
-/// What became of a rollout.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct Rollout {
-    /// The inquiries that used an older version.
-    pub items: Vec<Outdated>,
+    Ok(Json(plugins::details(&app, &principal, &reference, query.tenant.as_deref()).await?))
 }
 
 /// Move running inquiries to this version.
@@ -144,7 +136,7 @@ async fn component(
                     Err(format!("{} was replaced since it was loaded", path.display()))
                 }
             });
-            read.await?.map_err(|message| Problem::internal(&std::io::Error::other(message)))?
+            read.await?.map_err(|message| HttpError::internal(&std::io::Error::other(message)))?
         }
     };
     let description = installed.plugin.description();

@@ -1,15 +1,18 @@
 //! Removing plugins.
 
 use http::StatusCode;
+use inquisitor_api_types::plugins::OneQuery;
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::admission::plugins::install::uninstall;
+use inquisitor_app::error::shortened;
+use inquisitor_app::gate::Action;
+use inquisitor_app::queries::plugins::{digest_of, find, scope};
 use inquisitor_policy::PluginRecord;
 
-use crate::admission::plugins::install::uninstall;
 use crate::api::auth::Caller;
 use crate::api::extract::{Path, Query};
 use crate::api::problems::OfSomething;
-use crate::gate::Action;
-use crate::problem::{Problem, Result, shortened};
-use crate::queries::plugins::{OneQuery, digest_of, find, scope};
+use crate::problem::{HttpError, Result};
 
 /// Remove an uploaded plugin.
 ///
@@ -49,7 +52,7 @@ pub(super) async fn remove(
             app.gate.permit(&principal, Action::PluginRemove, &shown, principal.sees()).await.map(drop)?;
             // It is no upload. If it ships with the host, say so instead of 404.
             let shipped = find(&app, &reference, sees.as_deref())?;
-            return Err(Problem::conflict(format!(
+            return Err(HttpError::conflict(format!(
                 "{} {} comes with this host; remove its file and start the host again",
                 shipped.plugin.description().name,
                 shipped.plugin.description().version
@@ -63,7 +66,7 @@ pub(super) async fn remove(
                 let names: Vec<String> = several.iter().map(full_name).collect();
                 let detail =
                     format!("several plugins are meant: {}; name one by digest and tenant", names.join(", "));
-                return Err(Problem::conflict(detail));
+                return Err(HttpError::conflict(detail));
             }
         },
     };

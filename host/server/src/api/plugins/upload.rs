@@ -4,22 +4,26 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderName, StatusCode, header};
+use inquisitor_api_types::plugins::{Plugin, Upload};
+use inquisitor_api_types::problem::Problem;
+use inquisitor_app::App;
+use inquisitor_app::admission::plugins::install::Installation;
+use inquisitor_app::admission::plugins::pull::Pull;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::Principal;
+use inquisitor_app::plugins::describe;
+use inquisitor_app::queries::plugin_use;
+use inquisitor_app::state::off_thread;
 use inquisitor_registry::Login;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::admission::plugins::install::Installation;
-use crate::admission::plugins::pull::Pull;
 use crate::api::auth::Caller;
 use crate::api::binary::Binary;
 use crate::api::extract::Query;
 use crate::api::problems::Usual;
-use crate::api::receive;
-use crate::app::{App, off_thread};
-use crate::gate::Principal;
-use crate::plugins::{Plugin, Upload};
-use crate::problem::{Problem, Result};
-use crate::queries::plugin_use;
+use crate::api::{receive, uploads};
+use crate::problem::{HttpError, Result};
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -85,15 +89,15 @@ pub(super) async fn upload(
         let Some(reference) = &query.from else { return receive::component(&app, &headers, body).await };
         axum::body::to_bytes(body, 0)
             .await
-            .map_err(|_| Problem::bad_request("send either a component or `from`"))?;
+            .map_err(|_| HttpError::bad_request("send either a component or `from`"))?;
         let login =
             headers.get("registry-authorization").map(|value| value.to_str().ok().and_then(Login::of_basic));
         let login = login.map(|login| {
             login.ok_or_else(|| {
-                Problem::bad_request("Registry-Authorization is `Basic`, then USER:PASSWORD in Base64")
+                HttpError::bad_request("Registry-Authorization is `Basic`, then USER:PASSWORD in Base64")
             })
         });
-        Pull { reference, login: login.transpose()?, tenant, replace }.receive(&app, &principal).await
+        Ok(Pull { reference, login: login.transpose()?, tenant, replace }.receive(&app, &principal).await?)
     };
     let installation = Installation::begin(&app, &principal, tenant, replace, receive).await?;
     if !wants_no_wait(&headers) {
@@ -103,7 +107,7 @@ pub(super) async fn upload(
     let Installation { tenant, received, .. } = &installation;
     let id = app.plugins.uploads.begin(tenant.clone(), received.digest.clone(), received.size);
     let location = format!("/v1/uploads/{id}");
-    let upload = app.plugins.uploads.get(&id).map(|(_, upload)| upload);
+    let upload = app.plugins.uploads.get(&id).map(uploads::view);
     tokio::spawn(async move {
         let result = install(&app, &principal, installation).await.map(|(_, plugin)| plugin);
         app.plugins.uploads.finish(&id, result);
@@ -119,11 +123,11 @@ async fn install(
     app: &App,
     principal: &Principal,
     installation: Installation,
-) -> Result<(StatusCode, Plugin)> {
-    let outcome = installation.run().await?;
+) -> Result<(StatusCode, Plugin), AppError> {
+    let installed = installation.run().await?;
     let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
-    let plugin = off_thread(move || Plugin::of(&outcome.plugin, &registry, sees.as_deref())).await?;
-    let status = if outcome.is_new { StatusCode::CREATED } else { StatusCode::OK };
+    let plugin = off_thread(move || describe(&installed.plugin, &registry, sees.as_deref())).await?;
+    let status = if installed.is_new { StatusCode::CREATED } else { StatusCode::OK };
     Ok((status, Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin }))
 }
 

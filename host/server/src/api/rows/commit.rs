@@ -3,48 +3,28 @@
 use axum::body::Body;
 use bytes::Bytes;
 use http::{HeaderMap, header};
+use inquisitor_api_types::rows::Pushed;
+use inquisitor_app::App;
+use inquisitor_app::admission::admit_bytes;
+use inquisitor_app::clock::now;
+use inquisitor_app::error::{AppError, Mistake};
+use inquisitor_app::gate::{Action, Permit, Principal};
+use inquisitor_app::metrics::PushOutcome;
+use inquisitor_app::queries::plan::from_plan;
 use inquisitor_conductor::MAX_PUSH_BYTES;
 use inquisitor_journal::Command;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_substrate::file::TextFormat;
 use inquisitor_substrate::message::{self, Decoded, Decoder, Message, Refused};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::admission::admit_bytes;
 use crate::api::extract;
-use crate::app::App;
-use crate::clock::now;
-use crate::gate::{Action, Permit, Principal};
 use crate::listen::reserve;
-use crate::metrics::PushOutcome;
-use crate::problem::{Kind, Problem, Result};
-use crate::queries::plan::from_plan;
+use crate::problem::{HttpError, Result};
 
 const _: () = assert!(message::MAX_BYTES <= MAX_PUSH_BYTES);
-
-/// The result of pushing rows.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Pushed {
-    /// Rows that were taken.
-    pub rows: usize,
-    /// Rows that have none of the columns that the manifest declares, apart from a time. They are dropped.
-    pub ignored: usize,
-    /// Rows that could not be read, in whole or in part. Each is a loss. Absent if there are none.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub unreadable: usize,
-    /// The line and the reason for the first ten of those.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub errors: Vec<String>,
-    /// If the request had no reading: why, with the names of the fields that it had.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub detail: Option<String>,
-}
-
-fn is_zero(count: &usize) -> bool {
-    *count == 0
-}
 
 /// The unit of times in the line protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
@@ -70,19 +50,23 @@ pub(super) struct Sent {
 }
 
 /// Reads the body. One in an encoding that the decoder does not know must not be parsed, because it would look like lost rows.
-/// `other_encoding` is the kind of that problem.
-pub(super) async fn body(headers: &HeaderMap, body: Body, other_encoding: Kind) -> Result<Bytes> {
+/// `other_encoding` makes the error for that.
+pub(super) async fn body(
+    headers: &HeaderMap,
+    body: Body,
+    other_encoding: fn(String) -> HttpError,
+) -> Result<Bytes> {
     let coding = headers.get(header::CONTENT_ENCODING).map(|coding| coding.as_bytes().to_ascii_lowercase());
     let is_packed = match coding.as_deref() {
         None | Some(b"" | b"identity") => false,
         Some(b"gzip" | b"x-gzip") => true,
         Some(_) => {
-            return Err(Problem::new(other_encoding, "`Content-Encoding` must be `gzip` or `identity`"));
+            return Err(other_encoding("`Content-Encoding` must be `gzip` or `identity`".to_owned()));
         }
     };
     let body = extract::body(body, MAX_PUSH_BYTES as u64).await?;
     if is_packed && !message::is_packed(&body) {
-        return Err(Problem::bad_request("the body is no gzip, although `Content-Encoding` says so"));
+        return Err(HttpError::bad_request("the body is no gzip, although `Content-Encoding` says so"));
     }
     Ok(body)
 }
@@ -97,17 +81,19 @@ pub(super) async fn keep(
 ) -> Result<Pushed> {
     let substrate = from_plan(app, inquiry, |plan| plan.pushed_source().cloned()).await?;
     let Some(Substrate::Push { parameters }) = substrate.flatten() else {
-        return Err(Problem::conflict("the inquiry takes no rows: its substrate is not of the type `push`"));
+        return Err(HttpError::conflict(
+            "the inquiry takes no rows: its substrate is not of the type `push`",
+        ));
     };
     let at = now();
     let decode = move || {
         let Sent { body, format, precision } = sent;
         let decoder = Decoder::new(&parameters)
-            .map_err(|problems| Problem::conflict(ParameterProblem::list(&problems)))?;
+            .map_err(|problems| HttpError::conflict(ParameterProblem::list(&problems)))?;
         let message = Message { format, precision: Some(precision as i64), ..Message::new(&body, at) };
         decoder.decode(&message).map_err(|refused| match refused {
-            Refused::TooLarge => Problem::new(Kind::TooLarge, refused.to_string()),
-            Refused::BrokenGzip(_) => Problem::bad_request(refused.to_string()),
+            Refused::TooLarge => HttpError::App(AppError::TooLarge(refused.to_string())),
+            Refused::BrokenGzip(_) => HttpError::bad_request(refused.to_string()),
         })
     };
     let note = |outcome: PushOutcome, why: Option<String>| {
@@ -116,7 +102,7 @@ pub(super) async fn keep(
     };
     let decoded = app.in_turn(principal, decode).await?;
     let Decoded { lines, rows, ignored, unreadable, faults, notice, is_line_protocol, .. } =
-        decoded.inspect_err(|problem| note(PushOutcome::Refused, Some(problem.detail.clone())))?;
+        decoded.inspect_err(|error| note(PushOutcome::Refused, Some(error.detail().to_owned())))?;
     if !lines.is_empty() {
         // The rows may be much larger than the body was.
         let _memory = reserve(&app.budgets.bodies, Some(tenant), lines.len())?;
@@ -130,15 +116,21 @@ pub(super) async fn keep(
         (Some(_), _) => note(PushOutcome::PartlyRead, None),
     }
     match faults.first() {
-        Some(first) if is_line_protocol => Err(Problem::bad_request(format!(
+        Some(first) if is_line_protocol => Err(HttpError::bad_request(format!(
             "partial write: {unreadable} of the points could not be read; the others are kept, so do not send them again; {first}"
         ))),
         Some(first) if rows == 0 => {
-            let errors = faults.iter().map(|fault| serde_json::json!({ "message": fault })).collect();
+            let mistakes =
+                faults.iter().map(|fault| Mistake { message: fault.clone(), path: None }).collect();
             let detail =
                 format!("no row could be read, which is a loss if an instrument selects it; {first}");
-            Err(Problem { errors, ..Problem::bad_request(detail) })
+            Err(AppError::Invalid { detail, mistakes }.into())
         }
         _ => Ok(Pushed { rows, ignored, unreadable, errors: faults, detail: notice }),
     }
+}
+
+/// Whether the rows were refused because of the state of the inquiry or the cluster, as they are when the inquiry has just ended.
+pub(super) fn is_conflict(error: &HttpError) -> bool {
+    matches!(error, HttpError::App(AppError::Conflict(_) | AppError::UpgradeIncomplete(_)))
 }

@@ -9,6 +9,7 @@ use axum::extract::{MatchedPath, Request};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_app::App;
 use inquisitor_substrate::file::TextFormat;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -19,8 +20,7 @@ use super::commit::{self, Precision, Sent};
 use super::manifest;
 use crate::api::auth::Caller;
 use crate::api::extract::Query;
-use crate::app::App;
-use crate::problem::{Kind, Problem, Result};
+use crate::problem::{HttpError, Result};
 
 pub(crate) const PATH: &str = "/api/v2/write";
 
@@ -80,7 +80,7 @@ async fn write(
 ) -> Result<StatusCode> {
     let sent = async {
         let (format, precision) = (Some(TextFormat::LineProtocol), query.precision.unwrap_or_default());
-        Ok(Sent { body: commit::body(&headers, body, Kind::BadRequest).await?, format, precision })
+        Ok(Sent { body: commit::body(&headers, body, HttpError::bad_request).await?, format, precision })
     };
     manifest::push(&app, &principal, (query.org.as_deref(), &query.bucket), sent).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -94,8 +94,8 @@ pub(crate) async fn errors(request: Request, next: Next) -> Response {
     if !is_influx {
         return response;
     }
-    let Some(problem) = response.extensions_mut().remove::<Problem>() else { return response };
-    let code = match problem.status {
+    let Some(error) = response.extensions_mut().remove::<HttpError>() else { return response };
+    let code = match error.status().as_u16() {
         401 => "unauthorized",
         403 => "forbidden",
         404 => "not found",
@@ -105,7 +105,8 @@ pub(crate) async fn errors(request: Request, next: Next) -> Response {
         500.. => "internal error",
         _ => "invalid",
     };
-    let answer = (response.status(), Json(InfluxError { code, message: problem.detail })).into_response();
+    let answer =
+        (response.status(), Json(InfluxError { code, message: error.detail().to_owned() })).into_response();
     let (mut parts, _) = response.into_parts();
     parts.headers.remove(header::CONTENT_LENGTH);
     parts.headers.extend(answer.headers().clone());

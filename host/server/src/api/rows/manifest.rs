@@ -1,12 +1,13 @@
 //! Gives rows to whichever inquiry of a manifest is running, so that a sender's address survives each edit.
 
+use inquisitor_api_types::rows::Pushed;
+use inquisitor_app::error::{AppError, shortened};
+use inquisitor_app::gate::{Action, Permit, Principal};
+use inquisitor_app::{App, samples};
 use inquisitor_journal::{AttemptStore as _, Outline};
 
-use super::commit::{Pushed, Sent, keep};
-use crate::app::App;
-use crate::gate::{Action, Permit, Principal};
-use crate::problem::{Kind, Problem, Result, shortened};
-use crate::setup::samples;
+use super::commit::{Sent, is_conflict, keep};
+use crate::problem::{HttpError, Result};
 
 /// Recent inquiries that are searched for one of the manifest.
 const LOOKED_AT: usize = 100;
@@ -31,9 +32,13 @@ pub(super) async fn push(
         (sent.body.clone(), give(app, principal, permit, (&tenant, manifest), async { Ok(sent) }).await);
     let shown = samples::keep_message(&app.conductor, &tenant, &channel, None, body).await;
     // Gateways turn a webhook off if it fails.
-    if pushed.as_ref().is_err_and(|problem| matches!(problem.status, 404 | 409)) {
+    if pushed
+        .as_ref()
+        .is_err_and(|error| is_conflict(error) || matches!(error, HttpError::App(AppError::NotFound(_))))
+    {
         let detail = "the page “Add a sensor” shows this message; no sensor records it yet";
-        return shown.map(|()| Pushed { detail: Some(detail.to_owned()), ..Pushed::default() });
+        shown?;
+        return Ok(Pushed { detail: Some(detail.to_owned()), ..Pushed::default() });
     }
     pushed
 }
@@ -53,7 +58,7 @@ async fn give(
     let is_ending = |outline: Outline| outline.cancel_requested || !outline.running;
     while let Some(inquiry) = running {
         let kept = keep(app, principal, permit, (tenant, &inquiry), sent.clone()).await;
-        if !kept.as_ref().is_err_and(|problem| problem.status == 409) {
+        if !kept.as_ref().is_err_and(is_conflict) {
             return kept;
         }
         // A successor may have taken over in the meantime. A gateway does not send its rows again.
@@ -68,13 +73,15 @@ async fn give(
 }
 
 /// Clients drop rows after a 404 and send them again after a 503, so only an unknown manifest is a 404.
-async fn not_running(app: &App, tenant: &str, manifest: &str) -> Result<Problem> {
+async fn not_running(app: &App, tenant: &str, manifest: &str) -> Result<HttpError> {
     let recent = app.conductor.recent(tenant, LOOKED_AT).await?;
     let name = shortened(manifest);
     Ok(if recent.iter().any(|inquiry| inquiry.manifest_id == manifest) {
         let detail = format!("no inquiry of the manifest `{name}` runs now");
-        Problem::new(Kind::Unavailable, detail).retry_after(RETRY_AFTER)
+        HttpError::App(AppError::unavailable(detail, RETRY_AFTER))
     } else {
-        Problem::not_found(format!("there is no manifest `{name}`; name the `id` of one that was submitted"))
+        HttpError::not_found(format!(
+            "there is no manifest `{name}`; name the `id` of one that was submitted"
+        ))
     })
 }

@@ -11,6 +11,11 @@ use std::sync::Arc;
 use axum::Json;
 use axum::body::Body;
 use http::{HeaderMap, header};
+use inquisitor_api_types::problem::Problem;
+use inquisitor_api_types::rows::Pushed;
+use inquisitor_app::App;
+use inquisitor_app::gate::Action;
+use inquisitor_app::queries::inquiries;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_substrate::file::TextFormat;
 use serde::Deserialize;
@@ -18,16 +23,13 @@ use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use self::commit::is_conflict;
 use super::auth::{Caller, Named};
 use super::extract::{Path, Query, content_type, expect_type};
 use super::problems::OfSomething;
-use crate::app::App;
-use crate::gate::Action;
-use crate::problem::{Kind, Problem, Result};
-use crate::queries::inquiries;
+use crate::problem::{HttpError, Result};
 use commit::{Precision, Sent, keep};
 
-pub use commit::Pushed;
 #[cfg(test)]
 pub(crate) use influx::PATH as INFLUX_PATH;
 pub(crate) use influx::errors as influx_errors;
@@ -68,7 +70,7 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
     headers.extend(encoding.map(|encoding| (header::CONTENT_ENCODING, encoding)));
     let stated = content_type(&headers)?;
     Ok(Sent {
-        body: commit::body(&headers, body, Kind::UnsupportedMediaType).await?,
+        body: commit::body(&headers, body, HttpError::UnsupportedMediaType).await?,
         format: TYPES
             .into_iter()
             .find(|(name, _)| Some(*name) == stated.as_deref())
@@ -121,7 +123,7 @@ async fn push(
         let receiver = app.conductor.summary(&newest).await?.ok_or_else(|| inquiries::missing(&id))?;
         app.gate.may_push_to(&principal, &receiver.manifest_id).await?;
         let kept = keep(&app, &principal, permit, (&inquiry.tenant, &newest), sent.clone()).await;
-        if !kept.as_ref().is_err_and(|problem| problem.status == 409) {
+        if !kept.as_ref().is_err_and(is_conflict) {
             return kept.map(Json);
         }
         // A successor may have taken over in the meantime, through another member.

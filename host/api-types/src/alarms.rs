@@ -1,0 +1,163 @@
+//! Alarms, and their acknowledgements.
+
+use inquisitor_findings::alarm::{self, AlarmCause};
+use inquisitor_journal::lineage::{Notice, StoredAlarm};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::receivers::FailingReceiver;
+use crate::time::Rfc3339;
+
+/// An alarm. Times are in RFC 3339.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Alarm {
+    /// Its id, which is the index of the ledger entry that opened it.
+    pub id: u64,
+    /// The tenant.
+    pub tenant: String,
+    /// Id of the manifest.
+    pub manifest_id: String,
+    /// Id of the inquiry that opened it.
+    pub inquiry: String,
+    /// Id of the requirement.
+    pub requirement: String,
+    /// Id of the instrument, `consensus`, or the name of a derived quantity.
+    pub subject: String,
+    /// `above`, `below` or `no_data`.
+    #[schema(value_type = String, example = "above")]
+    pub cause: AlarmCause,
+    /// The cause in words.
+    #[schema(example = "temperature 9.4 °C, above 8 °C")]
+    pub summary: String,
+    /// Name of the quantity.
+    pub quantity: String,
+    /// UCUM code of the values.
+    pub unit: String,
+    /// The limit that was crossed; `null` for a silence.
+    pub limit: Option<f64>,
+    /// The reading that raised the alarm, or the last one before a silence.
+    pub value: Option<f64>,
+    /// The present value; `null` for a silence, and once the alarm has closed.
+    #[serde(default)]
+    pub latest: Option<f64>,
+    /// The reading that was farthest beyond the limit; `null` for a silence.
+    #[serde(default)]
+    pub peak: Option<f64>,
+    /// When the excursion or the silence began.
+    #[schema(value_type = String)]
+    pub since: Rfc3339,
+    /// When its delay was over.
+    #[schema(value_type = String)]
+    pub raised: Rfc3339,
+    /// When the host opened the alarm. That is later than `raised` if the readings arrived late.
+    #[schema(value_type = String)]
+    pub opened: Rfc3339,
+    /// When it ended; `null` while it is open.
+    #[schema(value_type = Option<String>)]
+    pub until: Option<Rfc3339>,
+    /// The reading that closed it. A closed alarm without one is no longer watched, so its incident may still last.
+    pub closing_value: Option<f64>,
+    /// `null` until somebody acknowledges it.
+    pub acknowledgement: Option<Signature>,
+    /// Who was told, oldest first. Of a receiver's reminders, only the latest is listed. Absent if nobody was told.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub told: Vec<Told>,
+    /// The receivers that have not accepted a notice of this alarm. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub undelivered: Vec<FailingReceiver>,
+    /// The end of the host's outage that caused this silence. Absent for any other alarm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub outage: Option<Rfc3339>,
+}
+
+/// A notice that a receiver has accepted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Told {
+    /// The receiver in words.
+    pub receiver: String,
+    /// What it was told.
+    pub notice: Notice,
+    /// When (RFC 3339).
+    #[schema(value_type = String)]
+    pub at: Rfc3339,
+}
+
+/// Who did something, when and why.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Signature {
+    /// Id of the API key.
+    pub key: String,
+    /// Name of that key.
+    pub name: String,
+    /// The reason that was given.
+    pub reason: String,
+    /// When (RFC 3339).
+    #[schema(value_type = String)]
+    pub at: Rfc3339,
+}
+
+impl From<alarm::Signature> for Signature {
+    fn from(alarm::Signature { key, name, reason, at }: alarm::Signature) -> Self {
+        Self { key, name, reason, at: Rfc3339::from_nanos(at) }
+    }
+}
+
+impl From<StoredAlarm> for Alarm {
+    fn from(StoredAlarm { tenant, manifest_id, alarm, .. }: StoredAlarm) -> Self {
+        let (summary, readings, incident) = (alarm.in_words(), alarm.readings(), alarm.incident);
+        Self {
+            id: alarm.id,
+            tenant,
+            manifest_id,
+            inquiry: alarm.inquiry,
+            summary,
+            latest: readings.filter(|_| alarm.closing.is_none()).map(|own| own.latest),
+            peak: readings.map(|own| own.peak),
+            requirement: incident.topic.requirement,
+            subject: incident.topic.subject,
+            cause: incident.topic.cause,
+            quantity: incident.quantity,
+            unit: incident.unit,
+            limit: incident.limit,
+            value: incident.value,
+            since: Rfc3339::from_nanos(incident.since),
+            raised: Rfc3339::from_nanos(incident.raised),
+            opened: Rfc3339::from_nanos(alarm.opened),
+            until: alarm.closing.map(|closing| Rfc3339::from_nanos(closing.until)),
+            closing_value: alarm.closing.and_then(|closing| closing.value),
+            acknowledgement: alarm.acknowledgement.map(Into::into),
+            told: Vec::new(),
+            undelivered: Vec::new(),
+            outage: None,
+        }
+    }
+}
+
+/// The parameters of the list.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ListQuery {
+    /// Only those of this inquiry, its predecessors and its successors.
+    pub inquiry: Option<String>,
+    /// Only those of this tenant.
+    #[param(max_length = 63)]
+    pub tenant: Option<String>,
+    /// Also list the alarms that are both closed and acknowledged.
+    pub all: Option<bool>,
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    pub limit: Option<usize>,
+    /// `next` of the page before.
+    pub cursor: Option<String>,
+}
+
+/// An acknowledgement that is to be recorded.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewAcknowledgement {
+    /// What happened, and what was done about it.
+    #[schema(example = "Door left open, stock checked", max_length = 1000)]
+    pub reason: String,
+}

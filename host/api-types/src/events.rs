@@ -1,0 +1,125 @@
+//! What the events of a stream hold.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::inquiries::{InquirySummary, LogItem};
+
+/// Data of a durable event: the fields of its ledger entry, with the names of step and instrument. Fields that this kind of
+/// entry lacks are left out. The whole entry is at `GET /v1/ledger/entries?from=INDEX&limit=1`.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
+pub struct DurableEvent {
+    /// Position in the ledger. Left out for later rounds of a continuous inquiry, which share entries `rounds-recorded`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub index: Option<u64>,
+    /// When (RFC 3339).
+    pub time: String,
+    /// Name of the step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<String>,
+    /// Position of the step in the plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub position: Option<usize>,
+    /// Id of the step's instrument.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub instrument: Option<String>,
+    /// The round, in continuous inquiries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round: Option<u32>,
+    /// The attempt, from 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attempt: Option<u32>,
+    /// The member that holds the lease and runs the step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub executor: Option<String>,
+    /// How the attempt ended: `completed`, `skipped`, or the name of a failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outcome: Option<String>,
+    /// Whether the step gets no further attempt.
+    #[serde(default, rename = "final", skip_serializing_if = "Option::is_none")]
+    pub is_final: Option<bool>,
+    /// Readings that the attempt brought.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub readings: Option<u64>,
+    /// Records, findings and pushed rows that an entry `rounds-recorded` stands for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stands_for: Option<u64>,
+    /// The last value of each quantity that the attempt brought, for at most 20 quantities. Left out if the readings were
+    /// too large for the record (16 KiB), or if the record of the round is no longer kept.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub values: Vec<EventValue>,
+    /// Verdict of a finding.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<String>,
+    /// SHA-256 of a finding, lower-case hex.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub finding: Option<String>,
+    /// Why the inquiry was aborted, why something was not allowed, or the reason of an acknowledgement or a pause.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The action that was asked for, such as `inquiry.cancel`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub action: Option<String>,
+    /// Whether it was allowed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub allowed: Option<bool>,
+    /// Id of the alarm that was opened, closed or acknowledged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alarm: Option<u64>,
+    /// Id of the pause that was planned or ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pause: Option<u64>,
+    /// Name of the period that was closed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
+    /// Id of the inquiry that this one takes over from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<String>,
+    /// Id of the inquiry that takes over from this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<String>,
+}
+
+/// A value that was read.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct EventValue {
+    /// Name of the quantity.
+    pub quantity: String,
+    /// A number, a text, true or false; bytes as hexadecimal text.
+    #[schema(example = json!(21.5))]
+    pub value: serde_json::Value,
+    /// UCUM code; `1` where the value has no unit.
+    pub unit: String,
+    /// Standard uncertainty (k = 1) in the same unit, where one was stated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uncertainty: Option<f64>,
+}
+
+/// Data of the live event `log`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LogEvent {
+    /// Name of the step.
+    pub step: String,
+    /// The line.
+    #[serde(flatten)]
+    pub line: LogItem,
+}
+
+/// Data of the live event `progress`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ProgressEvent {
+    /// Name of the step.
+    pub step: String,
+    /// 0 to 1.
+    pub fraction: f64,
+    /// What is being done.
+    pub message: String,
+}
+
+/// Data of the last event, `end`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct EndEvent {
+    /// The inquiry as it ended.
+    #[serde(flatten)]
+    pub inquiry: InquirySummary,
+}

@@ -1,0 +1,492 @@
+//! Inquiries, their steps, findings, logs and reports.
+
+use std::collections::BTreeMap;
+
+use inquisitor_findings::finding::{Finding, State, SubjectState, Verdict};
+use inquisitor_journal::lineage::Takeover;
+use inquisitor_manifest::Diagnostic;
+use inquisitor_report::StepOutcome;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use utoipa::{IntoParams, ToSchema};
+
+use crate::time::Rfc3339;
+use crate::violation::{Remedy, Violation};
+
+pub use inquisitor_journal::Checkpoint as LedgerCheckpoint;
+pub use inquisitor_journal::LogLine as LogItem;
+pub use inquisitor_policy::Origin as InquiryOrigin;
+
+/// An inquiry in the list.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct InquirySummary {
+    /// Identifier.
+    #[schema(example = "0190b2f0-0000-7000-8000-000000000000")]
+    pub id: String,
+    /// The manifest's id.
+    pub manifest_id: String,
+    /// The manifest's name.
+    pub name: String,
+    /// SHA-256 of the manifest's text, lower-case hex.
+    pub manifest_digest: String,
+    /// The tenant.
+    pub tenant: String,
+    /// The type of inquiry, if one is named.
+    pub kind: Option<String>,
+    /// The manifest's tags.
+    pub tags: Vec<String>,
+    /// Who asked for it.
+    pub origin: InquiryOrigin,
+    /// When it was submitted (RFC 3339).
+    #[schema(value_type = String)]
+    pub submitted: Rfc3339,
+    /// Its state.
+    pub status: InquiryStatus,
+    /// The answer in a word, once it is concluded: `VERIFIED`, `FALSIFIED`, `INCONCLUSIVE` or `MEASURED`.
+    #[schema(value_type = Option<String>, example = "VERIFIED")]
+    pub verdict: Option<Verdict>,
+    /// The worst present state of a running continuous inquiry: `ok`, `warning`, `no_data` or `alarm`. Only the list and the
+    /// details have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "ok")]
+    pub state: Option<State>,
+    /// Why there is no verdict, once it is aborted: `cancelled`, `timed-out`, `preflight`, `broken` or `no-finding`.
+    pub reason: Option<String>,
+    /// When it ended (RFC 3339).
+    #[schema(value_type = Option<String>)]
+    pub ended: Option<Rfc3339>,
+    /// Steps of the plan.
+    pub steps: u32,
+    /// Steps that have their final record; in a continuous inquiry, that of the first round.
+    pub recorded: u32,
+    /// Whether it observes again and again until somebody asks for its end.
+    pub continuous: bool,
+    /// Whether somebody asked for its end.
+    pub cancel_requested: bool,
+    /// Rounds that were missed, over all steps.
+    pub missed: u64,
+    /// Whether it waits for its turn. Its status is `running` then, but no step has begun.
+    pub queued: bool,
+}
+
+/// An inquiry that was taken in.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct SubmittedInquiry {
+    /// The inquiry.
+    #[serde(flatten)]
+    pub inquiry: InquirySummary,
+    /// An earlier inquiry with the same manifest id that goes on beside it. `replace=true` would have taken over from it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub also_running: Option<String>,
+    /// The inquiry that it took over from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<Predecessor>,
+    /// Warnings about the manifest.
+    pub warnings: Vec<Diagnostic>,
+    /// Every file that came with the manifest, as it arrived, sorted by path.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<BroughtFile>,
+    /// The first of `files`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<BroughtFile>,
+}
+
+/// The inquiry that another one took over from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Predecessor {
+    /// Its id.
+    pub id: String,
+    /// A line for each difference between the two, as the ledger has them.
+    #[schema(example = json!(["requirements.storage.max: 8 → 7"]))]
+    pub changes: Vec<String>,
+}
+
+impl From<Takeover> for Predecessor {
+    fn from(Takeover { predecessor, changes }: Takeover) -> Self {
+        Self { id: predecessor, changes }
+    }
+}
+
+/// A file that came with a manifest.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct BroughtFile {
+    /// Its path, as written in the manifest.
+    pub path: String,
+    /// SHA-256 of its content, lower-case hex.
+    pub sha256: String,
+    /// Bytes.
+    pub size: usize,
+}
+
+/// The result of validating a manifest.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ValidationReport {
+    /// Whether the manifest would be accepted: it has no errors, and everything in it is allowed.
+    pub valid: bool,
+    /// Number of errors.
+    pub errors: usize,
+    /// Number of warnings.
+    pub warnings: usize,
+    /// How many diagnostics were left out, beyond the first 1000.
+    pub omitted: usize,
+    /// What is wrong, in the order of the text.
+    pub diagnostics: Vec<Diagnostic>,
+    /// What the tenant's policy or the host's configuration does not allow in it, one by one.
+    pub violations: Vec<Violation>,
+    /// The commands that would allow it: at most one for the tenant's policy and one for the host's configuration.
+    pub remedies: Vec<Remedy>,
+    /// What would run; `null` if there are errors.
+    pub plan: Option<PlanSummary>,
+}
+
+/// The plan that a manifest is compiled to.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct PlanSummary {
+    /// The manifest's id.
+    pub manifest_id: String,
+    /// The manifest's name.
+    pub name: String,
+    /// SHA-256 of the manifest's text, lower-case hex.
+    pub manifest_digest: String,
+    /// The tenant that it would belong to.
+    pub tenant: String,
+    /// The type of inquiry, if one is named.
+    pub kind: Option<String>,
+    /// Tags for search.
+    pub tags: Vec<String>,
+    /// Whether it would observe again and again until somebody asks for its end.
+    pub continuous: bool,
+    /// Instruments by id.
+    pub instruments: BTreeMap<String, InquiryInstrument>,
+    /// Steps, each after those that it waits for.
+    pub steps: Vec<PlanStep>,
+}
+
+/// An instrument of an inquiry.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct InquiryInstrument {
+    /// The plugin's own name.
+    pub plugin: String,
+    /// The plugin's version.
+    pub version: String,
+    /// The newest installed version of the plugin, if that is newer and the inquiry still runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub newer_version: Option<String>,
+    /// SHA-256 of the component, lower-case hex.
+    pub digest: String,
+    /// Seconds between two observations in a continuous inquiry.
+    pub probe_interval_seconds: Option<f64>,
+}
+
+/// A step of a plan.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PlanStep {
+    /// Position in the plan, from 0. Paths name the step by it.
+    pub position: usize,
+    /// Name, unique in the plan.
+    pub name: String,
+    /// The phase it belongs to.
+    pub phase: String,
+    /// What it does: `self_test`, `observe`, `analyze`, `report` or `close`.
+    pub action: String,
+    /// Id of its instrument, if it has one.
+    pub instrument: Option<String>,
+    /// Positions of the steps that it waits for.
+    pub after: Vec<usize>,
+}
+
+/// An inquiry with its instruments, steps and finding.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct InquiryDetails {
+    /// As in the list.
+    #[serde(flatten)]
+    pub inquiry: InquirySummary,
+    /// Why it was aborted, or what it waits for, in a sentence.
+    pub message: Option<String>,
+    /// If it is queued: how many inquiries of its tenant are ahead of it. At most 1,000 are looked at.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub queued_before: Option<usize>,
+    /// The finding, once it is concluded.
+    #[schema(value_type = Option<Object>)]
+    pub finding: Option<Finding>,
+    /// The last finding of a continuous inquiry that has not ended.
+    pub interim: Option<InterimFinding>,
+    /// The present state of each requirement and subject, while a continuous inquiry runs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub states: Vec<RequirementState>,
+    /// Whether it opens alarms.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_alarms: bool,
+    /// The length and the time zone of its periods, such as `day, Europe/Berlin`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
+    /// The inquiry that it took over from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<Predecessor>,
+    /// Id of the inquiry that took over from it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<String>,
+    /// Names of its reports.
+    pub artifacts: Vec<String>,
+    /// Instruments by id.
+    pub instruments: BTreeMap<String, InquiryInstrument>,
+    /// Steps in the plan's order. `steps` of the summary is their number.
+    pub step_details: Vec<StepDetails>,
+}
+
+/// The latest finding of a continuous inquiry that runs.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct InterimFinding {
+    /// The finding.
+    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
+    pub finding: Finding,
+    /// When it was drawn (RFC 3339).
+    #[schema(value_type = String)]
+    pub at: Rfc3339,
+}
+
+/// A step with its results.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct StepDetails {
+    /// As in the plan.
+    #[serde(flatten)]
+    pub step: PlanStep,
+    /// `not run`, `running`, `waiting` for another attempt, `completed`, `skipped`, the name of a failure, such as
+    /// `memory-limit`, or `removed` if the step's records are no longer kept.
+    pub outcome: String,
+    /// What went wrong, if anything. If there will be another attempt, what went wrong in the last one.
+    pub message: Option<String>,
+    /// When another attempt begins, if one is waited for (RFC 3339).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub next_attempt: Option<Rfc3339>,
+    /// Attempts made, over all rounds.
+    pub attempts: u32,
+    /// The current round, from 0; more than 0 only in continuous inquiries.
+    pub round: u32,
+    /// Rounds that were missed, because their time had passed.
+    pub missed: u64,
+    /// Earlier rounds whose records are kept.
+    pub history: usize,
+    /// The member that holds or held the last lease.
+    pub executor: Option<String>,
+    /// Readings that the current round brought.
+    pub readings: usize,
+    /// How the step read each file of its source: columns, units, rows, period, time zone and skipped lines.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub files: Vec<inquisitor_findings::files::FileRead>,
+    /// When the attempt that runs, or else the last one, began (RFC 3339).
+    #[schema(value_type = Option<String>)]
+    pub started: Option<Rfc3339>,
+    /// When it ended (RFC 3339); `null` while it runs.
+    #[schema(value_type = Option<String>)]
+    pub ended: Option<Rfc3339>,
+    /// What that attempt used.
+    pub usage: Option<StepUsage>,
+    /// What the instrument asked for and was refused.
+    pub denials: Vec<String>,
+    /// SHA-256 of the transcript of that attempt, lower-case hex, as the ledger has it.
+    pub transcript: Option<String>,
+}
+
+impl InquiryDetails {
+    /// The outcome of each step, for a summary. The last phases of a continuous inquiry are left out until it ends.
+    pub fn step_outcomes(&self) -> Vec<StepOutcome> {
+        let steps =
+            self.step_details.iter().filter(|step| self.inquiry.ended.is_some() || step.outcome != "not run");
+        let outcome = |step: &StepDetails| StepOutcome {
+            step: step.step.name.clone(),
+            phase: step.step.phase.clone(),
+            instrument: step.step.instrument.clone(),
+            attempts: step.attempts,
+            outcome: step.outcome.clone(),
+            message: step.message.clone(),
+            readings: step.readings,
+            files: step.files.clone(),
+        };
+        steps.map(outcome).collect()
+    }
+}
+
+/// What an attempt used.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct StepUsage {
+    /// Seconds of wall time in calls.
+    pub wall_seconds: f64,
+    /// Fuel consumed, if the manifest limits fuel.
+    pub fuel: Option<u64>,
+    /// Largest linear memory, bytes.
+    pub peak_memory: u64,
+    /// Calls to the host.
+    pub host_calls: u64,
+    /// Rows pulled from the substrate.
+    pub rows: u64,
+    /// Log lines dropped over the limit.
+    pub dropped_log_lines: u64,
+}
+
+/// A finding, and what is needed to check it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct FindingDocument {
+    /// Id of the inquiry.
+    pub inquiry: String,
+    /// Whether the inquiry goes on and the finding will be replaced.
+    pub interim: bool,
+    /// When it was drawn (RFC 3339).
+    #[schema(value_type = String)]
+    pub at: Rfc3339,
+    /// The finding.
+    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
+    pub finding: Finding,
+    /// Its place in the ledger.
+    pub provenance: Provenance,
+}
+
+/// A [`FindingDocument`] that passes the finding on as the JSON that is stored, without parsing it.
+#[derive(Serialize)]
+pub struct StoredFindingDocument {
+    /// Id of the inquiry.
+    pub inquiry: String,
+    /// Whether the finding will be replaced.
+    pub interim: bool,
+    /// When it was drawn.
+    pub at: Rfc3339,
+    /// The finding.
+    pub finding: Box<RawValue>,
+    /// Its place in the ledger.
+    pub provenance: Provenance,
+}
+
+/// Where the ledger has a finding.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Provenance {
+    /// Position of the entry that committed it. `GET /v1/ledger/proofs/inclusion` proves it. `null` for an interim finding
+    /// that equals the one before.
+    pub index: Option<u64>,
+    /// SHA-256 of the finding in that entry, lower-case hex.
+    pub finding_digest: Option<String>,
+    /// SHA-256 of the manifest's text, lower-case hex.
+    pub manifest_digest: String,
+    /// Size and root of the ledger when this was answered.
+    pub checkpoint: LedgerCheckpoint,
+}
+
+/// What the instrument of a step logged.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct StepLogs {
+    /// Position of the step.
+    pub position: usize,
+    /// Name of the step.
+    pub step: String,
+    /// The last 20 recorded attempts, oldest first.
+    pub attempts: Vec<AttemptLogs>,
+}
+
+/// What was logged in one attempt.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct AttemptLogs {
+    /// The round, from 0.
+    pub round: u32,
+    /// When the attempt began (RFC 3339).
+    #[schema(value_type = String)]
+    pub started: Rfc3339,
+    /// `completed`, `skipped`, or the name of a failure.
+    pub outcome: String,
+    /// Why the attempt failed or was skipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+    /// The lines in their order.
+    pub lines: Vec<LogItem>,
+}
+
+/// The reports of an inquiry.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Artifacts {
+    /// All of them, in the manifest's order.
+    pub items: Vec<Artifact>,
+}
+
+/// A report.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Artifact {
+    /// Name of the file.
+    #[schema(example = "detailed_report.html")]
+    pub name: String,
+    /// SHA-256 of its bytes, lower-case hex, as in the ledger.
+    pub digest: String,
+    /// Media type.
+    #[schema(example = "text/html; charset=utf-8")]
+    pub media_type: String,
+}
+
+/// The present state of one subject under one requirement. It is also the data of the live event `state`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct RequirementState {
+    /// Id of the requirement.
+    pub requirement: String,
+    /// Id of the instrument, `consensus`, or the name of a derived quantity.
+    pub subject: String,
+    /// `ok`, `warning`, `alarm` or `no_data`.
+    #[schema(value_type = String, example = "ok")]
+    pub state: State,
+    /// When this state began (RFC 3339).
+    #[schema(value_type = String)]
+    pub since: Rfc3339,
+    /// The latest value; `null` without data.
+    pub value: Option<f64>,
+    /// UCUM code of the value.
+    pub unit: String,
+}
+
+impl From<SubjectState> for RequirementState {
+    fn from(SubjectState { requirement, subject, present, value, unit }: SubjectState) -> Self {
+        Self {
+            requirement,
+            subject,
+            state: present.state,
+            since: Rfc3339::from_nanos(present.since),
+            value,
+            unit,
+        }
+    }
+}
+
+/// The parameters of the list.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ListQuery {
+    /// Only those in this state.
+    #[param(inline)]
+    pub state: Option<InquiryStatus>,
+    /// Only those with this verdict.
+    #[param(value_type = Option<String>, example = "VERIFIED")]
+    pub verdict: Option<Verdict>,
+    /// Only those with this tag.
+    pub tag: Option<String>,
+    /// Only those of this tenant.
+    #[param(max_length = 63)]
+    pub tenant: Option<String>,
+    /// Only those of manifests with this id.
+    pub manifest: Option<String>,
+    /// Only those of this type of inquiry.
+    pub kind: Option<String>,
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    pub limit: Option<usize>,
+    /// `next` of the page before.
+    pub cursor: Option<String>,
+}
+
+/// How far an inquiry is, in a word.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum InquiryStatus {
+    /// Steps are running or wait.
+    Running,
+    /// Ended with a finding.
+    Concluded,
+    /// Ended without a finding.
+    Aborted,
+}

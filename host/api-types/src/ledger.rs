@@ -1,0 +1,80 @@
+//! Entries of the ledger, its proofs and its keys.
+
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+/// A ledger entry. For another tenant's entry there is only the hash, which is enough to check the whole tree.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct LedgerItem {
+    /// Position, from 0.
+    pub index: u64,
+    /// `SHA-256(0x00 ‖ entry)` over the entry's canonical JSON (RFC 8785), lower-case hex.
+    pub leaf_hash: String,
+    /// The entry: format, index, kind, time, inquiry, body.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub entry: Option<serde_json::Value>,
+}
+
+/// Proof that an entry is in the ledger of the given size. `inquisitor ledger verify` needs nothing else.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct InclusionProof {
+    /// Position of the entry.
+    pub index: u64,
+    /// Size of the ledger.
+    pub size: u64,
+    /// Root of the ledger of this size, lower-case hex.
+    pub root: String,
+    /// Hash of the entry, lower-case hex.
+    pub leaf_hash: String,
+    /// The entry; left out if it is another tenant's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub entry: Option<serde_json::Value>,
+    /// Audit path (RFC 6962, section 2.1.1), lowest first, lower-case hex.
+    pub proof: Vec<String>,
+    /// For an entry `rounds-recorded`: the inquiry's own entries that it stands for, as long as all of them are kept. They
+    /// are the leaves of a tree whose root is in that entry.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub rounds: Vec<serde_json::Value>,
+}
+
+/// Proof that a ledger is the beginning of a later one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ConsistencyProof {
+    /// The earlier size.
+    pub from: u64,
+    /// Root of the earlier ledger, lower-case hex.
+    pub from_root: String,
+    /// The later size.
+    pub to: u64,
+    /// Root of the later ledger, lower-case hex.
+    pub to_root: String,
+    /// The proof (RFC 6962, section 2.1.2), lower-case hex.
+    pub proof: Vec<String>,
+}
+
+/// The name of a ledger, and the keys that verify its checkpoints.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LedgerKeys {
+    /// The first line of its signed checkpoints. A restored backup has another one.
+    pub origin: String,
+    /// The verifier keys, the current one first. There are several during a rotation.
+    pub keys: Vec<String>,
+}
+
+/// The parameters of the list of entries.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct EntriesQuery {
+    /// Position of the first entry.
+    #[param(default = 0)]
+    pub from: Option<u64>,
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    pub limit: Option<usize>,
+    /// `next` of the page before; the same as `from`.
+    pub cursor: Option<u64>,
+}

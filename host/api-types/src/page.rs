@@ -1,0 +1,16 @@
+//! Lists come in pages, which a client follows by a cursor.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Items of a page at most.
+pub const MAX_LIMIT: usize = 500;
+
+/// A page of a list.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Page<T> {
+    /// The items of this page. There may be fewer than were asked for, even if more pages follow.
+    pub items: Vec<T>,
+    /// The `cursor` that asks for the next page; `null` on the last page.
+    pub next: Option<String>,
+}

@@ -1,0 +1,63 @@
+//! Planned times without alarms.
+
+use inquisitor_findings::alarm;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::alarms::Signature;
+use crate::time::Rfc3339;
+
+/// A planned time without alarms.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Pause {
+    /// Its id, which is the index of the ledger entry that planned it.
+    pub id: u64,
+    /// Its start (RFC 3339).
+    #[schema(value_type = String)]
+    pub from: Rfc3339,
+    /// Its end (RFC 3339).
+    #[schema(value_type = String)]
+    pub until: Rfc3339,
+    /// The instruments or other subjects that it covers. If this is empty, it covers all.
+    pub subjects: Vec<String>,
+    /// Who planned it, and why.
+    pub planned: Signature,
+}
+
+impl From<alarm::Pause> for Pause {
+    fn from(alarm::Pause { id, from, until, subjects, signature }: alarm::Pause) -> Self {
+        Self {
+            id,
+            from: Rfc3339::from_nanos(from),
+            until: Rfc3339::from_nanos(until),
+            subjects,
+            planned: signature.into(),
+        }
+    }
+}
+
+/// The pauses of an inquiry, its predecessors and its successors.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Pauses {
+    /// The 500 that end last, in the order of their ends.
+    pub items: Vec<Pause>,
+}
+
+/// A pause that is to be planned.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPause {
+    /// Its start, which must not be in the past. By default it begins now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub from: Option<String>,
+    /// Its end.
+    #[schema(example = "2030-01-01T10:00:00Z", format = DateTime)]
+    pub until: String,
+    /// Why there are to be no alarms.
+    #[schema(example = "Cleaning", max_length = 1000)]
+    pub reason: String,
+    /// The instruments that it covers; also `consensus`, or the name of a derived quantity. By default it covers all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subjects: Vec<String>,
+}

@@ -1,0 +1,81 @@
+//! The periods and ranges of a continuous inquiry.
+
+use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_journal::lineage;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::time::Rfc3339;
+
+/// A period of a continuous inquiry.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Period {
+    /// Its date, such as `2026-03-29`, `2026-W13` or `2026-03`. Later parts of the same period are `2026-03-29.2` and so on.
+    #[schema(example = "2026-03-29")]
+    pub name: String,
+    /// Id of the inquiry whose requirements were applied.
+    pub inquiry: String,
+    /// Its start (RFC 3339).
+    #[schema(value_type = String)]
+    pub from: Rfc3339,
+    /// Its end, which is the start of the next one (RFC 3339).
+    #[schema(value_type = String)]
+    pub until: Rfc3339,
+    /// The verdict of its finding.
+    #[schema(value_type = String, example = "VERIFIED")]
+    pub verdict: Verdict,
+    /// How many readings it has.
+    pub readings: u64,
+    /// How many alarms its reports list.
+    pub alarms: u64,
+    /// The bytes that its compressed readings take. It is `null` while the period runs, and after retention has removed them.
+    pub readings_bytes: Option<u64>,
+    /// Names of its reports.
+    pub artifacts: Vec<String>,
+}
+
+impl From<lineage::Period> for Period {
+    fn from(period: lineage::Period) -> Self {
+        Self {
+            name: period.name,
+            inquiry: period.inquiry,
+            from: Rfc3339::from_nanos(period.from),
+            until: Rfc3339::from_nanos(period.until),
+            verdict: period.verdict,
+            readings: period.readings,
+            alarms: period.alarms,
+            readings_bytes: period.readings_bytes,
+            artifacts: period.artifacts.into_iter().map(|(name, _)| name).collect(),
+        }
+    }
+}
+
+/// A period with its finding.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct PeriodDetails {
+    /// As in the list.
+    #[serde(flatten)]
+    pub period: Period,
+    /// Its finding.
+    #[schema(value_type = Object)]
+    pub finding: Finding,
+}
+
+/// The parameters of the list.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ListQuery {
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    pub limit: Option<usize>,
+    /// `next` of the page before.
+    pub cursor: Option<String>,
+}
+
+/// The name of a range. An empty part is left open.
+pub fn range_name(from: &str, until: &str, instrument: &str) -> String {
+    // A URL cannot have `..` alone as a part of its path.
+    let until = if from.is_empty() && until.is_empty() { "0s" } else { until };
+    format!("{from}..{until}{}{instrument}", if instrument.is_empty() { "" } else { "@" })
+}

@@ -1,0 +1,204 @@
+//! Plugins, and their uploads.
+
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::problem::Problem;
+use crate::time::Rfc3339;
+
+/// Where a plugin comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum PluginSource {
+    /// A file of this host.
+    Shipped,
+    /// Somebody uploaded it.
+    Uploaded,
+}
+
+/// An installed plugin.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Plugin {
+    /// The plugin's own name: what manifests give as `type`.
+    #[schema(example = "thermal-probe")]
+    pub name: String,
+    /// Semantic version.
+    #[schema(example = "1.0.0")]
+    pub version: String,
+    /// SHA-256 of the component, lower-case hex.
+    pub digest: String,
+    /// One line on what it measures.
+    pub summary: String,
+    /// Other names under which manifests may ask for it.
+    pub aliases: Vec<String>,
+    /// What it may give readings of.
+    pub quantities: Vec<PluginQuantity>,
+    /// The access that it would like. It gets only what a manifest asks for and the tenant's policy allows.
+    pub capabilities: Vec<PluginCapability>,
+    /// Where it comes from.
+    pub source: PluginSource,
+    /// The only tenant that has it; `null` if all tenants have it.
+    pub tenant: Option<String>,
+    /// Bytes of the component; `null` if its file cannot be read.
+    pub size: Option<u64>,
+    /// When it was uploaded (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub uploaded: Option<Rfc3339>,
+    /// Id of the key that uploaded it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uploaded_by: Option<String>,
+    /// Where in a registry it came from, with the digest of its OCI manifest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// Those of the policy's `signers` who have signed it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub signers: Vec<String>,
+    /// In the answer to an upload: the running inquiries that use an older version.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outdated: Vec<Outdated>,
+}
+
+/// A continuous inquiry that uses an older version of a plugin.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Outdated {
+    /// Its id.
+    pub inquiry: String,
+    /// Its name.
+    pub name: String,
+    /// The version that it uses.
+    pub version: String,
+    /// After a rollout: the inquiry that has taken over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub successor: Option<String>,
+    /// After a rollout: why it keeps its version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+/// Access that a plugin would like.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PluginCapability {
+    /// `http`, `tcp`, `read-files` or `write-files`.
+    pub capability: String,
+    /// The authority, address or directory; `*` if the parameters decide.
+    pub target: String,
+}
+
+/// A plugin with its whole description.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct PluginDetails {
+    /// As in the list.
+    #[serde(flatten)]
+    pub plugin: Plugin,
+    /// JSON Schema of the parameters of a session.
+    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
+    pub parameters: serde_json::Map<String, serde_json::Value>,
+    /// JSON Schema of the parameters of a step.
+    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
+    pub step_parameters: serde_json::Map<String, serde_json::Value>,
+    /// Whether it calibrates itself before it observes.
+    pub calibrates: bool,
+    /// Whether a session can be saved and resumed.
+    pub checkpoints: bool,
+    /// Bytes of linear memory with which a session starts.
+    pub minimum_memory: u64,
+    /// The interfaces that the component imports.
+    pub imports: Vec<String>,
+}
+
+impl Plugin {
+    /// Its path in the API.
+    pub fn location(&self) -> String {
+        format!("/v1/plugins/{}", self.digest)
+    }
+}
+
+/// How far an upload is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum UploadStatus {
+    /// The component came in and is being checked, compiled and installed.
+    Pending,
+    /// It is installed.
+    Done,
+    /// It is not; `problem` says why.
+    Failed,
+}
+
+/// An upload that its client did not wait for.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Upload {
+    /// Identifier.
+    pub id: String,
+    /// How far it is.
+    pub status: UploadStatus,
+    /// SHA-256 of the component, lower-case hex.
+    pub digest: String,
+    /// Bytes of the component.
+    pub size: u64,
+    /// What was installed, once it is done.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub plugin: Option<Plugin>,
+    /// Why it was not, once it has failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<Problem>,
+}
+
+/// What became of a rollout.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Rollout {
+    /// The inquiries that used an older version.
+    pub items: Vec<Outdated>,
+}
+
+/// A page of plugins.
+#[derive(Serialize, ToSchema)]
+pub struct PluginPage {
+    /// What is on this page.
+    pub items: Vec<Plugin>,
+    /// The `cursor` that asks for the next page; `null` on the last page.
+    pub next: Option<String>,
+    /// Names of plugins that ship with the host and are on no page yet, because it still compiles them. The first time that
+    /// takes a minute or two.
+    pub loading: Vec<String>,
+}
+
+/// The parameters of the list.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ListQuery {
+    /// Only plugins of this name or alias.
+    #[param(max_length = 64)]
+    pub name: Option<String>,
+    /// For keys above tenants: only what this tenant sees.
+    #[param(max_length = 63)]
+    pub tenant: Option<String>,
+    /// Items on the page.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    pub limit: Option<usize>,
+    /// `next` of the page before.
+    pub cursor: Option<String>,
+}
+
+/// The parameters of a request about one plugin.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct OneQuery {
+    /// For keys above tenants: the name means what it would mean in a manifest of this tenant.
+    #[param(max_length = 63)]
+    pub tenant: Option<String>,
+}
+
+/// A quantity that an instrument may give readings of.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PluginQuantity {
+    /// Name in readings and axioms; `*` if the parameters decide.
+    pub name: String,
+    /// UCUM code of the unit in which it is usually given.
+    pub unit: String,
+    /// What it is, in a sentence.
+    pub description: String,
+}

@@ -1,0 +1,155 @@
+//! Errors of the API: RFC 9457 problem details, each with a stable `type`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::violation::Remedy;
+
+/// What every problem's `type` begins with. The rest is [`ProblemKind::slug`].
+const TYPE_PREFIX: &str = "urn:inquisitor:problem:";
+
+/// An error as a client sees it (RFC 9457, `application/problem+json`).
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(example = json!({
+    "type": "urn:inquisitor:problem:not-found",
+    "title": "Not found",
+    "status": 404,
+    "detail": "there is no inquiry 0190b2f0-0000-7000-8000-000000000000"
+}))]
+pub struct Problem {
+    /// What kind of problem it is; stable, for programs.
+    #[serde(rename = "type")]
+    #[schema(value_type = String)]
+    pub kind: Box<str>,
+    /// The kind in words.
+    #[schema(value_type = String)]
+    pub title: Box<str>,
+    /// HTTP status.
+    pub status: u16,
+    /// What happened here, and what to do.
+    pub detail: String,
+    /// Id of the request; the host's log has it too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub request: Option<Box<str>>,
+    /// Seconds after which asking again makes sense; also the header `Retry-After`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retry_after: Option<u32>,
+    /// What is wrong with a manifest, a component or a request, one by one.
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub errors: Box<[serde_json::Value]>,
+    /// With 403, the commands that would allow it: at most one for each decision that refuses it.
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    #[schema(value_type = Vec<Remedy>)]
+    pub remedies: Box<[Remedy]>,
+}
+
+/// The kinds of [`Problem`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "kebab-case")]
+pub enum ProblemKind {
+    /// 400: not what the endpoint takes.
+    BadRequest,
+    /// 401: no key, or not a good one.
+    Unauthorized,
+    /// 403: the key, the tenant's policy or the host's configuration does not allow it; `errors` says which.
+    Forbidden,
+    /// 404: missing, or another tenant's.
+    NotFound,
+    /// 405: the path does not have this method.
+    MethodNotAllowed,
+    /// 408: the request did not come in time.
+    Timeout,
+    /// 409: conflicts with something that exists.
+    Conflict,
+    /// 409: needs a data format that some member of the cluster is not known to read.
+    UpgradeIncomplete,
+    /// 413: too large.
+    TooLarge,
+    /// 415: not a content type that is read.
+    UnsupportedMediaType,
+    /// 422: a manifest with mistakes; `errors` has them.
+    InvalidManifest,
+    /// 422: a component that cannot be installed; `errors` has why.
+    InvalidPlugin,
+    /// 422: an idempotency key that was used for something else.
+    IdempotencyKeyReused,
+    /// 429: too often or too much at once.
+    TooManyRequests,
+    /// 500: a defect of this host.
+    Internal,
+    /// 503: the host still loads its plugins. If it compiles them for the first time, that takes minutes.
+    Loading,
+    /// 503: the cluster cannot commit, or this host is stopping.
+    Unavailable,
+}
+
+impl ProblemKind {
+    /// The end of the problem's `type`.
+    pub fn slug(self) -> &'static str {
+        self.into()
+    }
+
+    /// The HTTP status.
+    pub fn status(self) -> u16 {
+        match self {
+            Self::BadRequest => 400,
+            Self::Unauthorized => 401,
+            Self::Forbidden => 403,
+            Self::NotFound => 404,
+            Self::MethodNotAllowed => 405,
+            Self::Timeout => 408,
+            Self::Conflict | Self::UpgradeIncomplete => 409,
+            Self::TooLarge => 413,
+            Self::UnsupportedMediaType => 415,
+            Self::InvalidManifest | Self::InvalidPlugin | Self::IdempotencyKeyReused => 422,
+            Self::TooManyRequests => 429,
+            Self::Internal => 500,
+            Self::Loading | Self::Unavailable => 503,
+        }
+    }
+
+    fn title(self) -> &'static str {
+        match self {
+            Self::BadRequest => "The request is not what this endpoint takes",
+            Self::Unauthorized => "A good key is needed",
+            Self::Forbidden => "The key, the tenant's policy or the host's configuration does not allow it",
+            Self::NotFound => "Not found",
+            Self::MethodNotAllowed => "This is not possible with this method",
+            Self::Timeout => "The request did not come in time",
+            Self::Conflict => "The request conflicts with the present state",
+            Self::UpgradeIncomplete => "Not all members of the cluster are upgraded",
+            Self::TooLarge => "The request is too large",
+            Self::UnsupportedMediaType => "This content type is not read here",
+            Self::InvalidManifest => "The manifest has mistakes",
+            Self::InvalidPlugin => "The component cannot be installed",
+            Self::IdempotencyKeyReused => "The idempotency key was used for something else",
+            Self::TooManyRequests => "Too often, or too much at once",
+            Self::Internal => "Something is wrong with this host",
+            Self::Loading => "The host loads its plugins",
+            Self::Unavailable => "The host cannot do this now",
+        }
+    }
+}
+
+impl Problem {
+    /// A problem with nothing but its kind and its detail.
+    pub fn new(kind: ProblemKind, detail: impl Into<String>) -> Self {
+        Self {
+            kind: format!("{TYPE_PREFIX}{}", kind.slug()).into(),
+            title: kind.title().into(),
+            status: kind.status(),
+            detail: detail.into(),
+            request: None,
+            retry_after: None,
+            errors: Box::default(),
+            remedies: Box::default(),
+        }
+    }
+
+    /// Whether the host will answer as soon as it has loaded its plugins.
+    pub fn is_loading(&self) -> bool {
+        self.kind.strip_prefix(TYPE_PREFIX) == Some(ProblemKind::Loading.slug())
+    }
+}

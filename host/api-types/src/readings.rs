@@ -1,0 +1,125 @@
+//! Readings, and whether the finding uses them.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::time::Rfc3339;
+
+/// A reading, and whether the finding uses it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ReadingItem {
+    /// Name of the step that brought it.
+    pub step: String,
+    /// Id of the instrument.
+    pub instrument: String,
+    /// The round, from 0; more than 0 only in continuous inquiries.
+    pub round: u32,
+    /// Position among the step's readings of the round, from 0: single readings first, then the rows of each series.
+    pub index: usize,
+    /// Name of the quantity.
+    pub quantity: String,
+    /// The value: a number, a text, true or false; bytes as hexadecimal text.
+    #[schema(example = json!(21.5))]
+    pub value: serde_json::Value,
+    /// What the value is.
+    pub value_type: ValueType,
+    /// UCUM code; `1` where the value has no unit.
+    pub unit: String,
+    /// Standard uncertainty (k = 1) in the reading's unit, where one was stated.
+    pub uncertainty: Option<f64>,
+    /// 0 to 1.
+    pub confidence: f64,
+    /// When (RFC 3339): the reading's own time, or else when the step began.
+    #[schema(value_type = String)]
+    pub time: Rfc3339,
+    /// Further attributes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
+    pub attributes: BTreeMap<String, serde_json::Value>,
+    /// Whether the finding uses it.
+    #[serde(rename = "use")]
+    pub used: ReadingUse,
+    /// The axiom that excluded it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exclusion: Option<ReadingExclusion>,
+}
+
+/// What a value is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema, strum::Display)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum ValueType {
+    /// A real number.
+    Number,
+    /// An integer.
+    Integer,
+    /// Text.
+    Text,
+    /// True or false.
+    Boolean,
+    /// Bytes.
+    Bytes,
+}
+
+/// Whether the finding uses a reading.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema, strum::Display)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum ReadingUse {
+    /// It entered the finding.
+    Used,
+    /// An axiom excluded it.
+    Excluded,
+    /// Its step is for diagnosis or calibration. Such readings enter no finding.
+    NotCounted,
+    /// There is no finding that it could have entered.
+    Undecided,
+    /// Unknown. The finding lists only the first 1000 exclusions and counts the rest, and this reading may be among the
+    /// rest. Readings that are older than the history are unlisted too.
+    Unlisted,
+}
+
+/// Why a reading was excluded.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ReadingExclusion {
+    /// Position of the axiom in the manifest, from 0; `null` if the rule is the host's own.
+    pub axiom: Option<usize>,
+    /// The rule in words.
+    pub rule: String,
+    /// How far beyond the axiom the reading lies, in the axiom's unit; `null` if the axiom has no distance.
+    pub margin: Option<f64>,
+}
+
+/// The parameters of the list of readings.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ReadingsQuery {
+    /// Only readings of the step of this name.
+    pub step: Option<String>,
+    /// Only readings of this instrument.
+    pub instrument: Option<String>,
+    /// Only readings of this quantity.
+    pub quantity: Option<String>,
+    /// Only readings of this time (RFC 3339) or later.
+    pub since: Option<String>,
+    /// Items on the page. Not for CSV, which has all.
+    #[param(minimum = 1, maximum = 500, default = 50)]
+    pub limit: Option<usize>,
+    /// `next` of the page before. Not for CSV.
+    pub cursor: Option<String>,
+    /// `json` or `csv`; takes precedence over `Accept`.
+    #[param(inline)]
+    pub format: Option<Format>,
+}
+
+// Comments here would become part of `openapi.json`, where the parameter has its own description.
+#[allow(missing_docs)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Format {
+    Json,
+    Csv,
+}

@@ -1,0 +1,130 @@
+//! Acknowledges alarms, and plans and ends pauses.
+
+use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
+use inquisitor_api_types::pauses::{NewPause, Pause};
+use inquisitor_findings::alarm::{self, Signature};
+use inquisitor_journal::lineage::{LineageChange, StoredAlarm};
+use inquisitor_journal::{Command, LineageStore as _};
+use inquisitor_manifest::plan::Plan;
+
+use crate::clock::now;
+use crate::error::{AppError, Result, shortened};
+use crate::gate::{Action, Principal};
+use crate::queries::plan::from_plan;
+use crate::queries::{alarms, inquiries};
+use crate::state::App;
+
+/// The most characters of a reason. It stays in the ledger for ever.
+const MAX_REASON: usize = 1000;
+/// The most subjects that a pause lists.
+const MAX_SUBJECTS: usize = 100;
+/// A client's clock may be this far behind, in nanoseconds.
+const CLOCKS_DIFFER: i64 = 60_000_000_000;
+
+fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
+    let reason = reason.trim().replace("\r\n", "\n");
+    let has_controls = reason.chars().any(|one| one.is_control() && !matches!(one, '\n' | '\t'));
+    if reason.is_empty() || reason.chars().count() > MAX_REASON || has_controls {
+        return Err(AppError::invalid(format!(
+            "`reason` must have 1 to {MAX_REASON} characters, and no control characters"
+        )));
+    }
+    Ok(Signature { key: principal.key.clone(), name: app.gate.key_name(principal), reason, at: now() })
+}
+
+/// Records an acknowledgement, and returns the alarm with it.
+pub async fn acknowledge(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    new: &NewAcknowledgement,
+) -> Result<Alarm> {
+    let (stored, permit) = alarms::look_up(app, principal, Action::AlarmAcknowledge, id).await?;
+    let signature = sign(app, principal, &new.reason)?;
+    let (inquiry, at) = (app.conductor.lineage(&stored.lineage).await?.1.newest, signature.at);
+    let change = LineageChange::Acknowledge { alarm: stored.alarm.id, signature };
+    app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
+    let acknowledged: Option<StoredAlarm> = app.conductor.alarm(stored.alarm.id)?;
+    Ok(alarms::with_notices(app, principal, vec![acknowledged.unwrap_or(stored)])?.remove(0))
+}
+
+/// Plans a pause of the alarms of an inquiry.
+pub async fn pause(app: &App, principal: &Principal, id: &str, new: NewPause) -> Result<Pause> {
+    let (_, permit) = inquiries::look_up(app, principal, Action::AlarmPause, id).await?;
+    let signature = sign(app, principal, &new.reason)?;
+    let at = signature.at;
+    let from = new.from.as_deref().map_or(Ok(at), |from| instant("from", from))?;
+    if from < at - CLOCKS_DIFFER {
+        return Err(AppError::invalid(
+            "a pause cannot begin in the past; to explain an alarm, acknowledge it",
+        ));
+    }
+    let (from, until) = (from.max(at), instant("until", &new.until)?);
+    if until <= from {
+        return Err(AppError::invalid("the pause must end after its start, and in the future"));
+    }
+    let inquiry = app.conductor.lineage(id).await?.1.newest;
+    let subjects = new.subjects.clone();
+    from_plan(app, &inquiry, move |plan| check_subjects(&plan, &subjects))
+        .await?
+        .ok_or_else(|| inquiries::missing(id))??;
+    let change = LineageChange::Pause(alarm::Pause {
+        id: 0,
+        from,
+        until,
+        subjects: new.subjects,
+        signature: signature.clone(),
+    });
+    app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
+    let planned =
+        app.conductor.pauses(id, until - 1).await?.into_iter().find(|pause| pause.signature == signature);
+    planned
+        .map(Into::into)
+        .ok_or_else(|| AppError::conflict("the pause was planned, and somebody has already ended it"))
+}
+
+fn instant(field: &str, text: &str) -> Result<i64> {
+    let time = text.parse::<jiff::Timestamp>().ok().and_then(|time| i64::try_from(time.as_nanosecond()).ok());
+    time.ok_or_else(|| {
+        AppError::invalid(format!(
+            "`{field}` is `{}`; write a time with its offset, as `2030-01-01T10:00:00+01:00`",
+            shortened(text)
+        ))
+    })
+}
+
+/// A pause of a misspelt instrument would silence nothing.
+fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
+    if plan.monitoring.is_none() {
+        return Err(AppError::conflict(
+            "the inquiry has no alarms to pause; `alarms: {}` in its manifest turns them on",
+        ));
+    }
+    if subjects.len() > MAX_SUBJECTS {
+        return Err(AppError::invalid(format!(
+            "a pause lists at most {MAX_SUBJECTS} subjects; without a list it covers all"
+        )));
+    }
+    let is_known = |subject: &String| {
+        subject == "consensus"
+            || plan.instruments.contains_key(subject)
+            || plan.derived.iter().any(|one| one.quantity == *subject)
+    };
+    match subjects.iter().find(|subject| !is_known(subject)) {
+        Some(unknown) => Err(AppError::invalid(format!(
+            "the inquiry has no instrument `{}`; `inquisitor inquiry show` lists them",
+            shortened(unknown)
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Ends a pause now, or withdraws one that has not begun.
+pub async fn end_pause(app: &App, principal: &Principal, id: &str, pause: u64) -> Result<()> {
+    let (_, permit) = inquiries::look_up(app, principal, Action::AlarmPause, id).await?;
+    let inquiry = app.conductor.lineage(id).await?.1.newest;
+    app.gate
+        .commit(permit, Command::Lineage { inquiry, change: LineageChange::EndPause { pause }, at: now() })
+        .await
+        .map(drop)
+}

@@ -1,0 +1,177 @@
+//! Checks a plan against the tenant's policy and quota, and against the configuration of the host.
+
+use inquisitor_conductor::Usage;
+use inquisitor_executor::catalogue::{Installed, Source};
+use inquisitor_folder::confine::AllowedBy;
+use inquisitor_journal::Command;
+use inquisitor_journal::saved::{SavedSecret, SecretHolder};
+use inquisitor_manifest::plan::{Plan, PlannedInstrument};
+use inquisitor_manifest::spec::{ReceiverKind, Route};
+use inquisitor_notices::NamedReceiver;
+use inquisitor_policy::{Bounds, Origin, Tenant};
+
+use crate::clock::now;
+use crate::error::Result;
+use crate::gate::policy::{self, Address};
+use crate::gate::{Action, Permit, Principal, find_tenant, signers};
+use crate::obstacle::{Obstacle, Obstacles};
+use crate::quota;
+use crate::state::App;
+
+/// Decide whether an inquiry may be submitted for `tenant`. Checks the role, then the tenant's policy (kind, plugins,
+/// capabilities, files, secrets, limits, steps), its quota and what the operator allows at all, then the rate of
+/// submissions. The error lists all that is not allowed, and the commands that would allow it.
+///
+/// `bytes` is the size of the submission, which counts as stored.
+pub(super) async fn admit(
+    app: &App,
+    principal: &Principal,
+    tenant: &str,
+    plan: &Plan,
+    bytes: usize,
+) -> Result<(Permit, Bounds)> {
+    let action = Action::InquirySubmit;
+    let permit = app.gate.permit(principal, action, &plan.manifest_id, Some(tenant)).await?;
+    let (found, obstacles) = examine(app, tenant, plan, bytes).await?;
+    if !obstacles.violations.is_empty() {
+        let reasons: Vec<String> = obstacles.violations.iter().map(ToString::to_string).collect();
+        let detail = format!("not allowed by {}: {}", obstacles.who(tenant), reasons.join("; "));
+        let resource = &plan.manifest_id;
+        return Err(app.gate.refuse(principal, action, resource, Some(tenant), detail, obstacles).await);
+    }
+    app.gate.count_submission(tenant)?;
+    app.quotas.add(tenant, 1, bytes as u64);
+    Ok((permit, inquisitor_net::policy::bounds(tenant, &found.policy)))
+}
+
+/// Count `bytes` as stored by a tenant, or refuse if it has reached its quota.
+pub async fn admit_bytes(
+    app: &App,
+    principal: &Principal,
+    action: Action,
+    tenant: &str,
+    bytes: usize,
+) -> Result<()> {
+    let registry = app.conductor.registry();
+    let found = find_tenant(&registry, tenant)?;
+    app.quotas.measure_if_full(found).await;
+    let obstacles = quota::obstacles(app.quotas.of(tenant), found);
+    let Some(first) = obstacles.first() else {
+        app.quotas.add(tenant, 0, bytes as u64);
+        return Ok(());
+    };
+    let detail = first.message.clone();
+    let obstacles = Obstacles::of(tenant, obstacles);
+    Err(app.gate.refuse(principal, action, "", Some(tenant), detail, obstacles).await)
+}
+
+/// What [`admit`] would refuse in a plan, for clients that ask before they submit.
+pub(super) async fn review(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<Obstacles> {
+    Ok(examine(app, tenant, plan, bytes).await?.1)
+}
+
+/// The tenant, and all obstacles. Its policy also allows each saved secret of the plan, for the use that it was saved for.
+async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(Tenant, Obstacles)> {
+    let (mut found, mut saved) = (find_tenant(&app.conductor.registry(), tenant)?.clone(), Vec::new());
+    app.quotas.measure_if_full(&found).await;
+    for name in policy::saved_secrets_of(plan) {
+        match app.conductor.saved::<SavedSecret>(tenant, &name)?.map(|secret| secret.holder) {
+            Some(SecretHolder::Server(to)) => found.policy.secrets.insert(format!("{name}@{to}")),
+            Some(SecretHolder::Plugin(plugin)) => {
+                found.policy.plugin_secrets.entry(plugin).or_default().insert(name.clone())
+            }
+            None => continue,
+        };
+        saved.push(name);
+    }
+    let mut all = obstacles(app, &found, plan, bytes as u64, &saved);
+    for name in plan.receivers().iter().filter_map(Route::name) {
+        if app
+            .conductor
+            .saved::<NamedReceiver>(tenant, name)?
+            .is_none_or(|named| named.receiver.kind == ReceiverKind::Heartbeat)
+        {
+            let message = format!(
+                "the tenant has no receiver `{name}` for alarms; add it on the page Receivers, or with `inquisitor receiver set`"
+            );
+            all.push(Obstacle { rule: "alarms.notify".to_owned(), message, allowed_by: AllowedBy::Nobody });
+        }
+    }
+    Ok((found, Obstacles::of(tenant, all)))
+}
+
+/// Checks that a tenant may connect to these addresses. With `grants`, the missing ones are added to its policy.
+pub async fn admit_addresses(
+    app: &App,
+    principal: &Principal,
+    action: Action,
+    tenant: &str,
+    addresses: &[Address],
+    grants: bool,
+) -> Result<Bounds> {
+    let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
+    let missing =
+        Vec::from_iter(addresses.iter().filter(|one| !one.violations(&found.policy).is_empty()).cloned());
+    if !missing.is_empty() && !grants {
+        let obstacles =
+            Obstacles::of(tenant, missing.iter().flat_map(|one| one.violations(&found.policy)).collect());
+        let listed = Vec::from_iter(missing.into_iter().map(|one| one.authority)).join(", ");
+        let detail = format!("the policy of the tenant `{tenant}` does not allow connections to {listed}");
+        return Err(app.gate.refuse(principal, action, "", Some(tenant), detail, obstacles).await);
+    }
+    if !missing.is_empty() {
+        let permit = app.gate.permit(principal, Action::TenantManage, tenant, Some(tenant)).await?;
+        for Address { authority, is_of_http } in missing {
+            let allowed = &mut found.policy.capabilities;
+            if is_of_http { &mut allowed.http } else { &mut allowed.tcp }.push(authority);
+        }
+        app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(found.clone()), at: now() }).await?;
+    }
+    Ok(inquisitor_net::policy::bounds(tenant, &found.policy))
+}
+
+/// What the tenant's policy and the operator of this host do not allow. The `saved` secrets are not the operator's.
+fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[String]) -> Vec<Obstacle> {
+    let mut found = policy::violations(plan, &tenant.policy);
+    found.extend(signers::violations(
+        plan,
+        &app.conductor.registry(),
+        tenant,
+        &app.plugins.catalogue.everything(),
+    ));
+    let stored = app.quotas.of(&tenant.name);
+    found.extend(quota::obstacles(Usage { bytes: stored.bytes + bytes, ..stored }, tenant));
+    if tenant.policy.plugins.is_some() || !tenant.policy.plugin_secrets.is_empty() {
+        let installed = app.plugins.catalogue.installed();
+        let is_borrowed = |instrument: &PlannedInstrument| is_borrowed(&installed, instrument);
+        found.extend(policy::borrowed_names(plan, &tenant.policy, is_borrowed));
+    }
+    let engine = &app.execution.engine;
+    found.extend(policy::beyond_the_host(
+        plan,
+        |secret| {
+            saved.iter().any(|name| name == secret) || engine.executor().host().egress.allows_secret(secret)
+        },
+        |host| engine.executor().host().egress.networks().allow(host),
+    ));
+    // With this origin, the engine takes `base_dir` as it is. It is the right folder for every plan.
+    let origin = Origin::Declared { file: String::new() };
+    let bounds = inquisitor_net::policy::bounds(&tenant.name, &tenant.policy);
+    found.extend(
+        engine.check_files(plan, &origin, &bounds, app.config.base_dir()).into_iter().map(Obstacle::from),
+    );
+    found
+}
+
+/// Whether an instrument uses a tenant's own plugin under a name or alias of one that all tenants have.
+fn is_borrowed(installed: &[Installed], instrument: &PlannedInstrument) -> bool {
+    let of_all = |one: &&Installed| !matches!(one.source, Source::Uploaded { tenant: Some(_), .. });
+    let mut by_name = false;
+    for one in installed.iter().filter(of_all) {
+        if one.plugin.digest() == instrument.digest {
+            return false;
+        }
+        by_name |= one.info.name == instrument.plugin || one.info.aliases.contains(&instrument.plugin);
+    }
+    by_name
+}

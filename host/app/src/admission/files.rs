@@ -1,0 +1,61 @@
+//! The data files that a client sends with a manifest.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use inquisitor_api_types::inquiries::BroughtFile;
+use inquisitor_manifest::pattern::{folder_of, name_of};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{SentContent, Substrate};
+use inquisitor_sources::blob_of_tenant;
+use sha2::{Digest as _, Sha256};
+
+use crate::error::{AppError, Result, shortened};
+
+/// The content of each file, by its path.
+#[derive(Clone, Default)]
+pub struct SentFiles(pub BTreeMap<String, Bytes>);
+
+impl SentFiles {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The names of the files in a folder of the manifest.
+    pub fn names_in(&self, folder: &str) -> Vec<String> {
+        self.0.keys().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
+    }
+
+    /// Make the plan read these files instead of those on the host. Returns, for each file, the bytes to store before the
+    /// plan is submitted, and what to tell the client.
+    pub(super) fn attach(self, plan: &mut Plan, tenant: &str) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
+        let named: BTreeSet<String> =
+            plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
+        if let Some(other) = self.0.keys().find(|path| !named.contains(*path)) {
+            let other = shortened(other);
+            return Err(AppError::invalid(match named.first() {
+                None => format!("`{other}` came with a manifest whose substrate is no file"),
+                Some(path) => format!(
+                    "the manifest names the file `{}`, and `{other}` came with it; `filename` is the path as written there",
+                    shortened(path)
+                ),
+            }));
+        }
+        let (mut sent, mut brought) = (BTreeMap::new(), Vec::new());
+        for (path, content) in self.0 {
+            let kept = blob_of_tenant(tenant, &content);
+            let sha256 = hex::encode(Sha256::digest(&content));
+            let blob = inquisitor_manifest::digest(&kept);
+            sent.insert(path.clone(), SentContent { sha256: sha256.clone(), blob });
+            brought.push((kept, BroughtFile { path, sha256, size: content.len() }));
+        }
+        for source in plan.sources_mut() {
+            let mut files = source.files();
+            if !files.is_empty() {
+                files.iter_mut().for_each(|file| file.sent = sent.get(&file.path).cloned());
+                *source = Substrate::of_files(files, source.parameters().clone());
+            }
+        }
+        Ok(brought)
+    }
+}

@@ -1,0 +1,189 @@
+//! Creates and revokes keys, and the invitations that lead to one.
+
+use inquisitor_api_types::keys::{CreatedKey, NewKey};
+use inquisitor_journal::saved::{Saved, SavedKind};
+use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_policy::{Access, DEFAULT_TENANT, KeyRecord, Role};
+
+use crate::clock::{DAY, now};
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Permit, Principal, draw_secret, hash_secret};
+use crate::queries::keys::{self, MAX_NAME};
+use crate::saved::Invitation;
+use crate::state::App;
+
+pub(crate) const INVITATION_LASTS: i64 = 3 * DAY;
+/// A tenant has at most this many keys, so that some are left for others.
+const MAX_OF_TENANT: usize = 25_000;
+
+/// Characters of `push_to`: as many as the id of a manifest can have.
+const MAX_MANIFEST_ID: usize = 256;
+
+/// The record of a key that may be created. It has no secret yet.
+async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Permit, KeyRecord)> {
+    // Only a tenant makes the id of a manifest unique.
+    let of_manifest = new.push_to.as_ref().map(|_| DEFAULT_TENANT.to_owned());
+    let tenant = new.tenant.or_else(|| principal.tenant.clone()).or(of_manifest);
+    if let Some(tenant) = &tenant {
+        principal.tenant(&app.conductor.registry(), tenant)?;
+    }
+    let id = uuid::Uuid::now_v7().to_string();
+    let permit = app.gate.permit(principal, Action::KeyManage, &id, tenant.as_deref()).await?;
+    if tenant.is_some()
+        && app.conductor.registry().keys().filter(|key| key.tenant == tenant).count() >= MAX_OF_TENANT
+    {
+        let detail = format!("a tenant has {MAX_OF_TENANT} keys at most, revoked ones among them");
+        return Err(AppError::LimitReached { detail, retry_after_seconds: None });
+    }
+    let created = now();
+    let name = checked_name(&new.name)?;
+    let role = checked_role(new.role, new.push_to.is_some())?;
+    let push_to = new.push_to.map(checked_manifest_id).transpose()?;
+    let expires = new.expires.as_deref().map(|expires| checked_expiry(expires, created)).transpose()?;
+    Ok((
+        permit,
+        KeyRecord {
+            id,
+            name,
+            secret_hash: String::new(),
+            role,
+            tenant,
+            created,
+            expires,
+            revoked: None,
+            push_to,
+        },
+    ))
+}
+
+/// Creates a key. Its secret is in the result, and nowhere else.
+pub async fn create(app: &App, principal: &Principal, new: NewKey) -> Result<CreatedKey> {
+    let ((permit, record), secret) = (permitted(app, principal, new).await?, draw_secret());
+    let (key, at) = (keys::view(&record, record.created), record.created);
+    app.gate
+        .commit(
+            permit,
+            Command::CreateKey {
+                key: Box::new(KeyRecord { secret_hash: hash_secret(&secret), ..record }),
+                at,
+            },
+        )
+        .await?;
+    Ok(CreatedKey { secret, key })
+}
+
+/// Revokes a key, or withdraws the invitation that would create it.
+pub async fn revoke(app: &App, principal: &Principal, id: String) -> Result<()> {
+    let (key, change) =
+        match keys::invitations(app, principal)?.into_iter().find(|one| one.value.key.id == id) {
+            Some(one) => (one.value.key, Command::discard(SavedKind::Invitation, &one.tenant, &one.name)),
+            None => {
+                (keys::find(&app.conductor.registry(), principal, &id)?, Command::RevokeKey { id, at: now() })
+            }
+        };
+    let permit = app.gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_deref()).await?;
+    app.gate.commit(permit, change).await.map(drop)
+}
+
+/// Returns the code for the link. It is kept nowhere.
+pub async fn invite(app: &App, principal: &Principal, new: NewKey) -> Result<String> {
+    let ((permit, key), code) = (permitted(app, principal, new).await?, draw_secret());
+    let invitation =
+        Invitation { access: permit.access().clone(), expires: key.created + INVITATION_LASTS, key };
+    let tenant = invitation.key.tenant.as_deref().unwrap_or(DEFAULT_TENANT);
+    app.gate.commit(permit, Command::save(tenant, &hash_secret(&code), &invitation)).await?;
+    Ok(code)
+}
+
+fn not_invited() -> AppError {
+    AppError::not_found(
+        "this invitation was used, has expired or was withdrawn; ask your administrator for a new one",
+    )
+}
+
+/// The open invitation with the code of this link.
+pub fn invitation(app: &App, code: &str) -> Result<Saved<Invitation>> {
+    let hash = hash_secret(code);
+    keys::open_invitations(app)?.into_iter().find(|one| one.name == hash).ok_or_else(not_invited)
+}
+
+/// Creates the key of an invitation, and returns its secret. The log refuses a second key with that id, and one whose inviter was revoked.
+pub async fn accept(app: &App, code: &str) -> Result<String> {
+    let (Invitation { key, access, .. }, secret, at) = (invitation(app, code)?.value, draw_secret(), now());
+    let change = Command::CreateKey {
+        key: Box::new(KeyRecord { secret_hash: hash_secret(&secret), created: at, ..key }),
+        at,
+    };
+    let applied = app
+        .conductor
+        .propose(Command::Authorized { access: Box::new(Access { at, ..access }), change: Box::new(change) })
+        .await?;
+    (applied == Applied::Done).then_some(secret).ok_or_else(not_invited)
+}
+
+/// A name without the space around it, if it has one line and is not too long.
+pub fn checked_name(name: &str) -> Result<String> {
+    let name = name.trim();
+    if name.is_empty() || name.chars().count() > MAX_NAME || name.chars().any(char::is_control) {
+        let detail = format!("`name` must have 1 to {MAX_NAME} characters on one line");
+        return Err(AppError::invalid(detail));
+    }
+    Ok(name.to_owned())
+}
+
+fn checked_role(role: Option<Role>, only_pushes: bool) -> Result<Role> {
+    match (role, only_pushes) {
+        (Some(role), false) => Ok(role),
+        (None | Some(Role::Submitter), true) => Ok(Role::Submitter),
+        (Some(role), true) => Err(AppError::invalid(format!(
+            "a key with `push_to` only pushes rows, so it cannot have the role {}; leave `role` out",
+            role.as_str()
+        ))),
+        (None, false) => Err(AppError::invalid(
+            "missing field `role`; for a key that only pushes rows to one manifest, set `push_to` instead",
+        )),
+    }
+}
+
+fn checked_manifest_id(id: String) -> Result<String> {
+    if id.trim().is_empty() || id.chars().count() > MAX_MANIFEST_ID || id.chars().any(char::is_control) {
+        let detail =
+            format!("`push_to` is the `id` of a manifest, in 1 to {MAX_MANIFEST_ID} characters on one line");
+        return Err(AppError::invalid(detail));
+    }
+    Ok(id)
+}
+
+fn checked_expiry(text: &str, now: i64) -> Result<i64> {
+    let expires: jiff::Timestamp = text.parse().map_err(|_| {
+        AppError::invalid("`expires` is no time as in RFC 3339; write it as `2030-01-01T00:00:00Z`")
+    })?;
+    let expires = i64::try_from(expires.as_nanosecond()).map_err(|_| {
+        AppError::invalid("`expires` is later than the year 2262; leave it out for a key that never does")
+    })?;
+    if expires <= now {
+        return Err(AppError::invalid("`expires` has passed"));
+    }
+    Ok(expires)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn expiry_is_in_the_future_and_of_this_era() {
+        assert_eq!(checked_expiry("1970-01-01T00:00:02Z", 1).unwrap(), 2_000_000_000);
+        for bad in ["1970-01-01T00:00:00Z", "tomorrow", "9000-01-01T00:00:00Z", ""] {
+            assert!(matches!(checked_expiry(bad, 1), Err(AppError::Invalid { .. })), "{bad}");
+        }
+    }
+
+    #[test]
+    fn names_are_one_line() {
+        assert_eq!(checked_name(" ci ").unwrap(), "ci");
+        for bad in ["", "  ", "a\nb", &"x".repeat(101)] {
+            assert!(checked_name(bad).is_err(), "{bad:?}");
+        }
+    }
+}

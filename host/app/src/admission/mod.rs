@@ -1,0 +1,21 @@
+//! The one path by which a manifest becomes an inquiry, whether a client sends it or a file declares it.
+//!
+//! 1. [`validate`](fn@validate) parses and compiles a [`Draft`], and has plugins check its scripts.
+//! 2. [`submit`](fn@submit) checks the role, the tenant's policy, its quota and its rate, and then commits the inquiry.
+//!    [`report`] lists what it would refuse, and stores nothing.
+
+pub mod alarms;
+mod authorize;
+mod files;
+pub mod keys;
+pub mod plugins;
+pub mod receivers;
+mod submit;
+mod takeover;
+mod validate;
+
+pub use authorize::{admit_addresses, admit_bytes};
+pub use files::SentFiles;
+pub use submit::{Submitted, cancel, report, submit, until_ended};
+pub use takeover::Replaces;
+pub use validate::{Draft, Validation, validate};

@@ -1,0 +1,282 @@
+//! Installs a component: checks its signer, compiles it, stores it as a blob, and records it.
+//!
+//! If the same bytes are uploaded twice at once, they are compiled once. As soon as a component has arrived completely, it is
+//! installed even if the client disconnects.
+
+use std::io;
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use inquisitor_executor::catalogue::{Installed, Source};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, Refusal};
+use inquisitor_policy::{PluginRecord, Pulled};
+use inquisitor_resources::blocking::spawn_blocking;
+use inquisitor_resources::shares::Share;
+use inquisitor_runtime::{CheckReport, Severity, label};
+use tempfile::NamedTempFile;
+
+use crate::admission::authorize::admit_bytes;
+use crate::clock::now;
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Permit, Principal, signers};
+use crate::obstacle::Obstacles;
+use crate::queries::plugins::scope;
+use crate::state::App;
+
+/// A component that has arrived completely. Dropping this deletes its file.
+pub struct Received {
+    /// Its bytes.
+    pub file: NamedTempFile,
+    /// SHA-256 of its bytes, lower-case hex.
+    pub digest: String,
+    /// The number of its bytes.
+    pub size: u64,
+    /// Where in a registry it came from; `None` for an upload.
+    pub pulled: Option<Pulled>,
+}
+
+/// A component that may be installed, and has arrived.
+pub struct Installation {
+    app: Arc<App>,
+    /// The component.
+    pub received: Received,
+    /// The tenant that it is for; `None`: all tenants.
+    pub tenant: Option<String>,
+    by: String,
+    permit: Permit,
+    /// Allows removing another one with the same owner, name and version.
+    replace: Option<Permit>,
+    /// Held until the end.
+    slot: Share,
+}
+
+/// The result of an [`Installation`].
+pub struct InstalledPlugin {
+    /// The plugin as the catalogue has it.
+    pub plugin: Installed,
+    /// `false` if the same bytes were installed before.
+    pub is_new: bool,
+}
+
+impl Installation {
+    /// Check that the principal may upload a plugin for this tenant, and receive the component.
+    pub async fn begin<E: From<AppError>>(
+        app: &Arc<App>,
+        principal: &Principal,
+        tenant: Option<&str>,
+        replace: bool,
+        receive: impl Future<Output = Result<Received, E>>,
+    ) -> Result<Self, E> {
+        let tenant = scope(app, principal, tenant)?;
+        let permit = app.gate.permit(principal, Action::PluginUpload, "", tenant.as_deref()).await?;
+        let replace = match replace {
+            true => Some(app.gate.permit(principal, Action::PluginRemove, "", tenant.as_deref()).await?),
+            false => None,
+        };
+        if let Some(tenant) = &tenant {
+            // The size is not known yet. This only refuses a tenant that has reached its quota.
+            admit_bytes(app, principal, Action::PluginUpload, tenant, 0).await?;
+        }
+        let slot = app.plugins.uploads.slot(principal.sees())?;
+        let mut received = Box::pin(receive).await?;
+        let registry = app.conductor.registry();
+        if let Some((named, obstacle)) =
+            signers::refusal(&registry, tenant.as_deref(), received.pulled.as_ref())
+        {
+            let detail = format!("the policy of the tenant `{named}` refuses it: {}", obstacle.message);
+            let obstacles = Obstacles::of(named, vec![obstacle]);
+            let digest = &received.digest;
+            let refusal = app.gate.refuse(
+                principal,
+                Action::PluginUpload,
+                digest,
+                tenant.as_deref(),
+                detail,
+                obstacles,
+            );
+            return Err(refusal.await.into());
+        }
+        if let Some(pulled) = &mut received.pulled {
+            pulled.signers = signers::known(&registry, tenant.as_deref(), pulled);
+        }
+        if let Some(tenant) = &tenant {
+            app.quotas.add(tenant, 0, received.size);
+        }
+        Ok(Self { app: app.clone(), received, tenant, by: principal.key.clone(), permit, replace, slot })
+    }
+
+    /// Install it in a task of its own, so that a client that disconnects leaves nothing half done.
+    pub fn run(self) -> BoxFuture<'static, Result<InstalledPlugin>> {
+        Box::pin(async move {
+            match tokio::spawn(self.install()).await {
+                Ok(result) => result,
+                Err(error) => Err(AppError::internal(&error)),
+            }
+        })
+    }
+
+    async fn install(self) -> Result<InstalledPlugin> {
+        let Self { app, received, tenant, by, permit, replace, slot } = self;
+        let digest = &received.digest;
+        let _alone = app.plugins.uploads.alone(digest).await;
+        if let Some(plugin) = there(&app, digest, tenant.as_deref()) {
+            let known = app
+                .conductor
+                .registry()
+                .plugins()
+                .find(|one| (&one.digest, &one.tenant) == (digest, &tenant))
+                .cloned();
+            if let Some((known, now_pulled)) = known.zip(received.pulled) {
+                let plugin = Box::new(PluginRecord {
+                    pulled: Some(joined(now_pulled, known.pulled)),
+                    uploaded_by: by,
+                    ..known
+                });
+                app.gate.commit(permit, Command::InstallPlugin { plugin, at: now() }).await?;
+            }
+            return Ok(InstalledPlugin { plugin, is_new: false });
+        }
+        let _turn = app.plugins.uploads.compiling.wait(tenant.as_deref(), 1).await;
+        let file = received.file;
+        // The file is deleted as soon as it is read.
+        let bytes = spawn_blocking(move || std::fs::read(file.path())).await;
+        let bytes =
+            bytes.map_err(|error| AppError::internal(&error))?.map_err(|error| AppError::internal(&error))?;
+        if let Some(named) = label::read(&bytes).filter(|_| replace.is_none())
+            && let Some(old) = namesake(&app, tenant.as_deref(), named).filter(|old| old.digest != *digest)
+        {
+            return Err(
+                Refusal::VersionTaken { name: old.name, version: old.version, digest: old.digest }.into()
+            );
+        }
+        // How long the check takes must not tell a tenant whether others have this component. Keys above tenants see
+        // everything anyway.
+        let report = match &tenant {
+            None => app.plugins.runtime.check(&bytes).await,
+            Some(tenant) => app.plugins.runtime.check_anew(tenant, &bytes).await,
+        };
+        if !report.is_ok() {
+            return Err(refused(&report));
+        }
+        // The check has compiled it, so this load comes from memory.
+        let plugin = app.plugins.runtime.load(&bytes).await.map_err(|error| AppError::internal(&error))?;
+        let description = plugin.description();
+        let taken = app.plugins.loaded()?.installed().into_iter().find(|one| {
+            let other = one.plugin.description();
+            one.source.is_shipped() && other.name == description.name && other.version == description.version
+        });
+        if let Some(taken) = taken {
+            return Err(AppError::conflict(format!(
+                "{} {} comes with this host and is another component, {}; a new component needs a new version",
+                description.name,
+                description.version,
+                taken.plugin.digest()
+            )));
+        }
+        let now = now();
+        let record = PluginRecord {
+            digest: digest.clone(),
+            name: description.name.clone(),
+            version: description.version.clone(),
+            size: received.size,
+            tenant: tenant.clone(),
+            uploaded_by: by,
+            uploaded: now,
+            pulled: received.pulled,
+        };
+        app.conductor.put_blob(bytes).await?;
+        let replaced = match replace {
+            Some(permit) => remove_namesake(&app, permit, &record).await?,
+            None => None,
+        };
+        let command = Command::InstallPlugin { plugin: Box::new(record.clone()), at: now };
+        let applied = match (app.gate.commit(permit, command).await, replaced) {
+            (Err(refused), Some(old)) => {
+                // Put the old one back: it is better than none.
+                let again = Command::InstallPlugin { plugin: Box::new(old), at: now };
+                if let Err(error) = app.conductor.propose(again).await {
+                    tracing::error!(%error, plugin = record.name, "a plugin was removed, and neither it nor its successor is there");
+                }
+                return Err(refused);
+            }
+            (applied, _) => applied?,
+        };
+        app.plugins.catalogue.add_uploaded(plugin, &record);
+        drop(slot);
+        let plugin = there(&app, digest, tenant.as_deref()).ok_or_else(|| {
+            // Another request removed it at this moment.
+            AppError::conflict(format!(
+                "{} {} was removed while it was installed",
+                record.name, record.version
+            ))
+        })?;
+        tracing::info!(plugin = record.name, version = record.version, digest, tenant, "plugin installed");
+        Ok(InstalledPlugin { plugin, is_new: applied == Applied::Done })
+    }
+}
+
+/// Pulling the same component again, perhaps from a mirror, loses neither a signature nor the tag that it is pinned to.
+fn joined(mut new: Pulled, before: Option<Pulled>) -> Pulled {
+    const MAX_KEPT: usize = 32;
+    if let Some(mut before) = before {
+        before.signatures.retain(|one| !new.signatures.contains(one));
+        new.signatures.append(&mut before.signatures);
+        new.signatures.truncate(MAX_KEPT);
+        if before.manifest == new.manifest {
+            new.reference = before.reference;
+        }
+    }
+    new
+}
+
+/// Remove the uploaded plugin with the same owner, name and version as `new`, and return its record.
+///
+/// # Errors
+/// If an unfinished inquiry uses it.
+async fn remove_namesake(app: &App, permit: Permit, new: &PluginRecord) -> Result<Option<PluginRecord>> {
+    match namesake(app, new.tenant.as_deref(), (&new.name, &new.version)) {
+        Some(old) => uninstall(app, permit, &old).await.map(|()| Some(old)),
+        None => Ok(None),
+    }
+}
+
+fn namesake(app: &App, tenant: Option<&str>, (name, version): (&str, &str)) -> Option<PluginRecord> {
+    app.conductor
+        .registry()
+        .plugins()
+        .find(|old| old.tenant.as_deref() == tenant && old.name == name && old.version == version)
+        .cloned()
+}
+
+/// Remove an uploaded plugin.
+///
+/// # Errors
+/// If an unfinished inquiry uses it.
+pub async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
+    let (digest, tenant) = (plugin.digest.clone(), plugin.tenant.clone());
+    app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: now() }).await?;
+    app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_deref());
+    Ok(())
+}
+
+/// The plugin of this digest, if it belongs to the tenant or ships with the host.
+fn there(app: &App, digest: &str, tenant: Option<&str>) -> Option<Installed> {
+    app.plugins.catalogue.installed().into_iter().find(|one| {
+        one.plugin.digest() == digest
+            && match &one.source {
+                Source::BuiltIn(_) | Source::File(_) => true,
+                Source::Uploaded { tenant: owner, .. } => owner.as_deref() == tenant,
+            }
+    })
+}
+
+/// What is wrong with a component, as `plugin check` says it.
+fn refused(report: &CheckReport) -> AppError {
+    let errors = || report.findings.iter().filter(|finding| finding.severity == Severity::Error);
+    // An error of the host's disk or compiler says nothing about the component.
+    if let Some(own) = errors().find(|finding| finding.name == "io") {
+        return AppError::internal(&io::Error::other(own.message.clone()));
+    }
+    let first = errors().next().map(|finding| finding.message.clone()).unwrap_or_default();
+    AppError::InvalidPlugin { detail: first, findings: report.findings.clone() }
+}

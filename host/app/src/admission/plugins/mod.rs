@@ -1,0 +1,5 @@
+//! Installs plugins, checks who has signed them, and moves running inquiries to new versions.
+
+pub mod install;
+pub mod pull;
+pub mod rollout;

@@ -1,0 +1,163 @@
+//! Pulls a plugin from a registry, under the host's address rules.
+
+use std::io::Write as _;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use http::Request;
+use inquisitor_net::Guarded;
+use inquisitor_net::http::{Destination, Exchange, Transport};
+use inquisitor_net::networks::named;
+use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
+use inquisitor_registry::{Client, Error, Login, Reference};
+use tempfile::NamedTempFile;
+
+use super::install::Received;
+use crate::admission::authorize::admit_addresses;
+use crate::error::{AppError, Result};
+use crate::gate::policy::Address;
+use crate::gate::{Action, Principal};
+use crate::state::{App, off_thread};
+
+/// The timeout of a whole pull.
+const PATIENCE: Duration = Duration::from_secs(600);
+
+/// A request for a plugin in a registry.
+pub struct Pull<'a> {
+    /// The OCI reference, as the client wrote it.
+    pub reference: &'a str,
+    /// The login for the registry, if the client sent one.
+    pub login: Option<Login>,
+    /// The tenant that the request names.
+    pub tenant: Option<&'a str>,
+    /// Whether the tag may have moved since it was last pulled.
+    pub replace: bool,
+}
+
+impl From<Error> for AppError {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Invalid(why) => Self::invalid(why),
+            Error::Missing(_) => Self::not_found(error.to_string()),
+            Error::Registry(why) => Self::conflict(why),
+            Error::Content(why) => Self::InvalidPlugin { detail: why, findings: Vec::new() },
+        }
+    }
+}
+
+impl<'a> Pull<'a> {
+    /// Downloads the component and its signatures.
+    pub fn receive(self, app: &'a App, principal: &'a Principal) -> BoxFuture<'a, Result<Received>> {
+        Box::pin(async move {
+            let pulled = tokio::time::timeout(PATIENCE, self.download(app, principal)).await;
+            let (bytes, pulled) = pulled.map_err(|_| {
+                AppError::conflict("the registry did not deliver the plugin within ten minutes")
+            })??;
+            let folder = app.plugins.uploads.incoming.clone();
+            let written = off_thread(move || {
+                let mut file = NamedTempFile::new_in(folder)?;
+                file.write_all(&bytes)?;
+                std::io::Result::Ok(Received {
+                    file,
+                    digest: inquisitor_manifest::digest(&bytes),
+                    size: bytes.len() as u64,
+                    pulled: Some(pulled),
+                })
+            });
+            written.await?.map_err(|error| AppError::internal(&error))
+        })
+    }
+
+    async fn download(mut self, app: &App, principal: &Principal) -> Result<(Vec<u8>, Pulled)> {
+        let (reference, owner): (Reference, _) = (self.reference.parse()?, self.tenant.or(principal.sees()));
+        // Only those who run the host may choose any registry, and use the host's own logins.
+        let way = if principal.tenant.is_none() && matches!(principal.role, Role::Admin | Role::Operator) {
+            if self.login.is_none() {
+                self.login = Login::stored(&reference).await?;
+            }
+            // The server of its tokens may have another port.
+            let any_port = format!("{}*", reference.authority().trim_end_matches(char::is_numeric));
+            Admitted {
+                app,
+                bounds: Bounds { addresses: Some(named([&any_port])), ..Bounds::of_host() },
+                limited: None,
+            }
+        } else {
+            let (tenant, registry) = (
+                owner.unwrap_or(DEFAULT_TENANT),
+                Address { authority: reference.authority(), is_of_http: true },
+            );
+            Admitted {
+                app,
+                bounds: admit_addresses(app, principal, Action::PluginUpload, tenant, &[registry], false)
+                    .await?,
+                limited: Some(principal),
+            }
+        };
+        let mut client = Client::open(&way, reference.clone(), self.login).await;
+        let artifact = client.resolve().await?;
+        let pinned = pinned(app, owner, &reference);
+        if let Some(before) = pinned.first()
+            && !pinned.contains(&artifact.digest)
+            && !self.replace
+        {
+            return Err(AppError::conflict(format!(
+                "the tag of {reference} has moved from {before} to {}; if that is intended, name the digest or use --replace",
+                artifact.digest
+            )));
+        }
+        let (signatures, bytes) = (
+            client.signatures(&artifact).await?,
+            client.component(&artifact, app.config.max_plugin_bytes).await?,
+        );
+        Ok((
+            bytes,
+            Pulled {
+                reference: reference.unpinned(),
+                manifest: artifact.digest,
+                signatures,
+                signers: Vec::new(),
+            },
+        ))
+    }
+}
+
+/// The digests of the OCI manifests that this owner has installed under a reference.
+pub(crate) fn pinned(app: &App, owner: Option<&str>, reference: &Reference) -> Vec<String> {
+    let (registry, tagged) = (app.conductor.registry(), reference.unpinned());
+    let own =
+        registry.plugins().filter(|one| one.tenant.as_deref() == owner).filter_map(|one| one.pulled.as_ref());
+    let same = own.filter(|one| {
+        reference.digest.as_ref().map_or(one.reference == tagged, |digest| one.manifest == *digest)
+    });
+    same.map(|one| one.manifest.clone()).collect()
+}
+
+struct Admitted<'a> {
+    app: &'a App,
+    bounds: Bounds,
+    /// A principal for whom the tenant's policy must allow each server that the registry leads to.
+    limited: Option<&'a Principal>,
+}
+
+impl Transport for Admitted<'_> {
+    fn send(&self, to: Destination, request: Request<Bytes>, limit: usize) -> Exchange<'_> {
+        Box::pin(async move {
+            if let Some(principal) = self.limited {
+                let server = [Address { authority: to.authority.clone(), is_of_http: true }];
+                admit_addresses(
+                    self.app,
+                    principal,
+                    Action::PluginUpload,
+                    &self.bounds.tenant,
+                    &server,
+                    false,
+                )
+                .await
+                .map_err(|error| error.to_string())?;
+            }
+            Guarded(&self.app.execution.executor.host().egress, &self.bounds).send(to, request, limit).await
+        })
+    }
+}

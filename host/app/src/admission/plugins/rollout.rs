@@ -1,0 +1,77 @@
+//! Moves running inquiries to a newer version of a plugin. Each submits its manifest again, and takes over from itself.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use inquisitor_api_types::plugins::{Outdated, Plugin};
+use inquisitor_journal::{AttemptStore as _, InquiryId};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Origin;
+
+use crate::admission::files::SentFiles;
+use crate::admission::submit::submit;
+use crate::admission::takeover::Replaces;
+use crate::admission::validate::{Draft, validate};
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::queries::plan::from_plan;
+use crate::queries::{inquiries, plugin_use};
+use crate::state::App;
+
+/// An inquiry that cannot move keeps running as it is, and does not stop the others.
+pub fn run<'a>(
+    app: &'a Arc<App>,
+    principal: &'a Principal,
+    plugin: &'a Plugin,
+) -> BoxFuture<'a, Result<Vec<Outdated>>> {
+    Box::pin(async move {
+        app.gate.require(principal, Action::InquirySubmit).await?;
+        let mut all = plugin_use::outdated(app, principal, plugin).await?;
+        for one in &mut all {
+            match Box::pin(take_over(app, principal, &one.inquiry, plugin)).await {
+                Ok(successor) => one.successor = Some(successor),
+                Err(error) => one.error = Some(error.to_string()),
+            }
+        }
+        Ok(all)
+    })
+}
+
+async fn take_over(app: &Arc<App>, principal: &Principal, id: &str, plugin: &Plugin) -> Result<InquiryId> {
+    let (inquiry, line) = (
+        inquiries::readable(app, principal, id).await?,
+        format!("`type: {}@{}`", plugin.name, plugin.version),
+    );
+    if let Origin::Declared { file } = &inquiry.origin {
+        return Err(AppError::conflict(format!("it is declared in `{file}`; write {line} there")));
+    }
+    let before = from_plan(app, id, |plan| plan).await?.ok_or_else(|| inquiries::missing(id))?;
+    if !before.sent_files().is_empty() {
+        return Err(AppError::conflict("files came with its manifest; submit both again with --replace"));
+    }
+    let draft = Draft {
+        declared: None,
+        text: app.conductor.blob(&inquiry.manifest).await?.into(),
+        files: SentFiles::default(),
+    };
+    let validation =
+        validate(app, &Principal { tenant: Some(inquiry.tenant), ..principal.clone() }, draft).await?;
+    let has_another = |plan: &Plan| {
+        plan.instruments.values().any(|one| one.plugin == plugin.name && one.digest != plugin.digest)
+    };
+    if validation.validated.plan.as_ref().is_some_and(has_another) {
+        return Err(AppError::conflict(format!(
+            "its manifest asks for another version; write {line}, and submit it with --replace"
+        )));
+    }
+    Ok(submit(
+        app,
+        principal,
+        validation,
+        Origin::Key { key: principal.key.clone() },
+        None,
+        Replaces::Inquiry(inquiry.id),
+    )
+    .await?
+    .id())
+}

@@ -1,0 +1,168 @@
+//! Submits a validated manifest, or reports what would happen to it. Also cancels inquiries.
+
+use std::path::Path;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use inquisitor_api_types::inquiries::{BroughtFile, InquirySummary, Predecessor, ValidationReport};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_conductor::SummaryStage;
+use inquisitor_engine::Submission;
+use inquisitor_journal::{AttemptStore as _, Command, InquiryId};
+use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
+use inquisitor_policy::Origin;
+
+use super::authorize::{admit, review};
+use super::takeover::{Replaces, takeover};
+use super::validate::Validation;
+use crate::clock::now;
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Permit, Principal};
+use crate::obstacle::Obstacles;
+use crate::queries::inquiries;
+use crate::queries::plan::from_plan;
+use crate::state::App;
+
+/// The result of a submission.
+pub enum Submitted {
+    /// The new inquiry, and the one that it took over from.
+    Created(Box<InquirySummary>, Option<Predecessor>),
+    /// The idempotency key has created this inquiry before.
+    Earlier(InquiryId),
+}
+
+impl Submitted {
+    /// The id of the inquiry, whether it is new or not.
+    pub fn id(self) -> InquiryId {
+        match self {
+            Self::Created(inquiry, _) => inquiry.id,
+            Self::Earlier(id) => id,
+        }
+    }
+}
+
+/// Waits for the end of an inquiry that was just submitted, at most for `patience`.
+pub async fn until_ended(app: &App, id: &str, patience: Duration) {
+    let mut ledger = app.conductor.subscribe();
+    let has_ended = async || matches!(app.conductor.summary(id).await, Ok(Some(one)) if one.stage != SummaryStage::Running);
+    let _ = tokio::time::timeout(patience, async {
+        while !has_ended().await && ledger.changed().await.is_ok() {}
+    })
+    .await;
+}
+
+/// Commit the inquiry. The leader finds it in the ledger and runs it. If the idempotency key was used for the same manifest and
+/// files, nothing is created.
+pub fn submit<'a>(
+    app: &'a App,
+    principal: &'a Principal,
+    validation: Validation,
+    origin: Origin,
+    idempotency_key: Option<String>,
+    replaces: Replaces,
+) -> BoxFuture<'a, Result<Submitted>> {
+    Box::pin(async move {
+        let bytes = validation.bytes();
+        let Validation { tenant, validated: Validated { parsed, plan, diagnostics }, files } = validation;
+        let Some(plan) = plan else { return Err(invalid(&diagnostics)) };
+        let manifest = parsed.text().to_owned();
+        drop(parsed);
+        let (blobs, files): (Vec<_>, Vec<_>) = files.into_iter().unzip();
+        // Look for a repetition before the quota is checked: the first submission may have used it up.
+        if let Some(key) = &idempotency_key
+            && let Some(earlier) = app.conductor.made_by(&tenant, key, &plan.manifest_digest)?
+        {
+            app.gate
+                .permit(principal, Action::InquirySubmit, &plan.manifest_id, Some(&tenant))
+                .await
+                .map(drop)?;
+            return repeat(app, earlier, &files).await;
+        }
+        let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
+        let takeover = takeover(app, &tenant, &plan, replaces).await?;
+        let predecessor = takeover.clone().map(Predecessor::from);
+        let mut inquiry = inquiries::new_inquiry(&plan, &tenant, origin.clone());
+        for blob in blobs {
+            app.conductor.put_blob(blob).await?;
+        }
+        let (base_dir, access) = (app.config.base_dir().map(Path::to_owned), Some(permit.into_access()));
+        let submission =
+            Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, takeover, access };
+        let submitted = app.execution.engine.submit(submission).await?;
+        if submitted.earlier {
+            return repeat(app, submitted.inquiry, &files).await;
+        }
+        inquiry.id = submitted.inquiry;
+        inquiry.submitted = Rfc3339::from_nanos(submitted.at);
+        Ok(Submitted::Created(Box::new(inquiry), predecessor))
+    })
+}
+
+/// Check that a repeated submission has the same files as the one that created the inquiry `id`.
+async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile]) -> Result<Submitted> {
+    // Another member may know more about the earlier inquiry, so catch up first.
+    app.conductor.linearize().await?;
+    let earlier = from_plan(app, &id, |plan| plan.sent_files()).await?.unwrap_or_default();
+    if !earlier.values().map(|sent| &sent.sha256).eq(files.iter().map(|file| &file.sha256)) {
+        let detail = format!("the idempotency key made inquiry {id} of other data");
+        return Err(AppError::IdempotencyKeyReused(detail));
+    }
+    Ok(Submitted::Earlier(id))
+}
+
+/// Ask for an inquiry to end.
+pub async fn cancel(app: &App, permit: Permit, id: &str) -> Result<()> {
+    app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: now() }).await?;
+    Ok(())
+}
+
+/// The mistakes of a manifest, all that [`submit`] would refuse in it, and the plan that would run.
+pub async fn report(app: &App, validation: Validation) -> Result<ValidationReport> {
+    let bytes = validation.bytes();
+    let Validation { tenant, validated: Validated { plan, diagnostics, .. }, .. } = validation;
+    let Obstacles { violations, remedies } = match &plan {
+        Some(plan) => review(app, &tenant, plan, bytes).await?,
+        None => Obstacles::default(),
+    };
+    Ok(ValidationReport {
+        valid: plan.is_some() && violations.is_empty(),
+        errors: diagnostics.errors(),
+        warnings: diagnostics.warnings(),
+        omitted: diagnostics.omitted(),
+        diagnostics: diagnostics.as_slice().to_vec(),
+        violations,
+        remedies,
+        plan: plan.map(|plan| inquiries::plan_summary(&plan, tenant)),
+    })
+}
+
+/// The error for a manifest with mistakes.
+fn invalid(diagnostics: &Diagnostics) -> AppError {
+    let first = diagnostics.iter().find(|one| one.severity == Severity::Error);
+    let place = |one: &Diagnostic| format!("line {}: {}", one.line, one.message);
+    let detail = match (diagnostics.errors(), first) {
+        (1, Some(one)) => place(one),
+        (errors, Some(one)) => format!("{errors} errors; the first is in {}", place(one)),
+        (_, None) => "the manifest comes to no plan".to_owned(),
+    };
+    AppError::InvalidManifest { detail, diagnostics: diagnostics.as_slice().to_vec() }
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_manifest::parse_bytes;
+
+    use super::*;
+
+    #[test]
+    fn the_first_mistake_is_told_and_all_are_listed() {
+        let parsed = parse_bytes("manifest", b"manifest:\n  nmae: x\n  id: 3\n");
+        let AppError::InvalidManifest { detail, diagnostics } = invalid(&parsed.diagnostics) else {
+            panic!("it is an error of another kind")
+        };
+        assert_eq!(diagnostics.len(), parsed.diagnostics.as_slice().len());
+        assert!(detail.contains("errors; the first is in line"), "{}", detail);
+        let not_text = invalid(&parse_bytes("manifest", b"\xff").diagnostics);
+        assert!(not_text.detail().contains("not UTF-8"), "{}", not_text.detail());
+    }
+}

@@ -1,0 +1,159 @@
+//! Turns the text of a manifest into a plan, or into a list of its mistakes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use inquisitor_api_types::inquiries::BroughtFile;
+use inquisitor_folder::confine::readable_files;
+use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
+
+use super::files::SentFiles;
+use crate::error::{AppError, Result};
+use crate::gate::{Principal, find_tenant, signers};
+use crate::plugins::LOAD_TIMEOUT;
+use crate::state::{App, off_thread};
+
+/// Larger manifests, in bytes, are compiled on a thread that may block. This size takes about a millisecond.
+const LARGE_MANIFEST: usize = 16 << 10;
+/// What diagnostics call the manifest.
+const FILE: &str = "manifest";
+
+/// A manifest that is not validated yet.
+#[derive(Clone)]
+pub struct Draft {
+    /// The name of the file that declares the manifest. `None` if a client sent the manifest and waits for the answer.
+    pub declared: Option<String>,
+    /// The manifest, which may not be UTF-8.
+    pub text: Bytes,
+    /// The data files that came with it.
+    pub files: SentFiles,
+}
+
+/// A manifest that was parsed and compiled. It has a plan unless it has mistakes.
+pub struct Validation {
+    /// The tenant that its inquiry would belong to.
+    pub tenant: String,
+    /// The manifest, its diagnostics and its plan.
+    pub validated: Validated,
+    /// For each file that came with the manifest: the bytes to store, and what to tell the client.
+    pub files: Vec<(Vec<u8>, BroughtFile)>,
+}
+
+impl Validation {
+    /// Bytes that count against the tenant's quota at once.
+    pub(super) fn bytes(&self) -> usize {
+        self.validated.parsed.text().len() + self.files.iter().map(|(blob, _)| blob.len()).sum::<usize>()
+    }
+}
+
+/// Compile a manifest with the plugins that its tenant sees, and check its scripts.
+///
+/// # Errors
+/// Mistakes in the manifest are diagnostics, not errors. It is an error if the principal does not see the tenant, if
+/// this member cannot use one of the plugins yet, or if a file was sent that the manifest does not name.
+pub fn validate<'a>(
+    app: &'a Arc<App>,
+    principal: &'a Principal,
+    draft: Draft,
+) -> BoxFuture<'a, Result<Validation>> {
+    Box::pin(async move {
+        // No client waits for a declared file, so it never runs on the threads of requests. It also does not wait for a
+        // compiler, which would hold up the other files of the directory.
+        let (is_slow, timeout) = match draft.declared {
+            Some(_) => (true, Duration::ZERO),
+            None => (may_be_slow(app, principal, &draft.text), LOAD_TIMEOUT),
+        };
+        let files = draft.files.clone();
+        let (shared, own) = (app.clone(), principal.clone());
+        let compile = move || compile(&shared, &own, &draft);
+        let (mut tenant, mut validated) =
+            if is_slow { app.in_turn(principal, compile.clone()).await? } else { compile() }?;
+        // `plugin install` may have added or replaced an interpreter while the host runs.
+        let catalogue = &app.plugins.catalogue;
+        let may_be_new =
+            validated.plan.is_none() || !validated.parsed.scripts(&catalogue.visible_to(&tenant)).is_empty();
+        if (may_be_new && catalogue.find_large()) || validated.diagnostics.has(Code::PluginNotLoaded) {
+            app.plugins.load_large(timeout).await?;
+            (tenant, validated) = app.in_turn(principal, compile).await??;
+        }
+        if let Some(name) = not_loaded_yet(app, &tenant, &validated) {
+            let detail = format!("the plugin `{name}` was uploaded, and this member still loads it");
+            return Err(AppError::loading(detail, 1));
+        }
+        if let Some(detail) = failed_to_load(app, &validated) {
+            return Err(AppError::Unavailable { detail, retry_after_seconds: None });
+        }
+        let mut validated =
+            app.plugins.catalogue.check_scripts(&app.plugins.runtime, &tenant, validated).await;
+        if files.is_empty() {
+            return Ok(Validation { tenant, validated, files: Vec::new() });
+        }
+        off_thread(move || {
+            let files = validated.plan.as_mut().map(|plan| files.attach(plan, &tenant)).transpose()?;
+            Ok(Validation { tenant, validated, files: files.unwrap_or_default() })
+        })
+        .await?
+    })
+}
+
+/// Whether compiling may block a thread. Regular expressions may take long, also those in the schemas of uploaded plugins,
+/// and a file pattern may have to be looked up on the disk.
+fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
+    let sees = |owner: Option<&str>| owner.is_none_or(|owner| principal.sees_tenant(owner));
+    text.len() > LARGE_MANIFEST
+        || text.windows(7).any(|word| word == b"matches")
+        || text.iter().any(|byte| b"*?".contains(byte))
+        || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_deref()))
+}
+
+/// The manifest's tenant, and the manifest compiled with the plugins that this tenant sees. A pattern matches the files
+/// that were sent from its folder. If none were, it matches the files of the host that the tenant may read.
+fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, Validated)> {
+    let parsed = parse_bytes(draft.declared.as_deref().unwrap_or(FILE), &draft.text);
+    let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
+    let name = app.gate.tenant_of(principal, named)?;
+    let registry = app.conductor.registry();
+    let tenant = find_tenant(&registry, &name)?;
+    let allowed = &tenant.policy.substrate_files;
+    let parsed = parsed.with_files(|folder| match draft.files.names_in(folder) {
+        none if none.is_empty() => readable_files(folder, app.config.base_dir(), allowed),
+        names => names,
+    });
+    let mut validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name));
+    validated.plan.iter_mut().for_each(|plan| signers::name_in(plan, &registry, tenant));
+    Ok((name, validated))
+}
+
+/// The plugin that a manifest lacks because this member has not loaded it yet: another member took it in.
+fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<String> {
+    let lacks = [Code::PluginNotInstalled, Code::PluginVersionNotInstalled];
+    if !lacks.into_iter().any(|code| validated.diagnostics.has(code)) {
+        return None;
+    }
+    let instruments = &validated.parsed.manifest.as_ref()?.instruments;
+    let (registry, installed) = (app.conductor.registry(), app.plugins.catalogue.installed());
+    let mut lacking = registry.plugins().filter(|record| {
+        record.tenant.as_deref().is_none_or(|owner| owner == tenant)
+            && instruments.iter().any(|one| one.kind.split('@').next() == Some(record.name.as_str()))
+            && !installed.iter().any(|one| one.plugin.digest() == record.digest)
+    });
+    lacking.next().map(|record| record.name.clone())
+}
+
+/// Why a manifest lacks a plugin that ships with the host, if this member could not load it.
+fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
+    let manifest =
+        validated.parsed.manifest.as_ref().filter(|_| validated.diagnostics.has(Code::PluginNotInstalled))?;
+    app.plugins.catalogue.broken().iter().filter(|broken| broken.of_host).find_map(|broken| {
+        let name = broken.source.path().map_or(Some(broken.name.as_str()), |path| path.file_stem()?.to_str())?;
+        manifest.instruments.iter().any(|one| one.kind.split('@').next() == Some(name)).then(|| {
+            format!(
+                "this host could not load its plugin `{name}`: {}. Its operator can compile it ahead, as `inquisitor plugin compile \
+                 --help` shows, and start the host again",
+                broken.message
+            )
+        })
+    })
+}

@@ -1,0 +1,133 @@
+//! Settings of a host.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use inquisitor_peer::Credentials;
+use inquisitor_policy::Retention;
+
+use crate::origin::Origin;
+
+/// Settings of a host. The command line reads each from a flag of `inquisitor serve`, an environment variable or the
+/// configuration file.
+#[derive(Debug, Clone)]
+pub struct ServerConfig {
+    /// Where HTTP is served.
+    pub http_listen: SocketAddr,
+    /// Certificate and key for TLS; `None`: plain HTTP.
+    pub tls: Option<TlsFiles>,
+    /// The bootstrap admin key. Without one, the host listens on loopback only and asks nobody for a key.
+    pub api_key: Option<String>,
+    /// The key that `api_key` replaces. It is accepted too, so that clients can change over.
+    pub previous_api_key: Option<String>,
+    /// What workers must prove. Without it, this member accepts none.
+    pub worker_credentials: Option<Credentials>,
+    /// Whether a member without a leader says that it is ready while too few of its peers exist. Kubernetes may create them only then.
+    pub is_ready_without_peers: bool,
+    /// Whether the data directory lies on a container's own file system.
+    pub is_data_ephemeral: bool,
+    /// The directory of declared manifests.
+    pub manifest_dir: Option<PathBuf>,
+    /// The folder for reports that manifests write to files, with a subfolder for each tenant.
+    pub artifact_dir: Option<PathBuf>,
+    /// The folder that file substrates of submitted inquiries are read from.
+    pub substrate_dir: Option<PathBuf>,
+    /// Further names of this host or its cluster. Instruments are kept away from their addresses.
+    pub own_names: Vec<String>,
+    /// Plugins that the leader installs for all tenants, unless they are installed.
+    pub pulled_plugins: Vec<inquisitor_registry::Reference>,
+    /// The address at which people reach this host or its cluster. Notices of alarms link to it.
+    pub external_url: Option<url::Url>,
+    /// The RFC 3161 authority that stamps the checkpoint of each bundle.
+    pub timestamp_url: Option<url::Url>,
+    /// Origins whose pages may call this host from a browser.
+    pub origins: Vec<Origin>,
+    /// Bytes of an uploaded component.
+    pub max_plugin_bytes: u64,
+    /// Bytes of any other request body.
+    pub max_body_bytes: u64,
+    /// Connections that are open at once; beyond them, only probes are answered.
+    pub max_connections: usize,
+    /// Requests that are answered at once, over all tenants; more get 429.
+    pub max_requests: usize,
+    /// Event streams that are open at once, over all tenants; more get 429.
+    pub max_event_streams: usize,
+    /// How long a client may take to send the headers of a request, and between two parts of a body. After the first request
+    /// of a connection, headers may take up to twice as long. Between two requests a connection may be idle for 75 seconds.
+    pub header_timeout: Duration,
+    /// How long a client may take to send a whole body. Uploads of plugins have no such limit.
+    pub body_timeout: Duration,
+    /// How long a stopping host waits for requests and steps that are under way.
+    pub shutdown_timeout: Duration,
+    /// How many inquiries may run at the same time, not counting continuous ones.
+    pub max_running: usize,
+    /// How long ended inquiries of any tenant are kept.
+    pub retention: Retention,
+}
+
+/// Files of a certificate chain and its private key, PEM. Read again when they change.
+#[derive(Debug, Clone)]
+pub struct TlsFiles {
+    /// The certificate chain.
+    pub certificate: PathBuf,
+    /// The private key.
+    pub key: PathBuf,
+}
+
+impl ServerConfig {
+    /// The default settings for a host that listens on this address.
+    pub fn new(http_listen: SocketAddr) -> Self {
+        Self {
+            http_listen,
+            tls: None,
+            api_key: None,
+            previous_api_key: None,
+            worker_credentials: None,
+            is_ready_without_peers: false,
+            is_data_ephemeral: false,
+            manifest_dir: None,
+            artifact_dir: None,
+            substrate_dir: None,
+            own_names: Vec::new(),
+            pulled_plugins: Vec::new(),
+            external_url: None,
+            timestamp_url: None,
+            origins: Vec::new(),
+            max_plugin_bytes: 64 << 20,
+            max_body_bytes: 8 << 20,
+            max_connections: 4096,
+            max_requests: 1024,
+            max_event_streams: 2048,
+            header_timeout: Duration::from_secs(10),
+            body_timeout: Duration::from_secs(30),
+            shutdown_timeout: Duration::from_secs(25),
+            max_running: 64,
+            retention: Retention::default(),
+        }
+    }
+
+    /// What an operator should change, although the host works.
+    pub fn warnings(&self) -> Vec<String> {
+        let ephemeral = "the data directory lies on the container's own file system, and is lost with the container; mount a volume \
+                         at DATA_DIR";
+        self.is_data_ephemeral.then(|| ephemeral.to_owned()).into_iter().collect()
+    }
+
+    /// The address of a path of this host, for a link. Without `external_url`, the link works only on the host's own machine.
+    pub fn link(&self, path: &str) -> String {
+        let scheme = if self.tls.is_some() { "https" } else { "http" };
+        match &self.external_url {
+            Some(url) => format!("{}{path}", url.as_str().trim_end_matches('/')),
+            None if self.http_listen.ip().is_unspecified() => {
+                format!("{scheme}://localhost:{}{path}", self.http_listen.port())
+            }
+            None => format!("{scheme}://{}{path}", self.http_listen),
+        }
+    }
+
+    /// The folder that file substrates are read from: `substrate_dir`, or else `manifest_dir`.
+    pub fn base_dir(&self) -> Option<&std::path::Path> {
+        self.substrate_dir.as_deref().or(self.manifest_dir.as_deref())
+    }
+}

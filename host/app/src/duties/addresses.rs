@@ -1,0 +1,30 @@
+//! Keeps telling the sandbox the addresses of the cluster's members, so that no instrument reaches a member by another name.
+
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use inquisitor_net::networks::Networks;
+
+/// How often the addresses are looked up.
+const EVERY: Duration = Duration::from_secs(10);
+
+/// `members` returns each member as `host:port`, and `own_names` are further hosts. Never ends.
+pub async fn follow(networks: &Networks, own_names: &[String], members: impl Fn() -> Vec<String>) {
+    let mut known: HashMap<String, Vec<IpAddr>> = HashMap::new();
+    loop {
+        let mut names = members();
+        names.extend(own_names.iter().map(|name| format!("{name}:0")));
+        known.retain(|name, _| names.contains(name));
+        for name in names {
+            // If a lookup fails, the last addresses still count. A member without an address is alone.
+            let found = tokio::net::lookup_host(&name).await;
+            let found = found.map(|found| found.map(|address| address.ip()).collect());
+            if let Ok(found) = found {
+                known.insert(name, found);
+            }
+        }
+        networks.set_members(known.values().flatten().copied().collect());
+        tokio::time::sleep(EVERY).await;
+    }
+}

@@ -1,0 +1,112 @@
+//! Submits and cancels the inquiries of declared files. No key is involved, but the tenant's policy applies.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use inquisitor_journal::InquiryId;
+use inquisitor_policy::Origin;
+use sha2::{Digest as _, Sha256};
+
+use super::check::{DECLARED, validate};
+use super::files::Content;
+use super::plan::Wanted;
+use super::scan;
+use crate::admission::{self, Replaces, Submitted};
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::quota;
+use crate::state::App;
+
+pub(super) enum SubmitResult {
+    /// The file has this inquiry. `earlier` if it was submitted before.
+    Submitted { inquiry: InquiryId, earlier: bool },
+    /// The file's text has changed since the plan was made, or its plugins are gone.
+    Changed,
+    /// It is not allowed. Trying again is useless while text, tenants and plugins stay the same.
+    Refused(String),
+    /// It failed, but may succeed later.
+    NotNow(String),
+}
+
+pub(super) async fn cancel(app: &App, principal: &Principal, inquiry: &str, tenant: &str) -> Result<()> {
+    let permit = app.gate.permit(principal, Action::InquiryCancel, inquiry, Some(tenant)).await?;
+    admission::cancel(app, permit, inquiry).await
+}
+
+/// Read a file again and submit it. `after` is the inquiry that this one follows: an ended one of the same text, or its predecessor.
+pub(super) async fn submit(
+    app: &Arc<App>,
+    principal: &Principal,
+    directory: &Path,
+    file: &str,
+    wanted: &Wanted,
+    after: Option<&str>,
+    replaces: Replaces,
+) -> SubmitResult {
+    let Content::Bytes(text) = scan::read(directory, file).await else { return SubmitResult::Changed };
+    let validation = validate(app, principal, file, text.into()).await.ok().filter(|validation| {
+        validation.validated.plan.as_ref().is_some_and(|plan| plan.manifest_digest == wanted.digest)
+    });
+    let Some(validation) = validation else { return SubmitResult::Changed };
+    let origin = Origin::Declared { file: file.to_owned() };
+    let key = idempotency_key(file, &wanted.digest, after);
+    match admission::submit(app, principal, validation, origin, Some(key), replaces).await {
+        Ok(Submitted::Created(inquiry, _)) => SubmitResult::Submitted { inquiry: inquiry.id, earlier: false },
+        Ok(Submitted::Earlier(inquiry)) => SubmitResult::Submitted { inquiry, earlier: true },
+        Err(error) if may_pass(&error) => SubmitResult::NotNow(error.detail_with_remedies()),
+        Err(error) => SubmitResult::Refused(error.detail_with_remedies()),
+    }
+}
+
+/// Whether the same submission may succeed later, although text, tenants and plugins stay the same.
+fn may_pass(error: &AppError) -> bool {
+    match error {
+        // A conflict is another running inquiry with the same manifest id.
+        AppError::Conflict(_)
+        | AppError::UpgradeIncomplete(_)
+        | AppError::LimitReached { .. }
+        | AppError::Loading { .. }
+        | AppError::Unavailable { .. }
+        | AppError::Internal => true,
+        // Removing inquiries makes room.
+        AppError::Forbidden { obstacles, .. } => quota::is_only_obstacle(obstacles),
+        AppError::Invalid { .. }
+        | AppError::Unauthenticated(_)
+        | AppError::NotFound(_)
+        | AppError::TooLarge(_)
+        | AppError::InvalidManifest { .. }
+        | AppError::InvalidPlugin { .. }
+        | AppError::IdempotencyKeyReused(_) => false,
+    }
+}
+
+/// The key for the same file, text and ended inquiry before it is the same on every member and after every restart. It is a
+/// digest, because file names may be longer than a key.
+fn idempotency_key(file: &str, digest: &str, after: Option<&str>) -> String {
+    let mut hash = Sha256::new();
+    for part in [file, digest, after.unwrap_or_default()] {
+        hash.update(part.as_bytes());
+        hash.update([0]);
+    }
+    format!("{DECLARED}:{}", hex::encode(hash.finalize()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_key_tells_file_text_and_what_was_before() {
+        let key = idempotency_key("a.yaml", "1", None);
+        assert_eq!(key, idempotency_key("a.yaml", "1", None));
+        for other in [
+            idempotency_key("b.yaml", "1", None),
+            idempotency_key("a.yaml", "2", None),
+            idempotency_key("a.yaml", "1", Some("x")),
+            idempotency_key("a.yam", "l1", None),
+        ] {
+            assert_ne!(key, other);
+        }
+        assert!(key.len() <= 255);
+    }
+}

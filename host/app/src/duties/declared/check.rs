@@ -1,0 +1,170 @@
+//! Validates a declared file, and keeps what the reconciler needs of the result.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use inquisitor_journal::Journal as _;
+use inquisitor_manifest::{
+    Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
+};
+use inquisitor_policy::{DEFAULT_TENANT, Role};
+
+use super::plan::Wanted;
+use crate::admission::{self, Draft, SentFiles, Validation};
+use crate::error::{AppError, Result};
+use crate::gate::Principal;
+use crate::state::{App, off_thread};
+
+/// Diagnostics that are kept of a file; the rest are counted.
+const KEPT_DIAGNOSTICS: usize = 20;
+/// Bytes of the rendered diagnostics that go to the log.
+const MAX_RENDERED: usize = 16 << 10;
+
+/// The name in the ledger in place of a key's id.
+pub(super) const DECLARED: &str = "declared";
+
+/// The principal that acts for the directory, with a new request id.
+pub(super) fn principal() -> Principal {
+    let request = format!("{DECLARED}-{}", uuid::Uuid::now_v7());
+    Principal { key: DECLARED.to_owned(), role: Role::Operator, tenant: None, push_to: None, request }
+}
+
+/// How far the validation of a file came.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Progress {
+    /// The file cannot be read, or its tenant does not exist.
+    Stopped,
+    /// This member cannot use one of the file's plugins yet.
+    Waiting,
+    /// The manifest was validated, and may have mistakes.
+    Validated,
+}
+
+/// What was found in a file.
+#[derive(Debug, Clone)]
+pub(super) struct Checked {
+    /// SHA-256 of the text; `None` if it could not be read.
+    pub(super) digest: Option<String>,
+    /// The tenant, if the manifest could be parsed.
+    pub(super) tenant: Option<String>,
+    /// The manifest's id, if the manifest could be parsed.
+    pub(super) manifest_id: Option<String>,
+    /// Version of the registry that the file was checked against. `None` forces another check.
+    pub(super) registry: Option<u64>,
+    /// What it wants, or why it cannot be used.
+    pub(super) wanted: Result<Wanted, String>,
+    pub(super) progress: Progress,
+    pub(super) diagnostics: Vec<Diagnostic>,
+    pub(super) errors: usize,
+    pub(super) warnings: usize,
+    /// The diagnostics as text for people.
+    pub(super) rendered: String,
+}
+
+impl Checked {
+    /// A file that cannot even be read.
+    pub(super) fn unreadable(message: String) -> Self {
+        Self {
+            digest: None,
+            tenant: None,
+            manifest_id: None,
+            registry: None,
+            wanted: Err(message),
+            progress: Progress::Stopped,
+            diagnostics: Vec::new(),
+            errors: 0,
+            warnings: 0,
+            rendered: String::new(),
+        }
+    }
+}
+
+pub(super) async fn validate(
+    app: &Arc<App>,
+    principal: &Principal,
+    file: &str,
+    text: Bytes,
+) -> Result<Validation> {
+    let draft = Draft { declared: Some(file.to_owned()), text, files: SentFiles::default() };
+    admission::validate(app, principal, draft).await
+}
+
+pub(super) async fn check(app: &Arc<App>, file: &str, text: Bytes) -> Result<Checked> {
+    let (registry, keeps_series) = (app.conductor.registry().version, app.conductor.keeps_series());
+    let (validation, file) = (validate(app, &principal(), file, text.clone()).await, file.to_owned());
+    off_thread(move || summarize(&file, &text, registry, keeps_series, validation)).await
+}
+
+fn summarize(
+    file: &str,
+    text: &[u8],
+    registry: u64,
+    keeps_series: bool,
+    validation: Result<Validation>,
+) -> Checked {
+    let (parsed, diagnostics, wanted, progress) = match validation {
+        Ok(Validation { tenant, validated: Validated { parsed, plan, diagnostics }, .. }) => {
+            let wanted = plan.map(|plan| Wanted {
+                tenant,
+                continuous: plan.is_continuous(),
+                takes_over: plan.monitoring.is_some() || (keeps_series && plan.is_continuous()),
+                manifest_id: plan.manifest_id,
+                digest: plan.manifest_digest,
+            });
+            match missing_plugin(&diagnostics) {
+                Some(message) => (parsed, diagnostics, Err(message), Progress::Waiting),
+                None => {
+                    let wanted =
+                        wanted.ok_or_else(|| format!("the manifest has mistakes: {}", diagnostics.summary()));
+                    (parsed, diagnostics, wanted, Progress::Validated)
+                }
+            }
+        }
+        Err(error) => {
+            let (message, progress) = match error {
+                // The tenant is all that validating looks up.
+                AppError::NotFound(detail) => {
+                    (format!("{detail}; create it, or name another one"), Progress::Stopped)
+                }
+                other => (other.to_string(), Progress::Waiting),
+            };
+            // The tenant and the id of the manifest are shown all the same.
+            let parsed = parse_bytes(file, text);
+            let diagnostics = parsed.diagnostics.clone();
+            (parsed, diagnostics, Err(message), progress)
+        }
+    };
+    let manifest = parsed.manifest.as_ref();
+    Checked {
+        digest: Some(parsed.digest.clone()),
+        tenant: manifest.map(|manifest| manifest.tenant.as_deref().unwrap_or(DEFAULT_TENANT).to_owned()),
+        manifest_id: manifest.map(|manifest| manifest.id.clone()).filter(|id| !id.is_empty()),
+        registry: Some(registry),
+        wanted,
+        progress,
+        errors: diagnostics.errors(),
+        warnings: diagnostics.warnings(),
+        rendered: rendered(&parsed, &diagnostics),
+        diagnostics: diagnostics.iter().take(KEPT_DIAGNOSTICS).cloned().collect(),
+    }
+}
+
+/// The message about a missing plugin, if installing plugins would remove all errors.
+fn missing_plugin(diagnostics: &Diagnostics) -> Option<String> {
+    let errors = || diagnostics.iter().filter(|one| one.severity == Severity::Error);
+    let is_missing =
+        |one: &Diagnostic| matches!(one.code, Code::PluginNotInstalled | Code::PluginVersionNotInstalled);
+    errors().next().filter(|_| errors().all(is_missing)).map(|first| first.message.clone())
+}
+
+fn rendered(parsed: &Parsed, diagnostics: &Diagnostics) -> String {
+    if diagnostics.is_empty() {
+        return String::new();
+    }
+    let mut text = render(parsed, diagnostics, Style::Plain);
+    if text.len() > MAX_RENDERED {
+        text.truncate(text.floor_char_boundary(MAX_RENDERED));
+        text.push_str("\n…");
+    }
+    text
+}

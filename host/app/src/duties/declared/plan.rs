@@ -1,0 +1,213 @@
+//! Decides what is to be done so that the declared inquiries run. Pure: no files, no clock, no journal.
+//!
+//! # Rules
+//! - An inquiry that runs once is submitted once for each text, even if it was cancelled.
+//! - A continuous inquiry that was cancelled or failed is submitted again. If it concluded by itself, it is not.
+//! - If the text changes, the inquiry of the old text is ended. The new text is submitted after that end.
+//! - If the new text has alarms or periods, it takes over from a continuous inquiry of the old text instead.
+//! - If the file is removed, its inquiry is ended.
+//! - If the file cannot be used, its inquiry continues.
+//! - A tenant's manifest id belongs to one file: the one whose inquiry runs, or else the first by name.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use inquisitor_journal::InquiryId;
+
+/// A file that can be run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Wanted {
+    pub(super) tenant: String,
+    pub(super) manifest_id: String,
+    /// SHA-256 of the text.
+    pub(super) digest: String,
+    pub(super) continuous: bool,
+    /// Whether it takes over from the inquiry of an earlier text.
+    pub(super) takes_over: bool,
+}
+
+/// An inquiry of a declared file that has not ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Live {
+    pub(super) inquiry: InquiryId,
+    pub(super) file: String,
+    pub(super) tenant: String,
+    pub(super) manifest_id: String,
+    pub(super) digest: String,
+    pub(super) continuous: bool,
+    /// Whether somebody asked for its end.
+    pub(super) stopping: bool,
+}
+
+/// The last inquiry of a file, which has ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Last {
+    pub(super) digest: String,
+    pub(super) inquiry: InquiryId,
+    pub(super) end: End,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum End {
+    /// By itself, with a finding.
+    Concluded,
+    /// Because somebody asked for it.
+    Cancelled,
+    /// Without a finding, and nobody asked for it.
+    Failed,
+}
+
+/// The state of a file in the plan.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum FileState {
+    /// Its inquiry runs.
+    Running(InquiryId),
+    /// Its inquiry has ended and is not to run again.
+    Ended(InquiryId),
+    /// To be submitted now. `after` is an earlier inquiry of the same text, if that ended although it should run.
+    Due { after: Option<InquiryId> },
+    /// To be submitted now, as the successor of this inquiry.
+    Replacing(InquiryId),
+    /// To be submitted, but not yet: the last try was a short while ago.
+    Held,
+    /// To be submitted once this inquiry has ended.
+    Waiting(InquiryId),
+    /// Another file has its manifest id.
+    Duplicate { of: String },
+    /// The file cannot be used. An inquiry that already runs for it continues.
+    Broken(Option<InquiryId>),
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Plan {
+    /// The state of each file. Those that are [`FileState::Due`] or [`FileState::Replacing`] are to be submitted.
+    pub(super) files: BTreeMap<String, FileState>,
+    /// Inquiries to cancel, with their tenants.
+    pub(super) cancel: Vec<(InquiryId, String)>,
+    /// Differences between what is declared and what runs: inquiries that should not run, files that should and do not.
+    pub(super) drift: usize,
+}
+
+/// Make the plan. `files` has `None` for a file that cannot be used. `live` is in the order of submission. `held` are the
+/// files that must not be submitted yet.
+pub(super) fn plan(
+    files: &BTreeMap<String, Option<Wanted>>,
+    live: &[Live],
+    last: &BTreeMap<String, Last>,
+    held: &BTreeSet<String>,
+) -> Plan {
+    // Which inquiries continue, and which file has which manifest id.
+    let mut owners: BTreeMap<(&str, &str), &str> = BTreeMap::new();
+    let mut kept: BTreeMap<&str, &Live> = BTreeMap::new();
+    let mut unwanted: Vec<&Live> = Vec::new();
+    // A predecessor that is still ending has no claim on its file.
+    let has_successor =
+        |position: usize| live[position + 1..].iter().any(|later| later.file == live[position].file);
+    for (_, inquiry) in
+        live.iter().enumerate().filter(|(position, one)| !(one.stopping && has_successor(*position)))
+    {
+        let wanted = match files.get(&inquiry.file) {
+            None => false,
+            Some(None) => true,
+            Some(Some(wanted)) => wanted.digest == inquiry.digest,
+        };
+        let owner = owners.get(&id(&inquiry.tenant, &inquiry.manifest_id));
+        let free =
+            owner.is_none_or(|owner| *owner == inquiry.file) && !kept.contains_key(inquiry.file.as_str());
+        if wanted && free {
+            owners.insert(id(&inquiry.tenant, &inquiry.manifest_id), &inquiry.file);
+            kept.insert(&inquiry.file, inquiry);
+        } else {
+            unwanted.push(inquiry);
+        }
+    }
+    for (file, wanted) in files {
+        if let Some(wanted) = wanted {
+            owners.entry(id(&wanted.tenant, &wanted.manifest_id)).or_insert(file);
+        }
+    }
+
+    let mut plan = Plan::default();
+    for (file, wanted) in files {
+        let file_state = match wanted {
+            None => FileState::Broken(kept.get(file.as_str()).map(|live| live.inquiry.clone())),
+            Some(wanted) => match owners.get(&id(&wanted.tenant, &wanted.manifest_id)) {
+                Some(owner) if owner != file => FileState::Duplicate { of: (*owner).to_owned() },
+                _ => match take_predecessor(file, wanted, &mut unwanted, &kept) {
+                    Some(_) if held.contains(file) => FileState::Held,
+                    Some(predecessor) => FileState::Replacing(predecessor.inquiry.clone()),
+                    None => file_state(
+                        file,
+                        wanted,
+                        kept.get(file.as_str()).copied(),
+                        &unwanted,
+                        last.get(file),
+                        held,
+                    ),
+                },
+            },
+        };
+        if matches!(
+            file_state,
+            FileState::Due { .. } | FileState::Replacing(_) | FileState::Held | FileState::Waiting(_)
+        ) {
+            plan.drift += 1;
+        }
+        plan.files.insert(file.clone(), file_state);
+    }
+    plan.drift += unwanted.len();
+    let to_cancel = unwanted.into_iter().filter(|live| !live.stopping);
+    plan.cancel = to_cancel.map(|live| (live.inquiry.clone(), live.tenant.clone())).collect();
+    plan
+}
+
+fn id<'a>(tenant: &'a str, manifest: &'a str) -> (&'a str, &'a str) {
+    (tenant, manifest)
+}
+
+/// Takes the inquiry that a file's new text replaces out of those that are cancelled. It runs until the takeover succeeds.
+fn take_predecessor<'l>(
+    file: &str,
+    wanted: &Wanted,
+    unwanted: &mut Vec<&'l Live>,
+    kept: &BTreeMap<&str, &Live>,
+) -> Option<&'l Live> {
+    let is_predecessor =
+        |live: &&Live| live.file == file && live.tenant == wanted.tenant && live.continuous && !live.stopping;
+    let position =
+        unwanted.iter().position(is_predecessor).filter(|_| wanted.takes_over && !kept.contains_key(file))?;
+    Some(unwanted.remove(position))
+}
+
+/// The state of a file that can be run and that owns its manifest id.
+fn file_state(
+    file: &str,
+    wanted: &Wanted,
+    own: Option<&Live>,
+    unwanted: &[&Live],
+    last: Option<&Last>,
+    held: &BTreeSet<String>,
+) -> FileState {
+    if let Some(own) = own {
+        return match own.stopping {
+            false => FileState::Running(own.inquiry.clone()),
+            true => FileState::Waiting(own.inquiry.clone()),
+        };
+    }
+    let before = unwanted.iter().find(|live| {
+        live.file == file || (live.tenant == wanted.tenant && live.manifest_id == wanted.manifest_id)
+    });
+    if let Some(before) = before {
+        return FileState::Waiting(before.inquiry.clone());
+    }
+    let after = match last.filter(|last| last.digest == wanted.digest) {
+        None => None,
+        Some(last) if !wanted.continuous || last.end == End::Concluded => {
+            return FileState::Ended(last.inquiry.clone());
+        }
+        Some(last) => Some(last.inquiry.clone()),
+    };
+    if held.contains(file) { FileState::Held } else { FileState::Due { after } }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,442 @@
+//! The loop that scans the directory, compares it with the inquiries that run, and applies the plan.
+//!
+//! The whole directory is read after a change in it, after a change of tenants, keys or plugins, and at least every
+//! [`EVERY`]. Every [`TICK`] it is compared with what runs, if the ledger grew or something was left to do.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_api_types::manifests::{DeclaredManifest, State};
+use tokio::sync::Notify;
+use tokio::time::{Instant, MissedTickBehavior};
+
+use super::apply::{self, SubmitResult};
+use super::check::{Checked, Progress, principal};
+use super::files::{self, Identity};
+use super::history::{self, History};
+use super::plan::{self, End, FileState, Live};
+use super::scan::{Scan, scan};
+use super::watch::Watch;
+use crate::admission::Replaces;
+use crate::clock::now;
+use crate::state::declared::Directory;
+use crate::state::{App, off_thread};
+
+/// After a change of tenants or plugins, the directory is read at once, and again after this time: a plugin is registered
+/// before it can be used.
+const SOON: Duration = Duration::from_secs(5);
+/// The directory is read at least this often.
+const EVERY: Duration = Duration::from_secs(30);
+/// How often to check whether something is to be done.
+const TICK: Duration = Duration::from_secs(2);
+/// After a change, wait until nothing has changed for this long: a file may still be being written.
+const QUIET: Duration = Duration::from_millis(300);
+/// If the changes never stop, the directory is read after this time.
+const MAX_UNREST: Duration = Duration::from_secs(3);
+/// Rounds of planning and doing in one go; what is left waits for the next tick.
+const MAX_ROUNDS: usize = 4;
+/// Pause before an inquiry that failed, or could not be submitted, is submitted again. Doubles up to [`MAX_HOLD`].
+const HOLD: Duration = Duration::from_secs(10);
+const MAX_HOLD: Duration = Duration::from_secs(300);
+
+/// Reconcile for as long as the host runs, if a directory is configured.
+pub(crate) async fn follow(app: Arc<App>) {
+    let Some(directory) = app.config.manifest_dir.clone() else { return };
+    tracing::info!(directory = %directory.display(), "declared manifests are followed");
+    Reconciler::new(app, directory).run().await;
+}
+
+struct Reconciler {
+    app: Arc<App>,
+    directory: PathBuf,
+    wake: Arc<Notify>,
+    /// `None` before the directory was read, and while it is being read.
+    watch: Option<Watch>,
+    /// Identity of the directory that was last read.
+    identity: Option<Identity>,
+    problem: Option<String>,
+    read_at: Option<i64>,
+    checks: BTreeMap<String, Checked>,
+    history: History,
+    /// Files whose text was refused, mostly by a policy.
+    refused: BTreeMap<String, Refused>,
+    holds: BTreeMap<String, Hold>,
+    /// What was last logged about each file.
+    logged: BTreeMap<String, String>,
+    unsettled: bool,
+}
+
+/// A text that was refused. It is not tried again until it or the registry changes.
+struct Refused {
+    digest: String,
+    registry: u64,
+    message: String,
+}
+
+/// A text that is not submitted for a while.
+struct Hold {
+    digest: String,
+    times: u32,
+    until: Instant,
+    message: String,
+}
+
+impl Reconciler {
+    fn new(app: Arc<App>, directory: PathBuf) -> Self {
+        Self {
+            app,
+            directory,
+            wake: Arc::default(),
+            watch: None,
+            identity: None,
+            problem: None,
+            read_at: None,
+            checks: BTreeMap::new(),
+            history: History::default(),
+            refused: BTreeMap::new(),
+            holds: BTreeMap::new(),
+            logged: BTreeMap::new(),
+            unsettled: false,
+        }
+    }
+
+    async fn run(mut self) {
+        let mut registry = self.app.hub.registry_changes();
+        let mut large_plugins = self.app.plugins.large_loaded();
+        let mut applied = self.app.conductor.subscribe();
+        let mut tick = tokio::time::interval(TICK);
+        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let wake = self.wake.clone();
+        let mut wait = EVERY;
+        loop {
+            self.scan().await;
+            let next = Instant::now() + wait;
+            wait = EVERY;
+            loop {
+                tokio::select! {
+                    () = wake.notified() => {
+                        quiet(&wake).await;
+                        break;
+                    }
+                    Ok(()) = registry.changed() => {
+                        wait = SOON;
+                        break;
+                    }
+                    Ok(()) = large_plugins.changed() => break,
+                    () = tokio::time::sleep_until(next) => break,
+                    _ = tick.tick() => {
+                        if self.unsettled || applied.has_changed().unwrap_or(false) {
+                            applied.borrow_and_update();
+                            self.reconcile().await;
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    async fn scan(&mut self) {
+        let mut watch = self.watch.take().unwrap_or_else(|| Watch::new(self.wake.clone()));
+        let directory = self.directory.clone();
+        // Watch first, so that a change during the read causes another read.
+        let watching = off_thread(move || {
+            watch.follow(&directory);
+            watch
+        });
+        self.watch = watching.await.ok();
+        let found = scan(&self.app, &self.directory, &self.checks).await;
+        self.take_in(found);
+        self.reconcile().await;
+    }
+
+    fn take_in(&mut self, found: Result<Scan, String>) {
+        match found {
+            // If the directory cannot be read, the files that are known stay declared.
+            Err(message) => self.complain(message),
+            Ok(found) if self.replaced_by_an_empty_one(&found.names) => {
+                self.identity = Some(found.names.identity);
+                self.complain("an empty directory has taken the place of the one before; nothing is ended unless it stays".to_owned());
+            }
+            Ok(found) => {
+                self.identity = Some(found.names.identity);
+                self.read_at = Some(now());
+                self.checks = found.checks;
+                match found.names.beyond {
+                    0 => self.problem = None,
+                    beyond => self.complain(format!(
+                        "{beyond} files are left out: only the first {} by name are looked at",
+                        files::MAX_FILES
+                    )),
+                }
+            }
+        }
+    }
+
+    /// Whether a volume was unmounted: that leaves an empty directory in its place.
+    fn replaced_by_an_empty_one(&self, names: &files::Names) -> bool {
+        names.files.is_empty()
+            && !self.checks.is_empty()
+            && self.identity.is_some_and(|identity| identity != names.identity)
+    }
+
+    fn complain(&mut self, message: String) {
+        if self.problem.as_ref() != Some(&message) {
+            tracing::warn!(directory = %self.directory.display(), "declared manifests: {message}");
+        }
+        self.problem = Some(message);
+    }
+
+    /// Make what runs the same as what is declared, as far as that is possible now.
+    async fn reconcile(&mut self) {
+        for _ in 0..MAX_ROUNDS {
+            match self.round().await {
+                Ok(true) => {}
+                Ok(false) => break,
+                Err(error) => {
+                    self.unsettled = true;
+                    tracing::warn!(
+                        error = error.as_ref(),
+                        "declared manifests: the state cannot be read now"
+                    );
+                    break;
+                }
+            }
+        }
+    }
+
+    /// Plan and act once. Returns whether something was done.
+    async fn round(&mut self) -> Result<bool, Box<dyn std::error::Error + Send + Sync>> {
+        let leads = self.app.conductor.status().await?.role == "leader";
+        // Until the directory was read once, nobody knows what is declared.
+        if self.read_at.is_none() {
+            self.unsettled = false;
+            self.app.declared.set(Directory { leads, problem: self.problem.clone(), ..Directory::default() });
+            return Ok(false);
+        }
+        let live: Vec<Live> = self.app.conductor.declared().await?.iter().filter_map(history::live).collect();
+        let files = self.wanted();
+        for (file, end) in self.history.refresh(&self.app.conductor, &files, &live).await? {
+            if end == End::Failed {
+                self.hold(&file, "its inquiry failed; it begins again".to_owned());
+            }
+        }
+        let plan = plan::plan(&files, &live, &self.history.ended(), &self.held());
+        self.unsettled = plan.drift > 0;
+        self.show(leads, &plan);
+        if !leads {
+            return Ok(false);
+        }
+        self.apply(plan).await
+    }
+
+    /// What each file wants; `None` if it cannot be used. Also forgets what was remembered of other texts.
+    fn wanted(&mut self) -> BTreeMap<String, Option<plan::Wanted>> {
+        let registry = self.app.conductor.registry().version;
+        let checks = &self.checks;
+        let same = |file: &String, digest: &String| {
+            checks.get(file).is_some_and(|checked| checked.digest.as_ref() == Some(digest))
+        };
+        self.refused.retain(|file, refused| same(file, &refused.digest) && refused.registry == registry);
+        self.holds.retain(|file, hold| same(file, &hold.digest));
+        self.logged.retain(|file, _| checks.contains_key(file));
+        checks
+            .iter()
+            .map(|(file, checked)| {
+                let usable = !self.refused.contains_key(file);
+                (file.clone(), checked.wanted.as_ref().ok().filter(|_| usable).cloned())
+            })
+            .collect()
+    }
+
+    fn held(&self) -> BTreeSet<String> {
+        let now = Instant::now();
+        self.holds.iter().filter(|(_, hold)| hold.until > now).map(|(file, _)| file.clone()).collect()
+    }
+
+    fn hold(&mut self, file: &str, message: String) {
+        let Some(digest) = self.checks.get(file).and_then(|checked| checked.digest.clone()) else { return };
+        let times = self.holds.get(file).map_or(0, |hold| hold.times.saturating_add(1));
+        let wait = HOLD.saturating_mul(2_u32.saturating_pow(times.min(16))).min(MAX_HOLD);
+        tracing::warn!(file, wait_s = wait.as_secs(), "declared manifest: {message}");
+        self.holds.insert(file.to_owned(), Hold { digest, times, until: Instant::now() + wait, message });
+    }
+
+    async fn apply(&mut self, plan: plan::Plan) -> Result<bool, Box<dyn std::error::Error + Send + Sync>> {
+        let mut acted = false;
+        let principal = principal();
+        for (inquiry, tenant) in plan.cancel {
+            match apply::cancel(&self.app, &principal, &inquiry, &tenant).await {
+                Ok(()) => {
+                    tracing::info!(
+                        inquiry,
+                        tenant,
+                        "declared manifest: the inquiry is ended, its file changed or went away"
+                    );
+                    acted = true;
+                }
+                Err(error) => tracing::warn!(
+                    inquiry,
+                    tenant,
+                    "declared manifest: cannot end the inquiry: {}",
+                    error.detail()
+                ),
+            }
+        }
+        for (file, file_state) in plan.files {
+            let (after, replaces) = match file_state {
+                FileState::Due { after } => (after, Replaces::Nothing),
+                FileState::Replacing(predecessor) => {
+                    (Some(predecessor.clone()), Replaces::Inquiry(predecessor))
+                }
+                _ => continue,
+            };
+            let Some(Ok(wanted)) = self.checks.get(&file).map(|checked| checked.wanted.clone()) else {
+                continue;
+            };
+            let outcome = apply::submit(
+                &self.app,
+                &principal,
+                &self.directory,
+                &file,
+                &wanted,
+                after.as_deref(),
+                replaces,
+            )
+            .await;
+            acted |= matches!(outcome, SubmitResult::Submitted { .. });
+            self.take_outcome(&file, &wanted, outcome).await?;
+        }
+        Ok(acted)
+    }
+
+    async fn take_outcome(
+        &mut self,
+        file: &str,
+        wanted: &plan::Wanted,
+        outcome: SubmitResult,
+    ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+        match outcome {
+            SubmitResult::Submitted { inquiry, earlier } => {
+                if !earlier {
+                    tracing::info!(file, inquiry, tenant = wanted.tenant, "declared manifest: submitted");
+                }
+                self.history.submitted(&self.app.conductor, file, &wanted.digest, inquiry).await?;
+            }
+            // Read the directory again, and check this file even if its text is known.
+            SubmitResult::Changed => {
+                if let Some(checked) = self.checks.get_mut(file) {
+                    checked.registry = None;
+                }
+                self.wake.notify_one();
+            }
+            SubmitResult::Refused(message) => {
+                let registry = self.app.conductor.registry().version;
+                let refused = Refused { digest: wanted.digest.clone(), registry, message };
+                self.refused.insert(file.to_owned(), refused);
+            }
+            SubmitResult::NotNow(message) => self.hold(file, message),
+        }
+        Ok(())
+    }
+
+    /// Show the states in the API, the metrics and the log.
+    fn show(&mut self, leads: bool, plan: &plan::Plan) {
+        let mut files = BTreeMap::new();
+        for (file, file_state) in &plan.files {
+            let Some(checked) = self.checks.get(file) else { continue };
+            let (state, inquiry, message) = self.describe(leads, file, checked, file_state);
+            if state == State::Broken || checked.errors > 0 {
+                let message = message.clone().unwrap_or_default();
+                log_broken(&mut self.logged, file, checked, &message);
+            } else {
+                self.logged.remove(file);
+            }
+            let declaration = DeclaredManifest {
+                file: file.clone(),
+                state,
+                tenant: checked.tenant.clone(),
+                manifest: checked.manifest_id.clone(),
+                digest: checked.digest.clone(),
+                inquiry,
+                message,
+                diagnostics: checked.diagnostics.clone(),
+                errors: checked.errors,
+                warnings: checked.warnings,
+            };
+            files.insert(file.clone(), declaration);
+        }
+        let count = |state: &str| files.values().filter(|file| <&str>::from(file.state) == state).count();
+        // The plan knows files that wait for a plugin only as unusable. They should run, so they are drift.
+        let waits = |file: &&DeclaredManifest| {
+            file.inquiry.is_none() && self.checks[&file.file].progress == Progress::Waiting
+        };
+        let drift = plan.drift + files.values().filter(waits).count();
+        self.app.metrics.declared(count, if leads { drift } else { 0 });
+        self.app.declared.set(Directory {
+            leads,
+            problem: self.problem.clone(),
+            read_at: self.read_at,
+            files,
+        });
+    }
+
+    fn describe(
+        &self,
+        leads: bool,
+        file: &str,
+        checked: &Checked,
+        file_state: &FileState,
+    ) -> (State, Option<String>, Option<String>) {
+        match file_state {
+            FileState::Running(inquiry) => (State::Running, Some(inquiry.clone()), None),
+            FileState::Ended(inquiry) => (State::Ended, Some(inquiry.clone()), None),
+            FileState::Due { .. } | FileState::Replacing(_) if leads => {
+                (State::Pending, None, Some("it is being submitted".to_owned()))
+            }
+            FileState::Due { .. } | FileState::Replacing(_) => {
+                (State::Pending, None, Some("not the leader: the leader submits it".to_owned()))
+            }
+            FileState::Held => (State::Pending, None, self.holds.get(file).map(|hold| hold.message.clone())),
+            FileState::Waiting(inquiry) => {
+                let message = format!("it is submitted once inquiry {inquiry} has ended");
+                (State::Pending, Some(inquiry.clone()), Some(message))
+            }
+            FileState::Duplicate { of } => {
+                let id = checked.manifest_id.as_deref().unwrap_or_default();
+                let message = format!(
+                    "`{of}` declares the manifest id `{id}` for the same tenant; give this one another id"
+                );
+                (State::Broken, None, Some(message))
+            }
+            FileState::Broken(inquiry) if checked.progress == Progress::Waiting => {
+                (State::Pending, inquiry.clone(), checked.wanted.clone().err())
+            }
+            FileState::Broken(inquiry) => {
+                let refused = self.refused.get(file).map(|refused| refused.message.clone());
+                (State::Broken, inquiry.clone(), refused.or_else(|| checked.wanted.clone().err()))
+            }
+        }
+    }
+}
+
+/// Log what is wrong with a file, once for each text and message.
+fn log_broken(logged: &mut BTreeMap<String, String>, file: &str, checked: &Checked, message: &str) {
+    let key = format!("{message}\0{}", checked.digest.as_deref().unwrap_or_default());
+    if logged.get(file) == Some(&key) {
+        return;
+    }
+    tracing::warn!(file, "declared manifest: {message}\n{}", checked.rendered);
+    logged.insert(file.to_owned(), key);
+}
+
+/// Wait until nothing has changed for [`QUIET`], but at most [`MAX_UNREST`].
+async fn quiet(wake: &Notify) {
+    let latest = Instant::now() + MAX_UNREST;
+    while Instant::now() < latest {
+        if tokio::time::timeout(QUIET, wake.notified()).await.is_err() {
+            return;
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Removes the saved values that have served their purpose. Only the leader does this.
+
+use std::collections::{BTreeSet, HashMap};
+
+use inquisitor_journal::saved::{Saved, SavedKind};
+use inquisitor_journal::{Command, Journal as _};
+
+use crate::admission::keys::INVITATION_LASTS;
+use crate::clock::{DAY, MINUTE, now};
+use crate::error::Result;
+use crate::gate::policy::saved_secrets_of;
+use crate::queries::inquiries;
+use crate::queries::plan::from_plan;
+use crate::state::App;
+
+/// How long values are kept. A secret is also kept while an inquiry runs with it.
+const LIFETIMES: [(SavedKind, i64); 5] = [
+    (SavedKind::Draft, 120 * MINUTE),
+    (SavedKind::Sample, 120 * MINUTE),
+    (SavedKind::Secret, DAY),
+    (SavedKind::Invitation, INVITATION_LASTS),
+    (SavedKind::Outage, 30 * DAY),
+];
+
+pub(crate) async fn run(app: &App) {
+    if app.conductor.leads_in().is_some()
+        && let Err(error) = remove_expired(app).await
+    {
+        tracing::warn!(problem = error.detail(), "expired values cannot be removed now");
+    }
+}
+
+async fn remove_expired(app: &App) -> Result<()> {
+    let mut used = HashMap::new();
+    for (kind, lifetime) in LIFETIMES {
+        for Saved { tenant, name, at, .. } in app.conductor.saved_names(kind).await? {
+            if kind == SavedKind::Secret && !used.contains_key(&tenant) {
+                used.insert(tenant.clone(), secrets_in_use(app, &tenant).await?);
+            }
+            let is_used =
+                kind == SavedKind::Secret && used[&tenant].as_ref().is_none_or(|used| used.contains(&name));
+            if now() - at > lifetime && !is_used {
+                app.conductor.propose(Command::discard(kind, &tenant, &name)).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// `None` if too many inquiries run to tell.
+async fn secrets_in_use(app: &App, tenant: &str) -> Result<Option<BTreeSet<String>>> {
+    let ((running, is_cut), mut used) = (inquiries::running_of(app, Some(tenant)).await?, BTreeSet::new());
+    for inquiry in running {
+        used.extend(from_plan(app, &inquiry.id, |plan| saved_secrets_of(&plan)).await?.unwrap_or_default());
+    }
+    Ok((!is_cut).then_some(used))
+}

@@ -1,0 +1,88 @@
+//! Runs the dispatcher while this member is the leader. The leader drives all inquiries, whichever member accepted them, and
+//! leases their steps to members and workers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::Deserialize;
+
+use crate::state::App;
+
+/// Ledger entries read at once.
+const SLICE: usize = 500;
+/// How long to wait after the ledger could not be read.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// Drive inquiries while this member leads, and pause them while it does not. Ends with the host.
+pub(crate) async fn follow(app: Arc<App>) {
+    let mut leads = app.conductor.leads();
+    let (mut leading, mut next) = (false, 0);
+    loop {
+        if !leading {
+            // The dispatcher finds earlier submissions itself. This comes before it starts, so that none falls in between.
+            next = *app.conductor.subscribe().borrow();
+        }
+        leading = *leads.borrow_and_update();
+        if leading {
+            // Starting again changes nothing. Paused inquiries continue with what the journal says.
+            app.execution.dispatcher.start();
+            app.execution.dispatcher.resume();
+        } else {
+            app.execution.dispatcher.pause();
+        }
+        tokio::select! {
+            changed = leads.changed() => if changed.is_err() { return },
+            () = follow_ledger(&app, &mut next), if leading => {}
+            () = app.conductor.follow_executors(app.execution.engine.pool().as_ref()), if leading => {}
+            () = app.execution.workers.lead(), if leading => {}
+            () = super::declared::plugins::follow(&app), if leading => {}
+            () = send_notices(&app), if leading => {}
+        }
+    }
+}
+
+async fn send_notices(app: &App) {
+    inquisitor_notices::follow(app.notice_sender(), app.metrics.gauges.alarm_receivers_failing.clone()).await;
+}
+
+/// The fields of an entry that the leader needs.
+#[derive(Deserialize)]
+struct Entry<'a> {
+    #[serde(borrow)]
+    kind: &'a str,
+    inquiry: &'a str,
+}
+
+/// Tells the dispatcher of the submissions and cancellations from the ledger entry `next` on. No handler of a request does that: it
+/// may run on another member, and it stops early if its client hangs up.
+async fn follow_ledger(app: &App, next: &mut u64) {
+    let mut sizes = app.conductor.subscribe();
+    loop {
+        let Ok(size) = sizes.wait_for(|size| *size > *next).await.map(|size| *size) else { return };
+        // The conductor reads a few entries without a blocking thread, so ask for no more than there are.
+        let limit = usize::try_from(size - *next).map_or(SLICE, |new| new.min(SLICE));
+        match app.conductor.ledger_entries(*next, limit).await {
+            Ok(entries) if entries.is_empty() => tokio::time::sleep(RETRY).await,
+            Ok(entries) => {
+                for (index, bytes) in entries {
+                    *next = index + 1;
+                    dispatch(app, &bytes);
+                }
+            }
+            Err(error) => {
+                tracing::warn!(error = &error as &dyn std::error::Error, "the ledger cannot be followed");
+                tokio::time::sleep(RETRY).await;
+            }
+        }
+    }
+}
+
+fn dispatch(app: &App, entry: &[u8]) {
+    // The leader acts on no entry that this version cannot read.
+    let Ok(entry) = serde_json::from_slice::<Entry<'_>>(entry) else { return };
+    match entry.kind {
+        "inquiry-submitted" => app.execution.dispatcher.wake(entry.inquiry),
+        "inquiry-cancel-requested" => app.execution.dispatcher.cancel(entry.inquiry),
+        _ => {}
+    }
+}

@@ -1,0 +1,110 @@
+//! Samples the state of the host when Prometheus scrapes it.
+
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use inquisitor_conductor::Volume;
+use inquisitor_journal::execution::WORKER_PREFIX;
+
+use crate::error::{AppError, Result};
+use crate::metrics::gauge;
+use crate::state::App;
+
+/// How long an answer is reused. Anybody may ask, as often as they like.
+const REUSE_FOR: Duration = Duration::from_millis(100);
+
+/// All metrics of the host, in the text format of Prometheus.
+pub async fn scrape(app: &App) -> Result<Bytes> {
+    let mut last = app.caches.metrics.lock().await;
+    if let Some((_, text)) = last.as_ref().filter(|(written, _)| written.elapsed() < REUSE_FOR) {
+        return Ok(text.clone());
+    }
+    let began = Instant::now();
+    app.metrics.plugins(&app.plugins.catalogue.installed());
+    sample(app).await;
+    let text = app.metrics.text().map_err(|error| AppError::internal(&error))?;
+    Ok(last.insert((began, text.into())).1.clone())
+}
+
+/// Set the gauges. A value that cannot be read stays as it was, except for leadership. The log says why.
+async fn sample(app: &App) {
+    let gauges = &app.metrics.gauges;
+    match app.conductor.status().await {
+        Ok(status) => {
+            gauges.leader.set(i64::from(status.role == "leader"));
+            gauges.has_leader.set(i64::from(status.has_leader));
+            gauges.term.set(gauge(status.term));
+            gauges.last_log_index.set(gauge(status.last_log_index.unwrap_or(0)));
+            gauges.applied_index.set(gauge(status.applied_index.unwrap_or(0)));
+            gauges.snapshot_index.set(gauge(status.snapshot_index.unwrap_or(0)));
+            gauges.voters.set(gauge(status.members.iter().filter(|member| member.voter).count() as u64));
+            // Reset first, because members come and go, and only a leader knows their lag.
+            gauges.peer_lag.reset();
+            for member in &status.members {
+                app.metrics.member(&member.name);
+            }
+            for member in status.members.iter().filter(|member| member.name != status.name) {
+                if let Some(lag) = member.lag {
+                    gauges.peer_lag.with_label_values(&[&member.name]).set(gauge(lag));
+                }
+            }
+        }
+        Err(error) => {
+            // If the state is unknown, do not claim to lead.
+            gauges.leader.set(0);
+            gauges.has_leader.set(0);
+            tracing::warn!(
+                error = &error as &dyn std::error::Error,
+                "the metrics lack the state of consensus"
+            );
+        }
+    }
+    match app.conductor.sizes().await {
+        Ok(sizes) => {
+            gauges.ledger_entries.set(gauge(sizes.ledger_entries));
+            gauges.inquiries.set(gauge(sizes.inquiries));
+            gauges.unfinished.set(gauge(sizes.unfinished));
+            gauges.blobs.set(gauge(sizes.blobs));
+            for (store, bytes) in
+                [("log", sizes.log_bytes), ("state", sizes.state_bytes), ("blobs", sizes.blob_bytes)]
+            {
+                gauges.store_bytes.with_label_values(&[store]).set(gauge(bytes));
+            }
+            for (store, bytes) in [
+                ("log", sizes.log_used_bytes),
+                ("state", sizes.state_used_bytes),
+                ("ledger", sizes.ledger_bytes),
+            ] {
+                gauges.store_used_bytes.with_label_values(&[store]).set(gauge(bytes));
+            }
+            gauges.volume("data", sizes.volume);
+            if let Some(Ok(volume)) = app.config.artifact_dir.as_deref().map(Volume::of) {
+                gauges.volume("artifacts", volume);
+            }
+        }
+        Err(error) => {
+            tracing::warn!(
+                error = &error as &dyn std::error::Error,
+                "the metrics lack the sizes of the stores"
+            );
+        }
+    }
+    gauges.voters_reachable.set(gauge(app.conductor.reachable_voters() as u64));
+    gauges.data_ephemeral.set(app.config.is_data_ephemeral.into());
+    gauges.workers.set(gauge(app.execution.workers.connected().len() as u64));
+    gauges.step_slots.set(gauges.leader.get() * gauge(app.execution.engine.step_slots() as u64));
+    gauges.steps_waiting.set(gauge(app.execution.engine.pool().capacity().waiting as u64));
+    if app.config.worker_credentials.is_some() {
+        app.metrics.member(WORKER_PREFIX);
+    }
+    let counts = app.execution.dispatcher.counts();
+    gauges.running.set(gauge(counts.running as u64));
+    gauges.queued.set(gauge(counts.queued as u64));
+    gauges.continuous.set(gauge(counts.continuous as u64));
+    gauges.calls.set(gauge(app.execution.executor.call_slots().taken() as u64));
+    gauges.open_breakers.set(gauge(app.execution.executor.open_breakers() as u64));
+    gauges.leased.set(gauge(app.execution.leased.running() as u64));
+    gauges.event_streams.set(gauge(app.hub.open_streams() as u64));
+    gauges.longest_stall.set(gauge(app.execution.dispatcher.longest_stall().as_secs()));
+    gauges.last_backup.set(gauge(app.backups.last_finished().unwrap_or(0)));
+}

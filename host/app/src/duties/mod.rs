@@ -1,0 +1,13 @@
+//! Work that a host does besides answering requests. [`Duties`] starts and ends it.
+
+pub mod addresses;
+mod declared;
+mod expiry;
+mod leadership;
+pub mod metrics;
+mod plugins;
+mod readiness;
+mod retention;
+mod runner;
+
+pub use self::runner::{CLOSING, Duties};

@@ -1,0 +1,221 @@
+//! Removes the inquiries and periods that are past the retention of the host or of their tenant. Only the leader does this, in batches.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::{StreamExt as _, stream};
+use inquisitor_journal::lineage::LineageChange;
+use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_manifest::show_duration as duration;
+use inquisitor_policy::Retention;
+
+use crate::clock::now;
+use crate::error::Result;
+use crate::state::App;
+
+/// The pause between two runs is this many times as long as the search took, within the two bounds. Files stay as large as
+/// they ever were, so little must pile up in a pause.
+const PAUSE_FACTOR: u32 = 100;
+const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
+const LONGEST_PAUSE: Duration = Duration::from_secs(20);
+/// At most this many inquiries of one tenant are removed in one run.
+const AT_ONCE: usize = 10_000;
+/// Commands that are proposed at the same time.
+const TOGETHER: usize = 128;
+
+/// The largest step of the system's clock that is trusted, in nanoseconds.
+const SET_BY: u64 = 60_000_000_000;
+/// After a larger step, nothing is removed for its age for this long. What a wrong clock removes does not come back.
+const DISTRUST: Duration = Duration::from_secs(3600);
+
+/// How long readings outside periods are kept if no policy says, in nanoseconds: a year, and the time to audit it.
+const SERIES: u64 = 400 * 86_400_000_000_000;
+
+/// Notices when the system's clock is set.
+#[derive(Default)]
+struct ClockWatch(Option<Clock>);
+
+#[derive(Clone, Copy)]
+struct Clock {
+    time: i64,
+    at: Instant,
+    was_set: Option<Instant>,
+}
+
+impl ClockWatch {
+    /// Whether the clock has made no large step lately. It shows `time` at the moment `at`.
+    fn is_trusted(&mut self, time: i64, at: Instant) -> bool {
+        let Clock { time: before, at: then, mut was_set } =
+            self.0.unwrap_or(Clock { time, at, was_set: None });
+        let passed = u64::try_from(at.duration_since(then).as_nanos()).unwrap_or(u64::MAX);
+        let set_by = before.saturating_add_unsigned(passed).abs_diff(time);
+        if set_by > SET_BY {
+            let seconds = set_by / 1_000_000_000;
+            tracing::warn!(
+                seconds,
+                "the clock of this host was set; for an hour nothing is removed for its age"
+            );
+            was_set = Some(at);
+        }
+        self.0 = Some(Clock { time, at, was_set });
+        was_set.is_none_or(|set| at.duration_since(set) > DISTRUST)
+    }
+}
+
+/// Remove what is no longer kept, again and again.
+pub(crate) async fn follow(app: Arc<App>) {
+    let mut clock = ClockWatch::default();
+    loop {
+        let is_trusted = clock.is_trusted(now(), Instant::now());
+        let mut run = Run::default();
+        if *app.conductor.leads().borrow() {
+            remove_expired(&app, is_trusted, &mut run).await;
+        }
+        let pause = if run.is_behind { run.searched } else { run.searched * PAUSE_FACTOR };
+        tokio::time::sleep(pause.clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
+    }
+}
+
+/// How one run over all tenants went.
+#[derive(Default)]
+struct Run {
+    searched: Duration,
+    /// Whether much had piled up.
+    is_behind: bool,
+}
+
+impl Run {
+    async fn search<E>(
+        &mut self,
+        search: impl Future<Output = std::result::Result<Vec<String>, E>>,
+    ) -> std::result::Result<Vec<String>, E> {
+        let began = Instant::now();
+        let found = search.await?;
+        self.searched += began.elapsed();
+        self.is_behind |= found.len() >= TOGETHER;
+        Ok(found)
+    }
+}
+
+async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
+    let began = Instant::now();
+    if is_trusted && let Err(error) = remove_series(app).await {
+        tracing::warn!(problem = error.detail(), "old readings could not be removed");
+    }
+    run.searched += began.elapsed();
+    let registry = app.conductor.registry();
+    let tenants = registry.tenants().map(|tenant| (&tenant.name, tenant.policy.retention));
+    for (tenant, own) in tenants {
+        let mut retention = own.and(app.config.retention);
+        if !is_trusted {
+            (retention.inquiries, retention.readings) = (None, None);
+        }
+        if let Err(error) = remove_of(app, tenant, retention, run).await {
+            tracing::warn!(tenant, problem = error.detail(), "old inquiries could not be removed");
+        }
+    }
+}
+
+/// Removes the old readings that belong to no period.
+async fn remove_series(app: &App) -> Result<u64> {
+    let registry = app.conductor.registry();
+    let expired = |(inquiry, tenant, oldest): (String, String, i64)| {
+        let retention = registry
+            .tenant(&tenant)
+            .map(|own| own.policy.retention)
+            .unwrap_or_default()
+            .and(app.config.retention);
+        let period = retention.readings.unwrap_or(SERIES).min(retention.inquiries.unwrap_or(u64::MAX));
+        let before = now().saturating_sub_unsigned(period);
+        let change =
+            LineageChange::ExpireSeries { before, rule: format!("retention: readings {}", duration(period)) };
+        (oldest < before).then(|| Command::Lineage { inquiry, change, at: now() })
+    };
+    let commands = Vec::from_iter(app.conductor.oldest_series().await?.into_iter().filter_map(expired));
+    propose_all(app, commands.into_iter()).await
+}
+
+async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run) -> Result<()> {
+    if retention == Retention::default() {
+        return Ok(());
+    }
+    let before = |period: u64| now().saturating_sub(i64::try_from(period).unwrap_or(i64::MAX));
+    let keep = retention.keep.map(|keep| usize::try_from(keep).unwrap_or(usize::MAX));
+    let expired =
+        run.search(app.conductor.expired(tenant, keep, retention.inquiries.map(before), AT_ONCE)).await?;
+    let command = |inquiry| Command::RemoveInquiry { inquiry, rule: rule(retention), at: now() };
+    let removed = propose_all(app, expired.into_iter().map(command)).await?;
+    if removed > 0 {
+        tracing::info!(tenant, removed, rule = rule(retention), "old inquiries were removed");
+    }
+    let rules = [("inquiries", retention.inquiries, false), ("readings", retention.readings, true)];
+    for (name, period, only_readings) in rules {
+        let Some(period) = period else { continue };
+        let before = before(period);
+        let old = run.search(app.conductor.expiring_lineages(tenant, before, only_readings)).await?;
+        let change = LineageChange::Expire {
+            before,
+            only_readings,
+            rule: format!("retention: {name} {}", duration(period)),
+        };
+        propose_all(
+            app,
+            old.into_iter().map(|inquiry| Command::Lineage { inquiry, change: change.clone(), at: now() }),
+        )
+        .await?;
+    }
+    let Some(period) = retention.readings else { return Ok(()) };
+    let rule = format!("retention: readings {}", duration(period));
+    let old = run.search(app.conductor.with_old_readings(tenant, before(period), AT_ONCE)).await?;
+    let command = |inquiry| Command::RemoveReadings { inquiry, rule: rule.clone(), at: now() };
+    let removed = propose_all(app, old.into_iter().map(command)).await?;
+    if removed > 0 {
+        tracing::info!(tenant, removed, rule, "readings of old inquiries were removed");
+    }
+    Ok(())
+}
+
+/// Propose commands together, so that they share commits. Returns how many changed something: others may have been done
+/// meanwhile.
+async fn propose_all(app: &App, commands: impl Iterator<Item = Command>) -> Result<u64> {
+    let mut answers = stream::iter(commands).map(|one| app.conductor.propose(one)).buffer_unordered(TOGETHER);
+    let mut done = 0;
+    while let Some(answer) = answers.next().await {
+        done += u64::from(answer? == Applied::Done);
+    }
+    Ok(done)
+}
+
+/// The rule as the ledger has it, such as `retention: inquiries 90d, keep 10000`.
+fn rule(retention: Retention) -> String {
+    let inquiries = retention.inquiries.map(|period| format!("inquiries {}", duration(period)));
+    let keep = retention.keep.map(|keep| format!("keep {keep}"));
+    let rules: Vec<String> = inquiries.into_iter().chain(keep).collect();
+    format!("retention: {}", rules.join(", "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clock_that_was_set_is_not_trusted_for_an_hour() {
+        let (mut watch, start) = (ClockWatch::default(), Instant::now());
+        let mut shows = |seconds: u64, ahead: i64| {
+            let time = 1_000 + seconds as i64 + ahead;
+            watch.is_trusted(time * 1_000_000_000, start + Duration::from_secs(seconds))
+        };
+        assert!(shows(0, 0) && shows(20, 0) && shows(40, 30));
+        assert!(!shows(60, 7200) && !shows(80, 7200));
+        assert!(!shows(100, 0), "set back");
+        assert!(!shows(3600, 0) && shows(3800, 0));
+    }
+
+    #[test]
+    fn the_shorter_rule_counts_and_is_named() {
+        let host = Retention { inquiries: Some(3_600_000_000_000), ..Retention::default() };
+        let tenant = Retention { inquiries: Some(60_000_000_000), keep: Some(5), readings: None };
+        assert_eq!(rule(tenant.and(host)), "retention: inquiries 1min, keep 5");
+        assert_eq!(rule(Retention::default().and(host)), "retention: inquiries 1h");
+    }
+}

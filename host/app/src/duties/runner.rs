@@ -1,0 +1,151 @@
+//! Starts all duties, and ends them in good order.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::future::BoxFuture;
+use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
+use inquisitor_executor::catalogue::PluginFiles;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::plugins::{follow_uploads, lacks_plugins, load_missing, load_plugins, sync_plugins};
+use super::{addresses, declared, expiry, leadership, readiness, retention};
+use crate::start::StartError;
+use crate::state::App;
+use crate::{gate, quota};
+
+/// How often unused blobs are deleted. Each sweep writes the state to its file.
+const SWEEP_EVERY: Duration = Duration::from_secs(300);
+
+/// The part of the time to stop that is kept for closing the ledger and the stores.
+pub const CLOSING: Duration = Duration::from_secs(2);
+
+/// The tasks that run beside the server.
+pub struct Duties {
+    app: Arc<App>,
+    /// Cancelled to end the tasks.
+    ended: CancellationToken,
+    tasks: TaskTracker,
+}
+
+impl Duties {
+    /// Starts the duties that do not wait for plugins.
+    pub fn start(app: &Arc<App>) -> Self {
+        let duties = Self { app: app.clone(), ended: CancellationToken::new(), tasks: TaskTracker::new() };
+        duties.spawn(app.hub.clone().follow(app.conductor.clone()));
+        duties.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush().await));
+        duties.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys().await));
+        duties.spawn(follow_members(app.clone()));
+        duties.spawn(retention::follow(app.clone()));
+        duties.spawn(every(quota::EVERY, app.clone(), async |app| app.quotas.measure().await));
+        duties.spawn(every(SWEEP_EVERY, app.clone(), async |app| sweep(&app.conductor).await));
+        duties.spawn(every(SWEEP_EVERY, app.clone(), async |app| expiry::run(app).await));
+        duties
+    }
+
+    /// Loads the plugins, continues unfinished inquiries, and makes the host ready.
+    ///
+    /// # Errors
+    /// If a plugin of [`PluginFiles::files`] cannot be loaded.
+    pub fn begin_serving<'a>(&'a self, plugins: &'a PluginFiles) -> BoxFuture<'a, Result<(), StartError>> {
+        Box::pin(async move {
+            let app = &self.app;
+            let changes = app.hub.registry_changes();
+            load_plugins(app, plugins).await?;
+            if lacks_plugins(app) {
+                self.spawn(load_missing(app.clone(), plugins.clone()));
+            }
+            let broken = sync_plugins(app, &[]).await;
+            self.spawn(follow_uploads(app.clone(), changes, broken));
+            // Created keys are not accepted before.
+            app.gate.learn_keys().await;
+            // Measure before instruments bring more: a tenant may have no room.
+            app.quotas.measure().await;
+            app.execution.leased.open();
+            self.spawn(leadership::follow(app.clone()));
+            app.readiness.serving();
+            // No manifest is validated before the host serves.
+            self.spawn(declared::follow(app.clone()));
+            self.spawn(readiness::follow(app.clone()));
+            Ok(())
+        })
+    }
+
+    /// Makes the host unready, and ends its streams of events. The future is done when the workers know of it.
+    pub fn announce_stop(&self) -> BoxFuture<'_, ()> {
+        self.app.readiness.stopping();
+        self.app.hub.close();
+        Box::pin(self.app.execution.workers.until_told())
+    }
+
+    /// Starts no further steps, and waits at most `patience` for those that run.
+    pub fn finish_steps(&self, patience: Duration) -> BoxFuture<'_, ()> {
+        let execution = &self.app.execution;
+        Box::pin(async move {
+            tokio::join!(execution.dispatcher.stop(patience), execution.leased.stop(patience));
+        })
+    }
+
+    /// Ends all tasks, sends the last verdicts unless `deadline` has passed, and records the last refusals.
+    pub fn end(self, deadline: Instant) -> BoxFuture<'static, ()> {
+        let Self { app, ended, tasks } = self;
+        Box::pin(async move {
+            ended.cancel();
+            tasks.close();
+            if tokio::time::timeout(CLOSING, tasks.wait()).await.is_err() {
+                tracing::warn!("something that runs beside the server did not end in time");
+            }
+            if app.conductor.leads_in().is_some() {
+                let patience = deadline.saturating_duration_since(Instant::now()).min(CLOSING);
+                inquisitor_notices::send_verdicts(app.conductor.clone(), &app.execution.engine, patience)
+                    .await;
+            }
+            if tokio::time::timeout(CLOSING, app.gate.flush()).await.is_err() {
+                tracing::warn!("the last refusals could not be recorded");
+            }
+        })
+    }
+
+    /// Runs a task until [`Duties::end`].
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let ended = self.ended.clone();
+        self.tasks.spawn(async move {
+            tokio::select! {
+                () = task => {}
+                () = ended.cancelled() => {}
+            }
+        });
+    }
+}
+
+/// Do something every `period`, the first time after one `period`.
+async fn every(period: Duration, app: Arc<App>, work: impl AsyncFn(&App)) {
+    loop {
+        tokio::time::sleep(period).await;
+        work(&app).await;
+    }
+}
+
+async fn follow_members(app: Arc<App>) {
+    let members = || app.conductor.members().into_iter().map(|member| member.address).collect();
+    addresses::follow(app.execution.executor.host().egress.networks(), &app.config.own_names, members).await;
+}
+
+async fn sweep(conductor: &Conductor) {
+    match conductor.sweep_blobs(MIN_SWEEP_AGE).await {
+        Ok(swept) if swept.deleted > 0 => {
+            tracing::info!(
+                blobs = swept.deleted,
+                bytes = swept.bytes,
+                "blobs that nothing names were deleted"
+            );
+        }
+        // The member is behind, or makes a backup: the next sweep does the work.
+        Ok(_) | Err(ConductorError::Sweep(_)) => {}
+        Err(error) => {
+            let error = &error as &dyn std::error::Error;
+            tracing::warn!(error, "blobs that nothing names could not be looked for");
+        }
+    }
+}

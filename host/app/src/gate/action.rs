@@ -1,0 +1,158 @@
+//! The actions that can be asked for, and the roles that may do them.
+
+use Action::*;
+use Role::{Admin, Auditor, Author, Operator, Responder, Submitter};
+use inquisitor_policy::Role;
+use strum::VariantArray as _;
+
+/// What a request asks for. The names are in the ledger and in the API's documentation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::VariantArray)]
+pub enum Action {
+    /// Listing and downloading plugins.
+    PluginRead,
+    /// Uploading or pulling a plugin.
+    PluginUpload,
+    /// Removing an uploaded plugin.
+    PluginRemove,
+    /// Reading inquiries, with their readings, reports and alarms.
+    InquiryRead,
+    /// Validating a manifest without running it.
+    InquiryValidate,
+    /// Submitting a manifest.
+    InquirySubmit,
+    /// Asking for the end of an inquiry.
+    InquiryCancel,
+    /// Removing an inquiry that has ended.
+    InquiryRemove,
+    /// Rows for an inquiry that takes them.
+    InquiryPush,
+    /// Acknowledging an alarm.
+    AlarmAcknowledge,
+    /// Planning a pause of alarms, and ending one.
+    AlarmPause,
+    /// Listing receivers.
+    ReceiverRead,
+    /// Sending a test to a receiver.
+    ReceiverTest,
+    /// Saving and removing receivers.
+    ReceiverManage,
+    /// Reading entries, checkpoints and proofs.
+    LedgerRead,
+    /// Listing the declared manifests.
+    ManifestRead,
+    /// Reading tenants and their policies.
+    TenantRead,
+    /// Creating, changing and removing tenants.
+    TenantManage,
+    /// Listing keys.
+    KeyRead,
+    /// Creating and revoking keys and invitations.
+    KeyManage,
+    /// Status of the host and of the cluster.
+    HostRead,
+    /// Members of the cluster, leadership, snapshots.
+    HostManage,
+    /// All that the host has, in one file.
+    HostBackup,
+}
+
+impl Action {
+    /// All actions, in the order of the manual.
+    pub const ALL: &[Self] = Self::VARIANTS;
+
+    /// Its name in the ledger and in the manual.
+    pub fn name(self) -> &'static str {
+        match self {
+            PluginRead => "plugin.read",
+            PluginUpload => "plugin.upload",
+            PluginRemove => "plugin.remove",
+            InquiryRead => "inquiry.read",
+            InquiryValidate => "inquiry.validate",
+            InquirySubmit => "inquiry.submit",
+            InquiryCancel => "inquiry.cancel",
+            InquiryRemove => "inquiry.remove",
+            InquiryPush => "inquiry.push",
+            AlarmAcknowledge => "alarm.acknowledge",
+            AlarmPause => "alarm.pause",
+            ReceiverRead => "receiver.read",
+            ReceiverTest => "receiver.test",
+            ReceiverManage => "receiver.manage",
+            LedgerRead => "ledger.read",
+            ManifestRead => "manifest.read",
+            TenantRead => "tenant.read",
+            TenantManage => "tenant.manage",
+            KeyRead => "key.read",
+            KeyManage => "key.manage",
+            HostRead => "host.read",
+            HostManage => "host.manage",
+            HostBackup => "host.backup",
+        }
+    }
+
+    /// The roles that may do this. A key with a tenant may do it only in that tenant; see also [`Action::above_tenants`].
+    pub fn roles(self) -> &'static [Role] {
+        match self {
+            PluginRead => &[Admin, Operator, Submitter, Author, Auditor],
+            PluginUpload | PluginRemove => &[Admin, Operator, Author],
+            InquiryRead => &[Admin, Operator, Submitter, Responder, Auditor],
+            InquiryValidate => &[Admin, Operator, Submitter, Author],
+            AlarmAcknowledge | AlarmPause => &[Admin, Operator, Submitter, Responder],
+            InquirySubmit | InquiryCancel | InquiryPush | ReceiverTest => &[Admin, Operator, Submitter],
+            InquiryRemove | ReceiverManage => &[Admin, Operator],
+            LedgerRead | ReceiverRead => &[Admin, Operator, Submitter, Auditor],
+            ManifestRead => &[Admin, Operator, Auditor],
+            TenantRead | KeyRead => &[Admin, Auditor],
+            TenantManage | KeyManage | HostBackup => &[Admin],
+            HostRead => &[Admin, Operator, Auditor],
+            HostManage => &[Admin, Operator],
+        }
+    }
+
+    /// Whether it changes something. Then the ledger records also that it was allowed, not only that it was refused.
+    pub(crate) fn changes(self) -> bool {
+        matches!(
+            self,
+            PluginUpload
+                | PluginRemove
+                | InquirySubmit
+                | InquiryCancel
+                | InquiryRemove
+                | InquiryPush
+                | AlarmAcknowledge
+                | AlarmPause
+                | ReceiverTest
+                | ReceiverManage
+                | TenantManage
+                | KeyManage
+                | HostManage
+                | HostBackup
+        )
+    }
+
+    /// Whether it is about the host as a whole, so that it takes a key above tenants.
+    pub(crate) fn above_tenants(self) -> bool {
+        matches!(self, TenantManage | HostRead | HostManage | HostBackup)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn everybody_may_do_something_and_auditors_and_strangers_change_nothing() {
+        for role in Role::ALL {
+            assert!(Action::ALL.iter().any(|action| action.roles().contains(&role)), "{role:?}");
+        }
+        for action in Action::ALL {
+            assert!(action.roles().contains(&Admin), "{}", action.name());
+            assert!(!(action.changes() && action.roles().contains(&Auditor)), "{}", action.name());
+        }
+    }
+
+    #[test]
+    fn names_are_distinct() {
+        let names: std::collections::BTreeSet<_> = Action::ALL.iter().map(|action| action.name()).collect();
+        assert_eq!(names.len(), Action::ALL.len());
+    }
+}

@@ -1,0 +1,178 @@
+//! Keys: their form, and whose key a request has.
+
+use inquisitor_conductor::Registry;
+use inquisitor_policy::{KeyRecord, Role};
+use rand::Rng as _;
+use sha2::{Digest, Sha256};
+use subtle::ConstantTimeEq as _;
+
+use super::principal::Principal;
+use super::sent::{AuthError, SentCredentials};
+use super::session::Session;
+
+/// What the ledger calls the key `API_KEY`.
+const BOOTSTRAP: &str = "bootstrap";
+/// What the ledger calls every client of a host that asks for no key.
+const LOCAL: &str = "local";
+
+/// Prefix of every generated key, by which scanners for leaked secrets know it.
+const PREFIX: &str = "inq_";
+/// Characters after the prefix: 62^43 is just more than 2^256.
+const DRAWN: usize = 43;
+
+/// SHA-256 of a key.
+pub(crate) struct SecretHash([u8; 32]);
+
+impl SecretHash {
+    pub(crate) fn of(secret: &str) -> Self {
+        Self(Sha256::digest(secret.as_bytes()).into())
+    }
+
+    fn hex(&self) -> String {
+        hex::encode(self.0)
+    }
+
+    /// Compares in constant time.
+    fn is(&self, other: &Self) -> bool {
+        self.0.ct_eq(&other.0).into()
+    }
+}
+
+/// Generate a key. It is shown once and never stored.
+pub(crate) fn draw_secret() -> String {
+    const ALPHABET: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+    let mut rng = rand::rng();
+    let mut secret = String::with_capacity(PREFIX.len() + DRAWN);
+    secret.push_str(PREFIX);
+    while secret.len() < PREFIX.len() + DRAWN {
+        // Take six bits, and throw them away if they are beyond the alphabet, so that all characters are equally likely.
+        let drawn = (rng.next_u32() >> 26) as usize;
+        if let Some(&character) = ALPHABET.get(drawn) {
+            secret.push(char::from(character));
+        }
+    }
+    secret
+}
+
+/// The hash of a key as it is kept: lower-case hex.
+pub(crate) fn hash_secret(secret: &str) -> String {
+    SecretHash::of(secret).hex()
+}
+
+/// Find out whose request this is.
+pub(super) fn authenticate(
+    sent: SentCredentials<'_>,
+    bootstrap: &[SecretHash],
+    registry: &Registry,
+    now: i64,
+    request: &str,
+) -> Result<Principal, AuthError> {
+    let administrator = |key: &str| Principal {
+        key: key.to_owned(),
+        role: Role::Admin,
+        tenant: None,
+        push_to: None,
+        request: request.to_owned(),
+    };
+    let holder = |record: &KeyRecord| Principal {
+        key: record.id.clone(),
+        role: record.role,
+        tenant: record.tenant.clone(),
+        push_to: record.push_to.clone(),
+        request: request.to_owned(),
+    };
+    let secret = match sent {
+        SentCredentials::Key(secret) => SecretHash::of(&secret),
+        SentCredentials::Unusable(error) => return Err(error),
+        SentCredentials::NoKey { session: cookie, .. } if !bootstrap.is_empty() => {
+            let session = bootstrap.iter().find_map(|secret| Session::verified(cookie?, &secret.0, now));
+            let key = session.ok_or(AuthError::NoGoodKey)?.key;
+            return match registry.key(key).filter(|record| still_good(record, now)) {
+                Some(record) => Ok(holder(record)),
+                None if key == BOOTSTRAP => Ok(administrator(BOOTSTRAP)),
+                None => Err(AuthError::NoGoodKey),
+            };
+        }
+        SentCredentials::NoKey { is_of_this_machine: false, .. } => return Err(AuthError::ForeignSite),
+        SentCredentials::NoKey { is_of_this_machine: true, .. } => return Ok(administrator(LOCAL)),
+    };
+    if bootstrap.iter().any(|bootstrap| bootstrap.is(&secret)) {
+        return Ok(administrator(BOOTSTRAP));
+    }
+    good_record(&secret, registry, now).map(holder).ok_or(AuthError::NoGoodKey)
+}
+
+/// The cookie for a good key, unless the key only pushes rows. That of a former `API_KEY` is signed with the former key, and so
+/// ends with it.
+pub(super) fn sign_in(
+    key: &str,
+    bootstrap: &[SecretHash],
+    registry: &Registry,
+    now: i64,
+    expires: i64,
+) -> Option<String> {
+    let secret = SecretHash::of(key);
+    if bootstrap.iter().any(|bootstrap| bootstrap.is(&secret)) {
+        return Session { key: BOOTSTRAP, expires }.signed(&secret.0);
+    }
+    let record = good_record(&secret, registry, now).filter(|record| record.push_to.is_none())?;
+    Session { key: &record.id, expires }.signed(&bootstrap.first()?.0)
+}
+
+fn good_record<'r>(secret: &SecretHash, registry: &'r Registry, now: i64) -> Option<&'r KeyRecord> {
+    let hash = secret.hex();
+    registry.key_by_hash(&hash).filter(|record| is_good(record, &hash, now))
+}
+
+/// Whether the record has this hash, and is neither revoked nor expired.
+fn is_good(record: &KeyRecord, hash: &str, now: i64) -> bool {
+    let same: bool = record.secret_hash.as_bytes().ct_eq(hash.as_bytes()).into();
+    same && still_good(record, now)
+}
+
+/// Whether a key is neither revoked nor expired.
+pub(crate) fn still_good(record: &KeyRecord, now: i64) -> bool {
+    record.revoked.is_none() && record.expires.is_none_or(|expires| now < expires)
+}
+
+/// Whether the key of this id still works.
+pub(super) fn still_holds(id: &str, registry: &Registry, now: i64) -> bool {
+    id == BOOTSTRAP || id == LOCAL || registry.key(id).is_some_and(|record| still_good(record, now))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn drawn_keys_are_new_and_of_one_form() {
+        let (one, other) = (draw_secret(), draw_secret());
+        assert_ne!(one, other);
+        assert_eq!(one.len(), 47);
+        assert!(
+            one.starts_with("inq_") && one[4..].bytes().all(|byte| byte.is_ascii_alphanumeric()),
+            "{one}"
+        );
+        assert_eq!(hash_secret("a"), "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb");
+    }
+
+    #[test]
+    fn expired_and_revoked_keys_are_no_good() {
+        let hash = hash_secret("a");
+        let record = KeyRecord {
+            id: "k".into(),
+            name: "n".into(),
+            secret_hash: hash.clone(),
+            role: Role::Admin,
+            tenant: None,
+            created: 0,
+            expires: Some(10),
+            revoked: None,
+            push_to: None,
+        };
+        assert!(is_good(&record, &hash, 9));
+        assert!(!is_good(&record, &hash, 10));
+        assert!(!is_good(&record, &hash_secret("b"), 9));
+        assert!(!is_good(&KeyRecord { revoked: Some(1), ..record }, &hash, 9));
+    }
+}

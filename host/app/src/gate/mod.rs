@@ -1,0 +1,318 @@
+//! Decides who may do what, by keys, roles and rates, and records the decisions in the ledger.
+//!
+//! [`Gate::enter`] runs before every route that takes a key, and finds the [`Principal`] of the request. So a handler that
+//! forgets to ask is still closed to strangers. Queries and changes call [`Gate::permit`] before they look at anything.
+//!
+//! A key that is limited to a manifest reaches only the routes that take rows, and each of them calls [`Gate::may_push_to`].
+//!
+//! The gate records refusals itself. An allowed change and its [`Permit`] become one entry of the log, in [`Gate::commit`].
+
+mod action;
+mod key;
+pub mod policy;
+mod principal;
+mod rates;
+mod refusals;
+mod sent;
+mod session;
+pub mod signers;
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use inquisitor_conductor::Conductor;
+use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_policy::{Access, DEFAULT_TENANT, Role, Tenant};
+use parking_lot::Mutex;
+
+use crate::clock::now;
+use crate::config::ServerConfig;
+use crate::error::{AppError, Result};
+use crate::metrics::{Denied, Metrics};
+use crate::obstacle::Obstacles;
+use key::SecretHash;
+use rates::RateLimits;
+use refusals::Refusals;
+
+pub use action::Action;
+pub(crate) use key::{draw_secret, hash_secret, still_good};
+pub(crate) use principal::find_tenant;
+pub use principal::{Principal, no_tenant};
+pub(crate) use refusals::WINDOW;
+pub use sent::{AuthError, NO_GOOD_KEY, SentCredentials};
+pub use session::SESSION_COOKIE;
+
+/// How long a member accepts created keys after it last knew all that the cluster had decided. They may have been revoked since.
+const TRUSTS_KEYS_FOR: Duration = Duration::from_secs(60);
+/// How often a member asks whether it knows all.
+pub(crate) const LEARNS_KEYS_EVERY: Duration = Duration::from_secs(15);
+
+/// What the ledger calls the action of a request that is refused before it reaches its handler.
+const ANY_REQUEST: &str = "request";
+
+const CUT_OFF: &str = "this member has not learned for a minute what its cluster decided, and cannot know whether the key was revoked; ask \
+                       another one, or use API_KEY";
+
+/// Keys, rates and refusals of this host.
+pub struct Gate {
+    conductor: Arc<Conductor>,
+    metrics: Arc<Metrics>,
+    /// Hashes of `API_KEY` and of the key that it replaces. If there is none, nobody is asked for a key.
+    bootstrap: Vec<SecretHash>,
+    rates: RateLimits,
+    refusals: Refusals,
+    /// When this member last knew all that the cluster had decided.
+    knew_all: Mutex<Option<Instant>>,
+}
+
+/// Proof that an action was allowed. The log gets it together with the change.
+#[derive(Debug)]
+#[must_use = "a change is recorded together with the decision that allowed it"]
+pub struct Permit {
+    access: Access,
+}
+
+impl Permit {
+    pub(crate) fn access(&self) -> &Access {
+        &self.access
+    }
+
+    pub(crate) fn into_access(self) -> Access {
+        self.access
+    }
+}
+
+impl Gate {
+    /// A gate with the keys of the configuration. Without `API_KEY`, it asks for no key.
+    pub(crate) fn new(config: &ServerConfig, conductor: Arc<Conductor>, metrics: Arc<Metrics>) -> Self {
+        Self {
+            conductor,
+            metrics,
+            bootstrap: config
+                .api_key
+                .iter()
+                .chain(&config.previous_api_key)
+                .map(|key| SecretHash::of(key))
+                .collect(),
+            rates: RateLimits::default(),
+            refusals: Refusals::default(),
+            knew_all: Mutex::default(),
+        }
+    }
+
+    /// Wait until this member knows all that the cluster has decided by now. Without a leader it changes nothing.
+    pub(crate) async fn learn_keys(&self) {
+        let asked = Instant::now();
+        if self.conductor.linearize().await.is_ok() {
+            *self.knew_all.lock() = Some(asked);
+        }
+    }
+
+    /// Record the refusals that were only counted so far. To be called every [`WINDOW`] and before stopping.
+    pub async fn flush(&self) {
+        self.rates.forget_all_but(&self.conductor.registry());
+        for access in self.refusals.flush(now()) {
+            refusals::record(&self.conductor, access).await;
+        }
+    }
+
+    /// Authenticate a request, and count it against its tenant's rates until the slot is dropped.
+    pub fn enter(
+        &self,
+        credentials: SentCredentials<'_>,
+        request_id: &str,
+    ) -> Result<(Principal, rates::Slot)> {
+        let registry = self.conductor.registry();
+        let principal = key::authenticate(credentials, &self.bootstrap, &registry, now(), request_id);
+        if matches!(principal, Err(AuthError::NoGoodKey)) {
+            self.count_stranger();
+        }
+        let principal = principal?;
+        if registry.key(&principal.key).is_some() && !self.knows_keys() {
+            return Err(AppError::unavailable(CUT_OFF, 1));
+        }
+        let slot = match principal.tenant.as_deref().and_then(|tenant| registry.tenant(tenant)) {
+            Some(tenant) => self.rates.request(tenant).inspect_err(|_| self.metrics.denied(Denied::Rate))?,
+            None => rates::Slot::default(),
+        };
+        Ok((principal, slot))
+    }
+
+    /// Refuses a key that is limited to a manifest, for a request that pushes no rows. `route` names the request in the ledger.
+    pub async fn require_unlimited(&self, principal: &Principal, route: &str) -> Result<()> {
+        let Some(own) = principal.push_to.as_deref() else { return Ok(()) };
+        Err(self.refuse_limited(principal, own, ANY_REQUEST, route).await)
+    }
+
+    /// Refuses a key that is limited to another manifest. Role and tenant are still left to [`Gate::permit`].
+    ///
+    /// If the request names the manifest, call this before looking it up, so that the answer does not reveal whether it exists.
+    /// If the request names an inquiry, pass the manifest of the one that gets the rows: a successor may have another id.
+    pub async fn may_push_to(&self, principal: &Principal, manifest_id: &str) -> Result<()> {
+        let Some(own) = principal.push_to.as_deref().filter(|own| *own != manifest_id) else { return Ok(()) };
+        Err(self.refuse_limited(principal, own, Action::InquiryPush.name(), manifest_id).await)
+    }
+
+    async fn refuse_limited(
+        &self,
+        principal: &Principal,
+        own: &str,
+        action: &str,
+        resource: &str,
+    ) -> AppError {
+        let reason = principal::only_pushes(own);
+        let obstacles = Obstacles::of_limited_key(action, &reason);
+        self.record_refusal(
+            principal.decision(action, resource, principal.sees(), Some(&reason)),
+            &obstacles,
+        )
+        .await;
+        AppError::forbidden(reason, obstacles)
+    }
+
+    /// Whether clients need a key.
+    pub fn asks_for_key(&self) -> bool {
+        !self.bootstrap.is_empty()
+    }
+
+    /// The value of a cookie that stands for this key for some time; `None` if the key is not good.
+    pub fn sign_in(&self, key: &str, lasts: Duration) -> Option<String> {
+        let expires = now().saturating_add(i64::try_from(lasts.as_nanos()).ok()?);
+        let cookie = key::sign_in(key, &self.bootstrap, &self.conductor.registry(), now(), expires);
+        if cookie.is_none() {
+            self.count_stranger();
+        }
+        cookie
+    }
+
+    /// The name of the principal's key. `API_KEY` has only its id.
+    pub fn key_name(&self, principal: &Principal) -> String {
+        self.conductor.registry().key(&principal.key).map_or(&principal.key, |record| &record.name).clone()
+    }
+
+    fn count_stranger(&self) {
+        self.metrics.denied(Denied::Unauthenticated);
+        self.refusals.count_anonymous();
+    }
+
+    /// Whether this member heard its leader lately, and so knows which keys are revoked.
+    fn knows_keys(&self) -> bool {
+        let knew_all = *self.knew_all.lock();
+        self.conductor.is_alone() || knew_all.is_some_and(|at| at.elapsed() <= TRUSTS_KEYS_FOR)
+    }
+
+    /// The tenant that a request names, else the key's own, else [`DEFAULT_TENANT`].
+    ///
+    /// # Errors
+    /// [`AppError::NotFound`] if there is no such tenant, or the key belongs to another one.
+    pub fn tenant_of(&self, principal: &Principal, named: Option<&str>) -> Result<String> {
+        let tenant = named.or(principal.sees()).unwrap_or(DEFAULT_TENANT);
+        Ok(principal.tenant(&self.conductor.registry(), tenant)?.name.clone())
+    }
+
+    /// Whether the key still works. Long answers check this while they are sent.
+    pub fn still_holds(&self, principal: &Principal) -> bool {
+        let registry = self.conductor.registry();
+        key::still_holds(&principal.key, &registry, now())
+            && (registry.key(&principal.key).is_none() || self.knows_keys())
+    }
+
+    /// As [`Gate::still_holds`], with an error if not.
+    pub fn check_holds(&self, principal: &Principal) -> Result<()> {
+        if self.still_holds(principal) {
+            Ok(())
+        } else {
+            Err(AppError::Unauthenticated(NO_GOOD_KEY.to_owned()))
+        }
+    }
+
+    /// How long until the key expires; `None` if it never does.
+    pub fn expires_in(&self, principal: &Principal) -> Option<Duration> {
+        let expires = self.conductor.registry().key(&principal.key)?.expires?;
+        Some(Duration::from_nanos(u64::try_from(expires.saturating_sub(now())).unwrap_or(0)))
+    }
+
+    /// Decide whether the principal may do `action` to `resource` of `tenant` (`None`: what is above tenants). Uploads count
+    /// against the tenant's rate.
+    ///
+    /// A refusal is recorded in the ledger and is [`AppError::Forbidden`]. That would reveal another tenant's things, so the
+    /// caller must have returned [`AppError::NotFound`] for those before.
+    pub async fn permit(
+        &self,
+        principal: &Principal,
+        action: Action,
+        resource: &str,
+        tenant: Option<&str>,
+    ) -> Result<Permit> {
+        if let Err(reason) = principal.allowed(action, tenant) {
+            // Of these roles, the last one may do the least besides this action.
+            let role = action.roles().last().map_or(Role::Admin.as_str(), |role| role.as_str());
+            let tenant_of_key = tenant.filter(|_| !action.above_tenants());
+            let obstacles = Obstacles::of_key(action.name(), &reason, role, tenant_of_key);
+            return Err(self.refuse(principal, action, resource, tenant, reason, obstacles).await);
+        }
+        if action == Action::PluginUpload {
+            self.within_rate(tenant, RateLimits::upload)?;
+        }
+        Ok(Permit { access: principal.decision(action.name(), resource, tenant, None) })
+    }
+
+    /// Count and record a refusal, and return its error.
+    pub(crate) async fn refuse(
+        &self,
+        principal: &Principal,
+        action: Action,
+        resource: &str,
+        tenant: Option<&str>,
+        reason: String,
+        obstacles: Obstacles,
+    ) -> AppError {
+        self.record_refusal(principal.decision(action.name(), resource, tenant, Some(&reason)), &obstacles)
+            .await;
+        AppError::forbidden(reason, obstacles)
+    }
+
+    async fn record_refusal(&self, access: Access, obstacles: &Obstacles) {
+        self.metrics.denied(if obstacles.is_of_key() { Denied::Role } else { Denied::Policy });
+        if let Some(access) = self.refusals.refused(access) {
+            refusals::record(&self.conductor, access).await;
+        }
+    }
+
+    /// Check that the principal may do `action` to the things that it sees, before a particular one is known.
+    pub async fn require(&self, principal: &Principal, action: Action) -> Result<()> {
+        self.permit(principal, action, "", principal.sees()).await.map(drop)
+    }
+
+    /// Count a submission against the tenant's rate.
+    pub fn count_submission(&self, tenant: &str) -> Result<()> {
+        self.within_rate(Some(tenant), RateLimits::submission)
+    }
+
+    fn within_rate(
+        &self,
+        tenant: Option<&str>,
+        check: impl Fn(&RateLimits, &Tenant) -> Result<()>,
+    ) -> Result<()> {
+        let registry = self.conductor.registry();
+        let Some(tenant) = tenant.and_then(|tenant| registry.tenant(tenant)) else { return Ok(()) };
+        check(&self.rates, tenant).inspect_err(|_| self.metrics.denied(Denied::Rate))
+    }
+
+    /// Make a change that was permitted. The decision and the change become one entry of the log.
+    pub async fn commit(&self, permit: Permit, change: Command) -> Result<Applied> {
+        self.propose(Command::Authorized { access: Box::new(permit.access), change: Box::new(change) }).await
+    }
+
+    /// Record a decision alone, before an action that is not a command of the log, such as removing a member.
+    pub async fn record(&self, permit: Permit) -> Result<()> {
+        self.propose(Command::Decide { access: Box::new(permit.access) }).await.map(drop)
+    }
+
+    async fn propose(&self, command: Command) -> Result<Applied> {
+        match self.conductor.propose(command).await? {
+            Applied::Refused(refusal) => Err(refusal.into()),
+            applied => Ok(applied),
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! The sender of a request: the tenants that it sees, and the actions that its role allows.
+
+use inquisitor_conductor::Registry;
+use inquisitor_policy::{Access, Role, Tenant};
+
+use super::action::Action;
+use crate::clock::now;
+use crate::error::{AppError, Result};
+
+/// Bytes of a resource's name or of a reason in a decision; what is longer is cut.
+const MAX_TEXT: usize = 512;
+
+/// Who sent a request: the holder of a good key, or any client of a host that asks for no key.
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
+pub struct Principal {
+    /// Id of the key: `bootstrap` for `API_KEY`, `local` if the host asks for no key.
+    pub key: String,
+    /// The key's role.
+    pub role: Role,
+    /// The key's tenant; `None` for a key above tenants.
+    pub tenant: Option<String>,
+    /// The id of a manifest of that tenant, if the key may only push rows to it.
+    pub push_to: Option<String>,
+    /// The id of the request, for the ledger.
+    pub request: String,
+}
+
+impl Principal {
+    /// The tenant that this principal sees; `None`: all tenants.
+    pub fn sees(&self) -> Option<&str> {
+        self.tenant.as_deref()
+    }
+
+    /// Whether this principal sees things of this tenant. If not, they must seem not to exist.
+    pub(crate) fn sees_tenant(&self, tenant: &str) -> bool {
+        self.sees_of(Some(tenant))
+    }
+
+    /// Whether this principal sees what belongs to this tenant, or to none.
+    pub fn sees_of(&self, tenant: Option<&str>) -> bool {
+        self.tenant.is_none() || self.tenant.as_deref() == tenant
+    }
+
+    /// Whether this principal sees the inquiries of this manifest. If not, they must seem not to exist.
+    pub(crate) fn sees_manifest(&self, tenant: &str, manifest_id: &str) -> bool {
+        self.sees_tenant(tenant) && self.push_to.as_deref().is_none_or(|own| own == manifest_id)
+    }
+
+    /// The tenant of this name. If the principal does not see it, the error is the same as for a missing one.
+    pub fn tenant<'r>(&self, registry: &'r Registry, name: &str) -> Result<&'r Tenant> {
+        find_tenant(registry, name).ok().filter(|_| self.sees_tenant(name)).ok_or_else(|| no_tenant(name))
+    }
+
+    /// Whether this principal may do `action` to the things that it sees. This records nothing, so it only decides what to offer.
+    pub fn may(&self, action: Action) -> bool {
+        self.allowed(action, self.sees()).is_ok()
+    }
+
+    /// Whether role and tenant allow it. The error says why not.
+    pub(super) fn allowed(&self, action: Action, tenant: Option<&str>) -> Result<(), String> {
+        if let Some(manifest) = self.push_to.as_deref().filter(|_| action != Action::InquiryPush) {
+            return Err(only_pushes(manifest));
+        }
+        if !action.roles().contains(&self.role) {
+            return Err(format!(
+                "{} takes a key of the role {}, and this one's is {}",
+                action.name(),
+                action.roles().iter().map(|role| role.as_str()).collect::<Vec<_>>().join(", "),
+                self.role.as_str()
+            ));
+        }
+        let Some(own) = self.tenant.as_deref() else { return Ok(()) };
+        if action.above_tenants() {
+            return Err(format!("{} takes a key above tenants, and this one is of `{own}`", action.name()));
+        }
+        match tenant {
+            Some(tenant) if tenant != own => {
+                Err(format!("this key is of `{own}` and does nothing for other tenants"))
+            }
+            None if action.changes() => Err(format!(
+                "what belongs to everybody takes a key above tenants, and this one is of `{own}`"
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn decision(
+        &self,
+        action: &str,
+        resource: &str,
+        tenant: Option<&str>,
+        reason: Option<&str>,
+    ) -> Access {
+        Access {
+            action: action.to_owned(),
+            resource: cut(resource),
+            tenant: tenant.map(cut),
+            key: Some(self.key.clone()),
+            role: Some(self.role),
+            request: self.request.clone(),
+            allowed: reason.is_none(),
+            reason: reason.map(cut),
+            count: 1,
+            at: now(),
+        }
+    }
+}
+
+/// Why a key that is limited to this manifest is refused.
+pub(super) fn only_pushes(manifest: &str) -> String {
+    format!("this key may only push rows to the manifest `{manifest}`")
+}
+
+/// The tenant, or [`AppError::NotFound`].
+pub(crate) fn find_tenant<'a>(registry: &'a Registry, tenant: &str) -> Result<&'a Tenant> {
+    registry.tenant(tenant).ok_or_else(|| no_tenant(tenant))
+}
+
+/// The error for a tenant that is missing, or that the principal does not see.
+pub fn no_tenant(name: &str) -> AppError {
+    AppError::not_found(format!("there is no tenant `{}`", cut(name)))
+}
+
+/// At most [`MAX_TEXT`] bytes of a text, on a character's boundary.
+fn cut(text: &str) -> String {
+    text[..text.floor_char_boundary(MAX_TEXT)].to_owned()
+}

@@ -1,0 +1,367 @@
+//! Streams of events: gives ledger entries and live events to those who watch an inquiry.
+//!
+//! One task, [`Hub::follow`], reads ledger entries in order and gives each to the watchers of its inquiry. If nobody watches
+//! that inquiry, the entry costs one lookup in a map. While nobody watches any inquiry, the ledger is not read at all.
+//!
+//! Live events are log lines and progress, which the engine tells the hub as an [`Observer`] and which are stored nowhere,
+//! and the results of later rounds of a continuous inquiry, which share entries of the ledger.
+//!
+//! A slow watcher never holds up the hub. For each watched inquiry the hub keeps at most [`KEPT_ENTRIES`] entries and
+//! [`KEPT_LIVE`] live events. A watcher that falls behind reads the missed entries from the ledger, and loses the missed
+//! live events. So memory depends only on the number of watched inquiries. The live events of all of them share the memory
+//! for answers.
+//!
+//! For a stream without gap or repetition: call [`Hub::watch`] first, then read the history, and skip what comes a second
+//! time.
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use inquisitor_conductor::{Conductor, Gathered};
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_resources::shares::{Share, Shares};
+use parking_lot::{Mutex, MutexGuard};
+use serde::Deserialize;
+use tokio::sync::{broadcast, watch};
+use tokio_util::sync::CancellationToken;
+
+use crate::error::AppError;
+
+/// Entries kept for each watched inquiry.
+const KEPT_ENTRIES: usize = 64;
+/// Live events kept for each watched inquiry.
+const KEPT_LIVE: usize = 256;
+/// A live event has at most this many bytes of text. Longer text is cut, because instruments choose it.
+const MAX_LIVE_TEXT: usize = 8 << 10;
+/// Entries read from the ledger at once.
+const SLICE: usize = 500;
+/// How long the task waits after the ledger could not be read.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// When a client that found no free stream should ask again.
+const RETRY_AFTER_SECONDS: u64 = 5;
+
+/// A ledger entry of a watched inquiry.
+#[derive(Debug, Clone)]
+pub struct Entry {
+    /// Position in the ledger.
+    pub index: u64,
+    /// Canonical bytes.
+    pub bytes: Bytes,
+}
+
+/// A live event. It holds memory until the last watcher has taken it.
+#[derive(Clone)]
+pub struct Live {
+    /// The event.
+    pub what: LiveEvent,
+    _share: Arc<Share>,
+}
+
+/// An event that has no entry of its own in the ledger.
+#[derive(Debug, Clone)]
+pub enum LiveEvent {
+    /// A log line or progress of an instrument, or a new present state.
+    Said(Arc<Event>),
+    /// Canonical bytes of the entry of a later round.
+    Round(Bytes),
+}
+
+/// Gives entries and events to those who watch.
+pub struct Hub {
+    channels: Mutex<HashMap<String, Channel>>,
+    streams: Shares,
+    /// Memory for live events that watchers have not taken yet, in KiB.
+    memory: Shares,
+    /// Version of the registry of tenants, keys and plugins that was last seen.
+    registry: watch::Sender<u64>,
+    closed: CancellationToken,
+}
+
+struct Channel {
+    entries: broadcast::Sender<Entry>,
+    live: broadcast::Sender<Live>,
+    watchers: usize,
+    /// Tenant of the key that watched first. Waiting events count as its memory.
+    tenant: Option<String>,
+}
+
+/// One who watches an inquiry. Stops watching when dropped.
+pub struct Watcher {
+    hub: Arc<Hub>,
+    inquiry: String,
+    /// The inquiry's new entries in the ledger.
+    pub entries: broadcast::Receiver<Entry>,
+    /// The inquiry's live events.
+    pub live: broadcast::Receiver<Live>,
+    _place: Share,
+}
+
+impl Hub {
+    /// `memory` is for live events that wait for watchers.
+    pub(crate) fn new(max_streams: usize, memory: Shares) -> Arc<Self> {
+        Arc::new(Self {
+            channels: Mutex::default(),
+            streams: Shares::new(max_streams),
+            memory,
+            registry: watch::Sender::new(0),
+            closed: CancellationToken::new(),
+        })
+    }
+
+    /// Watch an inquiry from now on. `tenant` is that of the key, `None` for a key above tenants.
+    ///
+    /// # Errors
+    /// If there are too many watchers.
+    pub fn watch(self: &Arc<Self>, inquiry: &str, tenant: Option<&str>) -> Result<Watcher, AppError> {
+        let place = self
+            .streams
+            .take(tenant, 1, "event streams open")
+            .map_err(|full| AppError::limit_reached(full.to_string(), RETRY_AFTER_SECONDS))?;
+        let mut channels = self.channels();
+        let channel = channels.entry(inquiry.to_owned()).or_insert_with(|| Channel {
+            entries: broadcast::Sender::new(KEPT_ENTRIES),
+            live: broadcast::Sender::new(KEPT_LIVE),
+            watchers: 0,
+            tenant: tenant.map(str::to_owned),
+        });
+        channel.watchers += 1;
+        let (entries, live) = (channel.entries.subscribe(), channel.live.subscribe());
+        Ok(Watcher { hub: self.clone(), inquiry: inquiry.to_owned(), entries, live, _place: place })
+    }
+
+    pub(crate) fn open_streams(&self) -> usize {
+        self.streams.taken()
+    }
+
+    /// Changes whenever tenants, keys or uploaded plugins change. The value is the registry's version.
+    pub fn registry_changes(&self) -> watch::Receiver<u64> {
+        self.registry.subscribe()
+    }
+
+    /// End all streams: the host is stopping.
+    pub(crate) fn close(&self) {
+        self.closed.cancel();
+    }
+
+    /// Cancelled by [`Hub::close`].
+    pub fn closed(&self) -> CancellationToken {
+        self.closed.clone()
+    }
+
+    /// Follow the ledger until the hub is closed. To be spawned once.
+    pub(crate) async fn follow(self: Arc<Self>, conductor: Arc<Conductor>) {
+        let (mut applied, mut rounds) = (conductor.subscribe(), conductor.gathered());
+        let mut next = *applied.borrow_and_update();
+        loop {
+            let registry = conductor.registry().version;
+            self.registry.send_if_modified(|known| std::mem::replace(known, registry) != registry);
+            let size = *applied.borrow_and_update();
+            next = if self.channels().is_empty() {
+                // A later watcher registers before it reads the history, and so finds these entries there.
+                size
+            } else {
+                match self.hand_out(&conductor, next, size).await {
+                    Ok(next) => next,
+                    Err(error) => {
+                        tracing::error!(
+                            error = &error as &dyn std::error::Error,
+                            "streams of events wait: the ledger cannot be read"
+                        );
+                        tokio::time::sleep(RETRY).await;
+                        continue;
+                    }
+                }
+            };
+            tokio::select! {
+                changed = applied.changed() => if changed.is_err() { return },
+                round = rounds.recv() => if let Ok(Gathered { inquiry, entry }) = round {
+                    self.live(&inquiry, entry.len(), || LiveEvent::Round(entry));
+                },
+                () = self.closed.cancelled() => return,
+            }
+        }
+    }
+
+    /// Give out the entries from `next` up to `size`, exclusive. Returns the position after the last one.
+    async fn hand_out(
+        &self,
+        conductor: &Conductor,
+        mut next: u64,
+        size: u64,
+    ) -> Result<u64, inquisitor_conductor::ConductorError> {
+        while next < size {
+            let entries = conductor.ledger_entries(next, SLICE).await?;
+            if entries.is_empty() {
+                break;
+            }
+            for (index, bytes) in entries {
+                self.give(index, bytes);
+                next = index + 1;
+            }
+        }
+        Ok(next)
+    }
+
+    fn give(&self, index: u64, bytes: Vec<u8>) {
+        /// The only field that matters here; the rest is skipped without being kept.
+        #[derive(Deserialize)]
+        struct Head<'a> {
+            #[serde(borrow)]
+            inquiry: Cow<'a, str>,
+        }
+        let Ok(head) = serde_json::from_slice::<Head<'_>>(&bytes) else {
+            tracing::error!(index, "a ledger entry cannot be read");
+            return;
+        };
+        let sender = match self.channels().get(head.inquiry.as_ref()) {
+            Some(channel) => channel.entries.clone(),
+            None => return,
+        };
+        // Fails only if the last watcher has just gone.
+        let _ = sender.send(Entry { index, bytes: bytes.into() });
+    }
+
+    /// Send a live event to the watchers of an inquiry. It is dropped if there are none, or no memory for `bytes` more.
+    fn live(&self, inquiry: &str, bytes: usize, event: impl FnOnce() -> LiveEvent) {
+        if let Some(channel) = self.channels().get(inquiry)
+            && let Ok(share) = self.memory.take(channel.tenant.as_deref(), 1 + bytes / 1024, "KiB of events")
+        {
+            // Fails only if the last watcher has just gone.
+            let _ = channel.live.send(Live { what: event(), _share: Arc::new(share) });
+        }
+    }
+
+    fn channels(&self) -> MutexGuard<'_, HashMap<String, Channel>> {
+        self.channels.lock()
+    }
+}
+
+impl Drop for Watcher {
+    fn drop(&mut self) {
+        let mut channels = self.hub.channels();
+        if let Some(channel) = channels.get_mut(&self.inquiry) {
+            channel.watchers -= 1;
+            if channel.watchers == 0 {
+                channels.remove(&self.inquiry);
+                // Give back the memory of thousands of streams.
+                if channels.capacity() > 64 && channels.len() < channels.capacity() / 4 {
+                    channels.shrink_to_fit();
+                }
+            }
+        }
+    }
+}
+
+impl Observer for Hub {
+    fn event(&self, inquiry: &str, mut event: Event) {
+        let bytes = match &mut event {
+            Event::StepLog { line, .. } => {
+                cut(&mut line.message);
+                let attributes = line.attributes.iter().map(|(name, value)| name.len() + value.len());
+                line.message.len() + attributes.sum::<usize>()
+            }
+            Event::StepProgress { message, .. } => {
+                cut(message);
+                message.len()
+            }
+            Event::StateChanged(state) => state.requirement.len() + state.subject.len(),
+            // All other events are in the ledger.
+            _ => return,
+        };
+        self.live(inquiry, bytes, || LiveEvent::Said(Arc::new(event)));
+    }
+}
+
+fn cut(text: &mut String) {
+    if text.len() > MAX_LIVE_TEXT {
+        let end = (0..=MAX_LIVE_TEXT).rev().find(|end| text.is_char_boundary(*end)).unwrap_or(0);
+        text.truncate(end);
+        text.push('…');
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(inquiry: &str, index: u64) -> Vec<u8> {
+        format!(r#"{{"body":{{"step":0}},"index":{index},"inquiry":"{inquiry}","kind":"step-leased","time":"t","v":1}}"#)
+            .into_bytes()
+    }
+
+    fn progress(message: String) -> Event {
+        Event::StepProgress { step: "s".into(), fraction: 0.5, message }
+    }
+
+    #[tokio::test]
+    async fn entries_go_to_those_who_watch_their_inquiry() {
+        let hub = Hub::new(10, Shares::new(1024));
+        let (mut one, mut other) = (hub.watch("a", None).unwrap(), hub.watch("b", None).unwrap());
+        hub.give(3, entry("a", 3));
+        hub.give(4, entry("c", 4));
+        hub.give(5, entry("b", 5));
+        hub.give(6, b"not an entry".to_vec());
+        assert_eq!(one.entries.recv().await.unwrap().index, 3);
+        assert_eq!(other.entries.recv().await.unwrap().index, 5);
+        assert!(one.entries.is_empty() && other.entries.is_empty());
+    }
+
+    #[test]
+    fn nothing_stays_of_those_who_went() {
+        let hub = Hub::new(5000, Shares::new(1024));
+        let watchers: Vec<Watcher> =
+            (0..5000).map(|n| hub.watch(&format!("i{}", n / 2), None).unwrap()).collect();
+        assert!(hub.watch("one more", None).is_err());
+        assert_eq!((hub.open_streams(), hub.channels().len()), (5000, 2500));
+        drop(watchers);
+        assert_eq!((hub.open_streams(), hub.channels().len()), (0, 0));
+        assert!(hub.channels().capacity() < 100);
+    }
+
+    #[tokio::test]
+    async fn a_slow_watcher_is_told_that_it_missed_entries_and_holds_a_bounded_number() {
+        let hub = Hub::new(1, Shares::new(1024));
+        let mut slow = hub.watch("a", None).unwrap();
+        for index in 0..100_000 {
+            hub.give(index, entry("a", index));
+            hub.event("a", progress("working".into()));
+        }
+        assert!(matches!(slow.entries.recv().await, Err(broadcast::error::RecvError::Lagged(_))));
+        assert!(slow.entries.recv().await.unwrap().index >= 100_000 - 2 * KEPT_ENTRIES as u64);
+    }
+
+    #[tokio::test]
+    async fn live_events_that_nobody_takes_have_a_bound_for_all_inquiries_of_a_tenant() {
+        let memory = Shares::new(1024);
+        let hub = Hub::new(100, memory.clone());
+        let watchers: Vec<Watcher> =
+            (0..50).map(|n| hub.watch(&format!("i{n}"), Some("a")).unwrap()).collect();
+        for n in 0..5000 {
+            hub.event(&format!("i{}", n % 50), progress("x".repeat(MAX_LIVE_TEXT)));
+        }
+        assert!((700..=768).contains(&memory.taken()), "{}", memory.taken());
+        let mut other = hub.watch("other", Some("b")).unwrap();
+        hub.event("other", progress("working".into()));
+        assert!(other.live.recv().await.is_ok());
+        drop((watchers, other));
+        assert_eq!(memory.taken(), 0);
+    }
+
+    #[tokio::test]
+    async fn live_text_is_cut() {
+        let hub = Hub::new(1, Shares::new(1024));
+        let mut watcher = hub.watch("a", None).unwrap();
+        hub.event("a", progress("ä".repeat(MAX_LIVE_TEXT)));
+        let LiveEvent::Said(event) = watcher.live.recv().await.unwrap().what else { panic!("no round") };
+        let Event::StepProgress { message, .. } = event.as_ref() else { panic!("progress") };
+        assert!(
+            message.len() <= MAX_LIVE_TEXT + '…'.len_utf8() && message.ends_with('…'),
+            "{}",
+            message.len()
+        );
+    }
+}

@@ -1,0 +1,35 @@
+//! A running host without its sockets: its state, who may do what, its queries and changes, and its background duties.
+//!
+//! It knows no routes, headers or statuses, so the API and the pages get the same answers under the same rules. Everything fails
+//! with an [`error::AppError`]. It runs no steps and keeps no lasting state of its own: that goes through the conductor.
+//!
+//! # Where to start reading
+//! Each module imports only from those below it in this list.
+//! - `duties`: declared manifests, retention, leadership, sampling metrics. `start`: puts an [`App`] together.
+//! - `admission`: all changes, and the one path from the text of a manifest to an inquiry.
+//! - `queries`: reads on behalf of a principal. `samples`: the first messages of a new sensor.
+//! - `state`: the [`App`] that all of these share.
+//! - `gate`: keys, roles, policies, rates. `plugins`, `quota`, `hub` (streams of events), `metrics`,
+//!   `workers` (those that connect to this member): other parts of that state.
+
+pub mod admission;
+pub mod clock;
+pub mod config;
+pub mod duties;
+pub mod error;
+pub mod gate;
+pub mod hub;
+pub mod metrics;
+pub mod obstacle;
+pub mod origin;
+pub mod plugins;
+pub mod queries;
+mod quota;
+mod ready;
+pub mod samples;
+pub mod saved;
+pub mod start;
+pub mod state;
+mod workers;
+
+pub use state::App;

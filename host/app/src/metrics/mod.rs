@@ -1,0 +1,349 @@
+//! What Prometheus reads of a host, under `/metrics`.
+//!
+//! Events are counted when they happen. Values that can be read at any time (consensus, stores, queue, memory) are read when
+//! Prometheus scrapes (`duties::metrics`).
+//!
+//! Every label has few values: routes and not paths, at most [`labels::MAX_PLUGINS`] plugins, outcomes of a fixed list.
+//! Tenants are no label: ten thousand of them would multiply the series of every family, and whoever reads metrics need not
+//! know them. Usage by tenant is in the ledger and in the list of inquiries.
+
+mod families;
+mod gauges;
+mod http;
+mod labels;
+mod leases;
+mod worker;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_executor::catalogue::{Installed, Source};
+use inquisitor_journal::Usage;
+use inquisitor_journal::events::{Event, Observer};
+use prometheus::{
+    Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry, TextEncoder,
+};
+use strum::VariantArray as _;
+
+use families::Families;
+use gauges::Gauges;
+use labels::PluginLabels;
+use leases::Leases;
+
+pub use families::gauge;
+pub use http::{Http, PendingRequest};
+pub use worker::WorkerMetrics;
+
+/// How an inquiry may end: verdicts, then reasons without a finding.
+const ENDS: [&str; 8] =
+    ["verified", "measured", "falsified", "inconclusive", "cancelled", "timed-out", "preflight", "broken"];
+
+/// The states of a declared manifest.
+const DECLARED_STATES: [&str; 4] = ["running", "ended", "pending", "broken"];
+
+/// What became of a request with rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
+pub enum PushOutcome {
+    /// All rows were taken.
+    Read,
+    /// Some rows were taken, and others could not be read.
+    PartlyRead,
+    /// No row was taken, and some could not be read.
+    Unreadable,
+    /// No row had a declared value.
+    NoReading,
+    /// The body could not be unpacked, or its rows are too large.
+    Refused,
+}
+
+/// Why access is denied.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum Denied {
+    /// No key, or not a good one.
+    Unauthenticated,
+    /// The key's role may not.
+    Role,
+    /// The tenant's policy does not allow it.
+    Policy,
+    /// Too often or too much at once.
+    Rate,
+}
+
+/// Seconds of an inquiry: from one without data to one of a day.
+const INQUIRY_BUCKETS: [f64; 15] =
+    [0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0, 30.0, 60.0, 300.0, 900.0, 3600.0, 14_400.0, 43_200.0, 86_400.0];
+/// Seconds of a call: up to the longest that a host allows.
+const CALL_BUCKETS: [f64; 13] =
+    [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0, 15.0, 60.0, 300.0];
+
+/// The metrics of one host, in a registry of their own.
+pub struct Metrics {
+    registry: Registry,
+    validations: IntCounter,
+    validation_errors: IntCounter,
+    executions: IntCounterVec,
+    durations: Histogram,
+    missed: IntCounter,
+    instruments: Instruments,
+    leases: Leases,
+    /// Those of requests.
+    pub http: Arc<Http>,
+    denied: IntCounterVec,
+    pushes: IntCounterVec,
+    panics: IntCounter,
+    tls_reload_failures: IntCounter,
+    declared: IntGaugeVec,
+    drift: IntGauge,
+    /// Those that are set when Prometheus scrapes.
+    pub gauges: Gauges,
+}
+
+/// What is counted of calls to instruments.
+struct Instruments {
+    labels: PluginLabels,
+    executions: IntCounterVec,
+    durations: HistogramVec,
+    fuel: IntCounterVec,
+    memory: IntGaugeVec,
+}
+
+/// A call to an instrument that has ended.
+pub(crate) struct Call<'a> {
+    pub(crate) plugin: &'a str,
+    pub(crate) version: &'a str,
+    /// `completed`, or the name of the failure.
+    pub(crate) outcome: &'a str,
+    pub(crate) usage: Usage,
+    pub(crate) took: Duration,
+}
+
+impl Metrics {
+    /// All metrics, at 0.
+    ///
+    /// # Errors
+    /// When a name is not valid or given twice, which a test would have found.
+    pub fn new() -> Result<Arc<Self>, prometheus::Error> {
+        let registry = Registry::new();
+        let add = Families { registry: &registry };
+        let metrics = Self {
+            validations: add.counter(
+                "inquisitor_manifest_validations_total",
+                "Manifests that were validated: submitted, sent for validation, or declared and changed.",
+            )?,
+            validation_errors: add.counter(
+                "inquisitor_manifest_validation_errors_total",
+                "Manifests that were validated and had mistakes.",
+            )?,
+            executions: add.counters(
+                "inquisitor_inquiry_executions_total",
+                "Inquiries that ended here, by verdict or by the reason for which there is none.",
+                &["outcome"],
+            )?,
+            durations: add.histogram(
+                "inquisitor_inquiry_duration_seconds",
+                "Time from the submission of an inquiry to its end.",
+                &INQUIRY_BUCKETS,
+            )?,
+            missed: add.counter(
+                "inquisitor_inquiry_missed_rounds_total",
+                "Rounds of continuous inquiries that were not observed because their time had passed.",
+            )?,
+            instruments: Instruments::new(&add)?,
+            leases: Leases::new(&add)?,
+            http: Arc::new(Http::new(&add)?),
+            denied: add.counters(
+                "inquisitor_access_denied_total",
+                "Requests that were denied, by reason: unauthenticated, role, policy or rate.",
+                &["reason"],
+            )?,
+            pushes: add.counters(
+                "inquisitor_pushes_total",
+                "Requests with rows, by outcome: read, partly_read, unreadable, no_reading or refused.",
+                &["outcome"],
+            )?,
+            panics: add.counter(
+                "inquisitor_http_panics_total",
+                "Requests that a defect of this host ended; each is an error in the log.",
+            )?,
+            tls_reload_failures: add.counter(
+                "inquisitor_tls_reload_failures_total",
+                "Changed certificate files that could not be used, so that the certificate before them stays in use.",
+            )?,
+            declared: add.gauges(
+                "inquisitor_declared_manifests",
+                "Files of the directory of declared manifests, by state.",
+                &["state"],
+            )?,
+            drift: add.gauge(
+                "inquisitor_declared_drift",
+                "Differences between the declared manifests and what runs, at the last look of the leader; 0 on other members.",
+            )?,
+            gauges: Gauges::new(&add)?,
+            registry: registry.clone(),
+        };
+        // Create these series at 0, so that the first event is an increase and not a new series.
+        for end in ENDS {
+            metrics.executions.with_label_values(&[end]);
+        }
+        for &reason in Denied::VARIANTS {
+            metrics.denied.with_label_values(&[<&str>::from(reason)]);
+        }
+        for &outcome in PushOutcome::VARIANTS {
+            metrics.pushes.with_label_values(&[<&str>::from(outcome)]);
+        }
+        metrics.declared(|_| 0, 0);
+        #[cfg(target_os = "linux")]
+        registry.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
+        Ok(Arc::new(metrics))
+    }
+
+    /// Counts a manifest that was validated.
+    pub fn validation(&self, valid: bool) {
+        self.validations.inc();
+        if !valid {
+            self.validation_errors.inc();
+        }
+    }
+
+    pub(crate) fn denied(&self, reason: Denied) {
+        self.denied.with_label_values(&[<&str>::from(reason)]).inc();
+    }
+
+    /// Counts a request with rows.
+    pub fn pushed(&self, outcome: PushOutcome) {
+        self.pushes.with_label_values(&[<&str>::from(outcome)]).inc();
+    }
+
+    /// Counts a request that a defect has ended.
+    pub fn panicked(&self) {
+        self.panics.inc();
+    }
+
+    /// Counts a changed certificate that could not be used.
+    pub fn tls_reload_failed(&self) {
+        self.tls_reload_failures.inc();
+    }
+
+    /// Create the series of a member of the cluster, at 0.
+    pub fn member(&self, name: &str) {
+        self.leases.appear(name);
+    }
+
+    /// All metrics in the text format of Prometheus.
+    pub fn text(&self) -> Result<String, prometheus::Error> {
+        TextEncoder::new().encode_to_string(&self.registry.gather())
+    }
+
+    /// Set the number of declared manifests in each state, and the number of differences between them and what runs.
+    pub(crate) fn declared(&self, count: impl Fn(&str) -> usize, drift: usize) {
+        for state in DECLARED_STATES {
+            self.declared.with_label_values(&[state]).set(gauge(count(state) as u64));
+        }
+        self.drift.set(gauge(drift as u64));
+    }
+
+    /// An inquiry has ended, with a verdict or a reason of [`ENDS`].
+    fn ended(&self, outcome: &str, took: Duration) {
+        let outcome = ENDS.into_iter().find(|end| *end == outcome).unwrap_or("other");
+        self.executions.with_label_values(&[outcome]).inc();
+        self.durations.observe(took.as_secs_f64());
+    }
+
+    /// Name and version of the plugins that have series of their own.
+    pub(crate) fn labelled_plugins(&self) -> Vec<(String, String)> {
+        self.instruments.labels.all()
+    }
+
+    /// Give installed plugins series of their own, except those that one tenant alone has.
+    pub fn plugins(&self, installed: &[Installed]) {
+        for plugin in installed {
+            if !matches!(plugin.source, Source::Uploaded { tenant: Some(_), .. }) {
+                self.instruments.know(&plugin.info.name, &plugin.info.version);
+            }
+        }
+    }
+}
+
+/// Counts the events of inquiries that run here.
+impl Observer for Metrics {
+    fn event(&self, _: &str, event: Event) {
+        match event {
+            Event::Called { plugin, version, outcome, took_ns, usage, .. } => {
+                let took = Duration::from_nanos(took_ns);
+                self.instruments.called(&Call { plugin: &plugin, version: &version, outcome, usage, took });
+            }
+            Event::StepStarted { executor, .. } => self.leases.given(&executor),
+            Event::StepLost { executor, .. } => self.leases.lost(&executor),
+            Event::Missed { rounds, .. } => self.missed.inc_by(rounds),
+            Event::Ended { ending, took_ms } => self.ended(ending.name(), Duration::from_millis(took_ms)),
+            Event::Started { .. }
+            | Event::StepProgress { .. }
+            | Event::StepLog { .. }
+            | Event::StepRetried { .. }
+            | Event::StepRecorded { .. }
+            | Event::StateChanged(_)
+            | Event::Updated { .. } => {}
+        }
+    }
+}
+
+impl Instruments {
+    fn new(add: &Families<'_>) -> Result<Self, prometheus::Error> {
+        let instruments = Self {
+            labels: PluginLabels::default(),
+            executions: add.counters(
+                "inquisitor_instrument_executions_total",
+                "Attempts at steps that called an instrument, by plugin and outcome (completed, or the name of the failure).",
+                &["plugin", "outcome"],
+            )?,
+            durations: add.histograms(
+                "inquisitor_instrument_duration_seconds",
+                "Time of an attempt at a step that called an instrument.",
+                &["plugin"],
+                &CALL_BUCKETS,
+            )?,
+            fuel: add.counters(
+                "inquisitor_instrument_fuel_total",
+                "Fuel that instruments used, where a manifest limits fuel.",
+                &["plugin"],
+            )?,
+            memory: add.gauges(
+                "inquisitor_instrument_memory_bytes",
+                "Largest linear memory of the plugin's last attempt.",
+                &["plugin"],
+            )?,
+        };
+        instruments.appear(labels::OTHER);
+        Ok(instruments)
+    }
+
+    /// Create the series of a plugin, at 0.
+    fn appear(&self, plugin: &str) {
+        self.executions.with_label_values(&[plugin, labels::COMPLETED]);
+        self.durations.with_label_values(&[plugin]);
+        self.fuel.with_label_values(&[plugin]);
+        self.memory.with_label_values(&[plugin]);
+    }
+
+    fn called(&self, call: &Call<'_>) {
+        let plugin = self.labels.of(call.plugin, call.version);
+        self.executions.with_label_values(&[plugin.as_str(), call.outcome]).inc();
+        self.durations.with_label_values(&[plugin.as_str()]).observe(call.took.as_secs_f64());
+        if let Some(fuel) = call.usage.fuel {
+            self.fuel.with_label_values(&[plugin.as_str()]).inc_by(fuel);
+        }
+        self.memory.with_label_values(&[plugin.as_str()]).set(gauge(call.usage.peak_memory));
+    }
+
+    /// Give a plugin series of its own, if there is room.
+    fn know(&self, name: &str, version: &str) {
+        if let Some(plugin) = self.labels.add(name, version) {
+            self.appear(&plugin);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,68 @@
+//! The metrics of a worker. It leaves out those of consensus, stores and inquiries, by which alerts recognize a member. Requests
+//! are counted by route on the members that answer them.
+
+use std::sync::Arc;
+
+use prometheus::{IntCounter, IntGauge, TextEncoder};
+
+use super::Metrics;
+use super::families::Families;
+
+/// A worker exports the families whose names begin with one of these.
+const EXPORTED: [&str; 8] = [
+    "process_",
+    "inquisitor_build_info",
+    "inquisitor_instrument_",
+    "inquisitor_breakers_open",
+    "inquisitor_leased_steps_running",
+    "inquisitor_tls_reload_failures_total",
+    "inquisitor_http_panics_total",
+    "inquisitor_worker_",
+];
+
+/// The metrics of a worker.
+pub struct WorkerMetrics {
+    /// The metrics that members have too.
+    pub common: Arc<Metrics>,
+    /// The members that it reaches and that are ready.
+    pub members_ready: IntGauge,
+    /// The requests that a member has answered.
+    pub forwarded: IntCounter,
+    /// The requests that no member has answered.
+    pub failed: IntCounter,
+}
+
+impl WorkerMetrics {
+    /// # Errors
+    /// As [`Metrics::new`].
+    pub fn new() -> Result<Self, prometheus::Error> {
+        let common = Metrics::new()?;
+        let add = Families { registry: &common.registry };
+        let requests = add.counters(
+            "inquisitor_worker_requests_total",
+            "Requests that this worker passed on: forwarded, or failed because no member answered.",
+            &["outcome"],
+        )?;
+        Ok(Self {
+            members_ready: add.gauge(
+                "inquisitor_worker_members_ready",
+                "Members that this worker reaches and that are ready.",
+            )?,
+            forwarded: requests.with_label_values(&["forwarded"]),
+            failed: requests.with_label_values(&["failed"]),
+            common,
+        })
+    }
+
+    /// Gives plugins the same series as they have on the members.
+    pub fn label_plugins(&self, plugins: &[(String, String)]) {
+        plugins.iter().for_each(|(name, version)| self.common.instruments.know(name, version));
+    }
+
+    /// The metrics in the text format of Prometheus.
+    pub fn text(&self) -> Result<String, prometheus::Error> {
+        let mut families = self.common.registry.gather();
+        families.retain(|family| EXPORTED.iter().any(|prefix| family.name().starts_with(prefix)));
+        TextEncoder::new().encode_to_string(&families)
+    }
+}

@@ -1,0 +1,85 @@
+//! The plugins of a running host: the catalogue, the sandbox that loads them, and uploads.
+
+mod uploads;
+mod view;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_executor::catalogue::Catalogue;
+use inquisitor_runtime::Runtime;
+use tokio::sync::watch;
+
+use crate::error::{AppError, Result};
+use crate::ready::Readiness;
+
+pub use uploads::UploadRecord;
+pub(crate) use uploads::Uploads;
+pub use view::describe;
+
+/// How long a request waits for large plugins. If they were compiled before, they load within this time.
+pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The plugins of a running host.
+pub struct Plugins {
+    /// The plugins that are loaded so far. Requests use [`Plugins::loaded`].
+    pub catalogue: Arc<Catalogue>,
+    /// The sandbox that loads them.
+    pub runtime: Runtime,
+    /// The uploads that are under way, and the latest results.
+    pub uploads: Uploads,
+    readiness: Arc<Readiness>,
+    large_loaded: watch::Sender<()>,
+}
+
+impl Plugins {
+    pub(crate) fn new(
+        catalogue: Arc<Catalogue>,
+        runtime: Runtime,
+        uploads: Uploads,
+        readiness: Arc<Readiness>,
+    ) -> Self {
+        Self { catalogue, runtime, uploads, readiness, large_loaded: watch::Sender::new(()) }
+    }
+
+    /// The catalogue.
+    ///
+    /// # Errors
+    /// [`AppError::Loading`] while the host starts and still loads plugins.
+    /// Otherwise a manifest would be told that a plugin does not exist.
+    pub(crate) fn loaded(&self) -> Result<&Catalogue> {
+        match self.readiness.loading() {
+            None => Ok(&self.catalogue),
+            Some(reason) => Err(AppError::loading(reason, 1)),
+        }
+    }
+
+    /// Load the large plugins that ship with the host, unless that is done. Loading continues after the timeout.
+    ///
+    /// # Errors
+    /// [`AppError::Loading`] while one is being compiled, which takes a minute or two the first time.
+    pub async fn load_large(&self, timeout: Duration) -> Result<()> {
+        self.loaded()?.find_large();
+        let unloaded = self.catalogue.unloaded();
+        if unloaded.is_empty() {
+            return Ok(());
+        }
+        let (catalogue, runtime, loaded) =
+            (self.catalogue.clone(), self.runtime.clone(), self.large_loaded.clone());
+        let loading = tokio::spawn(async move {
+            catalogue.load_large(&runtime).await;
+            loaded.send_replace(());
+        });
+        if tokio::time::timeout(timeout, loading).await.is_ok() {
+            return Ok(());
+        }
+        let names = unloaded.join(", ");
+        let detail = format!("the host compiles {names}, which takes a minute or two the first time");
+        Err(AppError::loading(detail, 2))
+    }
+
+    /// Changes when [`Plugins::load_large`] has finished.
+    pub(crate) fn large_loaded(&self) -> watch::Receiver<()> {
+        self.large_loaded.subscribe()
+    }
+}

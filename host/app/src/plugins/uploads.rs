@@ -1,0 +1,184 @@
+//! Limits the uploads of plugins that are under way, and remembers how the latest ones ended.
+//!
+//! The results are kept in memory only, for clients that did not wait for them. The list of plugins and the ledger are the
+//! lasting record.
+
+use std::collections::{HashMap, VecDeque};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Weak};
+
+use inquisitor_api_types::plugins::Plugin;
+use inquisitor_resources::shares::{Share, Shares};
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::OwnedMutexGuard;
+
+use crate::error::{AppError, Result};
+
+/// Uploads at once, from the first byte to the end of their installation.
+const MAX_AT_ONCE: usize = 32;
+/// Uploads that are compiled at once.
+const MAX_COMPILING: usize = 2;
+/// Seconds after which it makes sense to try again: about as long as a compilation takes.
+const RETRY_AFTER: u64 = 5;
+/// Uploads whose status is kept.
+const KEPT: usize = 1000;
+
+/// An upload that its client did not wait for.
+#[derive(Debug, Clone)]
+pub struct UploadRecord {
+    /// Its id.
+    pub id: String,
+    /// The tenant that it is for; `None` for all tenants.
+    pub tenant: Option<String>,
+    /// SHA-256 of the component.
+    pub digest: String,
+    /// Bytes of the component.
+    pub size: u64,
+    /// `None` while it is being installed.
+    pub result: Option<Result<Plugin>>,
+}
+
+/// Uploads that are under way or that a client may ask about.
+pub struct Uploads {
+    /// Components are written to this folder while they arrive. It is on the file system of the data directory.
+    pub incoming: PathBuf,
+    slots: Shares,
+    /// Tenants take turns to compile.
+    pub compiling: Shares,
+    /// A lock for each digest that is being installed.
+    digests: Mutex<HashMap<String, Weak<tokio::sync::Mutex<()>>>>,
+    /// Oldest first.
+    kept: Mutex<VecDeque<UploadRecord>>,
+}
+
+impl Uploads {
+    /// Create an empty folder `incoming`. Files that a killed host left there are deleted.
+    pub(crate) fn new(incoming: PathBuf) -> io::Result<Self> {
+        match std::fs::remove_dir_all(&incoming) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => std::fs::create_dir_all(&incoming)?,
+        }
+        let (slots, compiling) = (Shares::new(MAX_AT_ONCE), Shares::new(MAX_COMPILING));
+        Ok(Self { incoming, slots, compiling, digests: Mutex::default(), kept: Mutex::default() })
+    }
+
+    /// Begin an upload. `tenant` is that of the key, `None` for a key above tenants.
+    ///
+    /// # Errors
+    /// [`AppError::LimitReached`] if too many uploads are under way.
+    pub fn slot(&self, tenant: Option<&str>) -> Result<Share> {
+        let slot = self.slots.take(tenant, 1, "uploads under way");
+        slot.map_err(|full| AppError::limit_reached(full.to_string(), RETRY_AFTER))
+    }
+
+    /// Wait until no other upload installs these bytes.
+    pub(crate) async fn alone(&self, digest: &str) -> OwnedMutexGuard<()> {
+        let lock = {
+            let mut digests = self.digests.lock();
+            // There are never more live locks than slots, so the map stays small.
+            digests.retain(|_, lock| lock.strong_count() > 0);
+            match digests.get(digest).and_then(Weak::upgrade) {
+                Some(lock) => lock,
+                None => {
+                    let lock = Arc::default();
+                    digests.insert(digest.to_owned(), Arc::downgrade(&lock));
+                    lock
+                }
+            }
+        };
+        lock.lock_owned().await
+    }
+
+    /// Remember an upload that has arrived. Returns its id.
+    pub fn begin(&self, tenant: Option<String>, digest: String, size: u64) -> String {
+        let id = uuid::Uuid::now_v7().to_string();
+        let upload = UploadRecord { id: id.clone(), tenant, digest, size, result: None };
+        let mut kept = self.kept();
+        if kept.len() >= KEPT {
+            // Few uploads are pending, so one that has ended is near the front.
+            let over = kept.iter().position(|upload| upload.result.is_some());
+            kept.remove(over.unwrap_or(0));
+        }
+        kept.push_back(upload);
+        id
+    }
+
+    /// Remember the result of an upload.
+    pub fn finish(&self, id: &str, result: Result<Plugin>) {
+        let mut kept = self.kept();
+        // Search from the end, where the latest are.
+        if let Some(upload) = kept.iter_mut().rev().find(|upload| upload.id == id) {
+            upload.result = Some(result);
+        }
+    }
+
+    /// The upload with this id, if it is still remembered.
+    pub fn get(&self, id: &str) -> Option<UploadRecord> {
+        self.kept().iter().rev().find(|upload| upload.id == id).cloned()
+    }
+
+    fn kept(&self) -> MutexGuard<'_, VecDeque<UploadRecord>> {
+        self.kept.lock()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_status_of_the_last_uploads_is_kept_and_pending_ones_longest() {
+        let folder = tempfile::tempdir().unwrap();
+        let uploads = Uploads::new(folder.path().to_owned()).unwrap();
+        let pending = uploads.begin(None, "d".into(), 1);
+        let mut ids = Vec::new();
+        for _ in 0..2 * KEPT {
+            let id = uploads.begin(Some("t".into()), "d".into(), 1);
+            uploads.finish(&id, Err(AppError::conflict("no")));
+            ids.push(id);
+        }
+        assert_eq!(uploads.kept().len(), KEPT);
+        assert_eq!(uploads.get(&pending).unwrap().result, None);
+        assert!(uploads.get(&ids[0]).is_none());
+        let last = uploads.get(ids.last().unwrap()).unwrap();
+        assert_eq!(last.tenant.as_deref(), Some("t"));
+        assert_eq!(last.result, Some(Err(AppError::conflict("no"))));
+    }
+
+    #[test]
+    fn what_a_killed_host_left_is_removed() {
+        let folder = tempfile::tempdir().unwrap();
+        let incoming = folder.path().join("incoming");
+        Uploads::new(incoming.clone()).unwrap();
+        std::fs::write(incoming.join("upload-x.wasm"), "half").unwrap();
+        Uploads::new(incoming.clone()).unwrap();
+        assert_eq!(std::fs::read_dir(incoming).unwrap().count(), 0);
+    }
+
+    #[tokio::test]
+    async fn the_same_bytes_are_installed_by_one_at_a_time() {
+        let folder = tempfile::tempdir().unwrap();
+        let uploads = Uploads::new(folder.path().to_owned()).unwrap();
+        let first = uploads.alone("a").await;
+        let _other = uploads.alone("b").await;
+        let second = uploads.alone("a");
+        tokio::pin!(second);
+        assert!(futures::poll!(&mut second).is_pending());
+        drop(first);
+        drop(second.await);
+        drop(uploads.alone("c").await);
+        assert!(uploads.digests.lock().len() <= 2);
+    }
+
+    #[test]
+    fn more_than_may_are_told_to_come_again() {
+        let folder = tempfile::tempdir().unwrap();
+        let uploads = Uploads::new(folder.path().to_owned()).unwrap();
+        let slots: Vec<_> = (0..MAX_AT_ONCE).map(|_| uploads.slot(None).unwrap()).collect();
+        let error = uploads.slot(None).err().unwrap();
+        assert!(matches!(error, AppError::LimitReached { retry_after_seconds: Some(RETRY_AFTER), .. }));
+        drop(slots);
+        assert!(uploads.slot(None).is_ok());
+    }
+}

@@ -1,0 +1,101 @@
+//! Finds and lists alarms.
+
+use inquisitor_api_types::alarms::{Alarm, ListQuery, Told};
+use inquisitor_api_types::page::{MAX_LIMIT, Page};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_conductor::AlarmFilter;
+use inquisitor_journal::lineage::{Receipt, StoredAlarm};
+use inquisitor_notices::{Failure, Outage};
+
+use crate::error::{AppError, Result, shortened};
+use crate::gate::{Action, Permit, Principal};
+use crate::state::App;
+use super::{inquiries, page};
+
+/// The most pages that [`unsettled`] reads.
+const UNSETTLED_PAGES: usize = 20;
+
+/// Alarms with what became of their notices.
+pub fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
+    let failures = app.conductor.all_saved::<Failure>(principal.sees())?;
+    let outages = app.conductor.all_saved::<Outage>(principal.sees())?;
+    let one = |stored: StoredAlarm| {
+        let told = |Receipt { receiver, notice, at }| Told { receiver, notice, at: Rfc3339::from_nanos(at) };
+        let failing =
+            failures.iter().map(|one| &one.value).filter(|one| one.alarms.contains(&stored.alarm.id));
+        Ok(Alarm {
+            told: app.conductor.receipts(stored.alarm.id)?.into_iter().map(told).collect(),
+            undelivered: failing.map(Into::into).collect(),
+            outage: outages
+                .iter()
+                .rfind(|one| one.value.explains(&stored.alarm))
+                .map(|one| Rfc3339::from_nanos(one.value.until)),
+            ..stored.into()
+        })
+    };
+    alarms.into_iter().map(one).collect()
+}
+
+/// The alarm with this id.
+pub async fn show(app: &App, principal: &Principal, id: &str) -> Result<Alarm> {
+    let (stored, _permit) = look_up(app, principal, Action::InquiryRead, id).await?;
+    Ok(with_notices(app, principal, vec![stored])?.remove(0))
+}
+
+/// A page of alarms, newest first.
+pub async fn list(app: &App, principal: &Principal, mut query: ListQuery) -> Result<Page<Alarm>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let limit = page::limit(query.limit)?;
+    let before = query.cursor.map_or(Ok(u64::MAX), |text| text.parse().map_err(|_| page::bad_cursor()))?;
+    if let Some(inquiry) = &mut query.inquiry {
+        *inquiry = inquiries::resolve(app, principal, inquiry.clone()).await?;
+        inquiries::readable(app, principal, inquiry).await?;
+    }
+    if query.tenant.as_deref().is_some_and(|asked| !principal.sees_tenant(asked)) {
+        return Ok(Page { items: Vec::new(), next: None });
+    }
+    let tenant = query.tenant.or_else(|| principal.tenant.clone());
+    let filter = AlarmFilter { tenant, inquiry: query.inquiry, all: query.all == Some(true) };
+    let page = app.conductor.alarms(filter, before, limit).await?;
+    Ok(Page { items: with_notices(app, principal, page.items)?, next: page.next.map(|id| id.to_string()) })
+}
+
+/// The alarms that are open or unacknowledged, of one inquiry or of all. Open ones come first, and among them those that nobody has
+/// acknowledged. An old open alarm must not be lost behind newer closed ones, so this reads many pages.
+pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<Alarm>> {
+    let (mut all, mut cursor) = (Vec::new(), None);
+    for _ in 0..UNSETTLED_PAGES {
+        let query = ListQuery {
+            inquiry: inquiry.map(str::to_owned),
+            limit: Some(MAX_LIMIT),
+            cursor,
+            ..ListQuery::default()
+        };
+        let Page { items, next } = list(app, principal, query).await?;
+        all.extend(items);
+        cursor = next;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    all.sort_by_key(|alarm| (alarm.until.is_some(), alarm.acknowledgement.is_some()));
+    Ok(all)
+}
+
+/// Finds an alarm that the principal sees, and checks that it may do `action` to it.
+pub async fn look_up(
+    app: &App,
+    principal: &Principal,
+    action: Action,
+    id: &str,
+) -> Result<(StoredAlarm, Permit)> {
+    let found = id.parse().ok().map(|id| app.conductor.alarm(id)).transpose()?.flatten();
+    let stored = found.filter(|stored| principal.sees_tenant(&stored.tenant)).ok_or_else(|| {
+        AppError::not_found(format!(
+            "there is no alarm {}; `inquisitor alarm list` shows the ids",
+            shortened(id)
+        ))
+    })?;
+    let permit = app.gate.permit(principal, action, id, Some(&stored.tenant)).await?;
+    Ok((stored, permit))
+}

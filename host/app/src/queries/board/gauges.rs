@@ -1,0 +1,184 @@
+//! The present values in the finding of a running inquiry.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use inquisitor_conductor::Summary;
+use inquisitor_findings::answer::{self, Scale};
+use inquisitor_findings::finding::{Finding, RequirementFinding, Spot, State, SubjectFinding};
+use inquisitor_findings::format;
+use inquisitor_findings::numbers::Numbers;
+use inquisitor_findings::units::Converter;
+use inquisitor_report::reading_in_words;
+
+use super::STUCK_AFTER;
+
+/// The readings of a gauge's course.
+pub(super) const POINTS: usize = 60;
+
+/// One quantity at one instrument, or the combined value of several.
+#[derive(Debug, Clone)]
+pub struct Gauge {
+    /// The inquiry that measures it.
+    pub inquiry: Arc<Summary>,
+    /// The id of the instrument, `consensus`, or the name of a derived quantity.
+    pub subject: String,
+    /// The name of the quantity.
+    pub quantity: String,
+    /// Whether the subject tells it from others: it has a requirement of its own name, or the inquiry has other gauges of this quantity.
+    pub goes_by_subject: bool,
+    /// Whether its alarms are paused.
+    pub is_paused: bool,
+    /// `None` for a value that has no limits and is not missing.
+    pub state: Option<State>,
+    /// Whether the finding is too old to say anything about the present.
+    pub(super) is_outdated: bool,
+    /// What a reader must know to understand the state.
+    pub notes: Vec<String>,
+    /// The last value and its unit, as people write them.
+    pub value: Option<(String, String)>,
+    /// The time of the last value, in nanoseconds since the Unix epoch.
+    pub read: Option<i64>,
+    /// Such as `2 to 8 °C`.
+    pub limits: Option<String>,
+    /// The UCUM code of `min`, `max` and `course`.
+    unit: String,
+    /// The lower limit.
+    pub min: Option<f64>,
+    /// The upper limit.
+    pub max: Option<f64>,
+    /// The longest time between two readings that counts as seen, in nanoseconds.
+    pub max_gap: Option<u64>,
+    /// The latest values, oldest first.
+    pub course: Vec<Spot>,
+}
+
+/// A gauge for each subject of each requirement. Then a gauge for each other number that an instrument gives.
+pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64) -> Vec<Gauge> {
+    let mut gauges = Vec::new();
+    for asked in &finding.requirements {
+        let scale = Scale::of(asked);
+        for subject in &asked.subjects {
+            gauges.push(watched(inquiry, finding, asked, &scale, subject).unless_outdated(drawn, now));
+        }
+    }
+    let records = finding.requirements.iter().flat_map(|asked| &asked.records);
+    let watched: HashSet<(&String, &String)> =
+        records.map(|record| (&record.instrument, &record.quantity)).collect();
+    for instrument in &finding.instruments {
+        let is_silent = finding.silent.iter().any(|silence| silence.instrument == instrument.instrument);
+        let is_unwatched =
+            !finding.requirements.is_empty() && watched.iter().all(|(id, _)| **id != instrument.instrument);
+        let others = instrument
+            .latest
+            .iter()
+            .filter(|latest| !watched.contains(&(&instrument.instrument, &latest.quantity)));
+        gauges.extend(others.map(|latest| Gauge {
+            inquiry: inquiry.clone(),
+            subject: instrument.instrument.clone(),
+            quantity: latest.quantity.clone(),
+            state: is_silent.then_some(State::NoData),
+            notes: Vec::from_iter(is_unwatched.then(|| "No requirement covers it".to_owned())),
+            is_outdated: false,
+            goes_by_subject: false,
+            is_paused: false,
+            value: latest.usable.map(|spot| {
+                (reading_in_words(finding, &latest.quantity, spot.value), format::unit(&latest.unit))
+            }),
+            read: latest.usable.map(|spot| spot.time),
+            limits: None,
+            unit: latest.unit.clone(),
+            min: None,
+            max: None,
+            max_gap: None,
+            course: Vec::new(),
+        }));
+    }
+    let mut counts: HashMap<String, usize> = HashMap::new();
+    gauges.iter().for_each(|gauge| *counts.entry(gauge.quantity.clone()).or_default() += 1);
+    gauges.iter_mut().for_each(|gauge| gauge.goes_by_subject |= counts[&gauge.quantity] > 1);
+    gauges
+}
+
+fn watched(
+    inquiry: &Arc<Summary>,
+    finding: &Finding,
+    asked: &RequirementFinding,
+    scale: &Scale,
+    subject: &SubjectFinding,
+) -> Gauge {
+    let own = asked.records.iter().position(|record| record.instrument == subject.subject);
+    let records = own.map_or(&asked.records[..], |at| &asked.records[at..=at]);
+    let read = records.iter().filter_map(|record| {
+        let instrument = finding.instruments.iter().find(|one| one.instrument == record.instrument)?;
+        Some(instrument.latest.iter().find(|latest| latest.quantity == record.quantity)?.usable?.time)
+    });
+    let estimate =
+        finding.estimates.iter().find(|one| one.quantity == asked.quantity && subject.subject == "consensus");
+    let is_paused = subject.paused.iter().any(|paused| asked.until < paused.until);
+    let own = finding
+        .instruments
+        .iter()
+        .filter(|one| records.iter().any(|record| record.instrument == one.instrument));
+    let ahead = own.filter_map(|one| one.clock_ahead).max();
+    let combined = estimate.map(|estimate| {
+        let moments = estimate.course.iter().map(|moment| Spot { time: moment.time, value: moment.value });
+        last_in(&asked.unit, &estimate.unit, moments)
+    });
+    Gauge {
+        inquiry: inquiry.clone(),
+        subject: subject.subject.clone(),
+        quantity: asked.quantity.clone(),
+        state: subject.present.map(|present| present.state),
+        notes: is_paused
+            .then(|| "Alarms are paused".to_owned())
+            .into_iter()
+            .chain(ahead.map(|ahead| format!("Clock is {} ahead", format::elapsed(ahead))))
+            .collect(),
+        is_outdated: false,
+        goes_by_subject: asked.id == subject.subject,
+        is_paused,
+        value: subject.latest.map(|value| (scale.number(value), format::unit(scale.unit()))),
+        read: subject.latest_time.or(read.max()),
+        limits: Some(answer::limits(asked)),
+        unit: asked.unit.clone(),
+        min: asked.min,
+        max: asked.max,
+        max_gap: records.iter().filter_map(|record| record.max_gap).max(),
+        course: combined.unwrap_or_else(|| last_in(&asked.unit, &asked.unit, subject.course.iter().copied())),
+    }
+}
+
+impl Gauge {
+    /// A finding that the host no longer updates must not show that all is well.
+    fn unless_outdated(mut self, drawn: i64, now: i64) -> Self {
+        self.is_outdated =
+            self.max_gap.is_some_and(|max_gap| now - STUCK_AFTER > drawn.saturating_add_unsigned(max_gap));
+        self.state = self.state.max(self.is_outdated.then_some(State::NoData));
+        self
+    }
+
+    /// The latest readings of the gauge's instrument that no axiom excluded.
+    pub(super) fn course_in(&self, numbers: &Numbers<'_>) -> Vec<Spot> {
+        let Some((_, unit)) = numbers.quantities().find(|(quantity, _)| *quantity == self.quantity) else {
+            return Vec::new();
+        };
+        let own = numbers
+            .of(&self.quantity)
+            .filter(|number| number.instrument == self.subject && !number.is_excluded);
+        last_in(&self.unit, unit, own.map(|number| Spot { time: number.time, value: number.value }))
+    }
+}
+
+/// The last [`POINTS`] values, converted to `unit`.
+fn last_in(unit: &str, from: &str, spots: impl Iterator<Item = Spot>) -> Vec<Spot> {
+    let Ok(converter) = Converter::between(from, unit) else { return Vec::new() };
+    let mut spots: Vec<Spot> = spots.collect();
+    spots.sort_by_key(|spot| spot.time);
+    // A file gives the same rows in each round.
+    spots.dedup();
+    let last = spots[spots.len().saturating_sub(POINTS)..].iter();
+    last.map(|spot| Spot { value: converter.value(spot.value), ..*spot })
+        .filter(|spot| spot.value.is_finite())
+        .collect()
+}

@@ -1,0 +1,155 @@
+//! Everything that runs, at a glance: a gauge for each watched value, and what needs somebody.
+
+mod gauges;
+mod waiting;
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use inquisitor_conductor::Summary;
+use inquisitor_findings::finding::{Finding, Silence, State};
+
+use super::inquiries;
+use super::recent::{self, Depth};
+use crate::clock::now;
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::state::{App, off_thread};
+
+pub use self::gauges::Gauge;
+pub(crate) use self::waiting::Waiting;
+
+/// The gauges on one page.
+pub const GAUGES_ON_A_PAGE: usize = 48;
+/// How long an inquiry may make no progress before it counts as stuck, in nanoseconds.
+pub const STUCK_AFTER: i64 = 60_000_000_000;
+/// A board is reused for this many times as long as it took to read, so it takes at most a hundredth of a processor.
+const FRESH_SHARE: u32 = 100;
+/// The most inquiries without a gauge that are listed, and whose steps are looked at.
+const MAX_OTHERS: usize = 64;
+
+/// The running inquiries that a principal sees.
+#[derive(Default)]
+pub struct Board {
+    /// One page of gauges, the worst states first.
+    pub gauges: Vec<Gauge>,
+    /// The number of gauges in each state, on all pages. A value without limits has no state.
+    pub states: BTreeMap<Option<State>, usize>,
+    /// The instruments that have been silent for longer than their requirements tolerate.
+    pub silent: Vec<(Arc<Summary>, Silence)>,
+    /// The inquiries that make no progress.
+    pub waiting: Vec<Waiting>,
+    /// The inquiries that have begun and have no gauge, because they run once or have measured no number yet.
+    pub others: Vec<Arc<Summary>>,
+    /// The number of running inquiries that were looked at.
+    pub running: usize,
+    /// Whether more inquiries run than were looked at.
+    pub is_cut: bool,
+}
+
+/// The board with this page of gauges, from 0. All pages of a tenant share it for a second or more.
+pub async fn board(app: &App, principal: &Principal, page: u16) -> Result<Arc<Board>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let key = format!("{page} {}", principal.sees().unwrap_or_default());
+    app.caches.recent.get_or_make(&key, FRESH_SHARE, read(app, principal, page.into())).await
+}
+
+async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
+    let (running, is_cut) = inquiries::running_of(app, principal.sees()).await?;
+    let mut board = Board { running: running.len(), is_cut, ..Board::default() };
+    let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
+    for inquiry in begun.into_iter().rev().map(Arc::new) {
+        let Some((gauges, silent, drawn)) = present(app, inquiry.clone()).await? else {
+            board.others.push(inquiry);
+            continue;
+        };
+        board.silent.extend(silent.into_iter().map(|silence| (inquiry.clone(), silence)));
+        if gauges.iter().any(|gauge| gauge.is_outdated) {
+            board.waiting.push(Waiting::for_update(inquiry.clone(), drawn));
+        }
+        board.others.extend(gauges.is_empty().then_some(inquiry));
+        board.gauges.extend(gauges);
+    }
+    board.others.truncate(MAX_OTHERS);
+    for inquiry in &board.others {
+        board.waiting.extend(Waiting::of_steps(app, inquiry).await?);
+    }
+    board.waiting.extend(Waiting::of_queue(app, &queued).await?);
+
+    board.gauges.iter().for_each(|gauge| *board.states.entry(gauge.state).or_default() += 1);
+    board.gauges.sort_by_cached_key(|gauge| (Reverse(gauge.state), natural_order(&gauge.inquiry.name)));
+    board.gauges = board.gauges.into_iter().skip(page * GAUGES_ON_A_PAGE).take(GAUGES_ON_A_PAGE).collect();
+    add_courses(app, principal, &mut board.gauges).await;
+    Ok(board)
+}
+
+/// The gauges and the silent instruments in an inquiry's latest finding, and the time of that finding.
+pub async fn present(app: &App, inquiry: Arc<Summary>) -> Result<Option<(Vec<Gauge>, Vec<Silence>, i64)>> {
+    let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else { return Ok(None) };
+    let read = off_thread(move || {
+        let mut finding: Finding = serde_json::from_slice(&stored.json)?;
+        finding.silent = overdue(&finding, inquiry.submitted, now());
+        Ok(Some((gauges::of(&inquiry, &finding, stored.at, now()), finding.silent, stored.at)))
+    });
+    read.await?.map_err(|error: serde_json::Error| AppError::internal(&error))
+}
+
+/// The instruments whose silence is longer than their requirements tolerate. A logger may push less often than it is observed.
+pub fn overdue(finding: &Finding, submitted: i64, now: i64) -> Vec<Silence> {
+    let is_overdue = |silence: &&Silence| {
+        let records = finding.requirements.iter().flat_map(|asked| &asked.records);
+        let own = records.filter(|record| record.instrument == silence.instrument);
+        let tolerated = own.filter_map(|record| record.max_gap).min().unwrap_or(0);
+        now.abs_diff(silence.since.unwrap_or(submitted)) > tolerated
+    };
+    finding.silent.iter().filter(is_overdue).cloned().collect()
+}
+
+/// A key that sorts `fridge 2` before `Fridge 10`.
+pub fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
+    let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
+    parts
+        .map(|part| {
+            (if part[0].is_ascii_digit() { part.len() } else { usize::MAX }, part.to_ascii_lowercase())
+        })
+        .collect()
+}
+
+/// Reads the latest readings for the gauges of instruments. The finding has only the courses of combined values.
+async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
+    let mut of_inquiries: BTreeMap<u64, Vec<&mut Gauge>> = BTreeMap::new();
+    for gauge in gauges.iter_mut().filter(|gauge| gauge.course.is_empty()) {
+        of_inquiries.entry(gauge.inquiry.sequence).or_default().push(gauge);
+    }
+    for own in of_inquiries.into_values() {
+        let copies: Vec<Gauge> = own.iter().map(|gauge| (*gauge).clone()).collect();
+        let instruments: BTreeSet<String> = copies.iter().map(|gauge| gauge.subject.clone()).collect();
+        let points = gauges::POINTS * instruments.len();
+        let (id, depth) = (copies[0].inquiry.id.clone(), Depth { rounds: points, readings: 20 * points });
+        let courses = recent::latest(
+            app,
+            principal,
+            &id,
+            |name| instruments.contains(name),
+            depth,
+            move |numbers| copies.iter().map(|gauge| gauge.course_in(numbers)).collect::<Vec<_>>(),
+        );
+        // Readings that cannot be read cost one inquiry its lines, and not the whole board.
+        own.into_iter()
+            .zip(courses.await.unwrap_or_default())
+            .for_each(|(gauge, course)| gauge.course = course);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_in_names_are_sorted_by_their_value() {
+        let mut names = ["Ward 10", "ward 2 b", "Ward 2", "Attic", "4th floor"];
+        names.sort_by_key(|name| natural_order(name));
+        assert_eq!(names, ["4th floor", "Attic", "Ward 2", "ward 2 b", "Ward 10"]);
+    }
+}

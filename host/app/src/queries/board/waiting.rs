@@ -1,0 +1,56 @@
+//! The running inquiries that wait, and why.
+
+use std::sync::Arc;
+
+use inquisitor_api_types::inquiries::InquiryDetails;
+use inquisitor_conductor::Summary;
+
+use crate::error::Result;
+use crate::queries::inquiries;
+use crate::state::App;
+
+/// An inquiry that does not go on.
+pub struct Waiting {
+    /// The inquiry.
+    pub inquiry: Arc<Summary>,
+    /// In nanoseconds since the Unix epoch.
+    pub since: i64,
+    /// What it waits for, in a sentence.
+    pub why: String,
+}
+
+impl Waiting {
+    pub(super) fn for_update(inquiry: Arc<Summary>, since: i64) -> Self {
+        Self { inquiry, since, why: "its finding is no longer updated".to_owned() }
+    }
+
+    /// What holds up the steps of an inquiry that has begun, if anything does.
+    pub(super) async fn of_steps(app: &App, inquiry: &Arc<Summary>) -> Result<Option<Self>> {
+        let why = |details: &InquiryDetails| {
+            let unfinished = details
+                .step_details
+                .iter()
+                .filter(|step| matches!(step.outcome.as_str(), "running" | "waiting"));
+            let mut failing = unfinished
+                .filter_map(|step| Some(format!("step {}: {}", step.step.name, step.message.as_ref()?)));
+            details.message.clone().or_else(|| failing.next())
+        };
+        let why = inquiries::details(app, Summary::clone(inquiry), None, why).await?;
+        Ok(why.map(|why| Self { inquiry: inquiry.clone(), since: inquiry.submitted, why }))
+    }
+
+    /// The oldest of the inquiries that wait for their turn, which stands for all of them. `queued` is sorted newest first.
+    pub(super) async fn of_queue(app: &App, queued: &[Summary]) -> Result<Option<Self>> {
+        let Some((oldest, others)) = queued.split_last() else { return Ok(None) };
+        let Some(mut waiting) = Self::of_steps(app, &Arc::new(oldest.clone())).await? else {
+            return Ok(None);
+        };
+        if !others.is_empty() {
+            waiting.why += &format!("; {} more in the queue", others.len());
+        }
+        if app.conductor.leads_in().is_none() {
+            waiting.why += "; only the leader knows whether any host takes steps";
+        }
+        Ok(Some(waiting))
+    }
+}

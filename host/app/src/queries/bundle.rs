@@ -1,0 +1,90 @@
+//! Writes the bundle of an inquiry or a period into a temporary file. So an error is known before the answer begins.
+
+use std::fs::File;
+use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
+
+use inquisitor_net::Guarded;
+use inquisitor_policy::Bounds;
+use inquisitor_proof::timestamp::Authority;
+use inquisitor_proof::{ArchiveError, ExportError, Wanted};
+
+use super::{inquiries, periods};
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::state::App;
+
+/// MiB that an export reserves. It holds one member at a time.
+const MEMORY: usize = 64;
+/// Bytes that are written between two looks at the free space.
+const BUFFER: usize = 1 << 20;
+
+/// The file, from its beginning.
+pub async fn export(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    period: Option<&str>,
+    as_pdf: bool,
+) -> Result<File> {
+    inquiries::readable(app, principal, id).await?;
+    let period = match period {
+        None => None,
+        Some(name) => {
+            Some(periods::closed(app, id, name).await?.ok_or_else(|| periods::not_closed(id, name))?)
+        }
+    };
+    let _memory = app.budgets.reading.wait(principal.sees(), MEMORY).await;
+    let failed = |error| export_error(ArchiveError::Io(error).into());
+    let mut file = tempfile::tempfile().map_err(failed)?;
+    let output = BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?));
+    let transport = &Guarded(&app.execution.executor.host().egress, &Bounds::of_host());
+    let authority = app.config.timestamp_url.clone().map(|url| Authority { url, transport });
+    let wanted = Wanted {
+        id,
+        period: period.as_ref(),
+        as_pdf,
+        // Such a key could read all of the file through an inquiry of its own.
+        with_host_files: principal.may(Action::InquirySubmit),
+        authority: authority.as_ref(),
+    };
+    inquisitor_proof::export(&app.conductor, wanted, Box::new(output)).await.map_err(export_error)?;
+    file.rewind().map_err(failed)?;
+    Ok(file)
+}
+
+fn export_error(error: ExportError) -> AppError {
+    match error {
+        ExportError::NoFinding
+        | ExportError::NoPdf
+        | ExportError::NoStamp(_)
+        | ExportError::Archive(ArchiveError::TooLarge(_)) => AppError::conflict(error.to_string()),
+        ExportError::Removed => AppError::not_found(error.to_string()),
+        ExportError::Archive(ArchiveError::Io(error)) if error.kind() == ErrorKind::StorageFull => {
+            AppError::Unavailable {
+                detail: "the disk of this member is almost full; ask another member, or enlarge it"
+                    .to_owned(),
+                retry_after_seconds: None,
+            }
+        }
+        ExportError::Journal(error) => error.into(),
+        ExportError::Conductor(error) => error.into(),
+        ExportError::Archive(_) | ExportError::Damaged(_) => AppError::internal(&error),
+    }
+}
+
+/// A file that leaves the last part of its disk to the log and the state.
+struct LeavingRoom(File);
+
+impl Write for LeavingRoom {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match inquisitor_folder::has_room_for_large_data(&self.0) {
+            Ok(false) => Err(ErrorKind::StorageFull.into()),
+            // Not every system tells.
+            _ => self.0.write(&bytes[..bytes.len().min(BUFFER)]),
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}

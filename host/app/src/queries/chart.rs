@@ -1,0 +1,36 @@
+//! The readings and the finding that the chart of an inquiry or of one of its periods is drawn from.
+
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::numbers::Numbers;
+
+use super::recent::{self, Depth};
+use super::{inquiries, periods};
+use crate::error::{AppError, Result};
+use crate::gate::Principal;
+use crate::state::{App, off_thread};
+
+/// About as much as the engine keeps for a finding.
+const DEPTH: Depth = Depth { rounds: 100_000, readings: 1_000_000 };
+
+/// Calls `draw` with the finding and the numbers, on a thread that may block.
+pub async fn draw<T: Send + 'static>(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    period: Option<&str>,
+    draw: impl FnOnce(&Finding, &Numbers<'_>) -> T + Send + 'static,
+) -> Result<T> {
+    let Some(name) = period else {
+        inquiries::check_has_readings(app, principal, id).await?;
+        let stored = inquiries::latest_finding(app, id).await?;
+        let stored =
+            stored.ok_or_else(|| AppError::not_found("the inquiry has no finding, so it has no chart"))?;
+        let finding = off_thread(move || serde_json::from_slice(&stored.json)).await?;
+        let finding: Finding = finding.map_err(|error| AppError::internal(&error))?;
+        return recent::latest(app, principal, id, |_| true, DEPTH, move |numbers| draw(&finding, numbers))
+            .await;
+    };
+    let (finding, plan, observed) = periods::charted(app, principal, id, name).await?;
+    let room = recent::room(app, principal, observed.iter().map(|one| one.observation.len()).sum()).await;
+    recent::judged(app, principal, plan, observed, room, move |numbers| draw(&finding, numbers)).await
+}

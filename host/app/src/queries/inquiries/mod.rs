@@ -1,0 +1,304 @@
+//! Finds and lists inquiries, and reads their details, findings, logs and reports.
+
+mod named;
+mod state;
+mod view;
+
+use inquisitor_api_types::inquiries::{Artifact, Artifacts, AttemptLogs, InquiryDetails, InquiryStatus, InquirySummary, LedgerCheckpoint, ListQuery, Provenance, StepLogs, StoredFindingDocument};
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_conductor::{Attempted, InquiryFilter, InquiryState, Removed, StoredFinding, Summary, SummaryStage};
+use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _, LogLine};
+use inquisitor_ledger::Hash;
+use inquisitor_report::media_type;
+
+use crate::error::{AppError, Result, shortened};
+use crate::gate::{Action, Permit, Principal};
+use crate::state::App;
+use super::page;
+use super::entry::{CONCLUDED, Entry, UPDATED};
+use super::plan::{from_plan, room_for_plan};
+
+pub use named::resolve;
+pub use view::summary;
+pub(crate) use view::{new_inquiry, outcome, plan_summary};
+
+/// Longest id that is looked up. Ids are UUIDs, which are shorter.
+const MAX_ID: usize = 64;
+/// This many steps take up to a MiB while their details are written, because messages of failures are long.
+const STEPS_IN_A_MIB: usize = 32;
+/// Ledger entries that [`last_entry`] reads at once.
+const LOOK_BACK: usize = 32;
+/// Members' clocks differ by less than this, in nanoseconds.
+const CLOCKS_DIFFER: i64 = 60_000_000_000;
+/// The most running inquiries that a page looks at.
+const MAX_RUNNING: usize = 5000;
+/// An answer has the logs of at most this many attempts.
+const MAX_LOGGED_ATTEMPTS: usize = 20;
+
+/// The error for an inquiry that is missing, or that the principal does not see.
+pub fn missing(id: &str) -> AppError {
+    AppError::not_found(format!("there is no inquiry {}", shortened(id)))
+}
+
+fn gone(id: &str, removed: &Removed) -> AppError {
+    let Removed { rule, at, .. } = removed;
+    let at = Rfc3339::from_nanos(*at);
+    AppError::not_found(format!(
+        "the inquiry {id} was removed at {at} ({rule}); the ledger keeps its entries"
+    ))
+}
+
+/// Check that the principal may read the inquiry, and that the inquiry still has its readings and logs.
+pub(super) async fn check_has_readings(app: &App, principal: &Principal, id: &str) -> Result<()> {
+    readable(app, principal, id).await?;
+    match app.conductor.removed_readings(id).await? {
+        None => Ok(()),
+        Some(removed) => Err(AppError::not_found(format!("inquiry {id}: {}", view::no_readings(&removed)))),
+    }
+}
+
+/// Find an inquiry that the principal sees, and check that it may do `action` to it.
+pub async fn look_up(
+    app: &App,
+    principal: &Principal,
+    action: Action,
+    id: &str,
+) -> Result<(Summary, Permit)> {
+    if id.len() > MAX_ID {
+        return Err(missing(id));
+    }
+    let summary = app.conductor.summary(id).await?;
+    let Some(summary) = summary.filter(|found| principal.sees_manifest(&found.tenant, &found.manifest_id))
+    else {
+        // The manifest of a removed inquiry is not known, so a key that is limited to a manifest does not see it.
+        let removed = app.conductor.removed(id).await?.filter(|_| principal.push_to.is_none());
+        let removed = removed.filter(|removed| principal.sees_tenant(&removed.tenant));
+        return Err(removed.map_or_else(|| missing(id), |removed| gone(id, &removed)));
+    };
+    let permit = app.gate.permit(principal, action, id, Some(&summary.tenant)).await?;
+    Ok((summary, permit))
+}
+
+/// Find an inquiry that the principal may read.
+pub async fn readable(app: &App, principal: &Principal, id: &str) -> Result<Summary> {
+    Ok(look_up(app, principal, Action::InquiryRead, id).await?.0)
+}
+
+/// A page of inquiries, newest first.
+pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<Page<InquirySummary>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let limit = page::limit(query.limit)?;
+    let before = query
+        .cursor
+        .as_deref()
+        .map(|text| text.parse::<u64>().map_err(|_| page::bad_cursor()))
+        .transpose()?;
+    let tenant = match (principal.sees(), query.tenant) {
+        (None, asked) => asked,
+        // Another tenant looks like one that does not exist: the list is empty.
+        (Some(own), Some(asked)) if own != asked => return Ok(Page { items: Vec::new(), next: None }),
+        (Some(own), _) => Some(own.to_owned()),
+    };
+    let filter = InquiryFilter {
+        tenant,
+        state: query.state.map(|status| match status {
+            InquiryStatus::Running => InquiryState::Running,
+            InquiryStatus::Concluded => InquiryState::Concluded,
+            InquiryStatus::Aborted => InquiryState::Aborted,
+        }),
+        tag: query.tag,
+        manifest: query.manifest,
+        kind: query.kind,
+        verdict: query.verdict,
+    };
+    let page = app.conductor.inquiries(&filter, before, limit).await?;
+    let mut items: Vec<InquirySummary> = page.items.into_iter().map(view::summary).collect();
+    for item in items.iter_mut().filter(|item| item.continuous && item.status == InquiryStatus::Running) {
+        item.state = state::worst(app, &item.id).await?;
+    }
+    Ok(Page { items, next: page.next.map(|sequence| sequence.to_string()) })
+}
+
+/// The running inquiries of one tenant or of all, newest first, and whether there are more than these.
+pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<Summary>, bool)> {
+    let filter = InquiryFilter {
+        tenant: tenant.map(str::to_owned),
+        state: Some(InquiryState::Running),
+        ..Default::default()
+    };
+    let (mut all, mut before) = (Vec::new(), None);
+    loop {
+        let page = app.conductor.inquiries(&filter, before, usize::MAX).await?;
+        all.extend(page.items);
+        before = page.next;
+        if before.is_none() || all.len() >= MAX_RUNNING {
+            return Ok((all, before.is_some()));
+        }
+    }
+}
+
+/// Render the details of an inquiry that [`readable`] returned. `removed` says why its readings are no longer kept.
+///
+/// The details of thousands of steps take much memory, which stays reserved until `render` returns.
+pub async fn details<T: Send + 'static>(
+    app: &App,
+    summary: Summary,
+    removed: Option<Removed>,
+    render: impl FnOnce(&InquiryDetails) -> T + Send + 'static,
+) -> Result<T> {
+    let queued_before = match summary.queued {
+        true => Some(app.conductor.queued_before(&summary).await?),
+        false => None,
+    };
+    let (id, engine) = (summary.id.clone(), app.execution.engine.clone());
+    let present = if summary.continuous && summary.stage == SummaryStage::Running {
+        latest_finding(app, &id).await?
+    } else {
+        None
+    };
+    let room = room_for_plan(app, &id, summary.steps as usize / STEPS_IN_A_MIB).await?;
+    let leads = app.conductor.leads_in().is_some();
+    let (link, _) = app.conductor.lineage(&id).await?;
+    let show = move |mut inquiry: inquisitor_journal::Inquiry| {
+        if let Some((interim, present)) =
+            inquiry.interim.as_mut().zip(present).filter(|(interim, present)| interim.at < present.at)
+            && let Ok(finding) = serde_json::from_slice(&present.json)
+        {
+            (interim.finding, interim.at) = (finding, present.at);
+        }
+        let _held = room;
+        let details =
+            view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queued_before, leads);
+        render(&InquiryDetails {
+            predecessor: link.takeover.map(Into::into),
+            successor: link.successor,
+            ..details
+        })
+    };
+    app.conductor.inquiry_into(&id, show).await?.ok_or_else(|| missing(&id))
+}
+
+/// The final finding of an inquiry, or the present one while it runs.
+pub(crate) async fn latest_finding(app: &App, id: &str) -> Result<Option<StoredFinding>> {
+    let stored = app.conductor.finding(id).await?;
+    let Some(StoredFinding { interim: true, at, .. }) = stored else { return Ok(stored) };
+    let present = app.execution.engine.present(id, at).await?;
+    Ok(present.map(|present| StoredFinding { json: present.json, interim: true, at: present.at }).or(stored))
+}
+
+/// The latest finding of an inquiry, and its place in the ledger.
+pub async fn finding(app: &App, principal: &Principal, id: String) -> Result<StoredFindingDocument> {
+    let summary = readable(app, principal, &id).await?;
+    let Some(stored) = latest_finding(app, &id).await? else {
+        return Err(AppError::not_found(match summary.stage {
+            SummaryStage::Aborted { .. } => format!("the inquiry {id} was aborted and has no finding"),
+            _ => format!("the inquiry {id} is running and has no finding yet"),
+        }));
+    };
+    let kind = if stored.interim { UPDATED } else { CONCLUDED };
+    let finding_digest = Hash::digest(&stored.json).to_string();
+    // An interim finding that equals the one before has no entry of its own.
+    let entry = last_entry(app, &id, kind, stored.at).await?;
+    let entry = entry.filter(|entry| entry.body.finding.as_ref() == Some(&finding_digest));
+    let checkpoint = app.conductor.ledger_checkpoint()?;
+    let finding = serde_json::from_slice(&stored.json).map_err(|error| AppError::internal(&error))?;
+    Ok(StoredFindingDocument {
+        inquiry: id,
+        interim: stored.interim,
+        at: Rfc3339::from_nanos(stored.at),
+        finding,
+        provenance: Provenance {
+            index: entry.map(|entry| entry.index),
+            finding_digest: Some(finding_digest),
+            manifest_digest: summary.manifest_digest,
+            checkpoint: LedgerCheckpoint { size: checkpoint.size, root: checkpoint.root.to_string() },
+        },
+    })
+}
+
+/// The inquiry's last ledger entry of this kind, which was made at `at`. Searches backwards, because few entries follow a finding.
+/// An interim finding that equals the one before has no entry, so the search ends at entries that are older.
+async fn last_entry(app: &App, id: &str, kind: &str, at: i64) -> Result<Option<Entry>> {
+    // Times in the ledger have a fixed width, so they sort as text.
+    let earliest = inquisitor_ledger::rfc3339(at.saturating_sub(CLOCKS_DIFFER));
+    let mut before = u64::MAX;
+    let mut wanted = 1;
+    loop {
+        let entries = app.conductor.last_entries(id, before, wanted).await?;
+        let is_whole = entries.len() < wanted;
+        for (index, bytes) in entries {
+            before = index;
+            let entry: Entry = serde_json::from_slice(&bytes).map_err(|error| AppError::internal(&error))?;
+            if entry.kind == kind {
+                return Ok(Some(entry));
+            }
+            if entry.time < earliest {
+                return Ok(None);
+            }
+        }
+        if is_whole {
+            return Ok(None);
+        }
+        wanted = LOOK_BACK;
+        tokio::task::yield_now().await;
+    }
+}
+
+/// The manifest of an inquiry, as it was submitted.
+pub async fn manifest(app: &App, principal: &Principal, id: &str) -> Result<Vec<u8>> {
+    let summary = readable(app, principal, id).await?;
+    Ok(app.conductor.blob(&summary.manifest).await?)
+}
+
+/// The log lines of the last attempts at a step, of one round or of all.
+pub async fn logs(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    position: usize,
+    round: Option<u32>,
+) -> Result<StepLogs> {
+    check_has_readings(app, principal, id).await?;
+    let step = from_plan(app, id, move |plan| plan.steps.get(position).map(|step| step.name.clone()));
+    let step = step.await?.ok_or_else(|| missing(id))?;
+    let step = step.ok_or_else(|| AppError::not_found(format!("the inquiry has no step {position}")))?;
+    let rounds = round.map_or(0..=u32::MAX, |round| round..=round);
+    let last = app.conductor.attempts(id, position, rounds, MAX_LOGGED_ATTEMPTS, true).await?;
+    let large = last.iter().filter(|one| matches!(one.record.logs, Some(Attached::Blob(_)))).count();
+    // A log takes several times its size while it is parsed and written.
+    let _memory = match large {
+        0 => None,
+        large => Some(app.budgets.reading.wait(principal.sees(), 2 * large).await),
+    };
+    let mut attempts = Vec::with_capacity(last.len());
+    for Attempted { round, record, .. } in last.into_iter().rev() {
+        let lines: Vec<LogLine> = match &record.logs {
+            None => Vec::new(),
+            Some(Attached::Inline(lines)) => lines.clone(),
+            Some(Attached::Blob(digest)) => {
+                let bytes = app.conductor.blob(digest).await?;
+                serde_json::from_slice(&bytes).map_err(|error| AppError::internal(&error))?
+            }
+        };
+        attempts.push(AttemptLogs {
+            round,
+            started: Rfc3339::from_nanos(record.started),
+            outcome: view::outcome(&record).to_owned(),
+            message: view::failure(&record),
+            lines,
+        });
+    }
+    Ok(StepLogs { position, step, attempts })
+}
+
+/// The reports of an inquiry.
+pub async fn artifacts(app: &App, principal: &Principal, id: &str) -> Result<Artifacts> {
+    readable(app, principal, id).await?;
+    let artifacts = app.conductor.artifacts(id).await?;
+    let items = artifacts
+        .into_iter()
+        .map(|(name, digest)| Artifact { media_type: media_type(&name).to_owned(), name, digest })
+        .collect();
+    Ok(Artifacts { items })
+}

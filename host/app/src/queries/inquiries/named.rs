@@ -1,0 +1,50 @@
+//! Finds the inquiry that the id of a manifest stands for.
+
+use inquisitor_conductor::InquiryFilter;
+use inquisitor_journal::LineageStore as _;
+
+use crate::error::{AppError, Result, shortened};
+use crate::gate::Principal;
+use crate::state::App;
+
+/// The most inquiries that a question lists.
+const MAX_LISTED: usize = 10;
+
+/// The inquiry that runs under this manifest id, or else the latest one. Any other name is returned as it is.
+pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<String> {
+    if name.contains(char::is_control) || (name.contains('-') && uuid::Uuid::try_parse(&name).is_ok()) {
+        return Ok(name);
+    }
+    let (registry, mut running) = (app.conductor.registry(), Vec::new());
+    let tenants = Vec::from_iter(
+        registry.tenants().map(|one| &one.name).filter(|tenant| principal.sees_manifest(tenant, &name)),
+    );
+    for tenant in &tenants {
+        for id in app.conductor.all_running_of(tenant, &name, MAX_LISTED)? {
+            // A predecessor runs for a moment beside its successor.
+            running.extend(app.conductor.lineage(&id).await?.0.successor.is_none().then_some((id, *tenant)));
+        }
+    }
+    if running.is_empty() && !tenants.is_empty() {
+        let filter = InquiryFilter {
+            tenant: principal.tenant.clone(),
+            manifest: Some(name.clone()),
+            ..Default::default()
+        };
+        let ended = app.conductor.inquiries(&filter, None, usize::MAX).await?.items;
+        running.extend(tenants.iter().filter_map(|tenant| {
+            Some((ended.iter().find(|one| one.tenant == **tenant)?.id.clone(), *tenant))
+        }));
+    }
+    if running.len() > 1 {
+        let listed = Vec::from_iter(
+            running.iter().take(MAX_LISTED).map(|(id, tenant)| format!("{id} (tenant {tenant})")),
+        );
+        return Err(AppError::conflict(format!(
+            "several inquiries have the manifest id `{}`; name one of them: {}",
+            shortened(&name),
+            listed.join(", ")
+        )));
+    }
+    Ok(running.pop().map_or(name, |(id, _)| id))
+}

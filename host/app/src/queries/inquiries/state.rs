@@ -1,0 +1,33 @@
+//! The present state of a continuous inquiry, as clients see it.
+
+use inquisitor_findings::finding::{Present, State};
+use serde::Deserialize;
+
+use crate::error::{AppError, Result};
+use crate::state::{App, off_thread};
+
+/// The part of a finding that has the states. The rest may be large, and is skipped.
+#[derive(Deserialize)]
+struct Finding {
+    #[serde(default)]
+    requirements: Vec<Requirement>,
+}
+
+#[derive(Deserialize)]
+struct Requirement {
+    subjects: Vec<Subject>,
+}
+
+#[derive(Deserialize)]
+struct Subject {
+    present: Option<Present>,
+}
+
+/// The worst present state in an inquiry's latest finding.
+pub(super) async fn worst(app: &App, id: &str) -> Result<Option<State>> {
+    let Some(stored) = app.conductor.finding(id).await? else { return Ok(None) };
+    let finding = off_thread(move || serde_json::from_slice::<Finding>(&stored.json)).await?;
+    let requirements = finding.map_err(|error| AppError::internal(&error))?.requirements;
+    let subjects = requirements.into_iter().flat_map(|requirement| requirement.subjects);
+    Ok(subjects.filter_map(|subject| Some(subject.present?.state)).max())
+}

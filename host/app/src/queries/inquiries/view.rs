@@ -1,0 +1,308 @@
+//! Converts the conductor's records of an inquiry to the types that clients see.
+
+use std::collections::BTreeMap;
+
+use inquisitor_api_types::inquiries::{
+    InquiryDetails, InquiryInstrument, InquiryOrigin, InquiryStatus, InquirySummary, InterimFinding,
+    PlanStep, PlanSummary, RequirementState, StepDetails, StepUsage,
+};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_conductor::{Removed, Summary, SummaryStage};
+use inquisitor_engine::{Engine, next_attempt, outcomes};
+use inquisitor_executor::catalogue::View;
+use inquisitor_journal::{Attached, Inquiry, Status, StepRecord, StepResult, StepState};
+use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_manifest::spec::Calendar;
+use semver::Version;
+
+use crate::clock::now;
+use crate::state::NO_SLOTS;
+
+/// An inquiry as a list shows it, without its present state.
+pub fn summary(summary: Summary) -> InquirySummary {
+    let (status, verdict, reason, ended) = match summary.stage {
+        SummaryStage::Running => (InquiryStatus::Running, None, None, None),
+        SummaryStage::Concluded { verdict, at } => (InquiryStatus::Concluded, Some(verdict), None, Some(at)),
+        SummaryStage::Aborted { reason, at } => (InquiryStatus::Aborted, None, Some(reason), Some(at)),
+    };
+    InquirySummary {
+        id: summary.id,
+        manifest_id: summary.manifest_id,
+        name: summary.name,
+        manifest_digest: summary.manifest_digest,
+        tenant: summary.tenant,
+        kind: summary.kind,
+        tags: summary.tags,
+        origin: summary.origin,
+        submitted: Rfc3339::from_nanos(summary.submitted),
+        status,
+        verdict,
+        state: None,
+        reason,
+        ended: ended.map(Rfc3339::from_nanos),
+        steps: summary.steps,
+        recorded: summary.recorded,
+        continuous: summary.continuous,
+        cancel_requested: summary.cancel_requested.is_some(),
+        missed: summary.missed,
+        queued: summary.queued,
+    }
+}
+
+/// The summary of an inquiry that is being submitted. The caller fills in its id and time.
+pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> InquirySummary {
+    InquirySummary {
+        id: String::new(),
+        manifest_id: plan.manifest_id.clone(),
+        name: plan.name.clone(),
+        manifest_digest: plan.manifest_digest.clone(),
+        tenant: tenant.to_owned(),
+        kind: plan.kind.clone(),
+        tags: plan.tags.clone(),
+        origin,
+        submitted: Rfc3339::from_nanos(now()),
+        status: InquiryStatus::Running,
+        verdict: None,
+        state: None,
+        reason: None,
+        ended: None,
+        steps: u32::try_from(plan.steps.len()).unwrap_or(u32::MAX),
+        recorded: 0,
+        continuous: plan.is_continuous(),
+        cancel_requested: false,
+        missed: 0,
+        queued: true,
+    }
+}
+
+/// An inquiry with its steps and finding, and what `engine` says of those that wait. `inquiry` was read after `summary`, so it may have ended in between.
+/// `removed` says why its readings are no longer kept, `queued_before` how many inquiries are ahead of it.
+pub(super) fn details(
+    engine: &Engine,
+    mut summary: InquirySummary,
+    inquiry: Inquiry,
+    removed: Option<&Removed>,
+    queued_before: Option<usize>,
+    leads: bool,
+) -> InquiryDetails {
+    let obstacle = obstacle(engine, leads).filter(|_| inquiry.status == Status::Running);
+    let step_details = steps(engine, &inquiry, obstacle, now());
+    let mut instruments = instruments(&inquiry.plan);
+    if inquiry.status == Status::Running {
+        let installed = engine.executor().catalogue().visible_to(&inquiry.bounds.tenant);
+        instruments.values_mut().for_each(|one| one.newer_version = newer_version(&installed, one));
+    }
+    let states = inquiry.interim.iter().flat_map(|interim| interim.finding.states());
+    let states: Vec<RequirementState> = states.map(Into::into).collect();
+    summary.state = states.iter().map(|one| one.state).max();
+    let interim = inquiry
+        .interim
+        .map(|interim| InterimFinding { finding: interim.finding, at: Rfc3339::from_nanos(interim.at) });
+    let mut details = InquiryDetails {
+        inquiry: summary.clone(),
+        message: obstacle.map(str::to_owned),
+        queued_before: None,
+        finding: None,
+        interim,
+        states,
+        has_alarms: inquiry.plan.monitoring.is_some(),
+        period: inquiry
+            .plan
+            .calendar()
+            .map(|Calendar { length, time_zone }| format!("{length:?}, ").to_lowercase() + time_zone),
+        predecessor: None,
+        successor: None,
+        artifacts: Vec::new(),
+        instruments,
+        step_details,
+    };
+    match inquiry.status {
+        Status::Running if inquiry.steps.is_empty() => {
+            let others = match queued_before {
+                None | Some(0) => String::new(),
+                Some(1) => ", behind 1 other of its tenant".to_owned(),
+                Some(count) => format!(", behind {count} others of its tenant"),
+            };
+            let reason =
+                obstacle.map_or_else(|| format!("it waits for its turn to run{others}"), str::to_owned);
+            details.message = Some(format!("no step has begun: {reason}"));
+            details.queued_before = queued_before;
+        }
+        Status::Running => {}
+        Status::Concluded { finding, artifacts, at } => {
+            summary.status = InquiryStatus::Concluded;
+            summary.verdict = Some(finding.verdict);
+            summary.ended = Some(Rfc3339::from_nanos(at));
+            details.finding = Some(*finding);
+            details.interim = None;
+            details.artifacts = artifacts.into_iter().map(|(name, _)| name).collect();
+        }
+        Status::Aborted { reason, at } => {
+            summary.status = InquiryStatus::Aborted;
+            summary.reason.get_or_insert_with(|| reason.name().to_owned());
+            summary.ended = Some(Rfc3339::from_nanos(at));
+            details.message = Some(reason.to_string());
+        }
+    }
+    if let Some(removed) = removed {
+        details.message.get_or_insert_with(|| no_readings(removed));
+        // A step that somebody ran has a record, or had one.
+        for step in &mut details.step_details {
+            if step.outcome == "not run" && step.executor.is_some() {
+                "removed".clone_into(&mut step.outcome);
+            }
+        }
+    }
+    details.inquiry = summary;
+    details
+}
+
+/// Why there are no readings and logs of an inquiry any more.
+pub(super) fn no_readings(removed: &Removed) -> String {
+    let at = Rfc3339::from_nanos(removed.at);
+    format!("its readings and logs were removed at {at} ({}); the ledger keeps their digests", removed.rule)
+}
+
+pub(crate) fn plan_summary(plan: &Plan, tenant: String) -> PlanSummary {
+    PlanSummary {
+        manifest_id: plan.manifest_id.clone(),
+        name: plan.name.clone(),
+        manifest_digest: plan.manifest_digest.clone(),
+        tenant,
+        kind: plan.kind.clone(),
+        tags: plan.tags.clone(),
+        continuous: plan.is_continuous(),
+        instruments: instruments(plan),
+        steps: (0..plan.steps.len()).filter_map(|position| plan_step(plan, position)).collect(),
+    }
+}
+
+fn instruments(plan: &Plan) -> BTreeMap<String, InquiryInstrument> {
+    plan.instruments
+        .iter()
+        .map(|(id, instrument)| {
+            let view = InquiryInstrument {
+                plugin: instrument.plugin.clone(),
+                version: instrument.version.clone(),
+                newer_version: None,
+                digest: instrument.digest.clone(),
+                probe_interval_seconds: instrument.probe_interval.map(seconds),
+            };
+            (id.clone(), view)
+        })
+        .collect()
+}
+
+fn newer_version(installed: &View, instrument: &InquiryInstrument) -> Option<String> {
+    let own = Version::parse(&instrument.version).ok()?;
+    let named = installed.installed().filter(|one| one.info.name == instrument.plugin);
+    let newest = named.filter_map(|one| Version::parse(&one.info.version).ok()).max()?;
+    (newest > own).then(|| newest.to_string())
+}
+
+fn seconds(nanoseconds: u64) -> f64 {
+    std::time::Duration::from_nanos(nanoseconds).as_secs_f64()
+}
+
+fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
+    let step = plan.steps.get(position)?;
+    let action = match &step.action {
+        Action::SelfTest { .. } => "self_test",
+        Action::Observe { .. } => "observe",
+        Action::Analyze => "analyze",
+        Action::Report => "report",
+        Action::Close => "close",
+    };
+    Some(PlanStep {
+        position,
+        name: step.name.clone(),
+        phase: step.phase.clone(),
+        action: action.to_owned(),
+        instrument: step.action.instrument().map(str::to_owned),
+        after: step.after.clone(),
+    })
+}
+
+/// Why no step can run now. Only the leader knows the slots of other hosts.
+fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
+    if engine.executor().disk().is_full() {
+        return Some("instruments wait, because the disk of this host is almost full");
+    }
+    (leads && engine.step_slots() == 0).then_some(NO_SLOTS)
+}
+
+/// Steps as they stand at `now`, in nanoseconds since the Unix epoch. `of_host` says why none of them can go on.
+fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) -> Vec<StepDetails> {
+    let outcomes = outcomes(inquiry);
+    let steps = outcomes.into_iter().enumerate().filter_map(|(position, outcome)| {
+        let step = plan_step(&inquiry.plan, position)?;
+        let state = inquiry.steps.get(&position);
+        let last = state.and_then(last_record);
+        let current = state.filter(|state| state.record.is_none() && inquiry.status == Status::Running);
+        let next_attempt =
+            current.and_then(|state| next_attempt(&inquiry.plan, state)).filter(|next| *next > now);
+        // An attempt that runs has begun and not ended; one that waits shows the attempt before.
+        let runs_since = current.filter(|_| next_attempt.is_none()).map(|state| state.leased);
+        let instrument = current.and_then(|_| inquiry.plan.steps[position].action.instrument());
+        let open_breaker = || engine.executor().open_breaker(inquiry, instrument?);
+        let obstacle = current.and(of_host).map(str::to_owned).or_else(open_breaker);
+        let last_failure = current.and_then(|state| failure(state.earlier.last()?));
+        Some(StepDetails {
+            step,
+            outcome: match (current, next_attempt) {
+                (None, _) => outcome.outcome,
+                (Some(_), None) => "running".to_owned(),
+                (Some(_), Some(_)) => "waiting".to_owned(),
+            },
+            message: outcome.message.or(obstacle).or(last_failure),
+            next_attempt: next_attempt.map(Rfc3339::from_nanos),
+            attempts: outcome.attempts,
+            round: state.map_or(0, |state| state.round),
+            missed: state.map_or(0, |state| state.missed),
+            history: state.map_or(0, |state| state.history.len()),
+            executor: state.map(|state| state.executor.clone()),
+            readings: outcome.readings,
+            files: outcome.files,
+            started: runs_since.unwrap_or(last.map(|record| record.started)).map(Rfc3339::from_nanos),
+            ended: last.filter(|_| runs_since.is_none()).map(|record| Rfc3339::from_nanos(record.ended)),
+            usage: last.filter(|record| record.transcript.is_some()).map(usage),
+            denials: last.map(|record| record.denials.clone()).unwrap_or_default(),
+            transcript: last.and_then(|record| record.transcript.as_ref()).map(Attached::digest),
+        })
+    });
+    steps.collect()
+}
+
+/// Why an attempt has no readings.
+pub(super) fn failure(record: &StepRecord) -> Option<String> {
+    match &record.result {
+        StepResult::Failed(failure) => Some(failure.to_string()),
+        StepResult::Skipped { reason } => Some(reason.clone()),
+        _ => None,
+    }
+}
+
+/// The record of the last attempt that was recorded.
+fn last_record(state: &StepState) -> Option<&StepRecord> {
+    state.record.as_ref().or(state.earlier.last()).or(state.history.last().map(|(_, record)| record))
+}
+
+fn usage(record: &StepRecord) -> StepUsage {
+    StepUsage {
+        wall_seconds: seconds(record.usage.wall),
+        fuel: record.usage.fuel,
+        peak_memory: record.usage.peak_memory,
+        host_calls: record.usage.host_calls,
+        rows: record.usage.rows,
+        dropped_log_lines: record.usage.dropped_log_lines,
+    }
+}
+
+/// How an attempt ended, in a word.
+pub(crate) fn outcome(record: &StepRecord) -> &'static str {
+    match &record.result {
+        StepResult::Inline(_) | StepResult::Blob { .. } => "completed",
+        StepResult::Failed(failure) => failure.name(),
+        StepResult::Skipped { .. } => "skipped",
+    }
+}

@@ -1,0 +1,197 @@
+//! Reads entries, checkpoints and proofs from the ledger.
+
+use std::collections::HashMap;
+
+use inquisitor_api_types::ledger::{ConsistencyProof, EntriesQuery, InclusionProof, LedgerItem, LedgerKeys};
+use inquisitor_api_types::page::Page;
+use inquisitor_conductor::Conductor;
+use inquisitor_journal::JournalError;
+use inquisitor_ledger::{Checkpoint, Hash, TlogProof, leaf_hash};
+use serde::Deserialize;
+
+use super::page;
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::state::App;
+
+/// The name of the ledger of a member, and the keys that verify it.
+///
+/// # Errors
+/// If its cluster has not formed yet.
+pub fn keys_of(conductor: &Conductor) -> Result<LedgerKeys, JournalError> {
+    Ok(LedgerKeys {
+        origin: conductor.origin()?,
+        keys: conductor.signer().verifier_keys().map(ToString::to_string).collect(),
+    })
+}
+
+/// The same as [`keys_of`], for a principal that may read this host's ledger.
+pub async fn keys(app: &App, principal: &Principal) -> Result<LedgerKeys> {
+    app.gate.require(principal, Action::LedgerRead).await?;
+    Ok(keys_of(&app.conductor)?)
+}
+
+/// The checkpoint of this size, or the current one.
+pub async fn checkpoint(app: &App, principal: &Principal, size: Option<u64>) -> Result<Checkpoint> {
+    app.gate.require(principal, Action::LedgerRead).await?;
+    at(app, size).await
+}
+
+async fn at(app: &App, size: Option<u64>) -> Result<Checkpoint> {
+    let now = app.conductor.ledger_checkpoint()?;
+    match size {
+        None => Ok(now),
+        Some(size) if size > now.size => {
+            Err(AppError::not_found(format!("the ledger has {} entries and not yet {size}", now.size)))
+        }
+        Some(size) => Ok(app.conductor.checkpoint_at(size).await?),
+    }
+}
+
+/// A page of entries. Those of other tenants are only hashes.
+pub async fn entries(app: &App, principal: &Principal, query: EntriesQuery) -> Result<Page<LedgerItem>> {
+    app.gate.require(principal, Action::LedgerRead).await?;
+    let limit = page::limit(query.limit)?;
+    if query.from.is_some() && query.cursor.is_some() {
+        return Err(AppError::invalid("`from` and `cursor` are the same; give one of them"));
+    }
+    let from = query.cursor.or(query.from).unwrap_or(0);
+    let entries = app.conductor.ledger_entries(from, limit).await?;
+    let mut owners = Owners::new(app, principal);
+    let mut items = Vec::with_capacity(entries.len());
+    for (index, bytes) in entries {
+        items.push(owners.item(index, &bytes).await?);
+    }
+    let next = items.last().filter(|_| items.len() == limit).map(|item| (item.index + 1).to_string());
+    Ok(Page { items, next })
+}
+
+/// Tells which entries a principal sees.
+struct Owners<'a> {
+    app: &'a App,
+    /// The tenant whose entries are seen; `None`: all tenants.
+    sees: Option<&'a str>,
+    /// By inquiry, whether it is the principal's. Remembered because most entries of a page belong to few inquiries.
+    known: HashMap<String, bool>,
+}
+
+/// The fields of an entry that tell whose it is.
+#[derive(Deserialize)]
+struct Whose {
+    inquiry: String,
+    body: WhoseBody,
+}
+
+#[derive(Deserialize)]
+struct WhoseBody {
+    tenant: Option<String>,
+}
+
+impl<'a> Owners<'a> {
+    fn new(app: &'a App, principal: &'a Principal) -> Self {
+        Self { app, sees: principal.sees(), known: HashMap::new() }
+    }
+
+    async fn item(&mut self, index: u64, bytes: &[u8]) -> Result<LedgerItem> {
+        let is_seen = match self.sees {
+            None => true,
+            Some(own) => self.is_of(own, bytes).await?,
+        };
+        let parsed = is_seen.then(|| serde_json::from_slice(bytes)).transpose();
+        let entry = parsed.map_err(|error| AppError::internal(&error))?;
+        Ok(LedgerItem { index, leaf_hash: leaf_hash(bytes).to_string(), entry })
+    }
+
+    async fn is_of(&mut self, own: &str, bytes: &[u8]) -> Result<bool> {
+        let whose: Whose = serde_json::from_slice(bytes).map_err(|error| AppError::internal(&error))?;
+        // An entry about an inquiry belongs to that inquiry's tenant, even if a key of another tenant caused it.
+        if whose.inquiry.is_empty() {
+            return Ok(whose.body.tenant.as_deref() == Some(own));
+        }
+        if let Some(known) = self.known.get(&whose.inquiry) {
+            return Ok(*known);
+        }
+        let tenant = match self.app.conductor.summary(&whose.inquiry).await? {
+            Some(summary) => Some(summary.tenant),
+            None => self.app.conductor.removed(&whose.inquiry).await?.map(|removed| removed.tenant),
+        };
+        let is_own = tenant.as_deref() == Some(own);
+        self.known.insert(whose.inquiry, is_own);
+        Ok(is_own)
+    }
+}
+
+/// Proof that an entry is in the ledger of this size, or in the current one. `rounds` is left empty.
+pub async fn inclusion(
+    app: &App,
+    principal: &Principal,
+    index: u64,
+    size: Option<u64>,
+) -> Result<InclusionProof> {
+    let Proved { checkpoint, item, path, .. } = prove(app, principal, index, size).await?;
+    Ok(InclusionProof {
+        index,
+        size: checkpoint.size,
+        root: checkpoint.root.to_string(),
+        leaf_hash: item.leaf_hash,
+        entry: item.entry,
+        proof: path.iter().map(ToString::to_string).collect(),
+        rounds: Vec::new(),
+    })
+}
+
+/// Like [`inclusion`], with a signed checkpoint.
+pub async fn tlog_proof(
+    app: &App,
+    principal: &Principal,
+    index: u64,
+    size: Option<u64>,
+) -> Result<TlogProof> {
+    let Proved { checkpoint, item, bytes, path } = prove(app, principal, index, size).await?;
+    Ok(TlogProof { extra: item.entry.map(|_| bytes), index, path, signed: app.conductor.sign(checkpoint)? })
+}
+
+struct Proved {
+    checkpoint: Checkpoint,
+    /// What the principal may see of the entry.
+    item: LedgerItem,
+    bytes: Vec<u8>,
+    path: Vec<Hash>,
+}
+
+async fn prove(app: &App, principal: &Principal, index: u64, size: Option<u64>) -> Result<Proved> {
+    let checkpoint = checkpoint(app, principal, size).await?;
+    let outside = || {
+        let size = checkpoint.size;
+        AppError::not_found(format!("a ledger of {size} entries has none at the position {index}"))
+    };
+    if index >= checkpoint.size {
+        return Err(outside());
+    }
+    let found = app.conductor.ledger_entries(index, 1).await?;
+    let (index, bytes) = found.into_iter().next().ok_or_else(outside)?;
+    let item = Owners::new(app, principal).item(index, &bytes).await?;
+    Ok(Proved { checkpoint, item, bytes, path: app.conductor.inclusion_proof(index, checkpoint.size).await? })
+}
+
+/// Proof that the ledger of size `from` is the beginning of the one of size `to`, or of the current one.
+pub async fn consistency(
+    app: &App,
+    principal: &Principal,
+    from: u64,
+    to: Option<u64>,
+) -> Result<ConsistencyProof> {
+    let to = checkpoint(app, principal, to).await?;
+    if from > to.size {
+        return Err(AppError::invalid(format!("`from` is {from} and lies after `to`, {}", to.size)));
+    }
+    let from = at(app, Some(from)).await?;
+    let proof = app.conductor.consistency_proof(from.size, to.size).await?;
+    Ok(ConsistencyProof {
+        from: from.size,
+        from_root: from.root.to_string(),
+        to: to.size,
+        to_root: to.root.to_string(),
+        proof: proof.iter().map(ToString::to_string).collect(),
+    })
+}

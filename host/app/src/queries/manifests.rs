@@ -1,0 +1,51 @@
+//! Lists the declared manifests with their states.
+
+use inquisitor_api_types::manifests::{DeclaredManifest, DeclaredManifests, ListQuery};
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::time::Rfc3339;
+
+use super::page;
+use crate::error::{AppError, Result, shortened};
+use crate::gate::{Action, Principal};
+use crate::state::App;
+
+/// A page of the declared manifests that the principal sees.
+pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<DeclaredManifests> {
+    app.gate.require(principal, Action::ManifestRead).await?;
+    let limit = page::limit(query.limit)?;
+    let after = query.cursor.as_deref().map(after).transpose()?;
+    let directory = app.declared.get();
+    let found: Vec<&DeclaredManifest> = directory
+        .files
+        .values()
+        .filter(|one| after.as_ref().is_none_or(|after| one.file > *after))
+        .filter(|one| principal.sees_of(one.tenant.as_deref()))
+        .filter(|one| query.state.is_none_or(|state| one.state == state))
+        .collect();
+    let Page { items, next } = page::of(&found, limit, |&one| one.clone(), |one| hex::encode(&one.file));
+    Ok(DeclaredManifests {
+        items,
+        next,
+        configured: app.config.manifest_dir.is_some(),
+        leader: directory.leads,
+        read: directory.read_at.map(Rfc3339::from_nanos),
+        problem: directory.problem.clone(),
+    })
+}
+
+/// The file name in a cursor: that of the page's last file, in hex so that nobody takes the cursor for a name.
+fn after(cursor: &str) -> Result<String> {
+    let bytes = hex::decode(cursor).map_err(|_| page::bad_cursor())?;
+    String::from_utf8(bytes).map_err(|_| page::bad_cursor())
+}
+
+/// The declared manifest with this file name.
+pub async fn show(app: &App, principal: &Principal, file: &str) -> Result<DeclaredManifest> {
+    app.gate.permit(principal, Action::ManifestRead, file, principal.sees()).await.map(drop)?;
+    // The name is only looked up among the files that were read. It never becomes a path.
+    let directory = app.declared.get();
+    match directory.files.get(file).filter(|declaration| principal.sees_of(declaration.tenant.as_deref())) {
+        Some(declaration) => Ok(declaration.clone()),
+        None => Err(AppError::not_found(format!("no file `{}` is declared", shortened(file)))),
+    }
+}

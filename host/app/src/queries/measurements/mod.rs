@@ -1,0 +1,142 @@
+//! What a tenant's inquiries measure, for Prometheus.
+//!
+//! Series have stable labels: the manifest's id, instruments, quantities. The id of the inquiry changes with each
+//! submission, so only `inquisitor_inquiry_info` has it. [`series`] defines the series. This module chooses the inquiries and
+//! reuses answers, so that scrapes cost little.
+
+mod series;
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use inquisitor_conductor::{AlarmFilter, Summary, SummaryStage};
+use inquisitor_manifest::plan::Plan;
+
+use super::inquiries::latest_finding;
+use super::plan::from_plan;
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::state::{App, off_thread};
+use series::{Exposition, Shown};
+
+/// Inquiries to choose from: at most this many unfinished ones, and this many of the latest.
+const LOOKED_AT: usize = 1000;
+/// An answer is reused for this many times as long as it took to make, so scrapes take at most a twentieth of a processor.
+const FRESH_SHARE: u32 = 20;
+
+/// The measurements of a tenant, by default the principal's own, in the text format of Prometheus.
+pub async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Result<Bytes> {
+    let tenant = app.gate.tenant_of(principal, tenant)?;
+    app.gate.permit(principal, Action::InquiryRead, "", Some(&tenant)).await.map(drop)?;
+    let write = async {
+        let _turn = app.budgets.large_response(Some(&tenant)).await?;
+        write(app, &tenant).await
+    };
+    Ok(Bytes::clone(&*app.caches.recent.get_or_make(&tenant, FRESH_SHARE, write).await?))
+}
+
+async fn write(app: &App, tenant: &str) -> Result<Bytes> {
+    let mut exposition = Exposition::new(tenant);
+    let (mut alarms, mut next) = (Vec::new(), Some(u64::MAX));
+    while let Some(before) = next {
+        let filter = AlarmFilter { tenant: Some(tenant.to_owned()), ..AlarmFilter::default() };
+        let page = app.conductor.alarms(filter, before, usize::MAX).await?;
+        alarms.extend(page.items);
+        next = page.next;
+    }
+    for shown in choose(app.conductor.recent(tenant, LOOKED_AT).await?) {
+        let finding = latest_finding(app, &shown.inquiry.id).await?;
+        let of_plan = |plan: Plan| (plan.monitoring.is_some(), series::intervals(plan));
+        let (has_alarms, intervals) = match shown.is_observed() {
+            true => from_plan(app, &shown.inquiry.id, of_plan).await?.unwrap_or_default(),
+            false => Default::default(),
+        };
+        if has_alarms {
+            exposition
+                .add_alarms(&shown.inquiry.manifest_id, &alarms)
+                .map_err(|error| AppError::internal(&error))?;
+        }
+        // Findings may be large.
+        exposition =
+            off_thread(move || exposition.add(&shown, finding.as_ref(), &intervals).map(|()| exposition))
+                .await?
+                .map_err(|error| AppError::internal(&error))?;
+    }
+    let stored = app.quotas.of(tenant);
+    let quota = app.conductor.registry().tenant(tenant).map(|known| known.policy.quota).unwrap_or_default();
+    let text = off_thread(move || exposition.text(stored, quota)).await?;
+    text.map(Bytes::from).map_err(|error| AppError::internal(&error))
+}
+
+/// Choose an inquiry for each manifest. `recent` is sorted newest first. An inquiry that runs once has no results until it
+/// ends, so the one before it is shown. Running continuous inquiries come first, then the newest.
+fn choose(recent: Vec<Summary>) -> Vec<Shown> {
+    let mut chosen: BTreeMap<String, Shown> = BTreeMap::new();
+    for inquiry in recent {
+        let is_running = inquiry.stage == SummaryStage::Running;
+        match chosen.get_mut(&inquiry.manifest_id) {
+            None => {
+                chosen.insert(inquiry.manifest_id.clone(), Shown { inquiry, is_running });
+            }
+            Some(shown) if shown.inquiry.stage == SummaryStage::Running && !shown.is_observed() => {
+                shown.inquiry = inquiry;
+            }
+            Some(_) => {}
+        }
+    }
+    let mut chosen: Vec<Shown> = chosen.into_values().collect();
+    chosen.sort_by_key(|shown| (!shown.is_observed(), std::cmp::Reverse(shown.inquiry.sequence)));
+    chosen
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_findings::finding::Verdict;
+    use inquisitor_policy::Origin;
+
+    use super::*;
+
+    fn inquiry(sequence: u64, manifest: &str, continuous: bool, stage: SummaryStage) -> Summary {
+        Summary {
+            id: sequence.to_string(),
+            sequence,
+            manifest: String::new(),
+            manifest_digest: String::new(),
+            manifest_id: manifest.to_owned(),
+            name: String::new(),
+            tenant: "t".to_owned(),
+            kind: None,
+            tags: Vec::new(),
+            origin: Origin::Local,
+            continuous,
+            submitted: 0,
+            cancel_requested: None,
+            steps: 1,
+            recorded: 0,
+            missed: 0,
+            queued: false,
+            stage,
+        }
+    }
+
+    #[test]
+    fn of_each_manifest_the_inquiry_that_tells_most_is_shown() {
+        let ended = SummaryStage::Concluded { verdict: Verdict::Verified, at: 0 };
+        let aborted = SummaryStage::Aborted { reason: "preflight".to_owned(), at: 0 };
+        let chosen = choose(vec![
+            inquiry(9, "nightly", false, SummaryStage::Running),
+            inquiry(8, "broken", false, aborted),
+            inquiry(7, "nightly", false, ended.clone()),
+            inquiry(6, "nightly", false, ended.clone()),
+            inquiry(5, "broken", false, ended.clone()),
+            inquiry(4, "first", false, SummaryStage::Running),
+            inquiry(1, "room", true, SummaryStage::Running),
+            inquiry(0, "room", true, ended),
+        ]);
+        let told: Vec<(&str, u64, bool)> = chosen
+            .iter()
+            .map(|shown| (shown.inquiry.manifest_id.as_str(), shown.inquiry.sequence, shown.is_running))
+            .collect();
+        assert_eq!(told, [("room", 1, true), ("broken", 8, false), ("nightly", 7, true), ("first", 4, true)]);
+    }
+}

@@ -1,0 +1,352 @@
+//! Defines the Prometheus series of a tenant's measurements, and fills them from findings.
+
+use std::collections::BTreeMap;
+
+use inquisitor_conductor::{StoredFinding, Summary, SummaryStage, Usage};
+use inquisitor_findings::finding::{
+    Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, SubjectFinding,
+    Verdict,
+};
+use inquisitor_journal::lineage::StoredAlarm;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Quota;
+use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
+
+use crate::error::Result;
+
+/// An answer has at most this many series, of some 200 bytes each. Plugins choose their quantities, and Prometheus keeps
+/// every series that it ever saw.
+const MAX_SERIES: usize = 7_000;
+
+/// A family of series, which all have the labels `tenant` and `inquiry`.
+struct Family {
+    name: &'static str,
+    help: &'static str,
+    labels: &'static [&'static str],
+}
+
+macro_rules! families {
+    ($($family:ident: $name:literal $labels:tt $help:literal;)*) => {
+        $(const $family: Family = Family { name: $name, help: $help, labels: &$labels };)*
+    };
+}
+
+families! {
+    INFO: "inquisitor_inquiry_info" ["name", "kind", "inquiry_id"]
+        "Always 1; the manifest's name, the type of inquiry, and the id of the inquiry that is shown.";
+    RUNNING: "inquisitor_inquiry_running" []
+        "Whether an inquiry of the manifest has not ended.";
+    VERDICT: "inquisitor_inquiry_verdict" ["verdict"]
+        "1 for the verdict as it stands, 0 for the others; aborted where there is none because the inquiry ended without a finding.";
+    FINDING_TIME: "inquisitor_finding_timestamp_seconds" []
+        "Unix time at which the finding was drawn.";
+    ESTIMATE: "inquisitor_estimate" ["quantity", "unit"]
+        "Estimate of a quantity over the record, by all instruments, in its unit (UCUM).";
+    STANDARD: "inquisitor_estimate_standard_uncertainty" ["quantity", "unit"]
+        "Standard uncertainty (k = 1) of the estimate.";
+    EXPANDED: "inquisitor_estimate_expanded_uncertainty" ["quantity", "unit"]
+        "Expanded uncertainty (95 %) of the estimate.";
+    LATEST: "inquisitor_estimate_latest" ["quantity", "unit"]
+        "What the instruments say together at the last moment.";
+    READING: "inquisitor_reading" ["instrument", "quantity", "unit"]
+        "Last value that an instrument gave, excluded or not.";
+    AGREES: "inquisitor_instrument_agrees" ["instrument", "quantity"]
+        "0 where an instrument differs from the estimate by more than the uncertainties explain, or an axiom excluded its last value.";
+    READING_TIME: "inquisitor_instrument_last_reading_timestamp_seconds" ["instrument"]
+        "Unix time of the last reading that no axiom excluded; of the submission where there is none.";
+    INTERVAL: "inquisitor_instrument_probe_interval_seconds" ["instrument"]
+        "Time between two readings, of an instrument that is observed now.";
+    DECISION: "inquisitor_requirement_decision" ["requirement", "decision"]
+        "1 for the answer to a requirement as it stands, 0 for the others.";
+    STATE: "inquisitor_requirement_state" ["requirement", "subject", "state"]
+        "Always 1; the present state of a subject of a running inquiry: ok, warning, alarm or no_data.";
+    STATE_TIME: "inquisitor_requirement_state_timestamp_seconds" ["requirement", "subject"]
+        "Unix time at which the present state began.";
+    ALARMS: "inquisitor_alarms" ["status"]
+        "Alarms of a running inquiry that are open, and those that are unacknowledged. An alarm can be both.";
+    LIMIT: "inquisitor_requirement_limit" ["requirement", "limit", "quantity", "unit"]
+        "The least (min) and the greatest (max) value that a requirement allows.";
+    MARGIN: "inquisitor_requirement_margin" ["requirement", "subject", "quantity", "unit"]
+        "How far the last value is from the nearest limit, less the guard band; below 0 conformity can no longer be stated.";
+}
+
+/// What is shown of a manifest.
+#[derive(Debug)]
+pub(super) struct Shown {
+    /// The inquiry whose results are shown.
+    pub(super) inquiry: Summary,
+    /// Whether this inquiry or a newer one of the manifest still runs.
+    pub(super) is_running: bool,
+}
+
+impl Shown {
+    /// Whether its instruments are observed again and again.
+    pub(super) fn is_observed(&self) -> bool {
+        self.inquiry.continuous && self.inquiry.stage == SummaryStage::Running
+    }
+}
+
+/// One answer for Prometheus.
+pub(super) struct Exposition {
+    tenant: String,
+    registry: Registry,
+    families: BTreeMap<&'static str, GaugeVec>,
+    series: usize,
+}
+
+/// Why the series cannot be written: a finding that cannot be read, or a defect here.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ExpositionError {
+    #[error("a finding cannot be read")]
+    Finding(#[from] serde_json::Error),
+    #[error("a family of metrics cannot be made")]
+    Family(#[from] prometheus::Error),
+}
+
+/// The probe interval of each instrument that has one, in nanoseconds.
+pub(super) fn intervals(plan: Plan) -> Vec<(String, u64)> {
+    plan.instruments.into_iter().filter_map(|(id, planned)| Some((id, planned.probe_interval?))).collect()
+}
+
+impl Exposition {
+    pub(super) fn new(tenant: &str) -> Self {
+        Self { tenant: tenant.to_owned(), registry: Registry::new(), families: BTreeMap::new(), series: 0 }
+    }
+
+    pub(super) fn add(
+        &mut self,
+        shown: &Shown,
+        stored: Option<&StoredFinding>,
+        intervals: &[(String, u64)],
+    ) -> Result<(), ExpositionError> {
+        let inquiry = &shown.inquiry;
+        let mut of = ManifestSeries { exposition: self, inquiry: &inquiry.manifest_id };
+        of.set(&INFO, &[&inquiry.name, inquiry.kind.as_deref().unwrap_or_default(), &inquiry.id], 1.0)?;
+        of.set(&RUNNING, &[], flag(shown.is_running))?;
+        for &(ref id, interval) in intervals {
+            of.set(&INTERVAL, &[id], seconds(i64::try_from(interval).unwrap_or(i64::MAX)))?;
+            // The finding replaces this once there is a reading.
+            of.set(&READING_TIME, &[id], seconds(inquiry.submitted))?;
+        }
+        if matches!(inquiry.stage, SummaryStage::Aborted { .. }) {
+            return of.states(&VERDICT, &[], &VERDICTS, "aborted");
+        }
+        let Some(stored) = stored else { return Ok(()) };
+        let finding: Finding = serde_json::from_slice(&stored.json)?;
+        of.set(&FINDING_TIME, &[], seconds(stored.at))?;
+        of.finding(&finding)
+    }
+
+    /// Adds the counts of a manifest's alarms that need attention.
+    pub(super) fn add_alarms(
+        &mut self,
+        manifest: &str,
+        alarms: &[StoredAlarm],
+    ) -> Result<(), ExpositionError> {
+        let own = || alarms.iter().filter(|one| one.manifest_id == manifest).map(|one| &one.alarm);
+        let mut of = ManifestSeries { exposition: self, inquiry: manifest };
+        of.set(&ALARMS, &["open"], own().filter(|alarm| alarm.closing.is_none()).count() as f64)?;
+        of.set(
+            &ALARMS,
+            &["unacknowledged"],
+            own().filter(|alarm| alarm.acknowledgement.is_none()).count() as f64,
+        )
+    }
+
+    /// The text for Prometheus, with what the tenant has `stored` and may store.
+    pub(super) fn text(&self, stored: Usage, quota: Quota) -> Result<String, ExpositionError> {
+        let omitted = self.series.saturating_sub(MAX_SERIES) as u64;
+        for (name, help, value) in [
+            (
+                "inquisitor_series_omitted",
+                "Series that are left out here, because there are more than 7000.",
+                Some(omitted),
+            ),
+            (
+                "inquisitor_tenant_stored_inquiries",
+                "Inquiries that the tenant has stored.",
+                Some(stored.inquiries),
+            ),
+            ("inquisitor_tenant_stored_bytes", "Bytes that the tenant has stored.", Some(stored.bytes)),
+            ("inquisitor_tenant_quota_inquiries", "Inquiries that the tenant may store.", quota.inquiries),
+            ("inquisitor_tenant_quota_bytes", "Bytes that the tenant may store.", quota.bytes),
+        ] {
+            let Some(value) = value else { continue };
+            let gauge =
+                prometheus::IntGauge::with_opts(Opts::new(name, help).const_label("tenant", &self.tenant))?;
+            gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
+            self.registry.register(Box::new(gauge))?;
+        }
+        Ok(TextEncoder::new().encode_to_string(&self.registry.gather())?)
+    }
+
+    fn family(&mut self, family: &Family) -> Result<&GaugeVec, ExpositionError> {
+        if !self.families.contains_key(family.name) {
+            let opts = Opts::new(family.name, family.help).const_label("tenant", &self.tenant);
+            let labels: Vec<&str> = ["inquiry"].iter().chain(family.labels).copied().collect();
+            let gauges = GaugeVec::new(opts, &labels)?;
+            self.registry.register(Box::new(gauges.clone()))?;
+            self.families.insert(family.name, gauges);
+        }
+        Ok(&self.families[family.name])
+    }
+}
+
+const VERDICTS: [&str; 5] = ["verified", "measured", "inconclusive", "falsified", "aborted"];
+const DECISIONS: [&str; 3] = ["conforms", "undecided", "does_not_conform"];
+
+struct ManifestSeries<'a> {
+    exposition: &'a mut Exposition,
+    inquiry: &'a str,
+}
+
+impl ManifestSeries<'_> {
+    fn set(&mut self, family: &Family, labels: &[&str], value: f64) -> Result<(), ExpositionError> {
+        let inquiry = self.inquiry;
+        self.exposition.series += 1;
+        if self.exposition.series <= MAX_SERIES {
+            let labels: Vec<&str> = [inquiry].iter().chain(labels).copied().collect();
+            self.exposition.family(family)?.get_metric_with_label_values(&labels)?.set(value);
+        }
+        Ok(())
+    }
+
+    /// A series for each state: 1 for the current one, 0 for the others.
+    fn states(
+        &mut self,
+        family: &Family,
+        labels: &[&str],
+        states: &[&str],
+        now: &str,
+    ) -> Result<(), ExpositionError> {
+        for state in states {
+            self.set(family, &[labels, &[*state]].concat(), flag(*state == now))?;
+        }
+        Ok(())
+    }
+
+    fn finding(&mut self, finding: &Finding) -> Result<(), ExpositionError> {
+        let verdict = match finding.verdict {
+            Verdict::Verified => "verified",
+            Verdict::Measured => "measured",
+            Verdict::Inconclusive => "inconclusive",
+            Verdict::Falsified => "falsified",
+        };
+        self.states(&VERDICT, &[], &VERDICTS, verdict)?;
+        for estimate in &finding.estimates {
+            let (standard, expanded) = (estimate.standard_uncertainty, estimate.expanded_uncertainty);
+            self.estimate(&estimate.quantity, &estimate.unit, estimate.value, standard, expanded)?;
+            self.set(&LATEST, &[&estimate.quantity, &estimate.unit], estimate.latest.value)?;
+        }
+        for derived in &finding.derived {
+            if let Some(result) = &derived.result {
+                let (standard, expanded) = (result.standard_uncertainty, result.expanded_uncertainty);
+                self.estimate(
+                    &derived.quantity,
+                    &derived.unit,
+                    result.value,
+                    Some(standard),
+                    Some(expanded),
+                )?;
+            }
+        }
+        for instrument in &finding.instruments {
+            self.instrument(finding, instrument)?;
+        }
+        for requirement in &finding.requirements {
+            self.requirement(requirement)?;
+        }
+        Ok(())
+    }
+
+    fn estimate(
+        &mut self,
+        quantity: &str,
+        unit: &str,
+        value: f64,
+        standard: Option<f64>,
+        expanded: Option<f64>,
+    ) -> Result<(), ExpositionError> {
+        let figures = [(&ESTIMATE, Some(value)), (&STANDARD, standard), (&EXPANDED, expanded)];
+        for (family, figure) in figures {
+            if let Some(figure) = figure {
+                self.set(family, &[quantity, unit], figure)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn instrument(&mut self, finding: &Finding, summary: &InstrumentSummary) -> Result<(), ExpositionError> {
+        let id = summary.instrument.as_str();
+        for latest in &summary.latest {
+            self.set(&READING, &[id, &latest.quantity, &latest.unit], latest.last.value)?;
+            if let Some(agrees) = agrees(finding, id, latest) {
+                self.set(&AGREES, &[id, &latest.quantity], flag(agrees))?;
+            }
+        }
+        let usable = summary.latest.iter().filter_map(|latest| latest.usable).map(|usable| usable.time).max();
+        // The kept history may begin after the last reading. Then the finding says since when the instrument is silent.
+        let silent = finding.silent.iter().find(|silent| silent.instrument == id);
+        if let Some(time) = usable.or(silent.and_then(|silent| silent.since)) {
+            self.set(&READING_TIME, &[id], seconds(time))?;
+        }
+        Ok(())
+    }
+
+    fn requirement(&mut self, requirement: &RequirementFinding) -> Result<(), ExpositionError> {
+        let RequirementFinding { id, quantity, unit, .. } = requirement;
+        let decision = match requirement.decision {
+            Decision::Conforms => "conforms",
+            Decision::Undecided => "undecided",
+            Decision::DoesNotConform => "does_not_conform",
+        };
+        self.states(&DECISION, &[id], &DECISIONS, decision)?;
+        for (name, limit) in [("min", requirement.min), ("max", requirement.max)] {
+            if let Some(limit) = limit {
+                self.set(&LIMIT, &[id, name, quantity, unit], limit)?;
+            }
+        }
+        for subject in &requirement.subjects {
+            if let Some(present) = subject.present {
+                self.set(&STATE, &[id, &subject.subject, present.state.name()], 1.0)?;
+                self.set(&STATE_TIME, &[id, &subject.subject], seconds(present.since))?;
+            }
+            if let Some(margin) = margin(requirement, subject) {
+                self.set(&MARGIN, &[id, &subject.subject, quantity, unit], margin)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether an instrument agrees with the others. `None` if there is nothing to compare it with.
+fn agrees(finding: &Finding, instrument: &str, latest: &LatestReading) -> Option<bool> {
+    if latest.usable != Some(latest.last) {
+        return Some(false);
+    }
+    let estimate = estimate_of(finding, &latest.quantity)?;
+    let own = estimate.contributions.iter().find(|one| one.instrument == instrument)?;
+    own.difference_uncertainty.map(|_| own.agrees)
+}
+
+/// How far the last value of a subject is from the nearest limit, less the guard band.
+fn margin(requirement: &RequirementFinding, subject: &SubjectFinding) -> Option<f64> {
+    let value = subject.latest?;
+    let above = requirement.min.map(|min| value - min);
+    let below = requirement.max.map(|max| max - value);
+    let nearest = above.into_iter().chain(below).reduce(f64::min)?;
+    Some(nearest - subject.guard_band.unwrap_or(0.0))
+}
+
+fn estimate_of<'a>(finding: &'a Finding, quantity: &str) -> Option<&'a Estimate> {
+    finding.estimates.iter().find(|estimate| estimate.quantity == quantity)
+}
+
+fn flag(is: bool) -> f64 {
+    f64::from(u8::from(is))
+}
+
+#[allow(clippy::cast_precision_loss, reason = "a microsecond does not matter here")]
+fn seconds(nanoseconds: i64) -> f64 {
+    nanoseconds as f64 / 1e9
+}

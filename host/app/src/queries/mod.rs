@@ -1,0 +1,28 @@
+//! Reads the state of the host on behalf of a principal.
+//!
+//! Each query asks the gate first, and returns a view or an `AppError`. Queries know no routes, headers or bodies, so the API and
+//! any other front end get the same answers under the same rules.
+
+pub mod alarms;
+pub mod board;
+pub mod bundle;
+pub mod chart;
+pub mod entry;
+pub mod inquiries;
+pub mod keys;
+pub mod ledger;
+pub mod manifests;
+pub mod measurements;
+pub mod page;
+pub mod pauses;
+pub mod periods;
+pub mod plan;
+pub mod plugin_use;
+pub mod plugins;
+pub mod range;
+pub mod readings;
+pub mod receivers;
+mod recent;
+pub mod status;
+pub mod tenants;
+pub mod watches;

@@ -1,0 +1,19 @@
+//! Lists the planned pauses of an inquiry.
+
+use inquisitor_api_types::pauses::Pauses;
+
+use crate::error::Result;
+use crate::gate::Principal;
+use crate::state::App;
+use super::inquiries;
+
+/// The most pauses that are listed.
+const MAX_LISTED: usize = 500;
+
+/// The pauses of an inquiry, its predecessors and its successors.
+pub async fn list(app: &App, principal: &Principal, id: &str) -> Result<Pauses> {
+    inquiries::readable(app, principal, id).await?;
+    let pauses = app.conductor.pauses(id, i64::MIN).await?;
+    let older = pauses.len().saturating_sub(MAX_LISTED);
+    Ok(Pauses { items: pauses.into_iter().skip(older).map(Into::into).collect() })
+}

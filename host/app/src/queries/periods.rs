@@ -1,0 +1,193 @@
+//! Reads the periods and ranges of an inquiry: their findings, reports and readings.
+
+use std::fmt::Write as _;
+
+use futures::future::BoxFuture;
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::periods::{ListQuery, Period, PeriodDetails};
+use inquisitor_engine::{Answer, DrawnPeriod, Purpose, Revisions, SeriesReader, observed_for, read_chunk};
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::reading::Observed;
+use inquisitor_findings::revisions::Combined;
+use inquisitor_journal::{AttemptStore as _, LineageStore as _};
+use inquisitor_journal::lineage::{self, Chunk, Chunks};
+use inquisitor_manifest::plan::Plan;
+
+use crate::error::{AppError, Result, shortened};
+use crate::gate::Principal;
+use crate::state::{App, off_thread};
+use super::{inquiries, page};
+use super::range::{self, is_range};
+use super::readings::Stored;
+
+/// The name under which the period that has not ended is asked for.
+pub const RUNNING: &str = "current";
+
+/// A page of closed periods, newest first.
+pub async fn list(app: &App, principal: &Principal, id: &str, query: ListQuery) -> Result<Page<Period>> {
+    inquiries::readable(app, principal, id).await?;
+    let limit = page::limit(query.limit)?;
+    let before = query.cursor.map_or(Ok(i64::MAX), |text| text.parse().map_err(|_| page::bad_cursor()))?;
+    let found = app.conductor.periods(id, 0..before.max(0), limit + 1).await?;
+    Ok(page::of(&found, limit, |period| period.clone().into(), |period| period.until.to_string()))
+}
+
+enum Found {
+    Closed(lineage::Period),
+    /// The running period, or a range.
+    Drawn(Box<Answer>),
+}
+
+pub(super) async fn closed(app: &App, id: &str, name: &str) -> Result<Option<lineage::Period>> {
+    Ok(app
+        .conductor
+        .periods(id, 0..i64::MAX, usize::MAX)
+        .await?
+        .into_iter()
+        .find(|period| period.name == name))
+}
+
+pub(super) fn not_closed(id: &str, name: &str) -> AppError {
+    let name = shortened(name);
+    AppError::not_found(format!(
+        "the inquiry has no closed period `{name}`; `inquisitor period list {id}` shows them"
+    ))
+}
+
+/// Finds a closed period by its name. The name `current` draws the running period, and the name of a range draws that.
+async fn find(app: &App, principal: &Principal, id: &str, name: &str, purpose: Purpose) -> Result<Found> {
+    inquiries::readable(app, principal, id).await?;
+    if is_range(name) {
+        let (revisions, range) = range::find(app, id, name).await?;
+        return Ok(Found::Drawn(Box::new(app.execution.engine.range(revisions, range, purpose).await?)));
+    }
+    if let Some(period) = closed(app, id, name).await? {
+        return Ok(Found::Closed(period));
+    }
+    if name != RUNNING {
+        let error = not_closed(id, name);
+        return Err(AppError::not_found(format!("{}, and `{RUNNING}` is the one that runs", error.detail())));
+    }
+    let newest = app.conductor.lineage(id).await?.1.newest;
+    let running = app.execution.engine.running_period(&newest, purpose).await?;
+    let none = || {
+        AppError::not_found("no period is running: the inquiry has ended, or its manifest has no `period`")
+    };
+    running.map(|running| Found::Drawn(Box::new(running))).ok_or_else(none)
+}
+
+fn removed(period: &lineage::Period, what: &str) -> AppError {
+    AppError::not_found(format!(
+        "retention has removed the {what} of the period {}; the ledger keeps the digest",
+        period.name
+    ))
+}
+
+/// A period or a range, with its finding.
+pub fn details<'a>(
+    app: &'a App,
+    principal: &'a Principal,
+    id: &'a str,
+    name: &'a str,
+) -> BoxFuture<'a, Result<PeriodDetails>> {
+    Box::pin(async move {
+        match find(app, principal, id, name, Purpose::Finding).await? {
+            Found::Drawn(drawn) => {
+                Ok(PeriodDetails { period: drawn.0.period.into(), finding: drawn.0.finding })
+            }
+            Found::Closed(period) => {
+                Ok(PeriodDetails { finding: finding(app, id, &period).await?, period: period.into() })
+            }
+        }
+    })
+}
+
+async fn finding(app: &App, id: &str, period: &lineage::Period) -> Result<Finding> {
+    let stored =
+        app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(period, "finding"))?;
+    off_thread(move || serde_json::from_str(&stored.json)).await?.map_err(|error| AppError::internal(&error))
+}
+
+async fn chunk(app: &App, id: &str, period: &lineage::Period) -> Result<Chunk> {
+    app.conductor.period_readings(id, period.until).await?.ok_or_else(|| removed(period, "readings"))
+}
+
+async fn revisions(app: &App, period: &lineage::Period) -> Result<Revisions> {
+    Ok(Revisions::of(app.conductor.as_ref(), &period.inquiry, &(period.from..period.until)).await?)
+}
+
+/// The bytes of a report, and the name of its period.
+pub async fn report(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    name: &str,
+    report: &str,
+) -> Result<(String, Vec<u8>)> {
+    let missing = |period: &lineage::Period| {
+        let mut detail = format!("the period {} has no report `{}`; it has", period.name, shortened(report));
+        for (name, _) in &period.artifacts {
+            let _ = write!(detail, " `{name}`");
+        }
+        AppError::not_found(detail)
+    };
+    let period = match find(app, principal, id, name, Purpose::Report(report.to_owned())).await? {
+        Found::Drawn(drawn) => {
+            let (DrawnPeriod { period, .. }, bytes) = *drawn;
+            return bytes.ok_or_else(|| missing(&period)).map(|bytes| (period.name, bytes));
+        }
+        Found::Closed(period) => period,
+    };
+    let (_, digest) =
+        period.artifacts.iter().find(|(name, _)| name == report).ok_or_else(|| missing(&period))?;
+    let mut stored =
+        app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(&period, "finding"))?;
+    let bytes = match stored.inline.remove(digest) {
+        Some(text) => text.into_bytes(),
+        None => app.conductor.blob(digest).await?,
+    };
+    Ok((period.name, bytes))
+}
+
+/// The finding of a period, with the plan and the readings that it was drawn from.
+pub(super) async fn charted(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    name: &str,
+) -> Result<(Finding, Plan, Vec<Observed>)> {
+    let period = match find(app, principal, id, name, Purpose::Chart).await? {
+        Found::Drawn(drawn) => return Ok((drawn.0.finding, drawn.0.plan, drawn.0.observed)),
+        Found::Closed(period) => period,
+    };
+    let _room =
+        super::recent::room(app, principal, usize::try_from(period.readings).unwrap_or(usize::MAX)).await;
+    let revisions = revisions(app, &period).await?;
+    let question = Combined::of(&revisions.newest.plan, &revisions.replaced());
+    let observed = observed_for(
+        read_chunk(app.conductor.as_ref(), &chunk(app, id, &period).await?, None).await?,
+        &question,
+    );
+    Ok((finding(app, id, &period).await?, question.plan, observed))
+}
+
+/// All readings of a period or a range, and its name.
+pub async fn readings(app: &App, principal: &Principal, id: &str, name: &str) -> Result<(String, Stored)> {
+    inquiries::readable(app, principal, id).await?;
+    if is_range(name) {
+        let (revisions, range) = range::find(app, id, name).await?;
+        let wanted = Chunks::Touching(range.times.clone());
+        let reader =
+            SeriesReader::open(app.conductor.as_ref(), &revisions, wanted, range.instrument.as_deref())
+                .await?;
+        return Ok((range.name, Stored { reader, revisions, times: range.times }));
+    }
+    let (reader, period) = match find(app, principal, id, name, Purpose::Finding).await? {
+        Found::Drawn(drawn) => (SeriesReader::of_archive(drawn.0.readings), drawn.0.period),
+        Found::Closed(period) => {
+            (SeriesReader::of_chunks(vec![chunk(app, id, &period).await?], None), period)
+        }
+    };
+    let revisions = revisions(app, &period).await?;
+    Ok((period.name, Stored { reader, revisions, times: i64::MIN..i64::MAX }))
+}

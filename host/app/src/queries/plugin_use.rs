@@ -1,0 +1,125 @@
+//! Which inquiries use each plugin, and how its latest calls went.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use inquisitor_api_types::plugins::{Outdated, Plugin};
+use inquisitor_conductor::{InquiryFilter, Summary, SummaryStage};
+use inquisitor_manifest::plan::{Action as StepAction, Plan};
+use semver::Version;
+
+use super::plan::from_plan;
+use super::{inquiries, watches};
+use crate::error::Result;
+use crate::gate::{Action, Principal};
+use crate::state::App;
+
+/// The latest inquiries that are looked at, beside the running ones.
+pub const LATEST: usize = 100;
+/// The calls of one plugin that are looked at, and those of one step.
+const MAX_CALLS: usize = 200;
+const CALLS_OF_A_STEP: usize = 20;
+/// An answer is reused for this many times as long as it took to read.
+const FRESH_SHARE: u32 = 20;
+
+/// The use of one version of a plugin.
+#[derive(Default)]
+pub struct PluginUse {
+    /// The inquiries that name it, newest first.
+    inquiries: Vec<Arc<Summary>>,
+    /// How many of its latest calls had each outcome.
+    pub outcomes: BTreeMap<&'static str, usize>,
+    /// How long each of them took in nanoseconds, in ascending order.
+    durations: Vec<u64>,
+}
+
+impl PluginUse {
+    /// The inquiries that use the plugin. A key that may not read inquiries gets none.
+    pub fn inquiries(&self, principal: &Principal) -> &[Arc<Summary>] {
+        if principal.may(Action::InquiryRead) { &self.inquiries } else { &[] }
+    }
+
+    /// The number of running inquiries that use the plugin.
+    pub fn running(&self) -> usize {
+        self.inquiries.iter().filter(|inquiry| inquiry.stage == SummaryStage::Running).count()
+    }
+
+    /// The time within which this percentage of the calls ended, in nanoseconds.
+    pub fn percentile(&self, percent: usize) -> Option<u64> {
+        self.durations.get((self.durations.len() * percent).div_ceil(100).checked_sub(1)?).copied()
+    }
+}
+
+/// The use of plugins by the inquiries of the principal's tenant, by the digest of the plugin.
+pub async fn all(app: &App, principal: &Principal) -> Result<Arc<BTreeMap<String, PluginUse>>> {
+    app.gate.require(principal, Action::PluginRead).await?;
+    app.caches
+        .recent
+        .get_or_make(principal.sees().unwrap_or_default(), FRESH_SHARE, read(app, principal))
+        .await
+}
+
+async fn read(app: &App, principal: &Principal) -> Result<BTreeMap<String, PluginUse>> {
+    let filter = InquiryFilter { tenant: principal.tenant.clone(), ..InquiryFilter::default() };
+    let latest = app.conductor.inquiries(&filter, None, LATEST).await?.items;
+    let running = inquiries::running_of(app, principal.sees()).await?.0.into_iter().filter(|one| !one.queued);
+    let looked_at: BTreeMap<u64, Summary> = running.chain(latest).map(|one| (one.sequence, one)).collect();
+    let mut uses: BTreeMap<String, PluginUse> = BTreeMap::new();
+    for inquiry in looked_at.into_values().rev().map(Arc::new) {
+        for (digest, steps) in from_plan(app, &inquiry.id, steps_by_plugin).await?.unwrap_or_default() {
+            let used = uses.entry(digest).or_default();
+            used.inquiries.push(inquiry.clone());
+            for step in steps {
+                if used.outcomes.values().sum::<usize>() >= MAX_CALLS {
+                    break;
+                }
+                for attempt in
+                    app.conductor.attempts(&inquiry.id, step, 0..=u32::MAX, CALLS_OF_A_STEP, true).await?
+                {
+                    *used.outcomes.entry(inquiries::outcome(&attempt.record)).or_default() += 1;
+                    used.durations.extend(Some(attempt.record.usage.wall).filter(|wall| *wall > 0));
+                }
+            }
+        }
+    }
+    uses.values_mut().for_each(|used| used.durations.sort_unstable());
+    Ok(uses)
+}
+
+/// The positions of the steps that observe, by the digest of their plugin.
+fn steps_by_plugin(Plan { instruments, steps, .. }: Plan) -> BTreeMap<String, Vec<usize>> {
+    let mut by_plugin: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+    for (position, step) in steps.iter().enumerate() {
+        if let StepAction::Observe { instrument, .. } = &step.action
+            && let Some(instrument) = instruments.get(instrument)
+        {
+            by_plugin.entry(instrument.digest.clone()).or_default().push(position);
+        }
+    }
+    by_plugin
+}
+
+/// The continuous inquiries that run an older version of a plugin, and could have this one. A key that may not read inquiries gets none.
+pub async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Result<Vec<Outdated>> {
+    let mut found = Vec::new();
+    if !principal.may(Action::InquiryRead) {
+        return Ok(found);
+    }
+    for Summary { id, name, .. } in
+        watches::running(app, principal.sees().or(plugin.tenant.as_deref())).await?
+    {
+        let mut used = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default().into_values();
+        let older = used.find(|one| {
+            one.plugin == plugin.name
+                && Version::parse(&one.version).ok() < Version::parse(&plugin.version).ok()
+        });
+        found.extend(older.map(|one| Outdated {
+            inquiry: id,
+            name,
+            version: one.version,
+            successor: None,
+            error: None,
+        }));
+    }
+    Ok(found)
+}

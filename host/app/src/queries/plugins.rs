@@ -1,0 +1,193 @@
+//! Lists the plugins that a principal sees, and finds one by name or digest.
+
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::plugins::{ListQuery, Plugin, PluginDetails, PluginPage};
+use inquisitor_executor::catalogue::{Installed, Source};
+use inquisitor_manifest::{Catalogue as _, PluginReference};
+
+use super::page;
+use crate::error::{AppError, Result, shortened};
+use crate::gate::{Action, Principal};
+use crate::plugins::{LOAD_TIMEOUT, describe};
+use crate::state::{App, off_thread};
+
+/// A page of plugins, sorted by name, version and digest.
+pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<PluginPage> {
+    let sees = scope(app, principal, query.tenant.as_deref())?;
+    app.gate.require(principal, Action::PluginRead).await?;
+    let limit = page::limit(query.limit)?;
+    let after = query.cursor.as_deref().map(position_of).transpose()?;
+    // An error does not matter: `loading` lists what is still being compiled.
+    let _ = app.plugins.load_large(LOAD_TIMEOUT).await;
+    let (installed, loading) = (app.plugins.loaded()?.installed(), app.plugins.loaded()?.unloaded());
+    let registry = app.conductor.registry();
+    let page = off_thread(move || {
+        let mut found: Vec<(Position, &Installed)> = installed
+            .iter()
+            .filter(|one| is_visible(one, sees.as_deref()) && is_named(one, query.name.as_deref()))
+            .map(|one| (position(one), one))
+            .filter(|(position, _)| after.as_ref().is_none_or(|after| position > after))
+            .collect();
+        found.sort_by(|(a, _), (b, _)| a.cmp(b));
+        let Page { items, next } = page::of(
+            &found,
+            limit,
+            |(_, one)| describe(one, &registry, sees.as_deref()),
+            |(position, _)| cursor_of(position),
+        );
+        PluginPage { items, next, loading }
+    });
+    page.await
+}
+
+/// All plugins that the principal sees, and the names of those that are still being compiled. This does not wait for them.
+pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<String>)> {
+    app.gate.require(principal, Action::PluginRead).await?;
+    let _ = app.plugins.load_large(std::time::Duration::ZERO).await;
+    let (mut installed, loading) = (app.plugins.loaded()?.installed(), app.plugins.loaded()?.unloaded());
+    installed.retain(|one| is_visible(one, principal.sees()));
+    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
+    Ok((
+        off_thread(move || installed.iter().map(|one| describe(one, &registry, sees.as_deref())).collect())
+            .await?,
+        loading,
+    ))
+}
+
+/// The tenant that a request names, or else the principal's own. `None` stands for all tenants.
+pub fn scope(app: &App, principal: &Principal, asked: Option<&str>) -> Result<Option<String>> {
+    match asked {
+        None => Ok(principal.sees().map(str::to_owned)),
+        Some(_) => app.gate.tenant_of(principal, asked).map(Some),
+    }
+}
+
+fn is_visible(installed: &Installed, sees: Option<&str>) -> bool {
+    match &installed.source {
+        Source::BuiltIn(_) | Source::File(_) | Source::Uploaded { tenant: None, .. } => true,
+        Source::Uploaded { tenant: Some(owner), .. } => sees.is_none_or(|sees| sees == owner),
+    }
+}
+
+fn is_named(installed: &Installed, name: Option<&str>) -> bool {
+    let description = installed.plugin.description();
+    name.is_none_or(|name| description.name == name || description.aliases.iter().any(|alias| alias == name))
+}
+
+/// Sort key of the list: name, version, digest and tenant. Two tenants may have the same bytes.
+type Position = (String, String, String, Option<String>);
+
+fn position(installed: &Installed) -> Position {
+    let description = installed.plugin.description();
+    let tenant = match &installed.source {
+        Source::BuiltIn(_) | Source::File(_) => None,
+        Source::Uploaded { tenant, .. } => tenant.clone(),
+    };
+    (description.name.clone(), description.version.clone(), installed.plugin.digest().to_owned(), tenant)
+}
+
+fn cursor_of(position: &Position) -> String {
+    hex::encode(serde_json::to_vec(position).unwrap_or_default())
+}
+
+fn position_of(cursor: &str) -> Result<Position> {
+    let bytes = hex::decode(cursor).map_err(|_| page::bad_cursor())?;
+    serde_json::from_slice(&bytes).map_err(|_| page::bad_cursor())
+}
+
+/// A plugin with its whole description.
+pub async fn details(
+    app: &App,
+    principal: &Principal,
+    reference: &str,
+    tenant: Option<&str>,
+) -> Result<PluginDetails> {
+    let installed = readable(app, principal, reference, tenant).await?;
+    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
+    let details = off_thread(move || {
+        let description = installed.plugin.description();
+        PluginDetails {
+            plugin: describe(&installed, &registry, sees.as_deref()),
+            parameters: description.parameters_schema.clone(),
+            step_parameters: description.step_parameters_schema.clone(),
+            calibrates: description.lifecycle.calibrate,
+            checkpoints: description.lifecycle.checkpoint,
+            minimum_memory: description.minimum_memory,
+            imports: description.imports.clone(),
+        }
+    });
+    details.await
+}
+
+/// The plugin that a path names, if this principal may look at it.
+pub async fn readable(
+    app: &App,
+    principal: &Principal,
+    reference: &str,
+    tenant: Option<&str>,
+) -> Result<Installed> {
+    let sees = scope(app, principal, tenant)?;
+    app.gate
+        .permit(principal, Action::PluginRead, &shortened(reference), principal.sees())
+        .await
+        .map(drop)?;
+    let name = reference.split('@').next();
+    if app.plugins.loaded()?.unloaded().iter().any(|unloaded| Some(unloaded.as_str()) == name) {
+        app.plugins.load_large(LOAD_TIMEOUT).await?;
+    }
+    find(app, reference, sees.as_deref())
+}
+
+/// The plugin of this digest or name, as a manifest of this tenant would get it.
+pub fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed> {
+    let missing = |message: String| AppError::not_found(message);
+    let digest = match digest_of(reference) {
+        Some(digest) => digest.to_owned(),
+        None => {
+            let shown = shortened(reference);
+            let parsed: PluginReference =
+                reference.parse().map_err(|error| missing(format!("`{shown}` names no plugin: {error}")))?;
+            let resolved = match sees {
+                Some(tenant) => app.plugins.loaded()?.visible_to(tenant).resolve(&parsed),
+                None => app.plugins.loaded()?.everything().resolve(&parsed),
+            };
+            resolved.map_err(|error| missing(error.to_string()))?.digest.clone()
+        }
+    };
+    let mut installed = app.plugins.loaded()?.installed().into_iter();
+    installed
+        .find(|one| one.plugin.digest() == digest && is_visible(one, sees))
+        .ok_or_else(|| missing(format!("there is no plugin {digest}")))
+}
+
+/// The digest in a reference to a plugin, if the reference is one, with or without `sha256:`.
+pub fn digest_of(reference: &str) -> Option<&str> {
+    let digest = reference.strip_prefix("sha256:").unwrap_or(reference);
+    let is_digest =
+        digest.len() == 64 && digest.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
+    is_digest.then_some(digest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cursor_leads_to_its_place_and_nothing_else_is_one() {
+        let position: Position = ("a".into(), "1.0.0".into(), "d".into(), None);
+        assert_eq!(position_of(&cursor_of(&position)).unwrap(), position);
+        for wrong in ["", "zz", "00", "5b5d"] {
+            assert!(matches!(position_of(wrong), Err(AppError::Invalid { .. })), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_digest_is_told_from_a_name() {
+        let digest = "ab".repeat(32);
+        assert_eq!(digest_of(&digest), Some(digest.as_str()));
+        assert_eq!(digest_of(&format!("sha256:{digest}")), Some(digest.as_str()));
+        for name in ["echo", "../../etc/passwd", &"AB".repeat(32), &"ab".repeat(33)] {
+            assert_eq!(digest_of(name), None, "{name}");
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Reads the name of a range: `FROM..UNTIL`, with `@INSTRUMENT` for one instrument. It can stand wherever the name of a period can.
+
+use inquisitor_engine::{Revisions, SeriesRange};
+use inquisitor_journal::LineageStore as _;
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+
+use super::recent;
+use crate::clock::now;
+use crate::error::{AppError, Result, shortened};
+use crate::state::App;
+
+/// Whether this is the name of a range, and not of a period.
+pub fn is_range(name: &str) -> bool {
+    name.contains("..")
+}
+
+/// The range, and the inquiries of the lineage that cover it.
+pub async fn find(app: &App, id: &str, name: &str) -> Result<(Revisions, SeriesRange)> {
+    let newest = app.conductor.lineage(id).await?.1.newest;
+    let plan = recent::plan(app, &newest).await?;
+    if !plan.is_continuous() {
+        return Err(AppError::conflict(
+            "only a continuous inquiry has ranges; `inquisitor inquiry artifacts` fetches the reports of this one",
+        ));
+    }
+    let range = parse(name, &plan.time_zone(), now()).map_err(AppError::invalid)?;
+    let revisions = Revisions::of(app.conductor.as_ref(), &newest, &range.times).await?;
+    if let Some(id) = &range.instrument
+        && revisions.iter().all(|one| !one.plan.instruments.contains_key(id))
+    {
+        let known =
+            Vec::from_iter(revisions.newest.plan.instruments.keys().take(10).map(String::as_str)).join(", ");
+        return Err(AppError::not_found(format!(
+            "there was no instrument `{}` in this range; there were {known}",
+            shortened(id)
+        )));
+    }
+    Ok((revisions, range))
+}
+
+fn parse(name: &str, zone: &TimeZone, now: i64) -> std::result::Result<SeriesRange, String> {
+    let (times, instrument) =
+        name.split_once('@').map_or((name, None), |(times, id)| (times, Some(id.to_owned())));
+    let (from, until) =
+        times.split_once("..").ok_or("write a range as FROM..UNTIL or FROM..UNTIL@INSTRUMENT")?;
+    let [from, until] =
+        [from, until].map(|text| (!text.is_empty()).then(|| moment(text, zone, now)).transpose());
+    let times = from?.unwrap_or(i64::MIN)..until?.unwrap_or(i64::MAX);
+    if times.is_empty() {
+        return Err("the range must begin before it ends; a date without a time means the start of that day"
+            .to_owned());
+    }
+    let shown = |time: i64| {
+        let local = zone.to_datetime(Timestamp::from_nanosecond(time.into()).unwrap_or_default());
+        local.strftime("%Y-%m-%d %H:%M").to_string()
+    };
+    let from = if times.start == i64::MIN { "from the start".to_owned() } else { shown(times.start) };
+    let of = instrument.as_ref().map(|id| format!("{id}, ")).unwrap_or_default();
+    Ok(SeriesRange {
+        name: format!(
+            "{of}{from} to {} {}",
+            shown(times.end.min(now)),
+            zone.iana_name()
+                .map_or_else(|| format!("UTC{}", zone.to_offset(Timestamp::UNIX_EPOCH)), str::to_owned)
+        ),
+        times,
+        instrument,
+    })
+}
+
+fn moment(text: &str, zone: &TimeZone, now: i64) -> std::result::Result<i64, String> {
+    let text = text.trim();
+    let moment = match (text.parse::<Timestamp>(), text.parse::<DateTime>()) {
+        (Ok(moment), _) => moment,
+        (_, Ok(local)) => zone.to_ambiguous_timestamp(local).unambiguous().map_err(|_| {
+            format!("the clocks skipped or repeated {local}; add the offset from UTC, as in {local}+01:00")
+        })?,
+        _ => {
+            let ago = inquisitor_manifest::duration(text).filter(|_| text.ends_with(char::is_alphabetic));
+            return ago.map(|ago| now.saturating_sub_unsigned(ago)).ok_or_else(|| {
+                format!("`{}` is no time; write 2026-03-02, 2026-03-02T08:00, 2026-03-02T08:00+01:00, or 7d for a week ago", shortened(text))
+            });
+        }
+    };
+    Ok(moment.as_nanosecond().clamp(i64::MIN.into(), i64::MAX.into()) as i64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HOUR: i64 = 3_600_000_000_000;
+    /// Midnight in Berlin on the day on which summer time began in 2026.
+    const DAY: i64 = 1_774_738_800_000_000_000;
+
+    fn range(name: &str) -> std::result::Result<SeriesRange, String> {
+        parse(name, &TimeZone::get("Europe/Berlin").unwrap(), DAY + 100 * HOUR)
+    }
+
+    #[test]
+    fn times_are_local_unless_they_have_an_offset() {
+        assert_eq!(range("2026-03-29..2026-03-30").unwrap().times, DAY..DAY + 23 * HOUR);
+        assert_eq!(range("2026-03-29T00:00:00.0Z..2d").unwrap().times, DAY + HOUR..DAY + 52 * HOUR);
+        let whole = range("..@a@b..c").unwrap();
+        assert_eq!((whole.times, whole.instrument.as_deref()), (i64::MIN..i64::MAX, Some("a@b..c")));
+    }
+
+    #[test]
+    fn a_doubtful_range_is_refused() {
+        for (name, told) in [
+            ("2026-03-29T02:30..", "skipped"),
+            ("2026..", "no time"),
+            ("2026-03-29..2026-03-29", "start of that day"),
+        ] {
+            assert!(range(name).unwrap_err().contains(told), "{name}");
+        }
+    }
+}

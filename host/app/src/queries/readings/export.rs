@@ -1,0 +1,199 @@
+//! The readings of an inquiry, of a period or of a range as CSV.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use futures::FutureExt as _;
+use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_codec::archive::{Entry, Provenance};
+use inquisitor_engine::{Revisions, SeriesReader};
+use inquisitor_journal::LineageStore as _;
+use inquisitor_journal::lineage::Chunks;
+use inquisitor_resources::shares::Share;
+
+use super::reader::{Exclusions, Parts, Reader, Selection, json};
+use super::sheet::{Lines, Sheet};
+use crate::error::Result;
+use crate::gate::Principal;
+use crate::queries::recent::room;
+use crate::state::App;
+
+const OF_SERIES: [&str; 6] = ["time", "instrument", "quantity", "value", "unit", "uncertainty"];
+const COLUMNS: [&str; 16] = [
+    "step",
+    "instrument",
+    "round",
+    "index",
+    "quantity",
+    "value",
+    "value_type",
+    "unit",
+    "uncertainty",
+    "confidence",
+    "time",
+    "use",
+    "axiom",
+    "rule",
+    "margin",
+    "attributes",
+];
+
+/// Archived readings, and the inquiries whose calibrations apply to them.
+pub struct Stored {
+    pub(crate) reader: SeriesReader,
+    pub(crate) revisions: Revisions,
+    pub(crate) times: Range<i64>,
+}
+
+impl Stored {
+    /// `turn` is held until all is sent.
+    pub fn csv(self, app: Arc<App>, principal: Principal, turn: Share) -> Result<Lines> {
+        Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &OF_SERIES, |mut sheet| {
+            async move {
+                let _turn = turn;
+                let line = |_: Provenance, item: &ReadingItem| {
+                    let [_, instrument, _, _, quantity, value, _, unit, uncertainty, _, time, ..] =
+                        cells(item);
+                    Some([time, instrument, quantity, value, unit, uncertainty])
+                };
+                self.write(&mut sheet, line).await?;
+                sheet.send().await
+            }
+            .boxed()
+        })
+    }
+
+    /// Adds the readings for which `line` gives cells.
+    async fn write<const N: usize>(
+        &self,
+        sheet: &mut Sheet,
+        line: impl Fn(Provenance, &ReadingItem) -> Option<[String; N]>,
+    ) -> Result<()> {
+        for window in self.reader.windows(&self.times) {
+            let _room = room(
+                &sheet.app,
+                &sheet.principal,
+                usize::try_from(self.reader.at_most(&window)).unwrap_or(usize::MAX),
+            )
+            .await;
+            let readings = self.reader.read(sheet.app.conductor.as_ref(), window, u64::MAX).await?;
+            readings.numeric().for_each(|shape| sheet.note(&shape.instrument, &shape.quantity));
+            let entries: Box<dyn Iterator<Item = Entry<'_>> + Send> = Box::new(readings.entries());
+            for entry in entries {
+                let item = item_of(&entry);
+                if let Some(cells) = line(entry.provenance, &item) {
+                    sheet.add(cells, &item, &self.revisions.at(entry.time).plan).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The readings of an inquiry. Each step begins with the archived readings that are older than its history.
+pub(super) struct Export {
+    /// Held until all is sent.
+    pub(super) _turn: Share,
+    pub(super) revisions: Revisions,
+    pub(super) parts: Parts,
+    pub(super) exclusions: Exclusions,
+    pub(super) selection: Selection,
+    pub(super) since: i64,
+}
+
+impl Export {
+    pub(super) fn csv(self, app: Arc<App>, principal: Principal) -> Result<Lines> {
+        Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &COLUMNS, |sheet| {
+            self.write(sheet).boxed()
+        })
+    }
+
+    async fn write(mut self, mut sheet: Sheet) -> Result<()> {
+        let inquiry = self.revisions.newest.clone();
+        // All rounds of a step are read first, because its history moves on while the older readings are sent.
+        while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
+            let step = &inquiry.plan.steps[position];
+            if inquiry.plan.probe_interval(step).is_some() {
+                let (times, kept) = (
+                    self.since..i64::MAX,
+                    (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round)),
+                );
+                let chunks =
+                    sheet.app.conductor.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?.chunks;
+                // Chunks from before data format 9 lack the rounds of their readings.
+                let chunks = chunks.into_iter().filter(|chunk| chunk.span().is_some()).collect();
+                let reader = SeriesReader::of_chunks(chunks, step.action.instrument());
+                let line = |from: Provenance, item: &ReadingItem| {
+                    let is_older = from != Provenance::default() && (from.submitted, from.round) < kept;
+                    (is_older && item.step == step.name && self.selection.takes(item)).then(|| cells(item))
+                };
+                Stored { reader, revisions: self.revisions.clone(), times }.write(&mut sheet, line).await?;
+            }
+            for part in parts {
+                let mut reader = Reader::open(&sheet.app, part, sheet.principal.sees()).await?;
+                reader
+                    .quantities()
+                    .for_each(|quantity| sheet.note(step.action.instrument().unwrap_or_default(), quantity));
+                while let Some(item) = reader.next_in_turn(&self.exclusions).await {
+                    if self.selection.takes(&item) {
+                        sheet.add(cells(&item), &item, &inquiry.plan).await?;
+                    }
+                }
+            }
+        }
+        sheet.send().await
+    }
+}
+
+fn item_of(Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>) -> ReadingItem {
+    let (value, value_type) = json(value);
+    ReadingItem {
+        step: shape.step.clone(),
+        instrument: shape.instrument.clone(),
+        round: provenance.round,
+        index: provenance.index as usize,
+        quantity: shape.quantity.clone(),
+        value,
+        value_type,
+        unit: shape.unit.clone(),
+        uncertainty: *uncertainty,
+        confidence: shape.confidence,
+        time: Rfc3339::from_nanos(*time),
+        attributes: shape.attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
+        used: ReadingUse::Unlisted,
+        exclusion: None,
+    }
+}
+
+pub(super) fn cells(item: &ReadingItem) -> [String; 16] {
+    let number = |number: Option<f64>| number.map_or_else(String::new, |number| number.to_string());
+    let exclusion = item.exclusion.as_ref();
+    let value = match &item.value {
+        serde_json::Value::String(text) => text.clone(),
+        other => other.to_string(),
+    };
+    let attributes = if item.attributes.is_empty() {
+        String::new()
+    } else {
+        serde_json::to_string(&item.attributes).unwrap_or_default()
+    };
+    [
+        item.step.clone(),
+        item.instrument.clone(),
+        item.round.to_string(),
+        item.index.to_string(),
+        item.quantity.clone(),
+        value,
+        item.value_type.to_string(),
+        item.unit.clone(),
+        number(item.uncertainty),
+        item.confidence.to_string(),
+        item.time.to_string(),
+        item.used.to_string(),
+        exclusion.and_then(|exclusion| exclusion.axiom).map_or_else(String::new, |axiom| axiom.to_string()),
+        exclusion.map_or_else(String::new, |exclusion| exclusion.rule.clone()),
+        number(exclusion.and_then(|exclusion| exclusion.margin)),
+        attributes,
+    ]
+}

@@ -1,0 +1,414 @@
+//! Reads the readings of an inquiry in order, and marks whether the finding uses each.
+
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
+
+use inquisitor_api_types::readings::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
+use inquisitor_conductor::{Attempted, StoredFinding};
+use inquisitor_findings::finding::{Exclusion, Finding};
+use inquisitor_findings::reading::{Observation, Value};
+use inquisitor_journal::{AttemptStore as _, BlobDigest, StepResult};
+use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_resources::shares::Share;
+use inquisitor_values::Timestamp;
+
+use crate::error::{AppError, Result};
+use crate::state::{App, off_thread};
+
+/// Attempts that are read at once. Must be more than a round can have, or [`Parts::next`] would not get past that round.
+const SLICE: usize = 50;
+
+/// Which readings are wanted.
+pub(super) struct Selection {
+    pub(super) step: Option<String>,
+    pub(super) instrument: Option<String>,
+    pub(super) quantity: Option<String>,
+    pub(super) since: Option<Timestamp>,
+}
+
+impl Selection {
+    /// Whether a reading has the wanted quantity and time. [`Parts`] has already chosen steps and instruments.
+    pub(super) fn takes(&self, item: &ReadingItem) -> bool {
+        self.quantity.as_ref().is_none_or(|asked| *asked == item.quantity)
+            && self.since.is_none_or(|since| since <= item.time.0)
+    }
+}
+
+/// The readings of one round of a step.
+pub(super) struct Part {
+    pub(super) position: usize,
+    pub(super) round: u32,
+    step: Arc<str>,
+    instrument: Arc<str>,
+    counts: bool,
+    started: i64,
+    ended: i64,
+    pub(super) content: Content,
+}
+
+pub(super) enum Content {
+    Here(Observation),
+    /// A blob, and the number of readings in it.
+    Blob(BlobDigest, usize),
+}
+
+/// A step that may have wanted readings.
+struct Observed {
+    position: usize,
+    step: Arc<str>,
+    instrument: Arc<str>,
+    counts: bool,
+}
+
+/// The parts that may have wanted readings, in order. Each is read when it is needed.
+pub(super) struct Parts {
+    inquiry: String,
+    steps: VecDeque<Observed>,
+    /// The next round to read, of the first of these steps.
+    round: u32,
+    ready: VecDeque<Part>,
+}
+
+impl Parts {
+    /// Begins at step `from.0`, round `from.1`.
+    pub(super) fn new(inquiry: &str, plan: &Plan, selection: &Selection, from: (usize, u32)) -> Self {
+        let is_other = |asked: &Option<String>, own: &str| asked.as_deref().is_some_and(|asked| asked != own);
+        let steps = plan.steps.iter().enumerate().skip(from.0).filter_map(|(position, step)| {
+            let Action::Observe { instrument, counts, .. } = &step.action else { return None };
+            let is_wanted =
+                !is_other(&selection.step, &step.name) && !is_other(&selection.instrument, instrument);
+            is_wanted.then(|| Observed {
+                position,
+                step: step.name.as_str().into(),
+                instrument: instrument.as_str().into(),
+                counts: *counts,
+            })
+        });
+        let steps: VecDeque<Observed> = steps.collect();
+        let is_first = steps.front().is_some_and(|first| first.position == from.0);
+        let round = if is_first { from.1 } else { 0 };
+        Self { inquiry: inquiry.to_owned(), steps, round, ready: VecDeque::new() }
+    }
+
+    pub(super) async fn next(&mut self, app: &App) -> Result<Option<Part>> {
+        while self.ready.is_empty() && !self.steps.is_empty() {
+            self.read_slice(app).await?;
+        }
+        Ok(self.ready.pop_front())
+    }
+
+    /// The position of the next step, and all its parts.
+    pub(super) async fn next_step(&mut self, app: &App) -> Result<Option<(usize, Vec<Part>)>> {
+        let Some(position) = self.steps.front().map(|step| step.position) else { return Ok(None) };
+        while self.steps.front().is_some_and(|step| step.position == position) {
+            self.read_slice(app).await?;
+        }
+        Ok(Some((position, self.ready.drain(..).collect())))
+    }
+
+    async fn read_slice(&mut self, app: &App) -> Result<()> {
+        let Some(step) = self.steps.front() else { return Ok(()) };
+        let rounds = self.round..=u32::MAX;
+        let attempts = app.conductor.attempts(&self.inquiry, step.position, rounds, SLICE, false).await?;
+        let is_cut = attempts.len() == SLICE;
+        // Only final attempts have readings, so reading a cut round again gives none of them twice.
+        self.round = attempts.last().map_or(0, |last| last.round.saturating_add(last.is_final.into()));
+        self.ready.extend(attempts.into_iter().filter_map(|attempt| part(step, attempt)));
+        if !is_cut {
+            self.steps.pop_front();
+            self.round = 0;
+        }
+        Ok(())
+    }
+}
+
+fn part(step: &Observed, attempt: Attempted) -> Option<Part> {
+    let content = match attempt.record.result {
+        StepResult::Inline(observation) => Content::Here(observation),
+        StepResult::Blob { digest, readings, .. } => Content::Blob(digest, readings),
+        StepResult::Failed(_) | StepResult::Skipped { .. } => return None,
+    };
+    Some(Part {
+        position: step.position,
+        round: attempt.round,
+        step: step.step.clone(),
+        instrument: step.instrument.clone(),
+        counts: step.counts,
+        started: attempt.record.started,
+        ended: attempt.record.ended,
+        content,
+    })
+}
+
+/// Reads the readings of one part, in order.
+pub(super) struct Reader {
+    part: Part,
+    observation: Observation,
+    index: usize,
+    /// Series and row of the next reading, after the single ones.
+    series: usize,
+    row: usize,
+    /// Memory of the host, reserved for readings that come from a blob.
+    _memory: Option<Share>,
+}
+
+/// Readings between two yields to other tasks of the thread.
+const AT_ONCE: usize = 1000;
+/// This many readings take a MiB once they are parsed.
+const IN_A_MIB: usize = 4000;
+/// The same for readings that are stored in columns, with their blob.
+const COLUMNS_IN_A_MIB: usize = 20_000;
+
+impl Reader {
+    /// `tenant` is that of the key, `None` for a key above tenants.
+    pub(super) async fn open(app: &App, mut part: Part, tenant: Option<&str>) -> Result<Self> {
+        let mut memory = None;
+        let observation = match std::mem::replace(&mut part.content, Content::Here(Observation::default())) {
+            Content::Here(observation) => observation,
+            Content::Blob(digest, readings) => {
+                let in_json = readings.min(MAX_JSON_READINGS);
+                let mib = 1 + in_json / IN_A_MIB + (readings - in_json) / COLUMNS_IN_A_MIB;
+                memory = Some(app.budgets.reading.wait(tenant, mib).await);
+                let bytes = app.conductor.blob(&digest).await?;
+                let parsed = off_thread(move || decode_readings(&bytes)).await?;
+                parsed.map_err(|message| AppError::internal(&std::io::Error::other(message)))?
+            }
+        };
+        Ok(Self { part, observation, index: 0, series: 0, row: 0, _memory: memory })
+    }
+
+    /// The quantities of its numbers.
+    pub(super) fn quantities(&self) -> impl Iterator<Item = &String> {
+        let Observation { readings, series } = &self.observation;
+        readings
+            .iter()
+            .filter(|one| one.value.as_f64().is_some())
+            .map(|one| &one.quantity)
+            .chain(series.iter().map(|one| &one.quantity))
+    }
+
+    /// The next reading. Every [`AT_ONCE`] readings, other tasks of the thread get a turn first.
+    pub(super) async fn next_in_turn(&mut self, exclusions: &Exclusions) -> Option<ReadingItem> {
+        if self.index.is_multiple_of(AT_ONCE) {
+            tokio::task::yield_now().await;
+        }
+        self.next(exclusions)
+    }
+
+    pub(super) fn next(&mut self, exclusions: &Exclusions) -> Option<ReadingItem> {
+        let index = self.index;
+        let (quantity, value, unit, uncertainty, confidence, time, attributes) = if let Some(one) =
+            self.observation.readings.get(index)
+        {
+            let time = one.time.unwrap_or(self.part.started);
+            (
+                &one.quantity,
+                json(&one.value),
+                &one.unit,
+                one.uncertainty,
+                one.confidence,
+                time,
+                &one.attributes,
+            )
+        } else {
+            let series = loop {
+                let series = self.observation.series.get(self.series)?;
+                if self.row < series.values.len() {
+                    break series;
+                }
+                self.series += 1;
+                self.row = 0;
+            };
+            let uncertainty = match series.uncertainties.as_slice() {
+                [all] => Some(*all),
+                each => each.get(self.row).copied(),
+            };
+            let time = series.times.get(self.row).copied().unwrap_or(self.part.started);
+            let value = (serde_json::Value::from(*series.values.get(self.row)?), ValueType::Number);
+            self.row += 1;
+            (&series.quantity, value, &series.unit, uncertainty, series.confidence, time, &series.attributes)
+        };
+        self.index += 1;
+        let (used, exclusion) = exclusions.of_reading(&self.part, index, time);
+        Some(ReadingItem {
+            step: self.part.step.to_string(),
+            instrument: self.part.instrument.to_string(),
+            round: self.part.round,
+            index,
+            quantity: quantity.clone(),
+            value: value.0,
+            value_type: value.1,
+            unit: unit.clone(),
+            uncertainty,
+            confidence,
+            time: Rfc3339::from_nanos(time),
+            attributes: attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
+            used,
+            exclusion,
+        })
+    }
+}
+
+/// A value as clients see it.
+pub fn json(value: &Value) -> (serde_json::Value, ValueType) {
+    match value {
+        Value::Number(number) => ((*number).into(), ValueType::Number),
+        Value::Integer(integer) => ((*integer).into(), ValueType::Integer),
+        Value::Text(text) => (text.clone().into(), ValueType::Text),
+        Value::Boolean(truth) => ((*truth).into(), ValueType::Boolean),
+        Value::Bytes(bytes) => (hex::encode(bytes).into(), ValueType::Bytes),
+    }
+}
+
+/// What the finding says of readings.
+#[derive(Default)]
+pub(super) struct Exclusions {
+    /// Only steps that had ended by then are in the finding. `None` if there is no finding.
+    until: Option<i64>,
+    /// Step, position and time of a reading → why it was excluded.
+    exclusions: HashMap<(String, usize, i64), ReadingExclusion>,
+    /// Instruments whose exclusions are not all listed.
+    cut: Vec<String>,
+}
+
+impl Exclusions {
+    /// By the last finding of an inquiry. An aborted inquiry has none.
+    pub(super) async fn of(finding: Option<StoredFinding>) -> Result<Self> {
+        let Some(StoredFinding { json, interim, at }) = finding else { return Ok(Self::default()) };
+        let until = if interim { at } else { i64::MAX };
+        let judged = off_thread(move || Ok(Self::by(&serde_json::from_slice(&json)?, until))).await?;
+        judged.map_err(|error: serde_json::Error| AppError::internal(&error))
+    }
+
+    fn by(finding: &Finding, until: i64) -> Self {
+        let mut missing: BTreeMap<&str, usize> = BTreeMap::new();
+        for count in &finding.exclusion_counts {
+            *missing.entry(&count.instrument).or_default() += count.readings;
+        }
+        for exclusion in &finding.exclusions {
+            if let Some(left) = missing.get_mut(exclusion.instrument.as_str()) {
+                *left = left.saturating_sub(1);
+            }
+        }
+        let cut = missing.into_iter().filter(|(_, left)| *left > 0).map(|(id, _)| id.to_owned()).collect();
+        let exclusions = finding.exclusions.iter().map(keyed).collect();
+        Self { until: Some(until), exclusions, cut }
+    }
+
+    fn of_reading(&self, part: &Part, index: usize, time: i64) -> (ReadingUse, Option<ReadingExclusion>) {
+        if !part.counts {
+            return (ReadingUse::NotCounted, None);
+        }
+        if self.until.is_none_or(|until| part.ended > until) {
+            return (ReadingUse::Undecided, None);
+        }
+        if let Some(exclusion) = self.exclusions.get(&(part.step.to_string(), index, time)) {
+            return (ReadingUse::Excluded, Some(exclusion.clone()));
+        }
+        let is_cut = self.cut.iter().any(|id| **id == *part.instrument);
+        (if is_cut { ReadingUse::Unlisted } else { ReadingUse::Used }, None)
+    }
+}
+
+fn keyed(exclusion: &Exclusion) -> ((String, usize, i64), ReadingExclusion) {
+    let key = (exclusion.step.clone(), exclusion.index, exclusion.time);
+    let why =
+        ReadingExclusion { axiom: exclusion.axiom, rule: exclusion.rule.clone(), margin: exclusion.margin };
+    (key, why)
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use inquisitor_findings::reading::{Reading, Series};
+
+    use super::*;
+
+    fn reading(quantity: &str, value: Value, time: Option<i64>) -> Reading {
+        let (quantity, unit) = (quantity.to_owned(), "1".to_owned());
+        Reading {
+            quantity,
+            value,
+            unit,
+            uncertainty: None,
+            confidence: 1.0,
+            time,
+            attributes: BTreeMap::new(),
+        }
+    }
+
+    pub(crate) fn reader(observation: Observation) -> Reader {
+        let part = Part {
+            position: 2,
+            round: 0,
+            step: "measure".into(),
+            instrument: "probe".into(),
+            counts: true,
+            started: 10,
+            ended: 20,
+            content: Content::Here(Observation::default()),
+        };
+        Reader { part, observation, index: 0, series: 0, row: 0, _memory: None }
+    }
+
+    pub(crate) fn observation() -> Observation {
+        let series = |values: &[f64], times: &[i64]| Series {
+            quantity: "t".into(),
+            unit: "Cel".into(),
+            times: times.to_vec(),
+            values: values.to_vec(),
+            uncertainties: vec![0.5],
+            confidence: 0.9,
+            attributes: BTreeMap::new(),
+        };
+        Observation {
+            readings: vec![
+                reading("tag", Value::Text("=1+1,\"x\"".into()), None),
+                reading("n", Value::Integer(3), Some(5)),
+            ],
+            series: vec![series(&[], &[]), series(&[1.5, -2.0], &[7, 8]), series(&[4.0], &[])],
+        }
+    }
+
+    pub(crate) fn exclusions() -> Exclusions {
+        let why = ReadingExclusion { axiom: Some(1), rule: "t ≥ 0".into(), margin: Some(2.0) };
+        Exclusions {
+            until: Some(i64::MAX),
+            exclusions: HashMap::from([(("measure".to_owned(), 3, 8), why)]),
+            cut: vec![],
+        }
+    }
+
+    #[test]
+    fn readings_come_in_the_order_in_which_findings_count_them() {
+        let mut reader = reader(observation());
+        let items: Vec<ReadingItem> = std::iter::from_fn(|| reader.next(&exclusions())).collect();
+        let told: Vec<(usize, String, ReadingUse)> =
+            items.iter().map(|item| (item.index, item.value.to_string(), item.used)).collect();
+        assert_eq!(
+            told,
+            [
+                (0, r#""=1+1,\"x\"""#.to_owned(), ReadingUse::Used),
+                (1, "3".to_owned(), ReadingUse::Used),
+                (2, "1.5".to_owned(), ReadingUse::Used),
+                (3, "-2.0".to_owned(), ReadingUse::Excluded),
+                (4, "4.0".to_owned(), ReadingUse::Used),
+            ]
+        );
+        assert_eq!(items[4].time, Rfc3339::from_nanos(10));
+        assert_eq!(items[3].uncertainty, Some(0.5));
+    }
+
+    #[test]
+    fn without_a_finding_nothing_is_decided_and_a_cut_list_is_said() {
+        let part = reader(Observation::default()).part;
+        assert_eq!(Exclusions::default().of_reading(&part, 0, 0).0, ReadingUse::Undecided);
+        let old = Exclusions { until: Some(19), ..Exclusions::default() };
+        assert_eq!(old.of_reading(&part, 0, 0).0, ReadingUse::Undecided);
+        let cut = Exclusions { until: Some(20), cut: vec!["probe".into()], ..Exclusions::default() };
+        assert_eq!(cut.of_reading(&part, 0, 0).0, ReadingUse::Unlisted);
+        let apart = Part { counts: false, ..part };
+        assert_eq!(cut.of_reading(&apart, 0, 0).0, ReadingUse::NotCounted);
+    }
+}

@@ -1,0 +1,128 @@
+//! Sends readings as CSV (RFC 4180), some lines at a time. Each line ends with the corrected value and the local time.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use futures::stream::{self, BoxStream};
+use futures::{FutureExt as _, StreamExt as _};
+use inquisitor_api_types::readings::ReadingItem;
+use inquisitor_findings::Correction;
+use inquisitor_manifest::plan::Plan;
+use jiff::tz::TimeZone;
+use tokio::sync::mpsc;
+
+use crate::error::{AppError, Result};
+use crate::gate::Principal;
+use crate::state::App;
+
+/// Bytes that are sent at once.
+const PART: usize = 64 << 10;
+
+/// The body of an answer. Its headers are already sent, so an error can only cut it off.
+pub type Lines = BoxStream<'static, Result<Bytes>>;
+
+pub(super) struct Sheet {
+    pub(super) app: Arc<App>,
+    pub(super) principal: Principal,
+    zone: TimeZone,
+    /// The quantities of which each instrument has given numbers.
+    quantities: HashMap<String, HashSet<String>>,
+    out: csv::Writer<Vec<u8>>,
+    parts: mpsc::Sender<Bytes>,
+}
+
+impl Sheet {
+    /// The lines that `write` adds below these columns. It runs only while the client reads.
+    pub(super) fn stream(
+        app: Arc<App>,
+        principal: Principal,
+        zone: TimeZone,
+        columns: &[&str],
+        write: impl FnOnce(Self) -> BoxFuture<'static, Result<()>>,
+    ) -> Result<Lines> {
+        let ((parts, mut sent), mut out) = (mpsc::channel(1), csv_writer());
+        out.write_record(columns.iter().chain(&["corrected_value", "local_time"]))
+            .map_err(|error| AppError::internal(&error))?;
+        let writing = write(Self { app, principal, zone, quantities: HashMap::new(), out, parts });
+        let failure = writing.map(|done| stream::iter(done.err().map(Err))).flatten_stream();
+        // The layer that compresses polls a body again after its end.
+        Ok(stream::select(stream::poll_fn(move |context| sent.poll_recv(context)).map(Ok), failure)
+            .fuse()
+            .boxed())
+    }
+
+    /// Notes that an instrument gives numbers of a quantity. Some calibrations apply only if it gives no others.
+    pub(super) fn note(&mut self, instrument: &str, quantity: &str) {
+        self.quantities.entry(instrument.to_owned()).or_default().insert(quantity.to_owned());
+    }
+
+    /// Adds the line of a reading that was taken under this plan.
+    pub(super) async fn add<const N: usize>(
+        &mut self,
+        cells: [String; N],
+        item: &ReadingItem,
+        plan: &Plan,
+    ) -> Result<()> {
+        let calibrations = plan.instruments.get(&item.instrument).map_or(&[][..], |one| &one.calibrations);
+        let gives_several = self.quantities.get(&item.instrument).is_some_and(|all| all.len() > 1);
+        let corrected = item.value.as_f64().map(|value| {
+            Correction::new(calibrations, &item.quantity, &item.unit, gives_several).apply(value).to_string()
+        });
+        let local = self.zone.to_datetime(item.time.0.to_jiff()).strftime("%Y-%m-%d %H:%M:%S").to_string();
+        let line = cells.into_iter().map(no_formula).chain([corrected.unwrap_or_default(), local]);
+        self.out.write_record(line).map_err(|error| AppError::internal(&error))?;
+        if self.out.get_ref().len() >= PART { self.send().await } else { Ok(()) }
+    }
+
+    /// Sends the lines so far.
+    pub(super) async fn send(&mut self) -> Result<()> {
+        self.app.gate.check_holds(&self.principal)?;
+        let part = std::mem::replace(&mut self.out, csv_writer())
+            .into_inner()
+            .map_err(|error| AppError::internal(&error))?;
+        self.parts.send(part.into()).await.map_err(|error| AppError::internal(&error))?;
+        tokio::task::yield_now().await;
+        Ok(())
+    }
+}
+
+/// Spreadsheets read a text that begins with one of these characters as a formula, even if it is quoted, and a formula can
+/// send the rest of the table elsewhere. A leading apostrophe marks it as text.
+fn no_formula(cell: String) -> String {
+    let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r']) && cell.parse::<f64>().is_err();
+    if is_formula { format!("'{cell}") } else { cell }
+}
+
+/// Everything but numbers is quoted, so that a text stays a text.
+fn csv_writer() -> csv::Writer<Vec<u8>> {
+    csv::WriterBuilder::new()
+        .quote_style(csv::QuoteStyle::NonNumeric)
+        .terminator(csv::Terminator::CRLF)
+        .from_writer(Vec::new())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::export::cells;
+    use super::super::reader::tests::{exclusions, observation, reader};
+    use super::*;
+
+    #[test]
+    fn what_is_no_number_is_quoted_in_csv() {
+        let mut reader = reader(observation());
+        let mut out = csv_writer();
+        while let Some(item) = reader.next(&exclusions()) {
+            out.write_record(cells(&item).map(no_formula)).unwrap();
+        }
+        let text = String::from_utf8(out.into_inner().unwrap()).unwrap().replace("\r\n", "\n");
+        insta::assert_snapshot!(text, @r#"
+        "measure","probe",0,0,"tag","'=1+1,""x""","text",1,"",1,"1970-01-01T00:00:00.000000010Z","used","","","",""
+        "measure","probe",0,1,"n",3,"integer",1,"",1,"1970-01-01T00:00:00.000000005Z","used","","","",""
+        "measure","probe",0,2,"t",1.5,"number","Cel",0.5,0.9,"1970-01-01T00:00:00.000000007Z","used","","","",""
+        "measure","probe",0,3,"t",-2.0,"number","Cel",0.5,0.9,"1970-01-01T00:00:00.000000008Z","excluded",1,"t ≥ 0",2,""
+        "measure","probe",0,4,"t",4.0,"number","Cel",0.5,0.9,"1970-01-01T00:00:00.000000010Z","used","","","",""
+        "#);
+    }
+}

@@ -1,0 +1,60 @@
+//! Lists the receivers that a tenant keeps, and those that fail. No answer has a secret, or the path of an address.
+
+use std::collections::BTreeMap;
+
+use inquisitor_api_types::receivers::{FailingReceiver, ReceiverSummary, Receivers};
+use inquisitor_manifest::spec::{Receiver, Route};
+use inquisitor_notices::{Failure, NamedReceiver, in_words};
+
+use crate::error::{AppError, Result, shortened};
+use crate::gate::{Action, Principal};
+use crate::state::App;
+use super::watches;
+use super::plan::from_plan;
+
+pub(crate) fn summary(name: String, receiver: &Receiver) -> ReceiverSummary {
+    ReceiverSummary { name, kind: receiver.kind, summary: in_words(receiver) }
+}
+
+/// The receivers that a tenant keeps, and those that fail.
+pub async fn list(app: &App, principal: &Principal, tenant: &str) -> Result<Receivers> {
+    let _permit = app.gate.permit(principal, Action::ReceiverRead, "", Some(tenant)).await?;
+    let named = app.conductor.all_saved::<NamedReceiver>(Some(tenant))?.into_iter();
+    Ok(Receivers {
+        items: named.map(|one| summary(one.name, &one.value.receiver)).collect(),
+        failing: failing(app, Some(tenant))?,
+    })
+}
+
+/// Those of one tenant or of all. Each comes once, even if it fails for several inquiries.
+pub fn failing(app: &App, tenant: Option<&str>) -> Result<Vec<FailingReceiver>> {
+    let mut all = Vec::from_iter(
+        app.conductor.all_saved::<Failure>(tenant)?.iter().map(|one| FailingReceiver::from(&one.value)),
+    );
+    all.sort_by(|a, b| (&a.receiver, &a.since).cmp(&(&b.receiver, &b.since)));
+    all.dedup_by(|a, b| a.receiver == b.receiver);
+    Ok(all)
+}
+
+/// A receiver with its secrets.
+pub fn find(app: &App, tenant: &str, name: &str) -> Result<NamedReceiver> {
+    app.conductor
+        .saved(tenant, name)?
+        .ok_or_else(|| AppError::not_found(format!("there is no receiver `{}`", shortened(name))))
+}
+
+/// The names of watches, by the name of a receiver that they use.
+pub type Users = BTreeMap<String, Vec<String>>;
+
+/// For each named receiver in use, the names of the watches that tell it.
+pub async fn users(app: &App, tenant: &str) -> Result<Users> {
+    let mut users = Users::new();
+    for watch in watches::running(app, Some(tenant)).await? {
+        let routes = from_plan(app, &watch.id, |plan| plan.receivers().to_vec()).await?.unwrap_or_default();
+        routes
+            .iter()
+            .filter_map(Route::name)
+            .for_each(|name| users.entry(name.to_owned()).or_default().push(watch.name.clone()));
+    }
+    Ok(users)
+}

@@ -1,0 +1,113 @@
+//! The status of the host and of its cluster.
+
+use inquisitor_api_types::inquiries::LedgerCheckpoint;
+use inquisitor_api_types::raft::{Member, Raft};
+use inquisitor_api_types::status::{
+    HostStatus, InquiryCounts, PluginCounts, Ready, StoreBytes, WorkerStatus,
+};
+use inquisitor_conductor::{MemberStatus, Volume};
+use inquisitor_journal::Journal as _;
+
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::ready::Checked;
+use crate::state::{App, NO_SLOTS};
+
+/// The answer to a readiness probe. Anybody may ask.
+pub async fn probe(app: &App) -> Ready {
+    let reasons = app.readiness.reasons(&app.conductor).await;
+    if !reasons.is_empty() && app.readiness.checked() == Checked::LacksPeers {
+        return Ready { waits_for_peers: Some(reasons.join("; ")), ..Ready::unless(Vec::new()) };
+    }
+    Ready::unless(reasons)
+}
+
+/// How the cluster stands, as this member sees it. Anybody may ask.
+pub async fn raft(app: &App) -> Result<Raft> {
+    let status = app.conductor.status().await.map_err(|error| AppError::internal(&error))?;
+    Ok(Raft {
+        name: status.name,
+        node_id: status.node_id,
+        cluster: status.cluster,
+        role: status.role,
+        has_leader: status.has_leader,
+        last_contact_ms: status.last_contact_ms,
+        members: status.members.into_iter().map(member).collect(),
+        obstacles: status.obstacles,
+        term: status.term,
+        leader: status.leader,
+        last_log_index: status.last_log_index,
+        applied_index: status.applied_index,
+        snapshot_index: status.snapshot_index,
+        purged_index: status.purged_index,
+        state_hash: status.state_hash,
+        data_format: status.data_format,
+        newest_format: status.newest_format,
+    })
+}
+
+fn member(status: MemberStatus) -> Member {
+    Member {
+        name: status.name,
+        node_id: status.node_id,
+        address: status.address,
+        voter: status.voter,
+        leader: status.leader,
+        matched_index: status.matched_index,
+        lag: status.lag,
+        last_contact_ms: status.last_contact_ms,
+        problem: status.problem,
+        newest_format: status.newest_format,
+    }
+}
+
+/// The disk of this member.
+pub struct Storage {
+    /// Its size and its free space.
+    pub volume: Volume,
+    /// When this member last finished a backup, in seconds since the Unix epoch.
+    pub last_backup: Option<u64>,
+}
+
+/// The host at a glance, for keys above tenants.
+pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Storage)> {
+    let _permit = app.gate.permit(principal, Action::HostRead, "", None).await?;
+    let checkpoint = app.conductor.checkpoint().await?;
+    let sizes = app.conductor.sizes().await.map_err(|error| AppError::internal(&error))?;
+    let (counts, registry) = (app.execution.dispatcher.counts(), app.conductor.registry());
+    let workers = app.execution.workers.connected().into_iter();
+    let workers = workers.map(|one| WorkerStatus {
+        name: one.name,
+        slots: one.slots.into(),
+        running: one.running as u64,
+    });
+    let mut warnings = app.config.warnings();
+    if app.conductor.leads_in().is_some() && app.execution.engine.step_slots() == 0 {
+        warnings.push(NO_SLOTS.to_owned());
+    }
+    let status = HostStatus {
+        workers: workers.collect(),
+        warnings,
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        uptime_seconds: app.readiness.started.elapsed().as_secs(),
+        ready: Ready::unless(app.readiness.reasons(&app.conductor).await),
+        raft: raft(app).await?,
+        ledger: LedgerCheckpoint { size: checkpoint.size, root: checkpoint.root.to_string() },
+        inquiries: InquiryCounts {
+            total: sizes.inquiries,
+            unfinished: sizes.unfinished,
+            running: counts.running as u64,
+            queued: counts.queued as u64,
+            continuous: counts.continuous as u64,
+        },
+        plugins: PluginCounts {
+            installed: app.plugins.catalogue.installed().len() as u64,
+            broken: app.plugins.catalogue.broken().len() as u64,
+        },
+        tenants: registry.tenants().count() as u64,
+        keys: registry.keys().count() as u64,
+        event_streams: app.hub.open_streams() as u64,
+        stores: StoreBytes { log: sizes.log_bytes, state: sizes.state_bytes, blobs: sizes.blob_bytes },
+    };
+    Ok((status, Storage { volume: sizes.volume, last_backup: app.backups.last_finished() }))
+}

@@ -1,0 +1,46 @@
+//! Lists and finds the tenants that a principal sees.
+
+pub mod policy;
+
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::tenants::{ListQuery, Stored, Tenant};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_policy as stored;
+
+use super::page;
+use crate::error::Result;
+use crate::gate::{Action, Principal};
+use crate::state::App;
+
+/// A tenant as clients see it.
+pub fn view(tenant: &stored::Tenant, app: &App) -> Tenant {
+    let usage = app.quotas.of(&tenant.name);
+    Tenant {
+        name: tenant.name.clone(),
+        description: tenant.description.clone(),
+        policy: policy::view(&tenant.policy),
+        created: Rfc3339::from_nanos(tenant.created),
+        stored: Stored { inquiries: usage.inquiries, bytes: usage.bytes },
+    }
+}
+
+/// A page of tenants, sorted by name.
+pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<Page<Tenant>> {
+    app.gate.require(principal, Action::TenantRead).await?;
+    let limit = page::limit(query.limit)?;
+    let registry = app.conductor.registry();
+    let after = query.cursor.unwrap_or_default();
+    let found: Vec<&stored::Tenant> = registry
+        .tenants()
+        .filter(|tenant| tenant.name > after && principal.sees_tenant(&tenant.name))
+        .collect();
+    Ok(page::of(&found, limit, |tenant| view(tenant, app), |tenant| tenant.name.clone()))
+}
+
+/// The tenant of this name.
+pub async fn show(app: &App, principal: &Principal, name: &str) -> Result<Tenant> {
+    let registry = app.conductor.registry();
+    let tenant = principal.tenant(&registry, name)?;
+    let _permit = app.gate.permit(principal, Action::TenantRead, name, Some(name)).await?;
+    Ok(view(tenant, app))
+}

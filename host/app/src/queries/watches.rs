@@ -1,0 +1,37 @@
+//! Continuous inquiries as people see them: a watch that lasts through its edits, and has sensors.
+
+use std::collections::BTreeMap;
+
+use inquisitor_conductor::{Summary, SummaryStage};
+use inquisitor_engine::Revisions;
+use inquisitor_journal::LineageStore as _;
+use inquisitor_manifest::plan::PlannedInstrument;
+
+use super::inquiries;
+use crate::error::Result;
+use crate::gate::Principal;
+use crate::state::App;
+
+/// Whether an inquiry is continuous and runs, and nobody has asked for its end.
+pub fn is_watching(inquiry: &Summary) -> bool {
+    inquiry.continuous && inquiry.stage == SummaryStage::Running && inquiry.cancel_requested.is_none()
+}
+
+/// The running watches of one tenant or of all, newest first.
+pub async fn running(app: &App, tenant: Option<&str>) -> Result<Vec<Summary>> {
+    Ok(inquiries::running_of(app, tenant).await?.0.into_iter().filter(is_watching).collect())
+}
+
+/// The inquiry after the latest edit of this one.
+pub async fn newest(app: &App, principal: &Principal, id: &str) -> Result<Summary> {
+    inquiries::readable(app, principal, id).await?;
+    inquiries::readable(app, principal, &app.conductor.lineage(id).await?.1.newest).await
+}
+
+/// The instruments that edits have removed, as they last were.
+pub async fn retired(app: &App, watch: &Summary) -> Result<BTreeMap<String, PlannedInstrument>> {
+    let all = Revisions::of(app.conductor.as_ref(), &watch.id, &(i64::MIN..i64::MAX)).await?;
+    let earlier = all.earlier.iter().flat_map(|one| &one.plan.instruments);
+    let removed = earlier.filter(|(id, _)| !all.newest.plan.instruments.contains_key(*id));
+    Ok(removed.map(|(id, instrument)| (id.clone(), instrument.clone())).collect())
+}

@@ -1,0 +1,166 @@
+//! How much tenants have stored, and how much they may store.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use inquisitor_conductor::{Conductor, Usage, Volume};
+use inquisitor_executor::{NoRoom, Storage};
+use inquisitor_folder::confine::AllowedBy;
+use inquisitor_manifest::show_size as size;
+use inquisitor_policy::Tenant;
+use parking_lot::RwLock;
+use tokio::sync::Mutex;
+
+use crate::obstacle::{Obstacle, Obstacles};
+
+/// How often the storage of tenants is measured.
+pub(crate) const EVERY: Duration = Duration::from_secs(60);
+
+/// A tenant that seems full is measured again before it is refused, if the last measurement is older than this.
+const FRESH: Duration = Duration::from_secs(5);
+
+/// The fields of a policy that a full tenant violates.
+const INQUIRIES_RULE: &str = "quota.inquiries";
+const BYTES_RULE: &str = "quota.bytes";
+
+const MIB: u64 = 1 << 20;
+/// A disk with this many free bytes cannot fill up in this time, so the system need not be asked for each reading.
+const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
+
+/// What each tenant had stored when it was measured last, and what this host took in since.
+pub struct Quotas {
+    conductor: Arc<Conductor>,
+    data_dir: PathBuf,
+    usage: RwLock<BTreeMap<String, Usage>>,
+    measured: Mutex<Option<Instant>>,
+    /// When the disk last had [`PLENTY`] of room.
+    had_plenty: RwLock<Option<Instant>>,
+}
+
+impl Quotas {
+    pub(crate) fn new(conductor: Arc<Conductor>, data_dir: PathBuf) -> Self {
+        Self {
+            conductor,
+            data_dir,
+            usage: RwLock::default(),
+            measured: Mutex::default(),
+            had_plenty: RwLock::default(),
+        }
+    }
+
+    pub(crate) fn of(&self, tenant: &str) -> Usage {
+        self.usage.read().get(tenant).copied().unwrap_or_default()
+    }
+
+    /// Count what a tenant stores until the next measurement.
+    pub fn add(&self, tenant: &str, inquiries: u64, bytes: u64) {
+        let mut usage = self.usage.write();
+        let stored = usage.entry(tenant.to_owned()).or_default();
+        stored.inquiries += inquiries;
+        stored.bytes += bytes;
+    }
+
+    /// Note that an inquiry was removed. Its bytes count until the next measurement.
+    pub fn remove_inquiry(&self, tenant: &str) {
+        if let Some(stored) = self.usage.write().get_mut(tenant) {
+            stored.inquiries = stored.inquiries.saturating_sub(1);
+        }
+    }
+
+    pub(crate) async fn measure(&self) {
+        let mut measured = self.measured.lock().await;
+        self.measure_now(&mut measured).await;
+    }
+
+    async fn measure_now(&self, measured: &mut Option<Instant>) {
+        let before = self.usage.read().clone();
+        match self.conductor.usage().await {
+            Ok(mut measured) => {
+                let mut usage = self.usage.write();
+                // Add what came in during the measurement. Some of it may be counted twice until the next one.
+                for (tenant, now) in usage.iter() {
+                    let then = before.get(tenant).copied().unwrap_or_default();
+                    let stored = measured.entry(tenant.clone()).or_default();
+                    stored.inquiries += now.inquiries.saturating_sub(then.inquiries);
+                    stored.bytes += now.bytes.saturating_sub(then.bytes);
+                }
+                *usage = measured;
+            }
+            Err(error) => tracing::warn!(%error, "what tenants have stored could not be measured"),
+        }
+        *measured = Some(Instant::now());
+    }
+
+    /// Measure again if the tenant seems to have no room.
+    pub(crate) async fn measure_if_full(&self, tenant: &Tenant) {
+        if obstacles(self.of(&tenant.name), tenant).is_empty() {
+            return;
+        }
+        let mut measured = self.measured.lock().await;
+        if measured.is_none_or(|at| at.elapsed() >= FRESH) {
+            self.measure_now(&mut measured).await;
+        }
+    }
+
+    /// Whether the disk has room for `bytes` more. If the system does not tell, it has.
+    fn is_on_disk(&self, bytes: u64) -> bool {
+        if bytes < PLENTY.0 && self.had_plenty.read().is_some_and(|at| at.elapsed() < PLENTY.1) {
+            return true;
+        }
+        let Ok(volume) = Volume::of(&self.data_dir) else { return true };
+        *self.had_plenty.write() = volume.has_room_for_accepted(PLENTY.0).then(Instant::now);
+        volume.has_room_for_accepted(bytes)
+    }
+}
+
+/// Room for what instruments bring: within the tenant's quota, and on the disk.
+impl Storage for Quotas {
+    fn is_full(&self) -> bool {
+        !self.is_on_disk(0)
+    }
+
+    fn admit(&self, tenant: &str, bytes: u64) -> Result<(), NoRoom> {
+        if !self.is_on_disk(bytes) {
+            return Err(NoRoom("the disk of this host is almost full".to_owned()));
+        }
+        let registry = self.conductor.registry();
+        // The inquiry itself is stored already, so only bytes count.
+        let stored = Usage { inquiries: 0, ..self.of(tenant) };
+        let full = registry.tenant(tenant).map(|known| obstacles(stored, known));
+        if let Some(first) = full.unwrap_or_default().into_iter().next() {
+            return Err(NoRoom(first.message));
+        }
+        self.add(tenant, 0, bytes);
+        Ok(())
+    }
+}
+
+/// Why the tenant may store nothing more; empty if it may.
+pub(crate) fn obstacles(stored: Usage, tenant: &Tenant) -> Vec<Obstacle> {
+    let over = |rule: &str, option, has: u64, most: Option<u64>, show: fn(u64) -> String| {
+        let most = most.filter(|most| has >= *most)?;
+        let message = format!(
+            "the tenant has {} stored, of {} that it may; `inquisitor inquiry rm --older-than 30d` makes room",
+            show(has),
+            show(most)
+        );
+        let allowed_by = AllowedBy::Administrator(option, show(has.saturating_mul(2)));
+        Some(Obstacle { rule: rule.to_owned(), message, allowed_by })
+    };
+    let quota = &tenant.policy.quota;
+    let inquiries =
+        over(INQUIRIES_RULE, "--quota-inquiries", stored.inquiries, quota.inquiries, |n| n.to_string());
+    // Round up to whole MiB, or most sizes would be shown in bytes.
+    let about = |bytes: u64| size(if bytes > MIB { bytes.next_multiple_of(MIB) } else { bytes });
+    let bytes = over(BYTES_RULE, "--quota-bytes", stored.bytes, quota.bytes, about);
+    inquiries.into_iter().chain(bytes).collect()
+}
+
+/// Whether nothing but the quota is in the way.
+pub(crate) fn is_only_obstacle(obstacles: &Obstacles) -> bool {
+    let violations = &obstacles.violations;
+    !violations.is_empty()
+        && violations.iter().all(|violation| violation.rule == INQUIRIES_RULE || violation.rule == BYTES_RULE)
+}

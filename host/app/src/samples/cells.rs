@@ -1,0 +1,157 @@
+//! Suggests what the cells of a sample mean. A person sees each suggestion in a form before it counts. Pure.
+
+use std::cmp::Reverse;
+
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+
+use crate::clock::{DAY, MINUTE};
+use crate::saved::Sample;
+
+/// The usual names of a field that tells devices apart, the best first.
+const DEVICE_NAMES: [&str; 14] = [
+    "sensorid",
+    "sensorname",
+    "sensor",
+    "deviceid",
+    "deveui",
+    "devicename",
+    "device",
+    "mac",
+    "serial",
+    "serialnumber",
+    "sn",
+    "src",
+    "name",
+    "id",
+];
+
+type Cell = (String, String);
+
+/// The letters and digits of the last part of a path, in lower case.
+pub fn leaf(path: &str) -> String {
+    path.rsplit(['.', '/'])
+        .next()
+        .unwrap_or(path)
+        .replace(|one: char| !one.is_ascii_alphanumeric(), "")
+        .to_ascii_lowercase()
+}
+
+/// Sorts the paths that share more levels with `value` first.
+fn distance(path: &str, value: &str) -> Reverse<usize> {
+    Reverse(path.split(['.', '/']).zip(value.split(['.', '/'])).take_while(|(a, b)| a == b).count())
+}
+
+/// The time in a cell, and whether it needed the zone.
+fn time_in((_, text): &Cell, zone: &TimeZone) -> Option<(i64, bool)> {
+    if let Ok(number) = text.parse::<f64>() {
+        // From 2017 to 2049, in any usual unit.
+        return [1e9, 1e6, 1e3, 1.0]
+            .into_iter()
+            .map(|unit| number * unit)
+            .find(|time| (1.5e18..2.5e18).contains(time))
+            .map(|time| (time as i64, false));
+    }
+    let absolute = text.parse::<Timestamp>().ok();
+    let time = absolute.or_else(|| zone.to_timestamp(text.parse::<DateTime>().ok()?).ok())?;
+    Some((time.as_nanosecond().try_into().ok()?, absolute.is_none()))
+}
+
+impl Sample {
+    /// The text of the cell with this name.
+    pub fn text(&self, name: &str) -> Option<&str> {
+        self.cells.iter().find(|(own, _)| own == name).map(|(_, text)| text.as_str())
+    }
+
+    /// Whether the cell with this name holds a number, with a decimal point or comma.
+    pub fn is_number(&self, name: &str) -> bool {
+        self.text(name).is_some_and(|text| text.replace(',', ".").parse().is_ok_and(f64::is_finite))
+    }
+
+    /// The cell that names the device of the cell `value`.
+    pub fn device(&self, value: &str) -> Option<&Cell> {
+        let rank = |name: &str| DEVICE_NAMES.iter().position(|known| *known == leaf(name));
+        let named = self.cells.iter().filter(|(name, _)| name != value && rank(name).is_some());
+        named.min_by_key(|(name, _)| (rank(name), distance(name, value)))
+    }
+
+    /// The cells that hold a time. Without `has_zone`, the reader of the messages needs an offset.
+    pub fn times(&self, has_zone: bool) -> impl Iterator<Item = &Cell> {
+        self.cells.iter().filter(move |cell| {
+            time_in(cell, &TimeZone::UTC).is_some_and(|(_, is_local)| has_zone || !is_local)
+        })
+    }
+
+    /// The cell with the time of the cell `value`, if its clock seems right. A message may come late, but a local time that
+    /// differs from the arrival may be of another zone.
+    pub fn time(&self, value: &str, arrived: i64, zone: &TimeZone) -> Option<&Cell> {
+        let age = |cell: &Cell| {
+            let (time, is_local) = time_in(cell, zone)?;
+            Some(arrived.saturating_sub(time))
+                .filter(|age| (-5 * MINUTE..if is_local { 5 * MINUTE } else { 7 * DAY }).contains(age))
+        };
+        self.cells
+            .iter()
+            .filter(|cell| age(cell).is_some())
+            .min_by_key(|cell| (distance(&cell.0, value), age(cell).map(i64::abs)))
+    }
+
+    /// The name of the cell `value`, or the end of the topic if the message is only a value.
+    pub fn meaning(&self, value: &str) -> String {
+        leaf(self.topic.as_deref().filter(|_| value == "value").unwrap_or(value))
+    }
+
+    /// The unit of the cell `value` as people write it, or nothing.
+    pub fn unit(&self, value: &str) -> &'static str {
+        let stated = self
+            .cells
+            .iter()
+            .filter(|(name, _)| leaf(name).contains("unit"))
+            .min_by_key(|(name, _)| distance(name, value));
+        let is_fahrenheit =
+            stated.is_some_and(|(_, text)| leaf(text).trim_start_matches("deg").starts_with('f'));
+        match self.meaning(value).as_str() {
+            name if name.contains("hum") || name == "rh" => "%",
+            name if !(name.contains("temp") || ["t", "tc", "tf"].contains(&name)) => "",
+            name if is_fahrenheit || name.ends_with('f') || name.contains("fahrenheit") => "°F",
+            _ => "°C",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_messages_of_common_senders_get_the_right_suggestions() {
+        let arrived = 1_772_442_000_000_000_000; // 2026-03-02T09:00:00Z
+        for (message, value, expected) in [
+            (
+                r#"{"end_device_ids":{"device_id":"a"},"received_at":"2026-03-02T09:00:00Z","up":{"temperature":4}}"#,
+                "up.temperature",
+                ["end_device_ids.device_id", "received_at", "°C"],
+            ),
+            (
+                r#"{"Time":"2026-03-02T08:00:00","DS18B20":{"Id":"0B","Temperature":40},"TempUnit":"F"}"#,
+                "DS18B20.Temperature",
+                ["DS18B20.Id", "", "°F"],
+            ),
+            (
+                r#"{"tags":{"a":{"id":"a","ts":1772442000,"rh":4},"b":{"id":"b","ts":1772400000,"rh":5}}}"#,
+                "tags.b.rh",
+                ["tags.b.id", "tags.b.ts", "%"],
+            ),
+            (r#"{"time":"1970-01-01T00:03:00Z","level":4}"#, "level", ["", "", ""]),
+        ] {
+            let sample = Sample {
+                cells: inquisitor_substrate::message::preview(message.as_bytes()).remove(0),
+                ..Sample::default()
+            };
+            let [device, time] = [sample.device(value), sample.time(value, arrived, &TimeZone::UTC)]
+                .map(|cell| cell.map_or("", |cell| &cell.0));
+            assert_eq!([device, time, sample.unit(value)], expected);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Keeps the first message of each device while somebody adds a sensor. They are saved, so that every member can show them.
+
+mod cells;
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use inquisitor_conductor::Conductor;
+use inquisitor_journal::saved::{MAX_SAVED_BYTES, Saved, SavedKind};
+use inquisitor_journal::{Command, Journal as _};
+use inquisitor_manifest::digest;
+use inquisitor_substrate::message::preview;
+use serde_json::json;
+
+use crate::clock::now;
+use crate::error::Result;
+use crate::saved::{Sample, SensorDraft};
+use crate::state::off_thread;
+
+pub use self::cells::leaf;
+
+/// The samples of one channel, and those of a tenant.
+pub const MAX_SAMPLES: usize = 100;
+const MAX_OF_TENANT: usize = 300;
+/// A cell with a longer name or text, in bytes, is neither a value nor the name of a device.
+const MAX_CELL: usize = 200;
+
+/// The channel of the rows that are pushed to a manifest. The latest draft that waits for them is also saved under this name.
+pub fn pushed_channel(manifest_id: &str) -> String {
+    digest(manifest_id.as_bytes())[..32].to_owned()
+}
+
+/// That channel, if a draft waits for the rows now.
+pub fn awaited(conductor: &Conductor, tenant: &str, manifest_id: &str) -> Result<Option<String>> {
+    let draft = conductor.saved::<SensorDraft>(tenant, &pushed_channel(manifest_id))?;
+    Ok(draft.filter(|draft| now() < draft.listens_until).map(|draft| draft.channel))
+}
+
+/// In the order of their arrival, so that a new one moves no button.
+pub fn of(conductor: &Conductor, tenant: &str, channel: &str) -> Result<Vec<Saved<Sample>>> {
+    let mut all = conductor.all_saved::<Sample>(Some(tenant))?;
+    all.retain(|one| one.name.starts_with(channel));
+    all.sort_by_key(|one| one.at);
+    Ok(all)
+}
+
+/// Decodes a message, and [keeps](keep) its rows.
+pub async fn keep_message(
+    conductor: &Conductor,
+    tenant: &str,
+    channel: &str,
+    topic: Option<String>,
+    body: Bytes,
+) -> Result<()> {
+    let rows = off_thread(move || preview(&body)).await?.into_iter();
+    keep(
+        conductor,
+        tenant,
+        channel,
+        rows.map(|cells| Sample { topic: topic.clone(), cells, ..Sample::default() }).collect(),
+    )
+    .await
+}
+
+/// Saves those that are of a new device, or have other fields than before.
+pub async fn keep(conductor: &Conductor, tenant: &str, channel: &str, samples: Vec<Sample>) -> Result<()> {
+    let mut new = BTreeMap::new();
+    for mut sample in samples {
+        let mut bytes = 0;
+        sample.cells.retain(|(name, text)| name.len().max(text.len()) <= MAX_CELL);
+        sample.cells.retain(|cell| {
+            bytes += json!(cell).to_string().len();
+            bytes < MAX_SAVED_BYTES / 2
+        });
+        let numbers =
+            Vec::from_iter(sample.cells.iter().map(|(name, _)| name).filter(|name| sample.is_number(name)));
+        let name = format!(
+            "{channel}{}",
+            &digest(json!([sample.topic, sample.device(""), numbers]).to_string().as_bytes())[..16]
+        );
+        if conductor.saved::<Sample>(tenant, &name)?.is_none() {
+            new.insert(name, sample);
+        }
+    }
+    if new.is_empty() {
+        return Ok(());
+    }
+    let saved = conductor.all_saved::<Sample>(Some(tenant))?.into_iter();
+    let (own, mut others): (Vec<_>, Vec<_>) = saved.partition(|one| one.name.starts_with(channel));
+    others.sort_by_key(|one| -one.at);
+    let old = others
+        .iter()
+        .skip(MAX_OF_TENANT - MAX_SAMPLES)
+        .map(|one| Command::discard(SavedKind::Sample, tenant, &one.name));
+    let new = new
+        .iter()
+        .take(MAX_SAMPLES.saturating_sub(own.len()))
+        .map(|(name, sample)| Command::save(tenant, name, sample));
+    let proposals = Vec::from_iter(old.chain(new).map(|change| conductor.propose(change)));
+    Ok(futures::future::try_join_all(proposals).await.map(drop)?)
+}

@@ -1,0 +1,142 @@
+//! Puts the state of a host together.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use inquisitor_conductor::Conductor;
+use inquisitor_engine::Engine;
+use inquisitor_engine::dispatch::{DispatchConfig, Dispatcher};
+use inquisitor_executor::catalogue::Catalogue;
+use inquisitor_executor::{ExecutorConfig, LeaseWorker, LocalExecutor};
+use inquisitor_journal::events::{Event, Observer};
+use inquisitor_journal::execution::Worker;
+use inquisitor_peer::Tunnel;
+use inquisitor_runtime::Runtime;
+use tokio::sync::mpsc;
+
+use crate::config::ServerConfig;
+use crate::gate::Gate;
+use crate::hub::Hub;
+use crate::metrics::Metrics;
+use crate::plugins::{Plugins, Uploads};
+use crate::quota::Quotas;
+use crate::ready::Readiness;
+use crate::state::caches::Caches;
+use crate::state::declared::Declared;
+use crate::state::{App, Backups, Budgets, Execution};
+use crate::workers::{MemberParts, Workers};
+
+/// What an [`App`] is made of.
+pub struct AppParts {
+    /// The opened conductor.
+    pub conductor: Arc<Conductor>,
+    /// The sandbox.
+    pub runtime: Runtime,
+    /// Settings of the executor. [`build`] sets its folders and its storage.
+    pub executor: ExecutorConfig,
+    /// The data directory that the conductor was opened on.
+    pub data_dir: PathBuf,
+    /// Takes the connections over which workers pass requests on.
+    pub tunnels: mpsc::Sender<Tunnel>,
+}
+
+/// Why the state of a host cannot be set up.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    /// A folder cannot be used.
+    #[error("{}: {error}", path.display())]
+    Folder {
+        /// The folder.
+        path: PathBuf,
+        /// What is wrong.
+        error: std::io::Error,
+    },
+    /// A plugin that was named cannot be used.
+    #[error("cannot use {} for plugins: {message}", path.display())]
+    Plugin {
+        /// The file.
+        path: PathBuf,
+        /// What is wrong.
+        message: String,
+    },
+    /// A metric is declared wrongly: a defect.
+    #[error("the metrics cannot be made: {0}")]
+    Metrics(prometheus::Error),
+}
+
+/// The folder for incoming uploads, in the data directory. It is emptied when a host starts.
+pub const INCOMING: &str = "incoming";
+
+/// Puts the state of a host together. Nothing runs until its duties are started.
+///
+/// # Errors
+/// If a folder cannot be used.
+pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartError> {
+    let AppParts { conductor, runtime, mut executor, data_dir, tunnels } = parts;
+    let catalogue = Arc::new(Catalogue::default());
+    let incoming = data_dir.join(INCOMING);
+    let uploads =
+        Uploads::new(incoming.clone()).map_err(|error| StartError::Folder { path: incoming, error })?;
+    // Without this root, manifests could write wherever this process may.
+    let artifacts = config.artifact_dir.clone().unwrap_or_else(|| data_dir.join("artifacts"));
+    std::fs::create_dir_all(&artifacts)
+        .map_err(|error| StartError::Folder { path: artifacts.clone(), error })?;
+    executor.running_dir = Some(data_dir.join("running"));
+    executor.substrate_root = config.base_dir().map(Path::to_owned);
+    let quotas = Arc::new(Quotas::new(conductor.clone(), data_dir.clone()));
+    executor.storage = Some(quotas.clone());
+
+    let metrics = Metrics::new().map_err(StartError::Metrics)?;
+    let budgets = Budgets::new(config.max_requests, runtime.memory().whole());
+    let hub = Hub::new(config.max_event_streams, budgets.responses.clone());
+    let executor =
+        Arc::new(LocalExecutor::new(conductor.clone(), runtime.clone(), catalogue.clone(), executor));
+    let engine = Arc::new(Engine::new(conductor.clone(), executor.clone(), Some(artifacts)));
+    let observer = Arc::new(Observers { metrics: metrics.clone(), hub: hub.clone() });
+    let leased = LeaseWorker::new(executor.clone(), metrics.clone());
+    let worker: Arc<dyn Worker> = leased.clone();
+    conductor.run_steps_with(&worker);
+    let max_body_bytes = config.max_body_bytes.min(budgets.largest_body());
+    let config = ServerConfig { max_body_bytes, ..config };
+    let dispatch = DispatchConfig { max_running: config.max_running, ..DispatchConfig::default() };
+    let dispatcher = Dispatcher::new(engine.clone(), observer, dispatch);
+    let readiness = Arc::<Readiness>::default();
+    let for_workers = MemberParts {
+        conductor: conductor.clone(),
+        pool: engine.pool().clone(),
+        quotas: quotas.clone(),
+        readiness: readiness.clone(),
+        metrics: metrics.clone(),
+        tunnels,
+        asked: Default::default(),
+    };
+    let workers = Workers::new(config.worker_credentials.clone(), for_workers);
+    Ok(Arc::new(App {
+        gate: Gate::new(&config, conductor.clone(), metrics.clone()),
+        plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
+        execution: Execution { engine, executor, dispatcher, leased, workers },
+        caches: Caches::default(),
+        listeners: Default::default(),
+        declared: Declared::default(),
+        backups: Backups::new(&data_dir),
+        config,
+        conductor,
+        quotas,
+        hub,
+        metrics,
+        readiness,
+        budgets,
+    }))
+}
+
+struct Observers {
+    metrics: Arc<Metrics>,
+    hub: Arc<Hub>,
+}
+
+impl Observer for Observers {
+    fn event(&self, inquiry: &str, event: Event) {
+        self.metrics.event(inquiry, event.clone());
+        self.hub.event(inquiry, event);
+    }
+}

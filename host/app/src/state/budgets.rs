@@ -1,0 +1,89 @@
+//! The memory and the slots that requests may use, shared fairly between tenants.
+//!
+//! This memory is in addition to that of instruments, so that requests are answered even if instruments use all of theirs.
+
+use std::time::Duration;
+
+use inquisitor_resources::shares::{Share, Shares, share};
+
+use crate::error::{AppError, Result};
+
+/// Bodies of requests have an eighth as much memory as instruments. Responses have as much again.
+const BODIES: usize = 8;
+/// A complete body reserves this many times its size, because parsing a manifest takes much more than its text. An
+/// incomplete one reserves only what has arrived, so that a body that never ends keeps nobody else out.
+pub const BODY_WEIGHT: usize = 8;
+/// Responses to clients without a key have a fourth as much memory as other responses.
+const ANONYMOUS: usize = 4;
+/// Large records that are being read have a fourth as much memory as instruments.
+const READING: usize = 4;
+/// Large responses that are sent at once. The largest is a component: 64 MiB, unless the host allows more.
+const LARGE_RESPONSES: usize = 16;
+/// How long a large response waits for a slot.
+const WAIT: Duration = Duration::from_secs(5);
+
+/// The memory and the slots that requests may use.
+pub struct Budgets {
+    /// Slots for requests that are under way.
+    pub requests: Shares,
+    /// Slots for long computations, such as compiling a large manifest.
+    pub(super) computing: Shares,
+    /// KiB for bodies of requests.
+    pub bodies: Shares,
+    /// KiB for responses that clients have not read yet.
+    pub responses: Shares,
+    /// The same for clients without a key, shared by their addresses. They take nothing from clients with a key.
+    pub anonymous_responses: Shares,
+    /// MiB for large records while clients read them.
+    pub(crate) reading: Shares,
+    large_responses: Shares,
+}
+
+impl Budgets {
+    /// `memory` is that of instruments, in MiB.
+    pub(crate) fn new(max_requests: usize, memory: usize) -> Self {
+        let kibibytes = (memory << 10) / BODIES;
+        Self {
+            requests: Shares::new(max_requests),
+            // One tenant can take three of the four slots, and each can always have one.
+            computing: Shares::with_least(4, 1),
+            bodies: Shares::new(kibibytes),
+            responses: Shares::new(kibibytes),
+            anonymous_responses: Shares::new(kibibytes / ANONYMOUS),
+            reading: Shares::new((memory / READING).max(1)),
+            large_responses: Shares::new(LARGE_RESPONSES),
+        }
+    }
+
+    /// Bytes of the largest body that one tenant can send.
+    pub(crate) fn largest_body(&self) -> u64 {
+        (share(self.bodies.whole()) * 1024 / BODY_WEIGHT) as u64
+    }
+
+    /// Wait for a slot to send a component, a report or an export. `tenant` is that of the key, `None` for a key above tenants.
+    ///
+    /// # Errors
+    /// [`AppError::LimitReached`] if no slot becomes free in time.
+    pub async fn large_response(&self, tenant: Option<&str>) -> Result<Share> {
+        tokio::time::timeout(WAIT, self.large_responses.wait(tenant, 1)).await.map_err(|_| {
+            let detail = "as many large answers are being sent as may be, to this tenant or to all";
+            AppError::limit_reached(detail, WAIT.as_secs())
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn who_gets_no_turn_is_told_when_to_ask_again() {
+        let budgets = Budgets::new(1, 64);
+        let mut turns = Vec::new();
+        for _ in 0..LARGE_RESPONSES {
+            turns.push(budgets.large_response(None).await.unwrap());
+        }
+        let error = budgets.large_response(None).await.unwrap_err();
+        assert!(matches!(error, AppError::LimitReached { retry_after_seconds: Some(5), .. }), "{error:?}");
+    }
+}

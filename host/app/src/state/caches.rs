@@ -1,0 +1,199 @@
+//! Responses that the host reuses. Callers check the key before each use of a cache.
+
+use std::any::{Any, TypeId};
+use std::collections::HashMap;
+use std::num::NonZeroUsize;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use lru::LruCache;
+use parking_lot::Mutex;
+
+use crate::error::Result;
+
+/// All cached answers together have at most this many bytes.
+const MAX_KEPT: usize = 8 << 20;
+/// A larger answer, in bytes, is not cached. Sending it takes long anyway.
+const MAX_ANSWER: usize = 64 << 10;
+/// Several Prometheus servers or pages often ask at nearly the same time.
+const MIN_FRESH: Duration = Duration::from_secs(1);
+/// An answer may also have been slow because it had to wait.
+const MAX_FRESH: Duration = Duration::from_secs(30);
+
+/// All caches of responses.
+#[derive(Default)]
+pub struct Caches {
+    /// The details of ended inquiries.
+    pub ended: EndedInquiries,
+    /// Answers that take long to make, and may be a little old.
+    pub(crate) recent: Recent,
+    /// The names of steps, for streams of events.
+    pub step_names: StepNames,
+    /// The latest pushes that gave no reading.
+    pub empty_pushes: EmptyPushes,
+    /// The last text of `/metrics`, and when it was written.
+    pub metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
+}
+
+/// The details of ended inquiries as JSON, by id. They no longer change.
+#[derive(Default)]
+pub struct EndedInquiries(Mutex<Kept>);
+
+struct Kept {
+    answers: LruCache<String, Bytes>,
+    bytes: usize,
+}
+
+impl Default for Kept {
+    fn default() -> Self {
+        Self { answers: LruCache::unbounded(), bytes: 0 }
+    }
+}
+
+impl EndedInquiries {
+    /// The JSON of this inquiry, if it is cached.
+    pub fn get(&self, id: &str) -> Option<Bytes> {
+        self.0.lock().answers.get(id).cloned()
+    }
+
+    /// Caches the JSON of an inquiry, unless it is large.
+    pub fn keep(&self, id: &str, answer: &Bytes) {
+        if answer.len() > MAX_ANSWER {
+            return;
+        }
+        let mut kept = self.0.lock();
+        if kept.answers.put(id.to_owned(), answer.clone()).is_none() {
+            kept.bytes += id.len() + answer.len();
+        }
+        while kept.bytes > MAX_KEPT
+            && let Some((id, answer)) = kept.answers.pop_lru()
+        {
+            kept.bytes -= id.len() + answer.len();
+        }
+    }
+}
+
+/// The last answer of each type and key, while it is fresh.
+#[derive(Default)]
+pub(crate) struct Recent(Mutex<HashMap<(TypeId, String), Slot>>);
+
+/// Locked while an answer is made, so that other requests wait for that answer instead of making their own.
+type Slot = Arc<tokio::sync::Mutex<Option<CachedValue>>>;
+
+struct CachedValue {
+    value: Arc<dyn Any + Send + Sync>,
+    until: Instant,
+}
+
+impl Recent {
+    /// The cached answer, or else the result of `make`. An answer is reused for `reuse` times as long as it took to make.
+    pub(crate) async fn get_or_make<T: Send + Sync + 'static>(
+        &self,
+        key: &str,
+        reuse: u32,
+        make: impl Future<Output = Result<T>>,
+    ) -> Result<Arc<T>> {
+        let slot = self.slot((TypeId::of::<T>(), key.to_owned()));
+        let mut answer = slot.lock().await;
+        let began = Instant::now();
+        let fresh = answer.as_ref().filter(|answer| began < answer.until);
+        if let Some(value) = fresh.and_then(|answer| answer.value.clone().downcast().ok()) {
+            return Ok(value);
+        }
+        let value = Arc::new(make.await?);
+        let until = Instant::now() + (began.elapsed() * reuse).clamp(MIN_FRESH, MAX_FRESH);
+        *answer = Some(CachedValue { value: value.clone(), until });
+        Ok(value)
+    }
+
+    /// The slot for an answer. Old answers that no request waits for are dropped.
+    fn slot(&self, key: (TypeId, String)) -> Slot {
+        let now = Instant::now();
+        let mut slots = self.0.lock();
+        slots.retain(|_, slot| {
+            let is_fresh =
+                |answer: &Option<CachedValue>| answer.as_ref().is_some_and(|answer| now < answer.until);
+            slot.try_lock().map_or(true, |answer| is_fresh(&answer) || Arc::strong_count(slot) > 1)
+        });
+        slots.entry(key).or_default().clone()
+    }
+}
+
+/// Names of steps with their instruments, by position.
+pub type Names = [(String, Option<String>)];
+
+/// Step names of the inquiries that are followed, shared by all their followers.
+#[derive(Default)]
+pub struct StepNames(tokio::sync::Mutex<HashMap<String, Weak<Names>>>);
+
+impl StepNames {
+    /// The names that another follower of this inquiry holds, or else the result of `read`.
+    pub async fn get_or_read(
+        &self,
+        id: &str,
+        read: impl Future<Output = Result<Option<Arc<Names>>>>,
+    ) -> Result<Arc<Names>> {
+        if let Some(names) = self.0.lock().await.get(id).and_then(Weak::upgrade) {
+            return Ok(names);
+        }
+        let read = read.await?.unwrap_or_default();
+        let mut known = self.0.lock().await;
+        known.retain(|_, names| names.strong_count() > 0);
+        // Another follower may have read them meanwhile.
+        let names: Arc<Names> = known.get(id).and_then(Weak::upgrade).unwrap_or(read);
+        known.insert(id.to_owned(), Arc::downgrade(&names));
+        Ok(names)
+    }
+}
+
+/// For each inquiry whose latest push to this host gave no reading: when that was, and why.
+pub struct EmptyPushes(Mutex<LruCache<String, (i64, String)>>);
+
+impl Default for EmptyPushes {
+    fn default() -> Self {
+        const INQUIRIES: NonZeroUsize = NonZeroUsize::new(256).expect("not zero");
+        Self(Mutex::new(LruCache::new(INQUIRIES)))
+    }
+}
+
+impl EmptyPushes {
+    /// `None` stands for a push with a reading.
+    pub fn note(&self, inquiry: &str, push: Option<(i64, String)>) {
+        match push {
+            Some(push) => self.0.lock().put(inquiry.to_owned(), push),
+            None => self.0.lock().pop(inquiry),
+        };
+    }
+
+    /// When the latest push to this inquiry came and why it gave no reading, if it gave none.
+    pub fn of(&self, inquiry: &str) -> Option<(i64, String)> {
+        self.0.lock().peek(inquiry).cloned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answers_are_kept_within_their_bound() {
+        let answers = EndedInquiries::default();
+        let answer = Bytes::from(vec![b'x'; MAX_ANSWER]);
+        for number in 0..1000 {
+            answers.keep(&number.to_string(), &answer);
+            answers.keep(&number.to_string(), &answer);
+            assert!(answers.get(&number.to_string()).is_some());
+        }
+        assert_eq!(answers.get("0"), None);
+        let kept = answers.0.lock();
+        assert!(kept.bytes <= MAX_KEPT && kept.answers.len() * MAX_ANSWER <= MAX_KEPT);
+    }
+
+    #[test]
+    fn a_large_answer_is_not_kept() {
+        let answers = EndedInquiries::default();
+        answers.keep("a", &Bytes::from(vec![b'x'; MAX_ANSWER + 1]));
+        assert_eq!(answers.get("a"), None);
+    }
+}

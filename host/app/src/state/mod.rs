@@ -1,0 +1,116 @@
+//! The state of a running host, which requests and background duties share.
+//!
+//! Each part owns its state, and none of them knows [`App`]. The modules that combine parts (`queries`, `admission`, `duties`)
+//! are functions over it.
+
+mod backups;
+mod budgets;
+pub mod caches;
+pub(crate) mod declared;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use inquisitor_conductor::Conductor;
+use inquisitor_engine::Engine;
+use inquisitor_engine::dispatch::Dispatcher;
+use inquisitor_executor::{LeaseWorker, LocalExecutor};
+use inquisitor_notices::{PagesAddress, Sender};
+use inquisitor_resources::blocking::spawn_blocking;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::config::ServerConfig;
+use crate::error::{AppError, Result};
+use crate::gate::{Gate, Principal};
+use crate::hub::Hub;
+use crate::metrics::Metrics;
+use crate::plugins::Plugins;
+use crate::quota::Quotas;
+use crate::ready::Readiness;
+use crate::workers::Workers;
+use caches::Caches;
+use declared::Declared;
+
+pub(crate) use backups::Backups;
+pub use budgets::BODY_WEIGHT;
+pub(crate) use budgets::Budgets;
+
+/// The parts of a running host. Requests and duties share it behind an [`Arc`].
+pub struct App {
+    /// The settings.
+    pub config: ServerConfig,
+    /// The log, the state and the ledger.
+    pub conductor: Arc<Conductor>,
+    /// Decides who may do what.
+    pub gate: Gate,
+    /// How much each tenant has stored.
+    pub quotas: Arc<Quotas>,
+    /// The installed plugins, and uploads.
+    pub plugins: Plugins,
+    /// The parts that run inquiries.
+    pub execution: Execution,
+    /// Feeds the streams of events.
+    pub hub: Arc<Hub>,
+    /// What Prometheus reads.
+    pub metrics: Arc<Metrics>,
+    pub(crate) readiness: Arc<Readiness>,
+    /// The memory and the slots of requests.
+    pub budgets: Budgets,
+    /// Responses that are reused.
+    pub caches: Caches,
+    pub(crate) declared: Declared,
+    /// Lets one backup run at a time.
+    pub backups: Backups,
+    /// The tasks that listen to brokers for sensors that are being added, the newest first.
+    pub listeners: parking_lot::Mutex<VecDeque<AbortOnDropHandle<()>>>,
+}
+
+/// The parts that run inquiries.
+pub struct Execution {
+    /// Decides what runs when, and draws findings.
+    pub engine: Arc<Engine>,
+    /// Runs attempts on this host.
+    pub executor: Arc<LocalExecutor>,
+    pub(crate) dispatcher: Dispatcher,
+    /// Attempts that run here for the leader.
+    pub leased: Arc<LeaseWorker>,
+    /// The workers that are connected to this member.
+    pub workers: Workers,
+}
+
+/// What to tell users while [`Engine::step_slots`] is zero.
+pub(crate) const NO_SLOTS: &str = "no host takes steps; start a worker, or raise MAX_STEPS on the members";
+
+impl App {
+    /// A sender of notices that link to this host's pages.
+    pub(crate) fn notice_sender(&self) -> Sender {
+        let pages = PagesAddress { url: self.config.link(""), is_stated: self.config.external_url.is_some() };
+        Sender::new(self.conductor.clone(), &self.execution.engine, pages)
+    }
+
+    /// Do long work on threads of low priority, when it is the tenant's turn. The slot stays taken until the work is done, even
+    /// if the client has gone.
+    pub async fn in_turn<T: Send + 'static>(
+        &self,
+        principal: &Principal,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T> {
+        let slot = self.budgets.computing.wait(principal.sees(), 1).await;
+        let work = move || {
+            let _held = slot;
+            work()
+        };
+        self.execution
+            .executor
+            .host()
+            .threads
+            .spawn_blocking(work)
+            .await
+            .map_err(|error| AppError::internal(&error))
+    }
+}
+
+/// Run blocking work on a thread of its own.
+pub async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
+    spawn_blocking(work).await.map_err(|error| AppError::internal(&error))
+}

@@ -1,0 +1,48 @@
+//! Reads the addresses and the secrets in a tenant's policy.
+
+use inquisitor_policy::{Bounds, Policy};
+
+use crate::networks::{is_reserved, named};
+
+/// The bounds that are stored with an inquiry that was allowed.
+pub fn bounds(tenant: &str, policy: &Policy) -> Bounds {
+    Bounds {
+        tenant: tenant.to_owned(),
+        secrets: Some(
+            policy
+                .secrets
+                .iter()
+                .chain(policy.plugin_secrets.values().flatten())
+                .map(|entry| secret_entry(entry).0.to_owned())
+                .collect(),
+        ),
+        saved_secrets: Default::default(),
+        addresses: Some(named(policy.capabilities.http.iter().chain(&policy.capabilities.tcp))),
+        substrate_files: Some(policy.substrate_files.clone()),
+        limits: policy.limits.clone(),
+        recordings: policy.recordings,
+    }
+}
+
+/// The name in an entry of a policy's `secrets`, and the pattern `host:port` after its `@`.
+pub fn secret_entry(entry: &str) -> (&str, Option<&str>) {
+    entry.split_once('@').map_or((entry, None), |(name, pattern)| (name, Some(pattern)))
+}
+
+/// Whether a pattern `host:port` matches an authority. Either part may be `*`, but a host of `*` does not match the host's
+/// own addresses.
+pub fn authority_matches(pattern: &str, authority: &str) -> bool {
+    let (Some((host, port)), Some((asked_host, asked_port))) =
+        (pattern.rsplit_once(':'), authority.rsplit_once(':'))
+    else {
+        return false;
+    };
+    ((host == "*" && !is_reserved(asked_host)) || host.eq_ignore_ascii_case(asked_host))
+        && (port == "*" || port == asked_port)
+}
+
+/// Whether a policy allows connections to `host:port`, by HTTP or else by TCP.
+pub fn allows_address(policy: &Policy, authority: &str, is_of_http: bool) -> bool {
+    let patterns = if is_of_http { &policy.capabilities.http } else { &policy.capabilities.tcp };
+    patterns.iter().any(|pattern| authority_matches(pattern, authority))
+}

@@ -1,0 +1,171 @@
+//! Sends notices to one recipient, and notes those that it accepts.
+
+use futures::future::BoxFuture;
+use inquisitor_api_types::receivers::TestResult;
+use inquisitor_journal::lineage::{Delivery, LineageChange, Notice, Receipt};
+use inquisitor_journal::saved::SavedKind;
+use inquisitor_journal::{Command, Journal as _, JournalError};
+use inquisitor_manifest::spec::ReceiverKind;
+use serde_json::Value;
+
+use crate::clock::now;
+use crate::message::{Item, Message};
+use crate::recipient::{Recipient, Sender};
+use crate::services::{self, Channel, SendResult, alertmanager, pagerduty, webhook};
+
+/// What one recipient is sent at once.
+pub(super) struct Batch {
+    pub(super) to: Recipient,
+    pub(super) content: Content,
+}
+
+pub(super) enum Content {
+    Alarms(Vec<Item>),
+    /// `name` is that in the queue, and `id` that of the request.
+    Verdict {
+        name: String,
+        id: String,
+        body: Value,
+    },
+    Heartbeat,
+}
+
+impl Batch {
+    /// Drops the alarms that have no reason to be sent. Returns whether any work is left.
+    pub(super) fn tidy(&mut self) -> bool {
+        let Content::Alarms(items) = &mut self.content else { return true };
+        // A manifest may list one recipient twice.
+        items.sort_by_key(|item| {
+            (
+                item.notices.contains(&Notice::Reminder),
+                item.outage.map(|outage| outage.until),
+                item.alarm().id,
+            )
+        });
+        items.dedup_by_key(|item| item.alarm().id);
+        if self.to.receiver.is_person()
+            && items.iter().all(|item| item.can_wait || item.notices != [Notice::Reminder])
+        {
+            items.retain(|item| !item.can_wait);
+        }
+        !items.is_empty()
+    }
+
+    /// The alarms with a notice that is due.
+    pub(super) fn due_items(&self) -> impl Iterator<Item = &Item> {
+        let items = if let Content::Alarms(items) = &self.content { items.as_slice() } else { &[] };
+        items.iter().filter(|item| !item.can_wait)
+    }
+
+    /// Whether it only repeats what the recipient has accepted before.
+    pub(super) fn is_routine(&self) -> bool {
+        !matches!(self.content, Content::Verdict { .. }) && self.due_items().next().is_none()
+    }
+
+    pub(super) async fn run(&self, sender: &Sender) -> SendResult {
+        let channel = self.to.open(sender)?;
+        channel.redacted(self.send(sender, &channel).await)
+    }
+
+    async fn send(&self, sender: &Sender, channel: &Channel) -> SendResult {
+        let items = match &self.content {
+            Content::Alarms(items) => items,
+            Content::Verdict { name, id, body } => {
+                webhook::post(channel, id, body).await?;
+                return Ok(discard_verdict(sender, &self.to.tenant, name).await?);
+            }
+            Content::Heartbeat => {
+                // A leader without a majority watches nothing.
+                sender.conductor.linearize().await?;
+                return channel.get(&channel.receiver.url).await.map(drop);
+            }
+        };
+        match channel.receiver.kind {
+            _ if channel.receiver.is_person() => {
+                services::tell(channel, &Message::of(items, &channel.pages, now())).await?;
+            }
+            ReceiverKind::Alertmanager => alertmanager::post(channel, items, &self.to.key).await?,
+            _ => return self.send_singly(sender, channel, items).await,
+        }
+        self.note(sender, items, None).await
+    }
+
+    /// Sends a request for each notice. For PagerDuty, the alarms of one outage are one incident.
+    async fn send_singly(&self, sender: &Sender, channel: &Channel, items: &[Item]) -> SendResult {
+        let (is_pager, mut outcome) = (channel.receiver.kind == ReceiverKind::Pagerduty, Ok(()));
+        for incident in Vec::from_iter(items.chunk_by(|a, b| {
+            is_pager && a.outage.is_some() && (a.outage, &a.notices) == (b.outage, &b.notices)
+        })) {
+            for &notice in &incident[0].notices {
+                let sent = match is_pager {
+                    true => pagerduty::post(channel, incident, notice).await,
+                    false => webhook::post_alarm(channel, &incident[0], notice, &self.to.key).await,
+                };
+                match sent {
+                    Ok(()) => self.note(sender, incident, Some(notice)).await?,
+                    Err(error) if error.is_of_notice => {
+                        outcome = Err(error);
+                        break;
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        outcome
+    }
+
+    /// Notes the notices of these items, or `only` one of them.
+    async fn note(&self, sender: &Sender, items: &[Item], only: Option<Notice>) -> SendResult {
+        let (at, mut proposals) = (now(), Vec::new());
+        for item in items.iter().filter(|item| !item.notices.is_empty()) {
+            let (alarm, notices) =
+                (item.alarm(), only.map_or_else(|| item.notices.clone(), |only| vec![only]));
+            let was_closed = item.one.deliveries.get(&self.to.key).is_some_and(|before| before.is_closed);
+            // For PagerDuty, the time tells whether it knows of the acknowledgement.
+            let last = match (self.to.receiver.kind, &alarm.acknowledgement) {
+                (ReceiverKind::Pagerduty, Some(signed)) if notices == [Notice::Acknowledged] => signed.at,
+                (ReceiverKind::Pagerduty, _) => 0,
+                _ => at,
+            };
+            let delivery = Delivery { last, is_closed: was_closed || notices.contains(&Notice::Closed) };
+            let receipt = |notice| LineageChange::Receipt {
+                alarm: alarm.id,
+                receipt: Receipt { receiver: self.to.label.clone(), notice, at },
+            };
+            let receipts = notices.into_iter().filter(|_| sender.conductor.keeps_series()).map(receipt);
+            for change in receipts.chain([LineageChange::Notified {
+                alarm: alarm.id,
+                receiver: self.to.key.clone(),
+                delivery,
+            }]) {
+                proposals.push(sender.conductor.propose(Command::Lineage {
+                    inquiry: item.inquiry.id.clone(),
+                    change,
+                    at,
+                }));
+            }
+        }
+        Ok(futures::future::try_join_all(proposals).await.map(drop)?)
+    }
+}
+
+/// Takes a verdict out of the queue.
+pub(super) async fn discard_verdict(sender: &Sender, tenant: &str, name: &str) -> Result<(), JournalError> {
+    if sender.unsaved.lock().extract_if(.., |one| one.name == name).count() == 0 {
+        sender.conductor.propose(Command::discard(SavedKind::Verdict, tenant, name)).await?;
+    }
+    Ok(())
+}
+
+/// Sends a test in the name of a person, past the queue.
+pub fn send_test<'a>(sender: &'a Sender, to: Recipient, by: &'a str) -> BoxFuture<'a, TestResult> {
+    Box::pin(async move {
+        let sent = match to.open(sender) {
+            Ok(channel) => {
+                channel.redacted(services::tell(&channel, &Message::test(by, &channel.pages)).await)
+            }
+            Err(error) => Err(error),
+        };
+        TestResult { receiver: to.label, error: sent.err().map(|error| error.why) }
+    })
+}

@@ -1,0 +1,211 @@
+//! Reads all notices that wait, and sorts them into one batch for each queue. It also removes those that need not be sent.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use inquisitor_conductor::{SummaryStage, Unsettled};
+use inquisitor_journal::lineage::{LineageChange, Notice};
+use inquisitor_journal::saved::{Saved, VerdictNotice};
+use inquisitor_journal::{
+    AttemptStore as _, Command, Inquiry, InquiryId, Journal as _, JournalError, LineageStore as _,
+};
+use inquisitor_ledger::rfc3339;
+use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
+use serde_json::json;
+
+use crate::batch::{Batch, Content, discard_verdict};
+use crate::clock::{DAY, now};
+use crate::due::Situation;
+use crate::message::Item;
+use crate::recipient::{Recipient, Sender};
+use crate::saved::{NamedReceiver, Outage};
+
+/// By [`Recipient::queue_name`].
+pub(super) type Batches = BTreeMap<String, Batch>;
+
+pub(super) struct Outbox {
+    pub(super) sender: Arc<Sender>,
+    /// The time before this member began to lead.
+    before_start: Outage,
+    /// The inquiries that this reading has needed, and those of the reading before.
+    inquiries: [HashMap<InquiryId, Arc<Inquiry>>; 2],
+}
+
+impl Outbox {
+    pub(super) fn new(sender: Sender) -> Self {
+        Self {
+            sender: Arc::new(sender),
+            before_start: Outage { until: now() },
+            inquiries: Default::default(),
+        }
+    }
+
+    pub(super) async fn all(&mut self) -> Result<Batches, JournalError> {
+        self.inquiries[1] = std::mem::take(&mut self.inquiries[0]);
+        let mut batches = self.verdicts().await?;
+        self.alarms(&mut batches).await?;
+        let named = self.sender.conductor.all_saved::<NamedReceiver>(None)?.into_iter();
+        let monitors = named.filter(|one| one.value.receiver.kind == ReceiverKind::Heartbeat);
+        for to in monitors.flat_map(|one| Recipient::named(&one.tenant, &one.name, one.value)) {
+            batches.insert(to.queue_name(""), Batch { to, content: Content::Heartbeat });
+        }
+        Ok(batches)
+    }
+
+    async fn inquiry(&mut self, id: &str) -> Result<Option<Arc<Inquiry>>, JournalError> {
+        let found = match self.inquiries.iter().find_map(|known| known.get(id)) {
+            Some(known) => Some(known.clone()),
+            None => self.sender.conductor.definition(id).await?.map(Arc::new),
+        };
+        self.inquiries[0].extend(found.clone().map(|found| (id.to_owned(), found)));
+        Ok(found)
+    }
+
+    /// The oldest verdict that each webhook lacks.
+    pub(super) async fn verdicts(&mut self) -> Result<Batches, JournalError> {
+        let (sender, mut batches) = (self.sender.clone(), Batches::new());
+        let unsaved = sender.unsaved.lock().clone();
+        for Saved { tenant, name, value: notice, .. } in [unsaved, sender.conductor.all_saved(None)?].concat()
+        {
+            let VerdictNotice { inquiry: id, webhook, interim, before } = notice;
+            let news = match sender.conductor.summary(&id).await?.map(|summary| summary.stage) {
+                Some(SummaryStage::Running) if interim.is_none() => continue,
+                Some(SummaryStage::Concluded { verdict, at }) => interim.or(Some((verdict, at))),
+                _ => interim,
+            };
+            if let Some((verdict, at)) = news.filter(|(_, at)| now() - at < DAY)
+                && let Some(inquiry) = self.inquiry(&id).await?
+                && let Some(hook) = inquiry.plan.notify.get(webhook)
+                && (hook.verdicts.is_empty() || hook.verdicts.contains(&verdict.to_string()))
+            {
+                let body = json!({
+                    "type": if interim.is_some() { "inquiry.verdict" } else { "inquiry.ended" },
+                    "timestamp": rfc3339(at),
+                    "data": {
+                        "inquiry": id,
+                        "manifest": inquiry.plan.manifest_id,
+                        "name": inquiry.plan.name,
+                        "tenant": tenant,
+                        "verdict": verdict,
+                        "before": before,
+                    },
+                });
+                let receiver =
+                    Receiver { url: hook.url.clone(), secret: hook.secret.clone(), ..Receiver::default() };
+                let (to, content) = (
+                    Recipient::inline(&inquiry, &receiver).remove(0),
+                    Content::Verdict { name, id: format!("{id}_{at}"), body },
+                );
+                batches.entry(to.queue_name(&format!("verdicts of {id}"))).or_insert(Batch { to, content });
+            } else {
+                discard_verdict(&sender, &tenant, &name).await?;
+            }
+        }
+        Ok(batches)
+    }
+
+    /// The outage of each alarm that one explains, and whether all alarms of that outage have closed.
+    async fn outages(&self, alarms: &[Unsettled]) -> Result<HashMap<u64, (Outage, bool)>, JournalError> {
+        let (conductor, name) = (&self.sender.conductor, self.before_start.until.to_string());
+        for one in alarms
+            .iter()
+            .filter(|one| conductor.keeps_series() && self.before_start.explains(&one.stored.alarm))
+        {
+            if conductor.saved::<Outage>(&one.stored.tenant, &name)?.is_none() {
+                conductor.propose(Command::save(&one.stored.tenant, &name, &self.before_start)).await?;
+            }
+        }
+        let mut found = HashMap::new();
+        for Saved { tenant, value: outage, .. } in conductor.all_saved::<Outage>(None)? {
+            let own = || {
+                alarms
+                    .iter()
+                    .map(|one| &one.stored)
+                    .filter(|one| one.tenant == tenant && outage.explains(&one.alarm))
+            };
+            let is_over = own().all(|one| one.alarm.closing.is_some());
+            found.extend(own().map(|one| (one.alarm.id, (outage, is_over))));
+        }
+        Ok(found)
+    }
+
+    async fn alarms(&mut self, batches: &mut Batches) -> Result<(), JournalError> {
+        let conductor = self.sender.conductor.clone();
+        let (mut all, mut settled) = (conductor.unsettled_alarms().await?, Vec::new());
+        let outages = self.outages(&all).await?;
+        all.sort_by(|a, b| a.stored.lineage.cmp(&b.stored.lineage));
+        for alarms in Vec::from_iter(all.chunk_by(|a, b| a.stored.lineage == b.stored.lineage)) {
+            let newest = conductor.lineage(&alarms[0].stored.lineage).await?.1.newest;
+            let Some(inquiry) = self.inquiry(&newest).await? else {
+                settled.extend(alarms);
+                continue;
+            };
+            let situation = Situation {
+                remind: inquiry
+                    .plan
+                    .monitoring
+                    .as_ref()
+                    .map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
+                is_running: conductor.outline(&newest).await?.is_some_and(|outline| outline.running),
+                pauses: &conductor.pauses(&newest, now()).await?,
+                now: now(),
+            };
+            let recipients = Recipient::of_alarms(&conductor, &inquiry)?;
+            settled.extend(alarms.iter().filter(|one| situation.is_settled(one, &recipients)));
+            for to in recipients {
+                let own = Vec::from_iter(alarms.iter().filter_map(|one| {
+                    item(situation, &inquiry, one, &to, outages.get(&one.stored.alarm.id).copied())
+                }));
+                let queue = to.queue_name(if is_grouped(&to) { "" } else { &alarms[0].stored.lineage });
+                if let Content::Alarms(items) = &mut batches
+                    .entry(queue)
+                    .or_insert(Batch { to, content: Content::Alarms(Vec::new()) })
+                    .content
+                {
+                    items.extend(own);
+                }
+            }
+        }
+        batches.retain(|_, batch| batch.tidy());
+        let settle = |one: &Unsettled| {
+            let change = LineageChange::Settled { alarm: one.stored.alarm.id };
+            conductor.propose(Command::Lineage { inquiry: one.stored.lineage.clone(), change, at: now() })
+        };
+        Ok(futures::future::try_join_all(Vec::from_iter(settled.into_iter().map(settle))).await.map(drop)?)
+    }
+}
+
+/// Whether a recipient gets the alarms of all watches together.
+fn is_grouped(to: &Recipient) -> bool {
+    to.receiver.is_person() || to.receiver.kind == ReceiverKind::Pagerduty
+}
+
+fn item(
+    situation: Situation<'_>,
+    inquiry: &Arc<Inquiry>,
+    one: &Unsettled,
+    to: &Recipient,
+    outage: Option<(Outage, bool)>,
+) -> Option<Item> {
+    let mut notices = situation.due(one, to);
+    // Sensors come back from an outage one by one, and it ends with the last.
+    notices.retain(|notice| {
+        !(*notice == Notice::Closed && is_grouped(to) && matches!(outage, Some((_, false))))
+    });
+    let (can_wait, is_open) = (notices.is_empty(), one.stored.alarm.closing.is_none());
+    if can_wait && is_open && to.receiver.is_person() {
+        // A reminder that is due soon joins another one.
+        notices = Situation { remind: situation.remind / 2, ..situation }.due(one, to);
+    }
+    // Alertmanager forgets its alerts when it restarts.
+    let is_repeated =
+        is_open && to.receiver.kind == ReceiverKind::Alertmanager && one.deliveries.contains_key(&to.key);
+    (is_repeated || !notices.is_empty()).then(|| Item {
+        one: one.clone(),
+        inquiry: inquiry.clone(),
+        notices,
+        can_wait,
+        is_escalated: to.after.is_some(),
+        outage: outage.map(|(outage, _)| outage),
+    })
+}

@@ -1,0 +1,70 @@
+//! What the queue [saves](inquisitor_journal::saved) for tenants. The JSON of these types belongs to the data format.
+
+use inquisitor_api_types::receivers::FailingReceiver;
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_findings::alarm::{Alarm, AlarmCause};
+use inquisitor_journal::saved::{Savable, SavedKind};
+use inquisitor_manifest::spec::Receiver;
+use serde::{Deserialize, Serialize};
+
+use crate::clock::MINUTE;
+
+/// A receiver that manifests refer to by its name. Its texts are literal, and may be secret.
+#[derive(Serialize, Deserialize)]
+pub struct NamedReceiver {
+    /// Its settings.
+    pub receiver: Receiver,
+    /// The address at which a browser reached the host when it saved this. Links use it if the host has no external URL.
+    pub origin: Option<String>,
+}
+
+/// A receiver whose latest attempt has failed.
+#[derive(PartialEq, Serialize, Deserialize)]
+pub struct Failure {
+    /// The receiver in words.
+    pub receiver: String,
+    /// Why the latest attempt has failed.
+    pub why: String,
+    /// When the attempts began to fail.
+    pub since: i64,
+    /// The alarms whose notices wait for it.
+    pub alarms: Vec<u64>,
+}
+
+/// A time in which no host watched, and which was long enough for alarms.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Outage {
+    /// When a host began to watch again.
+    pub until: i64,
+}
+
+impl Outage {
+    /// Whether an alarm is of a silence that became too long during the outage, and was found at its end.
+    pub fn explains(self, alarm: &Alarm) -> bool {
+        alarm.incident.topic.cause == AlarmCause::NoData
+            && alarm.incident.raised <= self.until
+            && (self.until..self.until + 10 * MINUTE).contains(&alarm.opened)
+    }
+}
+
+impl From<&Failure> for FailingReceiver {
+    fn from(failure: &Failure) -> Self {
+        Self {
+            receiver: failure.receiver.clone(),
+            why: failure.why.clone(),
+            since: Rfc3339::from_nanos(failure.since),
+        }
+    }
+}
+
+impl Savable for NamedReceiver {
+    const KIND: SavedKind = SavedKind::Receiver;
+}
+
+impl Savable for Failure {
+    const KIND: SavedKind = SavedKind::Failure;
+}
+
+impl Savable for Outage {
+    const KIND: SavedKind = SavedKind::Outage;
+}

@@ -1,0 +1,117 @@
+//! Version 2 of Alertmanager's API.
+
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_ledger::rfc3339;
+use jiff::SignedDuration;
+use serde_json::{Value, json};
+
+use super::channel::{Channel, SendResult};
+use crate::clock::{DAY, MINUTE, now};
+use crate::message::{Item, Message};
+
+/// Alertmanager's settings for how long it holds an alert back, with their defaults.
+const WAITS: [(&str, i64); 2] = [("group_wait", MINUTE / 2), ("group_interval", 5 * MINUTE)];
+/// An alert outlasts those waits by this time.
+const MARGIN: i64 = MINUTE / 12;
+
+/// `key` is that of the recipient.
+pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendResult {
+    // A host that dies must not resolve its open alarms at once.
+    let end = |item: &Item| {
+        item.alarm().closing.map_or(now() + DAY, |closing| closing.until.max(item.alarm().incident.raised))
+    };
+    let shortest = if items.iter().all(Item::is_open) { 0 } else { shortest_alert(channel).await };
+    let held = |item: &Item| {
+        let until = item.one.deliveries.get(key).map_or_else(now, |first| first.last) + shortest;
+        (!item.is_open() && now() < until).then(|| alert(channel, item, until))
+    };
+    // Alertmanager never shortens a firing alert. So a short alarm resolves, and at once fires for its remaining time.
+    let rounds = [
+        Vec::from_iter(items.iter().map(|item| alert(channel, item, end(item)))),
+        items.iter().filter_map(held).collect(),
+    ];
+    for alerts in rounds {
+        if !alerts.is_empty() {
+            channel.post(&url(channel, "alerts"), &alerts.into()).await?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {
+    let ends = shortest_alert(channel).await + now();
+    let alerts = json!([{
+        "labels": { "alertname": "InquisitorAlarm", "severity": "critical", "cause": "test" },
+        "annotations": { "summary": message.subject, "description": message.text },
+        "startsAt": rfc3339(now()),
+        "endsAt": rfc3339(ends),
+    }]);
+    channel.post(&url(channel, "alerts"), &alerts).await.map(drop)
+}
+
+fn url(channel: &Channel, resource: &str) -> String {
+    format!(
+        "{}/api/v2/{resource}",
+        channel.receiver.url.trim_end_matches('/').trim_end_matches("/api/v2/alerts")
+    )
+}
+
+/// How long an alert must fire. Alertmanager tells nobody of one that resolves while it is held back.
+async fn shortest_alert(channel: &Channel) -> i64 {
+    let status: Value = serde_json::from_str(&channel.get(&url(channel, "status")).await.unwrap_or_default())
+        .unwrap_or_default();
+    let config: Value =
+        serde_saphyr::from_str(status["config"]["original"].as_str().unwrap_or_default()).unwrap_or_default();
+    WAITS.map(|(name, default)| longest(&config["route"], name, default)).into_iter().fold(0, i64::max)
+        + MARGIN
+}
+
+/// The longest value of a setting in a tree of routes.
+fn longest(route: &Value, name: &str, inherited: i64) -> i64 {
+    let own = route[name].as_str().map_or(inherited, |text| {
+        text.parse().map_or(DAY, |wait: SignedDuration| wait.as_nanos().clamp(0, DAY.into()) as i64)
+    });
+    route["routes"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|child| longest(child, name, own))
+        .fold(own, i64::max)
+}
+
+fn alert(channel: &Channel, item: &Item, ends: i64) -> Value {
+    let alarm = Alarm::from(item.one.stored.clone());
+    let text = |number: Option<f64>| number.map(|number| number.to_string());
+    let annotations = [
+        ("summary", Some(format!("{}, {}: {}", item.inquiry.plan.name, alarm.subject, alarm.summary))),
+        (
+            "description",
+            Some(format!("Acknowledge it with: inquisitor alarm ack {} --reason \"…\"", alarm.id)),
+        ),
+        ("value", text(alarm.value)),
+        ("limit", text(alarm.limit)),
+        ("unit", Some(alarm.unit)),
+        ("since", Some(alarm.since.to_string())),
+        ("until", alarm.until.map(|until| until.to_string())),
+        (
+            "acknowledgement",
+            alarm.acknowledgement.map(|signed| format!("{}: {}", signed.name, signed.reason)),
+        ),
+    ];
+    json!({
+        "labels": {
+            "alertname": "InquisitorAlarm",
+            "severity": "critical",
+            "alarm": alarm.id.to_string(),
+            "tenant": alarm.tenant,
+            "inquiry": alarm.manifest_id,
+            "requirement": alarm.requirement,
+            "subject": alarm.subject,
+            "cause": alarm.cause,
+        },
+        "annotations": annotations.into_iter().filter_map(|(name, text)| Some((name, text?))).collect::<Value>(),
+        "startsAt": alarm.raised,
+        "endsAt": rfc3339(ends),
+        "generatorURL": item.page(&channel.pages),
+    })
+}

@@ -1,0 +1,103 @@
+//! The way to one receiver, and the HTTP that its services share.
+
+use std::time::Duration;
+
+use http::header::{AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
+use http::request::Builder;
+use http::{HeaderName, HeaderValue, Request, StatusCode};
+use inquisitor_manifest::spec::{Receiver, ReceiverKind};
+use inquisitor_net::http::basic;
+use inquisitor_net::redact::Redactor;
+use inquisitor_net::{Egress, Grants};
+use inquisitor_sources::s3::{error_text, retry_after};
+use inquisitor_values::text::cut;
+use serde_json::Value;
+use tokio::time::timeout;
+
+/// The timeout of each part of a request.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
+/// The bytes of an answer that are read, and those of a reason.
+const MAX_ANSWER: usize = 256 << 10;
+const MAX_WHY: usize = 400;
+
+pub(crate) type SendResult<T = ()> = Result<T, Undelivered>;
+
+/// Why a notice was not delivered.
+pub(crate) struct Undelivered {
+    pub(crate) why: String,
+    /// Whether the receiver refused this notice, and may accept others now.
+    pub(crate) is_of_notice: bool,
+    pub(crate) retry_after: Duration,
+}
+
+impl<E: std::fmt::Display> From<E> for Undelivered {
+    fn from(error: E) -> Self {
+        Self { why: error.to_string(), is_of_notice: false, retry_after: Duration::ZERO }
+    }
+}
+
+pub(crate) struct Channel {
+    /// With its secrets.
+    pub(crate) receiver: Receiver,
+    pub(crate) egress: Egress,
+    pub(crate) grants: Grants,
+    pub(crate) redactor: Redactor,
+    /// What links begin with.
+    pub(crate) pages: String,
+}
+
+impl Channel {
+    /// The outcome as it may be shown. A server may repeat a secret in its answer.
+    pub(crate) fn redacted(&self, sent: SendResult) -> SendResult {
+        sent.map_err(|mut error| {
+            self.redactor.redact(&mut error.why);
+            Undelivered { why: cut(&error.why.replace(char::is_control, " "), MAX_WHY), ..error }
+        })
+    }
+
+    pub(crate) async fn get(&self, url: &str) -> SendResult<String> {
+        self.send(Request::get(url), String::new()).await
+    }
+
+    pub(super) async fn post(&self, url: &str, body: &Value) -> SendResult<String> {
+        self.send(Request::post(url), body.to_string()).await
+    }
+
+    /// Sends a request with the receiver's login and headers, and returns the body of a good answer.
+    pub(super) async fn send(&self, mut request: Builder, body: String) -> SendResult<String> {
+        let Receiver { kind, secret, user, password, headers, .. } = &self.receiver;
+        if let Some((user, password)) = user.as_ref().zip(password.as_ref()) {
+            request = request.header(AUTHORIZATION, basic(user, password));
+        } else if let (ReceiverKind::Alertmanager | ReceiverKind::Ntfy, Some(token)) = (kind, secret) {
+            request = request.header(AUTHORIZATION, format!("Bearer {}", token.trim()));
+        }
+        if !body.is_empty() {
+            request = request.header(CONTENT_TYPE, "application/json");
+        }
+        let mut request = request
+            .header(USER_AGENT, concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
+            .body(body.into())?;
+        for (name, value) in headers {
+            request.headers_mut().insert(HeaderName::try_from(name)?, HeaderValue::try_from(value)?);
+        }
+        let mut answer = Box::pin(self.egress.send(self.grants.clone(), request, TIMEOUT)).await?;
+        let (status, wait) = (answer.head.status(), retry_after(answer.head.headers()));
+        // With 410, a program says that it wants no more notices. Slack says so that the channel is archived, and nobody was told.
+        let is_declined = status == StatusCode::GONE
+            && matches!(kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)
+            && !self.receiver.is_person();
+        if status.is_success() || is_declined {
+            let body = timeout(TIMEOUT, answer.beginning(MAX_ANSWER)).await.unwrap_or_default();
+            return Ok(String::from_utf8_lossy(&body).into_owned());
+        }
+        let text = timeout(TIMEOUT, error_text(&mut answer, &self.redactor))
+            .await
+            .unwrap_or_else(|_| status.to_string());
+        let is_of_notice = status != StatusCode::TOO_MANY_REQUESTS && wait.is_none();
+        Err(Undelivered {
+            why: format!("it answered {text}"),
+            is_of_notice,
+            retry_after: wait.unwrap_or_default(),
+        })
+    }
+}

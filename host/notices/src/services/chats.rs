@@ -1,0 +1,68 @@
+//! Slack, Microsoft Teams and ntfy. Each has a form for text in which it looks for no markup and no mentions.
+
+use inquisitor_values::text::cut;
+use serde_json::json;
+
+use super::channel::{Channel, SendResult};
+use crate::message::{Message, Status};
+
+/// The bytes of a subject and of a text. A section of Slack takes 3,000 characters, a message of ntfy 4,096 bytes, and a card of
+/// Teams 28 kB.
+const MAX_SUBJECT: usize = 500;
+const MAX_TEXT: usize = 2900;
+const OPEN: &str = "Open in Inquisitor";
+
+pub(super) async fn slack(channel: &Channel, message: &Message) -> SendResult {
+    let escaped =
+        |text: &str, most| cut(&text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;"), most);
+    let body = json!({
+        "text": escaped(&message.subject, MAX_SUBJECT),
+        "mrkdwn": false,
+        "blocks": [
+            { "type": "section", "text": { "type": "plain_text", "text": escaped(&whole(message), MAX_TEXT), "emoji": false } },
+            { "type": "section", "text": { "type": "mrkdwn", "text": format!("<{}|{OPEN}>", message.link), "verbatim": true } },
+        ],
+    });
+    channel.post(&channel.receiver.url, &body).await.map(drop)
+}
+
+pub(super) async fn teams(channel: &Channel, message: &Message) -> SendResult {
+    // A `TextBlock` would read Markdown.
+    let line = |(at, line): (usize, &str)| {
+        let run =
+            json!({ "type": "TextRun", "text": line, "weight": if at == 0 { "Bolder" } else { "Default" } });
+        json!({ "type": "RichTextBlock", "inlines": [run] })
+    };
+    let card = json!({
+        "type": "AdaptiveCard",
+        "version": "1.2",
+        "body": Vec::from_iter(cut(&whole(message), MAX_TEXT).lines().filter(|line| !line.is_empty()).enumerate().map(line)),
+        "actions": [{ "type": "Action.OpenUrl", "title": OPEN, "url": message.link }],
+    });
+    let attachment = json!({ "contentType": "application/vnd.microsoft.card.adaptive", "content": card });
+    let answer = channel
+        .post(&channel.receiver.url, &json!({ "type": "message", "attachments": [attachment] }))
+        .await?;
+    // The older connectors report an error, such as too many requests, under the status 200.
+    if answer.contains("returned HTTP error") { Err(answer.into()) } else { Ok(()) }
+}
+
+pub(super) async fn ntfy(channel: &Channel, message: &Message) -> SendResult {
+    // JSON goes to the root of the server, and names its topic.
+    let url = &channel.receiver.url;
+    let (path, query) = url.split_at(url.find('?').unwrap_or(url.len()));
+    let (root, topic) = path.trim_end_matches('/').rsplit_once('/').ok_or("the address has no topic")?;
+    let body = json!({
+        "topic": topic,
+        "title": cut(&message.subject, MAX_SUBJECT),
+        "message": cut(&message.text, MAX_TEXT),
+        "click": message.link,
+        "priority": if message.status == Status::Open { 5 } else { 3 },
+    });
+    channel.post(&format!("{root}/{query}"), &body).await.map(drop)
+}
+
+/// The text, beginning with the subject.
+fn whole(Message { subject, text, .. }: &Message) -> String {
+    if text.starts_with(subject) { text.clone() } else { format!("{subject}\n\n{text}") }
+}

@@ -1,0 +1,48 @@
+//! Version 2 of PagerDuty's Events API.
+
+use inquisitor_journal::lineage::Notice;
+use inquisitor_values::text::cut;
+use serde_json::json;
+
+use super::channel::{Channel, SendResult};
+use crate::clock::now;
+use crate::message::{Item, Message};
+
+/// A summary may have 1,024 characters.
+const MAX_SUMMARY: usize = 1000;
+
+/// `incident` is one alarm, or alarms of one outage.
+pub(crate) async fn post(channel: &Channel, incident: &[Item], notice: Notice) -> SendResult {
+    let (first, alarm) = (&incident[0], incident[0].alarm());
+    let key = first.outage.map_or_else(
+        || format!("{}-{}", alarm.inquiry, alarm.id),
+        |outage| format!("outage-{}", outage.until),
+    );
+    let action = match notice {
+        Notice::Opened | Notice::Reminder => "trigger",
+        Notice::Acknowledged => "acknowledge",
+        Notice::Closed => "resolve",
+    };
+    event(channel, action, &key, &first.name(), &Message::of(incident, &channel.pages, now())).await
+}
+
+/// The incident stays open, so that it pages somebody.
+pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {
+    event(channel, "trigger", &format!("test-{}", now()), "Inquisitor", message).await
+}
+
+async fn event(channel: &Channel, action: &str, key: &str, source: &str, message: &Message) -> SendResult {
+    let body = json!({
+        "routing_key": channel.receiver.secret.as_deref().map(str::trim),
+        "event_action": action,
+        "dedup_key": key,
+        "payload": {
+            "summary": cut(&message.subject, MAX_SUMMARY),
+            "source": source,
+            "severity": "critical",
+            "custom_details": { "text": message.text },
+        },
+        "links": [{ "href": message.link, "text": "Inquisitor" }],
+    });
+    channel.post(&channel.receiver.url, &body).await.map(drop)
+}

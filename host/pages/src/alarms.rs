@@ -1,0 +1,116 @@
+//! The page "Alarms", the page of one alarm, and the forms that acknowledge them.
+
+use askama::Template;
+use axum::response::{Redirect, Response};
+use inquisitor_api_types::alarms::{Alarm, ListQuery, NewAcknowledgement};
+use inquisitor_api_types::page::MAX_LIMIT;
+use inquisitor_app::App;
+use inquisitor_app::admission::alarms as admission;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::{alarms, inquiries};
+use inquisitor_conductor::Summary;
+use inquisitor_journal::LineageStore as _;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Path;
+use inquisitor_server::problem::{HttpError, Result};
+
+use crate::badge::Badge;
+use crate::form::Form;
+use crate::frame::{Frame, render};
+
+/// The most alarms that are listed because they are open or unacknowledged, and the latest ones that are listed in any case.
+const MAX_UNSETTLED: usize = 100;
+const LATEST: usize = 20;
+
+#[derive(Template)]
+#[template(path = "alarms/all.html")]
+struct List {
+    frame: Frame,
+    ticks_all: bool,
+    unacknowledged: Vec<Alarm>,
+    alarms: Vec<Alarm>,
+}
+
+#[derive(Template)]
+#[template(path = "alarms/one.html")]
+struct One {
+    frame: Frame,
+    alarm: Alarm,
+    watch: Summary,
+}
+
+/// The alarms that are open or unacknowledged, then the latest others.
+pub(super) async fn of(
+    app: &App,
+    principal: &Principal,
+    inquiry: Option<&str>,
+    subject: Option<&str>,
+) -> Result<Vec<Alarm>> {
+    let is_wanted = |alarm: &Alarm| subject.is_none_or(|subject| alarm.subject == subject);
+    let mut listed = Vec::from_iter(
+        alarms::unsettled(app, principal, inquiry).await?.into_iter().filter(is_wanted).take(MAX_UNSETTLED),
+    );
+    let limit = Some(subject.map_or(LATEST, |_| MAX_LIMIT));
+    let query =
+        ListQuery { inquiry: inquiry.map(str::to_owned), all: Some(true), limit, ..ListQuery::default() };
+    let mut latest = Vec::from_iter(
+        alarms::list(app, principal, query).await?.items.into_iter().filter(is_wanted).take(LATEST),
+    );
+    latest.retain(|alarm| listed.iter().all(|other| other.id != alarm.id));
+    listed.append(&mut latest);
+    Ok(listed)
+}
+
+pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
+    let (unacknowledged, alarms) = of(&app, &principal, None, None)
+        .await?
+        .into_iter()
+        .partition(|alarm| alarm.acknowledgement.is_none());
+    render(&List { frame, ticks_all: form.get("tick") == "all", unacknowledged, alarms })
+}
+
+/// Notices link here.
+pub(super) async fn one(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Path(id): Path<String>,
+) -> Result<Response> {
+    let (stored, _permit) = alarms::look_up(&app, &principal, Action::InquiryRead, &id).await?;
+    let watch =
+        inquiries::readable(&app, &principal, &app.conductor.lineage(&stored.lineage).await?.1.newest)
+            .await?;
+    render(&One { frame, alarm: alarms::with_notices(&app, &principal, vec![stored])?.remove(0), watch })
+}
+
+pub(super) async fn acknowledge(
+    Caller(app, principal): Caller,
+    Path(id): Path<String>,
+    form: Form,
+) -> Result<Redirect> {
+    let alarm = admission::acknowledge(
+        &app,
+        &principal,
+        &id,
+        &NewAcknowledgement { reason: form.get("reason").to_owned() },
+    )
+    .await?;
+    Ok(Redirect::to(form.back(&format!("/alarms/{}", alarm.id))))
+}
+
+/// An alarm that a colleague has acknowledged in the meantime keeps that reason.
+pub(super) async fn acknowledge_several(Caller(app, principal): Caller, form: Form) -> Result<Redirect> {
+    app.gate.require(&principal, Action::AlarmAcknowledge).await?;
+    form.filled("alarm").ok_or_else(|| HttpError::bad_request("tick at least one alarm"))?;
+    for id in Vec::from_iter(form.all("alarm")) {
+        if alarms::show(&app, &principal, id).await?.acknowledgement.is_none() {
+            admission::acknowledge(
+                &app,
+                &principal,
+                id,
+                &NewAcknowledgement { reason: form.get("reason").to_owned() },
+            )
+            .await?;
+        }
+    }
+    Ok(Redirect::to("/alarms"))
+}

@@ -1,0 +1,77 @@
+//! A state in a word and a colour.
+
+use std::fmt;
+
+use askama::filters::HtmlSafe;
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
+use inquisitor_findings::finding::{Decision, State, Verdict};
+
+/// A label for a state. Its words are never a user's text, so it displays as HTML.
+#[derive(Clone, Copy)]
+pub(super) struct Badge {
+    /// The class that gives it a colour and a symbol: `good`, `warn`, `bad`, `unknown` or `plain`.
+    pub(super) tone: &'static str,
+    pub(super) label: &'static str,
+}
+
+impl fmt::Display for Badge {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, r#"<span class="badge {}">{}</span>"#, self.tone, self.label)
+    }
+}
+
+impl HtmlSafe for Badge {}
+
+impl Badge {
+    pub(super) const fn new(tone: &'static str, label: &'static str) -> Self {
+        Self { tone, label }
+    }
+
+    pub(super) fn of_state(state: Option<State>) -> Self {
+        match state {
+            None => Self::new("plain", "No limits"),
+            Some(State::Ok) => Self::new("good", "OK"),
+            Some(State::Warning) => Self::new("warn", "Warning"),
+            Some(State::NoData) => Self::new("unknown", "No data"),
+            Some(State::Alarm) => Self::new("bad", "Out of limits"),
+        }
+    }
+
+    pub(super) fn of_verdict(verdict: Verdict) -> Self {
+        let tone = match verdict {
+            Verdict::Verified => "good",
+            Verdict::Measured => "plain",
+            Verdict::Inconclusive => "warn",
+            Verdict::Falsified => "bad",
+        };
+        Self::new(tone, verdict.in_words())
+    }
+
+    pub(super) fn of_decision(decision: Decision) -> Self {
+        match decision {
+            Decision::Conforms => Self::new("good", "Conforms"),
+            Decision::Undecided => Self::new("warn", "Undecided"),
+            Decision::DoesNotConform => Self::new("bad", "Does not conform"),
+        }
+    }
+
+    pub(super) fn of_alarm(alarm: &Alarm) -> Self {
+        match (&alarm.until, &alarm.acknowledgement) {
+            (None, None) => Self::new("bad", "Alarm"),
+            (None, Some(_)) => Self::new("warn", "Alarm, acknowledged"),
+            (Some(_), None) => Self::new("warn", "Past alarm"),
+            (Some(_), Some(_)) => Self::new("plain", "Closed"),
+        }
+    }
+
+    /// The verdict of an inquiry that has ended, or else how far it is.
+    pub(super) fn of_inquiry(inquiry: &InquirySummary) -> Self {
+        match (inquiry.verdict, inquiry.status) {
+            (Some(verdict), _) => Self::of_verdict(verdict),
+            (None, InquiryStatus::Running) if inquiry.queued => Self::new("plain", "Queued"),
+            (None, InquiryStatus::Running) => Self::new("plain", "Running"),
+            (None, _) => Self::new("unknown", "Aborted"),
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! The chart of an inquiry: its data for the script, and a picture for browsers without JavaScript.
+
+use axum::Json;
+use axum::response::{IntoResponse as _, Response};
+use http::header;
+use inquisitor_api_types::inquiries::InquiryDetails;
+use inquisitor_app::queries::{chart, inquiries};
+use inquisitor_report::Plot;
+use inquisitor_server::api::auth::{Caller, Named};
+use inquisitor_server::api::extract::Query;
+use inquisitor_server::problem::Result;
+use serde::Deserialize;
+
+use crate::frame::Frame;
+
+/// The picture has a style sheet of its own.
+const SVG_POLICY: &str = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
+
+#[derive(Deserialize)]
+pub(super) struct ChartQuery {
+    quantity: String,
+    period: Option<String>,
+    /// The part to which the reader has zoomed, in milliseconds since the Unix epoch.
+    from: Option<i64>,
+    until: Option<i64>,
+}
+
+pub(super) async fn json(
+    Caller(app, principal): Caller,
+    Named(id): Named,
+    Query(query): Query<ChartQuery>,
+) -> Result<Json<Plot>> {
+    let ChartQuery { quantity, period, from, until } = query;
+    let nanoseconds =
+        |time: Option<i64>, default| time.map_or(default, |time| time.saturating_mul(1_000_000));
+    let part = nanoseconds(from, i64::MIN)..=nanoseconds(until, i64::MAX);
+    let plot = chart::draw(&app, &principal, &id, period.as_deref(), move |finding, numbers| {
+        Plot::of(&quantity, part, finding, numbers)
+    });
+    Ok(Json(plot.await?))
+}
+
+pub(super) async fn svg(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Named(id): Named,
+    Query(ChartQuery { quantity, period, .. }): Query<ChartQuery>,
+) -> Result<Response> {
+    let summary = inquiries::readable(&app, &principal, &id).await?;
+    let times =
+        frame.times_of(&inquiries::details(&app, summary, None, InquiryDetails::step_outcomes).await?);
+    let svg = chart::draw(&app, &principal, &id, period.as_deref(), move |finding, numbers| {
+        Plot::svg(&quantity, finding, numbers, &times)
+    });
+    Ok(([(header::CONTENT_TYPE, "image/svg+xml"), (header::CONTENT_SECURITY_POLICY, SVG_POLICY)], svg.await?)
+        .into_response())
+}

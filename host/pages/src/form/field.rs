@@ -1,0 +1,118 @@
+//! The fields of forms, and their HTML.
+
+use askama::Template;
+use inquisitor_app::gate::Action;
+
+use super::values::{Form, GRANT};
+use crate::frame::Frame;
+
+pub(crate) struct Field {
+    pub(crate) name: String,
+    pub(super) label: String,
+    hint: String,
+    pub(crate) kind: Kind,
+    is_required: bool,
+}
+
+pub(crate) enum Kind {
+    Text,
+    Password,
+    Date,
+    Lines,
+    Checkbox,
+    /// One of these values, each with its words.
+    Choice(Vec<(String, String)>),
+}
+
+impl Field {
+    pub(crate) fn new(name: &str, label: &str, hint: &str) -> Self {
+        Self {
+            name: name.to_owned(),
+            label: label.to_owned(),
+            hint: hint.to_owned(),
+            kind: Kind::Text,
+            is_required: false,
+        }
+    }
+
+    pub(crate) fn of(self, kind: Kind) -> Self {
+        Self { kind, ..self }
+    }
+
+    pub(crate) fn choice(
+        self,
+        choices: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
+    ) -> Self {
+        self.of(Kind::Choice(
+            choices.into_iter().map(|(value, words)| (value.into(), words.into())).collect(),
+        ))
+    }
+
+    pub(crate) fn required(self, is_required: bool) -> Self {
+        Self { is_required, ..self }
+    }
+
+    /// The box with which a host-wide administrator grants the addresses in a form. It is ticked at first.
+    pub(crate) fn grant(frame: &Frame, form: &mut Form) -> Option<Self> {
+        form.suggest(GRANT, "on");
+        let field = Self::new(
+            GRANT,
+            "Allow connections to this server",
+            "Adds it to the tenant’s policy if it is missing",
+        );
+        frame.may(Action::TenantManage).then(|| field.of(Kind::Checkbox))
+    }
+
+    pub(crate) fn certificates() -> Self {
+        Self::new(
+            "certificates",
+            "Certificate",
+            "Of a private server or its certificate authority, in PEM. Empty: the public ones",
+        )
+        .of(Kind::Lines)
+    }
+
+    fn input_type(&self) -> &'static str {
+        match self.kind {
+            Kind::Password => "password",
+            Kind::Date => "date",
+            _ => "text",
+        }
+    }
+}
+
+/// Fields under a heading.
+pub(crate) struct Group {
+    pub(crate) heading: &'static str,
+    pub(crate) fields: Vec<Field>,
+    /// Whether the reader opens it first, unless it has values.
+    pub(crate) is_folded: bool,
+}
+
+impl Group {
+    pub(crate) fn open(heading: &'static str, fields: impl IntoIterator<Item = Field>) -> Self {
+        Self { heading, fields: fields.into_iter().collect(), is_folded: false }
+    }
+
+    pub(crate) fn folded(heading: &'static str, fields: impl IntoIterator<Item = Field>) -> Self {
+        Self { is_folded: true, ..Self::open(heading, fields) }
+    }
+
+    pub(crate) fn html<'a>(&'a self, form: &'a Form) -> Inputs<'a> {
+        Inputs {
+            group: self,
+            form,
+            has_values: self.fields.iter().any(|field| form.filled(&field.name).is_some()),
+        }
+    }
+}
+
+#[derive(Template)]
+#[template(path = "form/inputs.html")]
+pub(crate) struct Inputs<'a> {
+    group: &'a Group,
+    form: &'a Form,
+    has_values: bool,
+}
+
+impl askama::filters::HtmlSafe for Inputs<'_> {}

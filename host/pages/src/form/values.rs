@@ -1,0 +1,210 @@
+//! Reads the forms that browsers send.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{FromRequest, Request};
+use bytes::Bytes;
+use futures::stream;
+use http::{HeaderMap, header};
+use inquisitor_app::App;
+use inquisitor_app::gate::Principal;
+use inquisitor_server::api::extract;
+use inquisitor_server::problem::{HttpError, Result};
+use multer::Multipart;
+
+pub(super) const GRANT: &str = "grant";
+/// The bytes of a form without files.
+const MAX_PLAIN: u64 = 32 << 10;
+/// The fields and files of a form.
+const MAX_PARTS: usize = 1100;
+
+/// The fields and the files of a form, in their order.
+#[derive(Clone, Default)]
+pub(crate) struct Form {
+    fields: Vec<(String, String)>,
+    /// Whether somebody has sent the form. Otherwise the page with the form is asked for, and the fields are those of the query.
+    pub(crate) is_sent: bool,
+    /// The name and the content of each file.
+    pub(crate) files: Vec<(String, Bytes)>,
+}
+
+impl Form {
+    /// Reads a form without files.
+    pub(crate) async fn plain(body: Body) -> Result<Self> {
+        Ok(Self::parse(&extract::body(body, MAX_PLAIN).await?))
+    }
+
+    fn parse(encoded: &[u8]) -> Self {
+        Self { fields: url::form_urlencoded::parse(encoded).into_owned().collect(), ..Self::default() }
+    }
+
+    /// Reads a form with files, of at most `limit` bytes.
+    pub(crate) async fn with_files(headers: &HeaderMap, body: Body, limit: u64) -> Result<Self> {
+        let wrong =
+            |error: multer::Error| HttpError::bad_request(format!("the form cannot be read: {error}"));
+        let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        let boundary = multer::parse_boundary(content_type.unwrap_or_default()).map_err(wrong)?;
+        let bytes = extract::body(body, limit).await?;
+        let mut parts = Multipart::new(stream::iter([Ok::<_, Infallible>(bytes)]), boundary);
+        let mut form = Self::default();
+        while let Some(part) = parts.next_field().await.map_err(wrong)? {
+            if part.index() >= MAX_PARTS {
+                return Err(HttpError::bad_request(format!("the form has more than {MAX_PARTS} parts")));
+            }
+            let name = part.name().unwrap_or_default().to_owned();
+            match part.file_name().map(str::to_owned) {
+                // A file input without a file.
+                Some(file) if file.is_empty() => {}
+                Some(file) => form.files.push((file, part.bytes().await.map_err(wrong)?)),
+                None => form.fields.push((name, part.text().await.map_err(wrong)?)),
+            }
+        }
+        Ok(form)
+    }
+
+    /// The value of a field without surrounding space. It is empty if the field is missing.
+    pub(crate) fn get(&self, name: &str) -> &str {
+        self.raw(name).trim()
+    }
+
+    /// The value as it was typed. A password may end with a space.
+    pub(crate) fn raw(&self, name: &str) -> &str {
+        self.fields.iter().find(|(known, _)| known == name).map_or("", |(_, value)| value)
+    }
+
+    pub(crate) fn filled(&self, name: &str) -> Option<&str> {
+        Some(self.get(name)).filter(|value| !value.is_empty())
+    }
+
+    pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.fields.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Fills in a field of a form that is shown for the first time. A link cannot fill it with anything else.
+    pub(crate) fn suggest(&mut self, name: &str, value: impl Into<String>) {
+        if !self.is_sent {
+            self.fields.insert(0, (name.to_owned(), value.into()));
+        }
+    }
+
+    /// A decimal comma is read unless it could separate thousands.
+    pub(crate) fn number(&self, name: &str) -> Result<Option<f64>> {
+        let read = |text: &str| {
+            let number =
+                text.trim_start_matches(['±', ' ']).replace(',', ".").replace('−', "-").parse::<f64>().ok();
+            let number = number.filter(|number| {
+                number.is_finite() && text.split_once(',').is_none_or(|(_, rest)| rest.len() != 3)
+            });
+            number.ok_or_else(|| {
+                HttpError::bad_request(format!("`{name}` must be a number without a unit, such as 2.5"))
+            })
+        };
+        self.filled(name).map(read).transpose()
+    }
+
+    /// Whether the box that grants addresses is ticked.
+    pub(crate) fn grants(&self) -> bool {
+        self.filled(GRANT).is_some()
+    }
+
+    /// In nanoseconds.
+    pub(crate) fn duration(&self, name: &str) -> Result<Option<u64>> {
+        let read = |text: &str| {
+            let words = [
+                ("minute", "min"),
+                ("mins", "min"),
+                ("hour", "h"),
+                ("hs", "h"),
+                ("day", "d"),
+                ("seconds", "s"),
+                ("ds", "d"),
+            ];
+            let text = words
+                .iter()
+                .fold(text.replace(' ', "").to_lowercase(), |text, (word, unit)| text.replace(word, unit));
+            let length = inquisitor_manifest::duration(&text)
+                .filter(|length| *length > 0 && text.ends_with(char::is_alphabetic));
+            length.ok_or_else(|| {
+                HttpError::bad_request(format!(
+                    "`{name}` must be a length of time with its unit, such as 30 min or 2 h"
+                ))
+            })
+        };
+        self.filled(name).map(read).transpose()
+    }
+
+    /// One header of HTTP in each line.
+    pub(crate) fn headers(&self, name: &str) -> Result<BTreeMap<String, String>> {
+        let lines = self.get(name).lines().filter(|line| !line.trim().is_empty());
+        let pairs = lines.map(|line| {
+            line.split_once(':').map(|(name, value)| (name.trim().to_owned(), value.trim().to_owned()))
+        });
+        pairs.collect::<Option<_>>().ok_or_else(|| {
+            HttpError::bad_request(format!("each line of `{name}` needs a name, a colon and a value"))
+        })
+    }
+
+    /// The page that the field `back` names, or else `otherwise`. It is always one of this host.
+    pub(crate) fn back<'a>(&'a self, otherwise: &'a str) -> &'a str {
+        let is_plain = |path: &str| path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+        self.filled("back")
+            .filter(|path| is_plain(path) && path.starts_with('/') && !path.starts_with("//"))
+            .unwrap_or(otherwise)
+    }
+}
+
+/// The fields of the body, and after them those of the query.
+impl FromRequest<Arc<App>> for Form {
+    type Rejection = HttpError;
+
+    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self> {
+        let (parts, body) = request.into_parts();
+        let is_sent = !parts.method.is_safe();
+        let mut form = match extract::content_type(&parts.headers)?.as_deref() {
+            _ if !is_sent => Self::default(),
+            Some("multipart/form-data") if parts.extensions.get::<Principal>().is_some() => {
+                Self::with_files(&parts.headers, body, app.config.max_body_bytes).await?
+            }
+            _ => {
+                let form = tokio::time::timeout(app.config.header_timeout, Self::plain(body)).await;
+                form.map_err(|_| HttpError::Timeout("the form did not arrive in time".to_owned()))??
+            }
+        };
+        let query = Self::parse(parts.uri.query().unwrap_or_default().as_bytes()).fields;
+        // A box that is not ticked sends nothing, so a link must not answer for it.
+        form.fields.extend(query.into_iter().filter(|(name, _)| name != GRANT));
+        Ok(Self { is_sent, ..form })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with(name: &str, value: &str) -> Form {
+        Form { fields: vec![(name.into(), value.into())], ..Form::default() }
+    }
+
+    #[test]
+    fn a_form_never_leads_to_another_site() {
+        assert_eq!(with("back", "/inquiries?tag=a%20b").back("/"), "/inquiries?tag=a%20b");
+        for foreign in
+            ["", "https://a.example", "//a.example", "/\\a.example", "/\t/a.example", "javascript:1"]
+        {
+            assert_eq!(with("back", foreign).back("/"), "/", "{foreign}");
+        }
+    }
+
+    #[test]
+    fn numbers_and_times_are_read_where_they_are_unambiguous() {
+        let numbers =
+            ["± 0,5", "−25", "1,000", "8 °C", "NaN"].map(|text| with("a", text).number("a").ok().flatten());
+        assert_eq!(numbers, [Some(0.5), Some(-25.0), None, None, None]);
+        let seconds = ["30 minutes", "1 h 5 min", "2 Days", "9 seconds", "30"]
+            .map(|text| Some(with("a", text).duration("a").ok()?? / 1_000_000_000));
+        assert_eq!(seconds, [Some(1800), Some(3900), Some(172_800), Some(9), None]);
+    }
+}

@@ -1,0 +1,239 @@
+//! What all pages share: the reader, the navigation, and the way to write times and sizes.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::extract::FromRequestParts;
+use axum::response::{Html, IntoResponse as _, Response};
+use http::request::Parts;
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_app::App;
+use inquisitor_app::clock::now;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_findings::finding::State;
+use inquisitor_findings::format;
+use inquisitor_manifest::spec::time_zone_named;
+use inquisitor_report::{StepOutcome, Times};
+use inquisitor_server::credentials::cookie;
+use inquisitor_server::problem::{HttpError, Result};
+use jiff::tz::TimeZone;
+
+use crate::assets::VERSION;
+
+/// The cookie in which a script notes the browser's time zone.
+const ZONE_COOKIE: &str = "inquisitor-zone";
+const SECOND: i64 = 1_000_000_000;
+
+/// Each page of the navigation: its path, its name, and the action that a key needs for it.
+const SECTIONS: [(&str, &str, Action); 10] = [
+    ("/", "Now", Action::InquiryRead),
+    ("/sensors", "Sensors", Action::InquiryRead),
+    ("/alarms", "Alarms", Action::InquiryRead),
+    ("/receivers", "Receivers", Action::ReceiverRead),
+    ("/inquiries", "Inquiries", Action::InquiryRead),
+    ("/check", "Check files", Action::InquirySubmit),
+    ("/verify", "Verify", Action::InquiryRead),
+    ("/plugins", "Plugins", Action::PluginRead),
+    ("/people", "People", Action::KeyRead),
+    ("/host", "Host", Action::HostRead),
+];
+
+/// Marks a request that is answered without a majority of the cluster.
+#[derive(Clone, Copy)]
+pub(super) struct CutOff;
+
+/// The parts of a page around its content.
+pub(super) struct Frame {
+    principal: Option<Principal>,
+    /// The name of the key; `None` if the host asks for no key.
+    pub(super) key_name: Option<String>,
+    pub(super) is_cut_off: bool,
+    /// With its query.
+    pub(super) path: String,
+    /// The address of the host as the sender of a form knows it.
+    pub(super) origin: String,
+    zone: Option<TimeZone>,
+    pub(super) times: Times,
+    /// When the page was asked for, in nanoseconds since the Unix epoch.
+    pub(super) now: i64,
+}
+
+/// An entry of the navigation.
+pub(super) struct Link {
+    pub(super) path: &'static str,
+    pub(super) name: &'static str,
+    pub(super) is_current: bool,
+}
+
+impl FromRequestParts<Arc<App>> for Frame {
+    type Rejection = HttpError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
+        let zone = cookie(&parts.headers, ZONE_COOKIE).and_then(time_zone_named);
+        let path = parts.uri.path_and_query().map_or("/", http::uri::PathAndQuery::as_str);
+        let mut frame = Self::new(app, parts.extensions.get().cloned(), path, zone);
+        let origin = parts
+            .headers
+            .get(http::header::ORIGIN)
+            .and_then(|origin| url::Url::parse(origin.to_str().ok()?).ok());
+        if let Some(origin) = origin.filter(|_| app.config.external_url.is_none()) {
+            frame.origin = origin.origin().ascii_serialization();
+        }
+        Ok(Self { is_cut_off: parts.extensions.get::<CutOff>().is_some(), ..frame })
+    }
+}
+
+impl Frame {
+    pub(super) fn new(app: &App, principal: Option<Principal>, path: &str, zone: Option<TimeZone>) -> Self {
+        Self {
+            key_name: principal
+                .as_ref()
+                .filter(|_| app.gate.asks_for_key())
+                .map(|principal| app.gate.key_name(principal)),
+            principal,
+            is_cut_off: false,
+            path: path.to_owned(),
+            origin: app.config.link(""),
+            times: Times::of(&[], zone.clone()),
+            zone,
+            now: now(),
+        }
+    }
+
+    /// How to write the times of readings. Those of files without a zone stay as they were written.
+    pub(super) fn times_of(&self, steps: &[StepOutcome]) -> Times {
+        Times::of(steps, self.zone.clone())
+    }
+
+    /// The name of the browser's time zone.
+    pub(super) fn zone_name(&self) -> &str {
+        self.zone.as_ref().and_then(TimeZone::iana_name).unwrap_or("UTC")
+    }
+
+    pub(super) fn links(&self) -> impl Iterator<Item = Link> {
+        let section = self.path.split(['/', '?']).nth(1);
+        let offered = SECTIONS.into_iter().filter(|(.., action)| self.may(*action));
+        offered.map(move |(path, name, _)| Link { path, name, is_current: section == path.get(1..) })
+    }
+
+    pub(super) fn may(&self, action: Action) -> bool {
+        self.principal.as_ref().is_some_and(|principal| principal.may(action))
+    }
+
+    /// The role and the tenant of the key.
+    pub(super) fn role(&self) -> String {
+        let Some(principal) = &self.principal else { return String::new() };
+        let tenant = principal.sees().map(|tenant| format!(" of {tenant}"));
+        format!("{}{}", principal.role.as_str(), tenant.unwrap_or_default())
+    }
+
+    /// The name of a tenant, if the reader may confuse it with another one.
+    pub(super) fn tenant<'t>(&self, name: &'t str) -> Option<&'t str> {
+        let sees_all = self.principal.as_ref().is_some_and(|principal| principal.sees().is_none());
+        Some(name).filter(|name| sees_all && *name != inquisitor_policy::DEFAULT_TENANT)
+    }
+
+    /// The present state of an inquiry. Without a majority, the stored one may be of any age.
+    pub(super) fn present(&self, stored: Option<State>) -> Option<State> {
+        stored.map(|state| if self.is_cut_off { State::NoData } else { state })
+    }
+
+    pub(super) fn version(&self) -> &'static str {
+        &VERSION
+    }
+
+    /// A time in the reader's zone, to the second.
+    pub(super) fn at(&self, time: i64) -> String {
+        self.times.at(format::whole_second(time))
+    }
+
+    /// The same for a time that a query has returned.
+    pub(super) fn time(&self, time: &Rfc3339) -> String {
+        self.at(time.0.as_nanos())
+    }
+
+    /// The time that has passed since `time`.
+    pub(super) fn age(&self, time: i64) -> Age {
+        Age { seconds: (self.now.saturating_sub(time) / SECOND).max(0).unsigned_abs() }
+    }
+}
+
+/// A length of time that a script counts on while the page is open.
+#[derive(Clone, Copy, Template)]
+#[template(ext = "html", source = r#"<span data-age="{{ seconds }}">{{ self.in_words() }}</span>"#)]
+pub(super) struct Age {
+    seconds: u64,
+}
+
+impl askama::filters::HtmlSafe for Age {}
+
+impl Age {
+    /// `live.js` has the same rule.
+    fn in_words(&self) -> String {
+        let shown = if self.seconds < 60 { self.seconds } else { self.seconds - self.seconds % 60 };
+        format::elapsed(shown.saturating_mul(SECOND.unsigned_abs()))
+    }
+}
+
+/// A size with at most three digits, such as `1.5 MiB`.
+pub(super) fn size(bytes: u64) -> String {
+    let power = (bytes.max(1).ilog2() / 10).min(4);
+    let unit = ["bytes", "KiB", "MiB", "GiB", "TiB"][power as usize];
+    format!("{} {unit}", format::significant(bytes as f64 / (1_u64 << (10 * power)) as f64, 3))
+}
+
+/// A length of time in nanoseconds. One below a minute has three digits.
+pub(super) fn duration(nanoseconds: u64) -> String {
+    let (size, unit) = match nanoseconds {
+        ..1_000_000 => (1e3, "µs"),
+        1_000_000..1_000_000_000 => (1e6, "ms"),
+        1_000_000_000..60_000_000_000 => (1e9, "s"),
+        _ => return format::elapsed(nanoseconds),
+    };
+    format!("{} {unit}", format::significant(nanoseconds as f64 / size, 3))
+}
+
+/// A path with those parts of a query that have a value.
+pub(super) fn link(path: &str, query: &[(&str, &str)]) -> String {
+    let query = url::form_urlencoded::Serializer::new(String::new())
+        .extend_pairs(query.iter().filter(|(_, value)| !value.is_empty()))
+        .finish();
+    if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
+}
+
+/// The folder of the API that has the reports and the readings of a period or a range.
+pub(super) fn period_folder(inquiry: &str, period: &str) -> String {
+    format!(
+        "/v1/inquiries/{inquiry}/periods/{}",
+        String::from_iter(url::form_urlencoded::byte_serialize(period.as_bytes())).replace('+', "%20")
+    )
+}
+
+/// The tenants that a host-wide key can choose from.
+pub(super) fn tenants(app: &App, principal: &Principal) -> Vec<String> {
+    app.conductor
+        .registry()
+        .tenants()
+        .filter(|_| principal.sees().is_none())
+        .map(|tenant| tenant.name.clone())
+        .collect()
+}
+
+pub(super) fn render(page: &impl Template) -> Result<Response> {
+    Ok(Html(page.render().map_err(|error| HttpError::internal(&error))?).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_durations_and_ages_are_short() {
+        assert_eq!([0, 512, 1536, 5 << 30].map(size), ["0 bytes", "512 bytes", "1.5 KiB", "5 GiB"]);
+        assert_eq!([41_234, 1_500_000, 90_000_000_000].map(duration), ["41.2 µs", "1.5 ms", "1 min 30 s"]);
+        assert_eq!(
+            [0, 59, 119, 3720].map(|seconds| Age { seconds }.in_words()),
+            ["0 s", "59 s", "1 min", "1 h 2 min"]
+        );
+    }
+}

@@ -1,0 +1,142 @@
+//! The middleware around pages: the gate, the protection against other sites, and errors as pages.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use askama::Template;
+use axum::extract::{Request, State};
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use http::{HeaderName, HeaderValue, header};
+use inquisitor_api_types::violation::Remedy;
+use inquisitor_app::App;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::Principal;
+use inquisitor_app::obstacle::Obstacles;
+use inquisitor_server::api::auth;
+use inquisitor_server::credentials::{Cookies, is_from_other_site};
+use inquisitor_server::listen::RequestId;
+use inquisitor_server::problem::{HttpError, Result};
+
+use crate::frame::{CutOff, Frame, link, render};
+
+/// Pages load nothing from elsewhere, have no inline scripts or styles, and may not be framed.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+                      form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+
+/// The headers of every page, unless its handler sets them.
+const HEADERS: [(HeaderName, &str); 3] = [
+    (header::CONTENT_SECURITY_POLICY, POLICY),
+    (header::CACHE_CONTROL, "no-store"),
+    // With `no-referrer`, browsers would send forms with `Origin: null`.
+    (header::REFERRER_POLICY, "same-origin"),
+];
+
+const MAX_MISTAKES: usize = 20;
+
+/// How long a page waits for a majority of the cluster.
+const CATCH_UP: Duration = Duration::from_secs(1);
+
+#[derive(Template)]
+#[template(path = "error.html")]
+struct ErrorPage {
+    frame: Frame,
+    error: HttpError,
+    request: String,
+}
+
+impl ErrorPage {
+    fn heading(&self) -> &'static str {
+        match self.error.status().as_u16() {
+            403 => "This is not allowed",
+            404 => "This is not here",
+            429 | 503 => "The host cannot answer yet",
+            500.. => "Something is wrong with this host",
+            _ => "That did not work",
+        }
+    }
+
+    /// The message of each mistake that the detail does not tell.
+    fn mistakes(&self) -> Vec<&str> {
+        let HttpError::App(error) = &self.error else { return Vec::new() };
+        let mut messages: Vec<&str> = match error {
+            AppError::Invalid { mistakes, .. } => mistakes.iter().map(|one| one.message.as_str()).collect(),
+            AppError::Forbidden { obstacles, .. } => {
+                obstacles.violations.iter().map(|one| one.message.as_str()).collect()
+            }
+            AppError::InvalidManifest { diagnostics, .. } => {
+                diagnostics.iter().map(|one| one.message.as_str()).collect()
+            }
+            AppError::InvalidPlugin { findings, .. } => {
+                findings.iter().map(|one| one.message.as_str()).collect()
+            }
+            _ => Vec::new(),
+        };
+        messages.retain(|message| !error.detail().contains(message));
+        messages.truncate(MAX_MISTAKES);
+        messages
+    }
+
+    fn remedies(&self) -> &[Remedy] {
+        match &self.error {
+            HttpError::App(error) => error.remedies(),
+            _ => &[],
+        }
+    }
+}
+
+/// Refuses changes that another site has caused, shows problems as pages, and adds the headers of all pages.
+pub(super) async fn protect(State(app): State<Arc<App>>, request: Request, next: Next) -> Result<Response> {
+    let (path, id) = (request.uri().path().to_owned(), RequestId::of(request.extensions()).to_owned());
+    let mut response = if !request.method().is_safe()
+        && is_from_other_site(&request, app.config.external_url.as_ref())
+    {
+        let detail = "the form was sent by another site; behind a proxy that changes the header Host, set EXTERNAL_URL";
+        HttpError::App(AppError::forbidden(detail, Obstacles::default())).into_response()
+    } else {
+        next.run(request).await
+    };
+    if let Some(error) = response.extensions_mut().remove::<HttpError>() {
+        let frame = Frame::new(&app, response.extensions().get::<Principal>().cloned(), &path, None);
+        let (page, body) = render(&ErrorPage { frame, error, request: id })?.into_parts();
+        response.headers_mut().remove(header::CONTENT_LENGTH);
+        response.headers_mut().extend(page.headers);
+        *response.body_mut() = body;
+    }
+    for (name, value) in HEADERS {
+        response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
+    }
+    Ok(response)
+}
+
+/// Passes a request through the gate. A browser without a good cookie is sent to sign in.
+pub(super) async fn enter(State(app): State<Arc<App>>, request: Request, next: Next) -> Result<Response> {
+    let uri = request.uri().clone();
+    match auth::pass(&app, Cookies::Accepted, request, next).await {
+        Err(HttpError::App(AppError::Unauthenticated(_))) if app.gate.asks_for_key() => {
+            let back = uri.path_and_query().map_or("/", http::uri::PathAndQuery::as_str);
+            Ok(Redirect::to(&link("/sign-in", &[("back", back)])).into_response())
+        }
+        passed => passed,
+    }
+}
+
+/// Waits until this member is up to date. Without a majority, the page shows what this member knows, and says so.
+pub(super) async fn catch_up(
+    State(app): State<Arc<App>>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response> {
+    if !app.conductor.is_alone() {
+        if !matches!(tokio::time::timeout(CATCH_UP, app.conductor.linearize()).await, Ok(Ok(()))) {
+            request.extensions_mut().insert(CutOff);
+        }
+        // While it waited, this member may have learned that the key was revoked.
+        request
+            .extensions()
+            .get::<Principal>()
+            .map(|principal| app.gate.check_holds(principal))
+            .transpose()?;
+    }
+    Ok(next.run(request).await)
+}

@@ -1,0 +1,98 @@
+//! The page "Host": members and workers, what waits, the disk and the last backup.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use inquisitor_api_types::manifests::{DeclaredManifests, State as ManifestState};
+use inquisitor_api_types::raft::Member;
+use inquisitor_api_types::status::HostStatus;
+use inquisitor_app::queries::board::{self, Board};
+use inquisitor_app::queries::manifests;
+use inquisitor_app::queries::status::{self, Storage};
+use inquisitor_conductor::Volume;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::problem::Result;
+
+use crate::badge::Badge;
+use crate::frame::{Age, Frame, duration, render, size};
+
+#[derive(Template)]
+#[template(path = "host.html")]
+struct Host {
+    frame: Frame,
+    status: HostStatus,
+    volume: Volume,
+    backup: Option<Age>,
+    board: Arc<Board>,
+    broken: DeclaredManifests,
+}
+
+pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
+    let (status, Storage { volume, last_backup: backup }) = status::host(&app, &principal).await?;
+    let backup = backup
+        .and_then(|seconds| i64::try_from(seconds).ok()?.checked_mul(1_000_000_000))
+        .map(|time| frame.age(time));
+    let broken = inquisitor_api_types::manifests::ListQuery {
+        state: Some(ManifestState::Broken),
+        ..Default::default()
+    };
+    let broken = manifests::list(&app, &principal, broken).await?;
+    render(&Host { frame, status, volume, backup, board: board::board(&app, &principal, 0).await?, broken })
+}
+
+impl Host {
+    /// Everything that keeps the host from working, or that an operator should change.
+    fn problems(&self) -> Vec<String> {
+        let HostStatus { ready, warnings, plugins, .. } = &self.status;
+        let unusable = (plugins.broken > 0)
+            .then(|| format!("{} of the plugins cannot be used; the host's log says why", plugins.broken));
+        let files = self
+            .broken
+            .items
+            .iter()
+            .map(|one| format!("{}: {}", one.file, one.message.as_deref().unwrap_or("it has mistakes")));
+        let lost = self
+            .status
+            .raft
+            .members
+            .iter()
+            .filter(|one| one.problem.is_some())
+            .map(|one| format!("the member {} does not answer", one.name));
+        ready
+            .reasons
+            .iter()
+            .chain(warnings)
+            .chain(&self.broken.problem)
+            .cloned()
+            .chain(lost)
+            .chain(unusable)
+            .chain(files)
+            .collect()
+    }
+
+    fn role(&self, member: &Member) -> Badge {
+        match member {
+            Member { problem: Some(_), .. } => Badge::new("bad", "Unreachable"),
+            Member { leader: true, .. } if self.status.raft.has_leader => Badge::new("good", "Leader"),
+            Member { name, .. } if !self.leads() && *name != self.status.raft.name => {
+                Badge::new("unknown", "Known to the leader")
+            }
+            Member { voter: true, .. } => Badge::new("plain", "Follower"),
+            Member { .. } => Badge::new("warn", "Learner"),
+        }
+    }
+
+    /// Only the leader hears from all members and workers.
+    fn leads(&self) -> bool {
+        self.status.raft.role == "leader"
+    }
+
+    fn uptime(&self) -> String {
+        inquisitor_findings::format::elapsed(self.status.uptime_seconds.saturating_mul(1_000_000_000))
+    }
+
+    fn used(&self) -> u64 {
+        self.volume.size.saturating_sub(self.volume.free)
+    }
+}

@@ -1,0 +1,54 @@
+//! The page "Inquiries": all of them, newest first.
+
+use askama::Template;
+use axum::response::Response;
+use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary, ListQuery};
+use inquisitor_api_types::page::Page;
+use inquisitor_app::queries::inquiries;
+use inquisitor_findings::finding::Verdict;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Query;
+use inquisitor_server::problem::Result;
+use serde::Deserialize;
+
+use crate::badge::Badge;
+use crate::frame::{Frame, render};
+
+/// The choices of the filter.
+const CHOICES: [(&str, Option<InquiryStatus>, Option<Verdict>); 6] = [
+    ("Running", Some(InquiryStatus::Running), None),
+    ("Verified", None, Some(Verdict::Verified)),
+    ("Falsified", None, Some(Verdict::Falsified)),
+    ("Inconclusive", None, Some(Verdict::Inconclusive)),
+    ("Measured", None, Some(Verdict::Measured)),
+    ("Aborted", Some(InquiryStatus::Aborted), None),
+];
+
+#[derive(Template)]
+#[template(path = "inquiries.html")]
+struct Inquiries {
+    frame: Frame,
+    filter: Filter,
+    found: Page<InquirySummary>,
+}
+
+#[derive(Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub(super) struct Filter {
+    show: String,
+    manifest: String,
+    tag: String,
+    cursor: Option<String>,
+}
+
+pub(super) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Query(filter): Query<Filter>,
+) -> Result<Response> {
+    let (_, state, verdict) = CHOICES.into_iter().find(|(name, ..)| *name == filter.show).unwrap_or_default();
+    let given = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+    let (manifest, tag, cursor) = (given(&filter.manifest), given(&filter.tag), filter.cursor.clone());
+    let query = ListQuery { state, verdict, manifest, tag, cursor, ..ListQuery::default() };
+    render(&Inquiries { frame, filter, found: inquiries::list(&app, &principal, query).await? })
+}

@@ -1,0 +1,240 @@
+//! The page of one inquiry, or of one of its periods: the answer, the chart, and what both rest on.
+
+mod instruments;
+mod log;
+mod steps;
+
+use askama::Template;
+use axum::response::Response;
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_api_types::inquiries::{InquiryDetails, InquiryOrigin, InquiryStatus};
+use inquisitor_api_types::page::Page;
+use inquisitor_api_types::pauses::Pause;
+use inquisitor_api_types::periods::{Period, PeriodDetails, range_name};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_app::App;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::range::is_range;
+use inquisitor_app::queries::{inquiries, pauses, periods};
+use inquisitor_findings::finding::{Finding, State};
+use inquisitor_report::{Audience, Overview, Plot, Summary, Times};
+use inquisitor_server::api::auth::{Caller, Named};
+use inquisitor_server::api::extract::Query;
+use inquisitor_server::problem::Result;
+use inquisitor_values::text::cut;
+use serde::Deserialize;
+
+use self::instruments::Instrument;
+use self::log::Log;
+use self::steps::Timeline;
+use crate::badge::Badge;
+use crate::frame::{Frame, period_folder, render};
+use crate::{alarms, check};
+
+/// The most rows of a table, and the most sentences of one kind.
+const MAX_ROWS: usize = 50;
+const MAX_SENTENCES: usize = 6;
+/// The periods on one page.
+const PERIODS: usize = 14;
+/// The bytes of the manifest, and of the finding's text, that are shown.
+const MAX_TEXT: usize = 16 << 10;
+
+#[derive(Template)]
+#[template(path = "inquiry.html")]
+struct Inquiry {
+    frame: Frame,
+    /// Without its finding.
+    details: InquiryDetails,
+    /// The period that the answer is about; `None` for the whole inquiry.
+    period: Option<Period>,
+    answer: Option<ShownFinding>,
+    /// The last entry of the ledger that the page knows. Its stream of events begins after it.
+    last_entry: u64,
+    /// When the latest push came and why it gave no reading, if it gave none.
+    empty_push: Option<(Rfc3339, String)>,
+    alarms: Vec<Alarm>,
+    pauses: Vec<Pause>,
+    periods: Page<Period>,
+    instruments: Vec<Instrument>,
+    timeline: Timeline,
+    log: Log,
+    manifest: String,
+}
+
+/// A finding as the page shows it.
+struct ShownFinding {
+    verdict: Badge,
+    overview: Overview,
+    times: Times,
+    quantities: Vec<String>,
+    /// The quantity of the chart; `None` if there is no chart.
+    quantity: Option<String>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Choices {
+    quantity: Option<String>,
+    period: Option<String>,
+    /// The fields of the form for a range.
+    from: Option<String>,
+    until: String,
+    instrument: String,
+    /// The cursor of the list of periods.
+    before: Option<String>,
+    /// The position of the only step whose log is shown.
+    step: Option<usize>,
+}
+
+pub(super) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Named(id): Named,
+    Query(mut choices): Query<Choices>,
+) -> Result<Response> {
+    choices.period = choices
+        .period
+        .or(choices.from.as_ref().map(|from| range_name(from, &choices.until, &choices.instrument)));
+    let last_entry = app.conductor.subscribe().borrow().saturating_sub(1);
+    let summary = inquiries::readable(&app, &principal, &id).await?;
+    let removed = app.conductor.removed_readings(&id).await?;
+    let has_readings = removed.is_none();
+    let mut details = inquiries::details(&app, summary, removed, InquiryDetails::clone).await?;
+    let own = details.finding.take().or(details.interim.take().map(|interim| interim.finding));
+    let (period, answer) = match &choices.period {
+        Some(name) => {
+            let PeriodDetails { period, finding } = periods::details(&app, &principal, &id, name).await?;
+            let answer = ShownFinding::of(
+                &frame,
+                &details,
+                &finding,
+                &choices,
+                period.readings_bytes.is_some() || name == periods::RUNNING || is_range(name),
+            );
+            // The running period is found only as `current`.
+            (Some(Period { name: name.clone(), ..period }), Some(answer))
+        }
+        None => (
+            None,
+            own.as_ref().map(|finding| ShownFinding::of(&frame, &details, finding, &choices, has_readings)),
+        ),
+    };
+    let older = inquisitor_api_types::periods::ListQuery { limit: Some(PERIODS), cursor: choices.before };
+    render(&Inquiry {
+        period,
+        answer,
+        last_entry,
+        empty_push: app.caches.empty_pushes.of(&id).map(|(at, why)| (Rfc3339::from_nanos(at), why)),
+        alarms: alarms::of(&app, &principal, Some(&id), None).await?,
+        pauses: coming_pauses(&app, &principal, &frame, &id).await?,
+        periods: periods::list(&app, &principal, &id, older).await?,
+        instruments: instruments::of(&frame, &details, own.as_ref()),
+        timeline: Timeline::of(&details, frame.now),
+        // The page of a period shows no log.
+        log: if has_readings && choices.period.is_none() {
+            Log::of(&app, &principal, &details, choices.step).await?
+        } else {
+            Log::default()
+        },
+        manifest: cut(&String::from_utf8_lossy(&inquiries::manifest(&app, &principal, &id).await?), MAX_TEXT),
+        details,
+        frame,
+    })
+}
+
+/// The pauses that have not ended.
+async fn coming_pauses(app: &App, principal: &Principal, frame: &Frame, id: &str) -> Result<Vec<Pause>> {
+    let all = pauses::list(app, principal, id).await?.items.into_iter();
+    Ok(all.filter(|pause| pause.until.0.as_nanos() > frame.now).take(MAX_SENTENCES).collect())
+}
+
+impl ShownFinding {
+    fn of(
+        frame: &Frame,
+        details: &InquiryDetails,
+        finding: &Finding,
+        choices: &Choices,
+        has_readings: bool,
+    ) -> Self {
+        let (inquiry, mut steps) = (&details.inquiry, details.step_outcomes());
+        let times = frame.times_of(&steps);
+        steps.retain(|_| choices.period.is_none());
+        let summary = Summary {
+            inquiry: &inquiry.id,
+            name: &inquiry.name,
+            belief: None,
+            finding,
+            checkpoint: None,
+            steps: &steps,
+        };
+        let is_check = inquiry.tags.iter().any(|tag| tag == check::TAG);
+        let mut overview =
+            Overview::of(&summary, if is_check { Audience::Form } else { Audience::Manifest }, &times);
+        overview.text = cut(&overview.text, MAX_TEXT);
+        let quantities: Vec<String> =
+            Plot::quantities(finding).into_iter().take(MAX_ROWS).map(str::to_owned).collect();
+        let chosen =
+            quantities.iter().find(|one| Some(*one) == choices.quantity.as_ref()).or(quantities.first());
+        let quantity = chosen.filter(|_| has_readings).cloned();
+        Self { verdict: Badge::of_verdict(finding.verdict), overview, times, quantities, quantity }
+    }
+}
+
+impl Inquiry {
+    fn is_running(&self) -> bool {
+        self.details.inquiry.status == InquiryStatus::Running
+    }
+
+    fn has_final_finding(&self) -> bool {
+        match &self.period {
+            Some(period) => period.name != periods::RUNNING && !is_range(&period.name),
+            None => self.details.inquiry.status == InquiryStatus::Concluded,
+        }
+    }
+
+    /// What follows the inquiry's name in the heading.
+    fn title<'p>(&self, period: &'p Period) -> &'p str {
+        match period.name.as_str() {
+            periods::RUNNING => "the running period",
+            name if is_range(name) => name.split_once('@').map_or("all instruments", |(_, id)| id),
+            name => name,
+        }
+    }
+
+    /// The worst present state, if the page is about the present.
+    fn state(&self) -> Option<State> {
+        self.frame.present(self.details.inquiry.state).filter(|_| self.is_running() && self.period.is_none())
+    }
+
+    /// The query for this period and a quantity.
+    fn query(&self, quantity: &str) -> String {
+        let period = self.period.iter().map(|period| ("period", period.name.as_str()));
+        url::form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(period)
+            .append_pair("quantity", quantity)
+            .finish()
+    }
+
+    /// The folder of the API that has the reports of the answer, and their names. Those that are made for reading come first.
+    fn reports(&self) -> (String, Vec<&String>) {
+        let inquiry = format!("/v1/inquiries/{}", self.details.inquiry.id);
+        let (folder, names) = match &self.period {
+            Some(period) => (period_folder(&self.details.inquiry.id, &period.name), &period.artifacts),
+            None => (inquiry, &self.details.artifacts),
+        };
+        let mut names: Vec<&String> = names.iter().collect();
+        names.sort_by_key(|name| (!name.ends_with(".pdf"), !name.ends_with(".html")));
+        (folder, names)
+    }
+
+    /// `compliance_report.pdf` as `Compliance report (PDF)`.
+    fn report_name(&self, file: &str) -> String {
+        let (stem, ending) = file.rsplit_once('.').unwrap_or((file, ""));
+        let (first, rest) = stem.split_at(stem.ceil_char_boundary(1));
+        format!("{}{} ({})", first.to_uppercase(), rest.replace('_', " "), ending.to_uppercase())
+    }
+
+    fn declared_in(&self) -> Option<&str> {
+        if let InquiryOrigin::Declared { file } = &self.details.inquiry.origin { Some(file) } else { None }
+    }
+}

@@ -1,0 +1,68 @@
+//! The steps of an inquiry on a time line.
+
+use inquisitor_api_types::inquiries::{InquiryDetails, StepDetails};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_values::text::cut;
+
+use super::MAX_ROWS;
+use crate::frame::duration;
+
+/// The bytes of a step's message.
+const MAX_MESSAGE: usize = 300;
+/// The width of the shortest bar in percent, so that it stays visible.
+const MIN_WIDTH: f64 = 0.6;
+
+/// The last attempt at each step.
+pub(super) struct Timeline {
+    /// The time from the first beginning to the last end.
+    pub(super) length: String,
+    pub(super) steps: Vec<Step>,
+}
+
+pub(super) struct Step {
+    pub(super) position: usize,
+    pub(super) name: String,
+    pub(super) outcome: String,
+    /// The class of its colour.
+    pub(super) tone: &'static str,
+    pub(super) message: Option<String>,
+    pub(super) attempts: u32,
+    pub(super) next_attempt: Option<Rfc3339>,
+    pub(super) took: Option<String>,
+    /// The left end and the width of its bar, in percent.
+    pub(super) bar: Option<(f64, f64)>,
+}
+
+impl Timeline {
+    /// If there are too many steps, those with a message are preferred.
+    pub(super) fn of(details: &InquiryDetails, now: i64) -> Self {
+        let span = |step: &StepDetails| {
+            let from = step.started?.0.as_nanos();
+            Some((from, step.ended.map_or(now, |ended| ended.0.as_nanos()).max(from)))
+        };
+        let mut listed: Vec<&StepDetails> = details.step_details.iter().collect();
+        listed.sort_by_key(|step| step.message.is_none());
+        listed.truncate(MAX_ROWS);
+        listed.sort_by_key(|step| step.step.position);
+        let spans = listed.iter().filter_map(|step| span(step));
+        let (first, last) = spans.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).unwrap_or_default();
+        let percent = |time: i64| (100.0 - MIN_WIDTH) * time as f64 / (last - first).max(1) as f64;
+        let row = |step: &StepDetails| Step {
+            position: step.step.position,
+            name: step.step.name.clone(),
+            outcome: step.outcome.clone(),
+            tone: match step.outcome.as_str() {
+                "completed" => "good",
+                "running" | "not run" | "removed" => "plain",
+                "waiting" | "skipped" => "warn",
+                _ => "bad",
+            },
+            message: step.message.as_deref().map(|message| cut(message, MAX_MESSAGE)),
+            attempts: step.attempts,
+            next_attempt: step.next_attempt,
+            took: span(step).map(|(from, until)| duration(until.abs_diff(from))),
+            bar: span(step).map(|(from, until)| (percent(from - first), percent(until - from) + MIN_WIDTH)),
+        };
+        Self { length: duration(last.abs_diff(first)), steps: listed.into_iter().map(row).collect() }
+    }
+}

@@ -1,0 +1,79 @@
+//! The pages for browsers: one file for each page, with its template in `templates/`.
+//!
+//! A handler calls the same `queries` and `admission` as the API, and fills a template. Templates escape every value. A page is
+//! complete without JavaScript. The scripts in `assets/` fetch it again to keep it live, and draw the chart.
+
+mod alarms;
+mod assets;
+mod badge;
+mod chart;
+mod check;
+mod form;
+mod frame;
+mod guard;
+mod host;
+mod inquiries;
+mod inquiry;
+mod now;
+mod pace;
+mod parameters;
+mod people;
+mod plugins;
+mod receivers;
+mod sensors;
+mod setup;
+mod sign_in;
+mod verify;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::middleware::from_fn_with_state;
+use axum::routing::{MethodFilter, get, on, post};
+use inquisitor_app::App;
+use inquisitor_server::listen;
+use tower::ServiceBuilder;
+
+/// For a page whose forms are sent to its own address.
+const FORM: MethodFilter = MethodFilter::GET.or(MethodFilter::POST);
+
+/// The routes of all pages and their assets.
+pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
+    let guards = ServiceBuilder::new()
+        .layer(from_fn_with_state(app.clone(), guard::enter))
+        .layer(from_fn_with_state(app.clone(), listen::bounded))
+        .layer(from_fn_with_state(app.clone(), guard::catch_up))
+        .layer(from_fn_with_state(Arc::default(), pace::refreshes));
+    Router::new()
+        .route("/", get(now::page))
+        .route("/inquiries", get(inquiries::page))
+        .route("/inquiries/{id}", get(inquiry::page))
+        .route("/inquiries/{id}/chart.json", get(chart::json))
+        .route("/inquiries/{id}/chart.svg", get(chart::svg))
+        .route("/alarms", get(alarms::list).post(alarms::acknowledge_several))
+        .route("/alarms/{id}", get(alarms::one).post(alarms::acknowledge))
+        .route("/sensors", get(sensors::list::page))
+        .route("/sensors/new", on(FORM, sensors::add::connect))
+        .route("/sensors/new/{draft}", on(FORM, sensors::add::pick))
+        .route("/sensors/new/{draft}/limits", on(FORM, sensors::add::finish))
+        .route("/sensors/{id}", get(sensors::one::page))
+        .route("/sensors/{id}/edit", on(FORM, sensors::change::edit))
+        .route("/sensors/{id}/pause", on(FORM, sensors::change::pause))
+        .route("/sensors/{id}/retire", on(FORM, sensors::change::retire))
+        .route("/sensors/{id}/manifest", on(FORM, sensors::manifest::page))
+        .route("/receivers", on(FORM, receivers::list))
+        .route("/receivers/edit", on(FORM, receivers::edit::page))
+        .route("/people", on(FORM, people::page))
+        .route("/check", get(check::page).post(check::submit))
+        .route("/verify", get(verify::page).post(verify::submit))
+        .route("/plugins", get(plugins::list).post(plugins::upload::form).put(plugins::upload::raw))
+        .route("/plugins/{plugin}", get(plugins::one).post(plugins::one))
+        .route("/pull", get(plugins::upload::pull).post(plugins::upload::pull))
+        .route("/host", get(host::page))
+        .route_layer(guards)
+        .route("/sign-in", get(sign_in::page).post(sign_in::sign_in))
+        .route("/join", on(FORM, sign_in::join))
+        .route("/sign-out", post(sign_in::sign_out))
+        .route_layer(from_fn_with_state(app.clone(), guard::protect))
+        .route("/assets/{name}", get(assets::serve))
+}

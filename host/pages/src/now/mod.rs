@@ -1,0 +1,210 @@
+//! The page "Now": what needs somebody, then a tile for each value that is watched.
+
+mod sparkline;
+
+use std::collections::HashSet;
+use std::ops::RangeFrom;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_app::App;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, STUCK_AFTER};
+use inquisitor_app::queries::{alarms, receivers};
+use inquisitor_findings::alarm::AlarmCause;
+use inquisitor_findings::finding::State;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Query;
+use inquisitor_server::problem::Result;
+use inquisitor_values::text::cut;
+use serde::Deserialize;
+
+use self::sparkline::Sparkline;
+use crate::badge::Badge;
+use crate::frame::{Age, Frame, render};
+
+/// The most matters that are listed.
+const MAX_MATTERS: usize = 100;
+/// The matters that are shown without a click.
+const SHOWN: usize = 4;
+/// The bytes of a matter's text.
+const MAX_TEXT: usize = 300;
+
+#[derive(Template)]
+#[template(path = "now.html")]
+struct Now {
+    frame: Frame,
+    board: Arc<Board>,
+    matters: Vec<Matter>,
+    /// Whether there are more matters than are listed.
+    has_more: bool,
+    /// From 1.
+    page: usize,
+    pages: usize,
+}
+
+/// Something that needs somebody.
+struct Matter {
+    badge: Badge,
+    title: String,
+    link: String,
+    text: String,
+    age: Option<Age>,
+    /// What the reader can do about it.
+    action: Option<&'static str>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Paging {
+    #[serde(default)]
+    page: u16,
+}
+
+pub(super) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Query(query): Query<Paging>,
+) -> Result<Response> {
+    if !principal.may(Action::InquiryRead) {
+        return Ok(Redirect::to("/plugins").into_response());
+    }
+    let page = query.page.max(1);
+    let board = board::board(&app, &principal, page - 1).await?;
+    let pages = board.states.values().sum::<usize>().div_ceil(GAUGES_ON_A_PAGE).max(1);
+    if usize::from(page) > pages {
+        return Ok(Redirect::to("/").into_response());
+    }
+    let mut matters = matters(&app, &principal, &frame, &board).await?;
+    let has_more = matters.len() > MAX_MATTERS;
+    matters.truncate(MAX_MATTERS);
+    render(&Now { frame, board, matters, has_more, page: page.into(), pages })
+}
+
+/// Failing receivers, open alarms, silent instruments and stuck inquiries, then closed alarms that nobody has acknowledged.
+async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board) -> Result<Vec<Matter>> {
+    let unsettled = alarms::unsettled(app, principal, None).await?;
+    let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
+    let mut matters =
+        Vec::from_iter(receivers::failing(app, principal.sees())?.into_iter().map(|one| Matter {
+            badge: Badge::new("bad", "Not told"),
+            title: one.receiver,
+            link: if frame.may(Action::ReceiverRead) { "/receivers" } else { "/alarms" }.to_owned(),
+            text: cut(&format!("gets no notices: {}", one.why), MAX_TEXT),
+            age: Some(frame.age(one.since.0.as_nanos())),
+            action: None,
+        }));
+    add_alarms(app, frame, open, &mut matters).await?;
+    for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
+        let is_told = |alarm: &Alarm| {
+            (alarm.cause, &alarm.tenant, &alarm.manifest_id, &alarm.subject)
+                == (AlarmCause::NoData, &inquiry.tenant, &inquiry.manifest_id, &silence.instrument)
+        };
+        matters.extend((!open.iter().any(is_told)).then(|| Matter {
+            badge: Badge::new("unknown", "Silent"),
+            title: inquiry.name.clone(),
+            link: format!("/inquiries/{}#instruments", inquiry.id),
+            text: format!("{} gives no readings", silence.instrument),
+            age: Some(frame.age(silence.since.unwrap_or(inquiry.submitted))),
+            action: None,
+        }));
+    }
+    matters.extend(board.waiting.iter().filter(|one| frame.now - one.since > STUCK_AFTER).map(|one| {
+        Matter {
+            badge: Badge::new("warn", "Stuck"),
+            title: one.inquiry.name.clone(),
+            link: format!("/inquiries/{}", one.inquiry.id),
+            text: cut(&one.why, MAX_TEXT),
+            age: Some(frame.age(one.since)),
+            action: None,
+        }
+    }));
+    add_alarms(app, frame, closed, &mut matters).await?;
+    Ok(matters)
+}
+
+/// The alarms of one outage are one matter.
+async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Vec<Matter>) -> Result<()> {
+    let mut outages = HashSet::new();
+    for alarm in alarms {
+        if matters.len() > MAX_MATTERS || alarm.outage.as_ref().is_some_and(|outage| !outages.insert(outage))
+        {
+            continue;
+        }
+        let mut matter = of_alarm(app, frame, alarm).await?;
+        if let Some(until) = &alarm.outage {
+            let names = Vec::from_iter(
+                alarms.iter().filter(|one| one.outage == alarm.outage).map(|one| one.subject.as_str()),
+            )
+            .join(", ");
+            let state = if alarm.until.is_some() { "a gap in the readings" } else { "still no reading" };
+            matter.text = cut(&format!("until {}: {state} of {names}", frame.time(until)), MAX_TEXT);
+            (matter.title, matter.link) = ("The host was down".to_owned(), "/alarms".to_owned());
+        }
+        matters.push(matter);
+    }
+    Ok(())
+}
+
+async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
+    let name = app.conductor.summary(&alarm.inquiry).await?.map(|inquiry| inquiry.name);
+    let ended =
+        alarm.until.as_ref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
+    // A sensor with a requirement of its own name stands for itself.
+    let (title, part) = match alarm.requirement == alarm.subject {
+        true => (alarm.subject.clone(), String::new()),
+        false => (name.unwrap_or_else(|| alarm.manifest_id.clone()), format!("{}: ", alarm.subject)),
+    };
+    Ok(Matter {
+        badge: Badge::of_alarm(alarm),
+        title,
+        link: format!("/alarms/{}", alarm.id),
+        text: format!("{part}{}{ended}", alarm.summary),
+        age: alarm.until.is_none().then(|| frame.age(alarm.since.0.as_nanos())),
+        action: (alarm.acknowledgement.is_none() && frame.may(Action::AlarmAcknowledge))
+            .then_some("Acknowledge"),
+    })
+}
+
+impl Now {
+    /// A value may be out of limits or missing without an alarm, so the heading looks at both.
+    fn heading(&self) -> String {
+        let values =
+            |states: RangeFrom<Option<State>>| self.board.states.range(states).map(|(_, count)| *count).sum();
+        match (self.matters.len(), values(Some(State::NoData)..), values(Some(State::Warning)..)) {
+            _ if self.frame.is_cut_off => "The present state is unknown".to_owned(),
+            (0, 0, 0) => "Nothing needs attention".to_owned(),
+            (0, 0, 1) => "1 value has a warning".to_owned(),
+            (0, 0, many) => format!("{many} values have a warning"),
+            (0, 1, _) => "1 value is out of limits or missing".to_owned(),
+            (0, many, _) => format!("{many} values are out of limits or missing"),
+            (1, ..) => "1 problem needs attention".to_owned(),
+            (many, ..) if self.has_more => format!("More than {many} problems need attention"),
+            (many, ..) => format!("{many} problems need attention"),
+        }
+    }
+
+    /// The name that tells a tile from the others comes first.
+    fn titles<'g>(&self, gauge: &'g Gauge) -> (&'g str, &'g str) {
+        if gauge.goes_by_subject {
+            (&gauge.subject, &gauge.inquiry.name)
+        } else {
+            (&gauge.inquiry.name, &gauge.subject)
+        }
+    }
+
+    fn sparkline(&self, gauge: &Gauge) -> Sparkline {
+        Sparkline::of(&gauge.course, [gauge.min, gauge.max], gauge.max_gap)
+    }
+
+    /// The matters that are always shown, and the others.
+    fn split(&self) -> (&[Matter], &[Matter]) {
+        self.matters.split_at(SHOWN.min(self.matters.len()))
+    }
+
+    /// The number of tiles in each state, the worst first.
+    fn states(&self) -> impl Iterator<Item = (Badge, usize)> {
+        self.board.states.iter().rev().map(|(state, count)| (Badge::of_state(*state), *count))
+    }
+}

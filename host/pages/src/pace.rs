@@ -1,0 +1,87 @@
+//! Tells live pages when to ask again, so that any number of them takes a small part of one processor.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::extract::{Request, State};
+use axum::middleware::Next;
+use axum::response::Response;
+use http::HeaderName;
+use inquisitor_app::gate::Principal;
+use parking_lot::Mutex;
+
+/// A script sends this header when it refreshes a page. In the response it has the milliseconds until the next refresh.
+static REFRESH: HeaderName = HeaderName::from_static("inquisitor-refresh");
+
+const MIN_PAUSE: Duration = Duration::from_secs(2);
+const MAX_PAUSE: Duration = Duration::from_secs(60);
+/// The refreshes of one kind of page take one part in this many of the time.
+const SHARE: u32 = 30;
+/// An estimate of the time that a request takes outside of its handler.
+const OVERHEAD: Duration = Duration::from_millis(1);
+
+/// The refreshes of each tenant and kind of page.
+#[derive(Default)]
+pub(super) struct Schedule(Mutex<HashMap<(Option<String>, String), Refreshes>>);
+
+struct Refreshes {
+    /// When the last one was answered.
+    answered: Instant,
+    /// The time of the last one that is scheduled.
+    scheduled: Instant,
+}
+
+impl Schedule {
+    /// Schedules the next refresh of a page behind those of the others, and returns the time until then.
+    fn next(&self, key: (Option<String>, String), began: Instant, now: Instant) -> Duration {
+        let mut all = self.0.lock();
+        all.retain(|_, refreshes| refreshes.scheduled > now);
+        let own = all.entry(key).or_insert(Refreshes { answered: began, scheduled: now });
+        // After a restart, all pages ask at once and wait for each other. That time counts only once.
+        let took = now - began.max(own.answered);
+        own.answered = now;
+        own.scheduled = (own.scheduled + (took + OVERHEAD) * SHARE).min(now + MAX_PAUSE);
+        (own.scheduled - now).max(MIN_PAUSE)
+    }
+}
+
+pub(super) async fn refreshes(
+    State(schedule): State<Arc<Schedule>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if !request.headers().contains_key(&REFRESH) {
+        return next.run(request).await;
+    }
+    let tenant = request.extensions().get::<Principal>().and_then(|principal| principal.tenant.clone());
+    let kind = request.uri().path().split('/').nth(1).unwrap_or_default().to_owned();
+    let began = Instant::now();
+    let mut response = next.run(request).await;
+    let pause = schedule.next((tenant, kind), began, Instant::now());
+    response.headers_mut().insert(&REFRESH, u64::try_from(pause.as_millis()).unwrap_or(u64::MAX).into());
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_pages_refresh_less_often_and_do_not_slow_another_tenant() {
+        let (schedule, began) = (Schedule::default(), Instant::now());
+        let next = |tenant: &str| {
+            schedule.next((Some(tenant.to_owned()), String::new()), began, began + Duration::from_millis(99))
+        };
+        // The 99 ms that all of them have waited count once.
+        let pauses: Vec<u64> = (0..3000).map(|_| next("many").as_secs()).collect();
+        assert_eq!([pauses[0], pauses[200], pauses[2999]], [3, 9, 60]);
+        assert_eq!(next("one").as_secs(), 3);
+    }
+
+    #[test]
+    fn a_quick_page_refreshes_every_two_seconds() {
+        let now = Instant::now();
+        assert_eq!(Schedule::default().next((None, String::new()), now, now), MIN_PAUSE);
+    }
+}

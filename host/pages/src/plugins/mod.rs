@@ -1,0 +1,138 @@
+//! The page "Plugins", and the page of one plugin.
+
+pub(super) mod upload;
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use inquisitor_api_types::inquiries::InquirySummary;
+use inquisitor_api_types::plugins::{Outdated, Plugin, PluginDetails};
+use inquisitor_app::admission::plugins::rollout;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::plugin_use::{self, LATEST, PluginUse};
+use inquisitor_app::queries::{inquiries, plugins};
+use inquisitor_conductor::SummaryStage;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Path;
+use inquisitor_server::problem::Result;
+use semver::Version;
+
+use crate::badge::Badge;
+use crate::form::Form;
+use crate::frame::{Frame, duration, render, size};
+use crate::parameters::{self, Parameter};
+
+/// The most plugins that the list shows, and the most inquiries that the page of a plugin names.
+const MAX_PLUGINS: usize = 200;
+const MAX_USERS: usize = 30;
+
+type Uses = Arc<BTreeMap<String, PluginUse>>;
+
+#[derive(Template)]
+#[template(path = "plugins.html")]
+struct List {
+    frame: Frame,
+    plugins: Vec<Plugin>,
+    /// The names of the plugins that the host still compiles.
+    loading: Vec<String>,
+    uses: Uses,
+    /// `None` if the key may not upload.
+    upload: Option<upload::Offer>,
+}
+
+#[derive(Template)]
+#[template(path = "plugin.html")]
+struct One {
+    frame: Frame,
+    principal: Principal,
+    details: PluginDetails,
+    versions: Vec<Plugin>,
+    uses: Uses,
+    is_new: bool,
+    outdated: Vec<Outdated>,
+}
+
+pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
+    let (mut plugins, loading) = plugins::all(&app, &principal).await?;
+    sort(&mut plugins);
+    let upload = principal.may(Action::PluginUpload).then(|| upload::Offer::to(&app, &principal));
+    render(&List { frame, plugins, loading, uses: plugin_use::all(&app, &principal).await?, upload })
+}
+
+/// The only form of this page moves running inquiries to this version.
+pub(super) async fn one(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Path(reference): Path<String>,
+    form: Form,
+) -> Result<Response> {
+    let details = plugins::details(&app, &principal, &reference, None).await?;
+    let outdated = match form.is_sent {
+        true => rollout::run(&app, &principal, &details.plugin).await?,
+        false => plugin_use::outdated(&app, &principal, &details.plugin).await?,
+    };
+    let (mut versions, _) = plugins::all(&app, &principal).await?;
+    versions.retain(|one| one.name == details.plugin.name);
+    sort(&mut versions);
+    let uses = plugin_use::all(&app, &principal).await?;
+    render(&One {
+        frame,
+        principal,
+        details,
+        versions,
+        uses,
+        outdated,
+        is_new: form.all("installed").next().is_some(),
+    })
+}
+
+/// Uploaded plugins come first. Each name has its newest version first.
+fn sort(plugins: &mut [Plugin]) {
+    plugins.sort_by_cached_key(|one| {
+        (one.uploaded.is_none(), one.name.clone(), Reverse(Version::parse(&one.version).ok()))
+    });
+}
+
+/// The outcomes of the latest calls, the failures first.
+fn outcomes(used: &PluginUse) -> Vec<(&'static str, String)> {
+    let mut outcomes: Vec<_> = used.outcomes.iter().collect();
+    outcomes.sort_by_key(|(outcome, _)| **outcome == "completed");
+    let tone = |outcome: &str| match outcome {
+        "completed" => "good",
+        "skipped" => "warn",
+        _ => "bad",
+    };
+    outcomes.into_iter().map(|(outcome, count)| (tone(outcome), format!("{count} {outcome}"))).collect()
+}
+
+fn percentile(used: &PluginUse, percent: usize) -> String {
+    used.percentile(percent).map(duration).unwrap_or_default()
+}
+
+impl One {
+    /// The parameters of the instrument and those of a step, each with its heading.
+    fn parameters(&self) -> [(&'static str, Vec<Parameter>); 2] {
+        [
+            ("Parameters", parameters::of(&self.details.parameters)),
+            ("Parameters of a step", parameters::of(&self.details.step_parameters)),
+        ]
+    }
+
+    /// The inquiries that use this version, the running ones first.
+    fn users(&self) -> Vec<InquirySummary> {
+        let mut users = self
+            .uses
+            .get(&self.details.plugin.digest)
+            .map(|used| used.inquiries(&self.principal).to_vec())
+            .unwrap_or_default();
+        users.sort_by_key(|inquiry| inquiry.stage != SummaryStage::Running);
+        users
+            .into_iter()
+            .take(MAX_USERS)
+            .map(|inquiry| inquiries::summary(Arc::unwrap_or_clone(inquiry)))
+            .collect()
+    }
+}

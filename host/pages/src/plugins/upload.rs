@@ -1,0 +1,134 @@
+//! Installs a plugin from the page, as a file or by reference.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::response::{Redirect, Response};
+use http::HeaderMap;
+use inquisitor_app::App;
+use inquisitor_app::admission::plugins::install::Installation;
+use inquisitor_app::admission::plugins::pull::Pull;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_registry::Login;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Query;
+use inquisitor_server::api::receive;
+use inquisitor_server::problem::{HttpError, Result};
+use serde::Deserialize;
+
+use crate::form::{Field, Form, FormPage, Group, Kind};
+use crate::frame::Frame;
+
+/// The most tenants that the form offers.
+const MAX_TENANTS: usize = 200;
+
+/// What the form offers.
+pub(super) struct Offer {
+    pub(super) max_bytes: u64,
+    /// The limit without JavaScript. The host holds such a form in memory.
+    pub(super) max_form_bytes: u64,
+    /// The tenants among which a key above tenants may choose.
+    pub(super) tenants: Vec<String>,
+}
+
+impl Offer {
+    pub(super) fn to(app: &App, principal: &Principal) -> Self {
+        let (registry, chooses) =
+            (app.conductor.registry(), principal.sees().is_none() && principal.may(Action::TenantRead));
+        let tenants =
+            registry.tenants().filter(|_| chooses).take(MAX_TENANTS).map(|tenant| tenant.name.clone());
+        Self {
+            max_bytes: app.config.max_plugin_bytes,
+            max_form_bytes: app.config.max_body_bytes,
+            tenants: tenants.collect(),
+        }
+    }
+}
+
+/// The fields of the form. An empty one is not set.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Fields {
+    tenant: String,
+    replace: String,
+}
+
+/// The script sends the component as the body, which goes to the disk as it arrives.
+pub(crate) async fn raw(
+    Caller(app, principal): Caller,
+    Query(fields): Query<Fields>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Redirect> {
+    install(&app, principal, &fields, &headers, body).await
+}
+
+pub(crate) async fn form(Caller(app, principal): Caller, headers: HeaderMap, body: Body) -> Result<Redirect> {
+    app.gate.require(&principal, Action::PluginUpload).await?;
+    let mut form = Form::with_files(&headers, body, app.config.max_body_bytes).await?;
+    let (_, component) =
+        form.files.pop().ok_or_else(|| HttpError::bad_request("choose the file of a component"))?;
+    let fields = Fields { tenant: form.get("tenant").to_owned(), replace: form.get("replace").to_owned() };
+    install(&app, principal, &fields, &HeaderMap::new(), component.into()).await
+}
+
+async fn install(
+    app: &Arc<App>,
+    principal: Principal,
+    fields: &Fields,
+    headers: &HeaderMap,
+    body: Body,
+) -> Result<Redirect> {
+    let tenant = Some(fields.tenant.as_str()).filter(|tenant| !tenant.is_empty());
+    let installation = Installation::begin(
+        app,
+        &principal,
+        tenant,
+        !fields.replace.is_empty(),
+        receive::component(app, headers, body),
+    )
+    .await?;
+    Ok(Redirect::to(&page_after(installation).await?))
+}
+
+async fn page_after(installation: Installation) -> Result<String> {
+    Ok(format!("/plugins/{}?installed", installation.run().await?.plugin.plugin.digest()))
+}
+
+pub(crate) async fn pull(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
+    app.gate.require(&principal, Action::PluginUpload).await?;
+    let tenants = Offer::to(&app, &principal).tenants;
+    let choices =
+        [("", "All tenants")].into_iter().chain(tenants.iter().map(|name| (name.as_str(), name.as_str())));
+    let fields = [
+        Some(
+            Field::new("reference", "Reference", "Such as oci://registry.example.com/lab/meter:1.2.0")
+                .required(true),
+        ),
+        (tenants.len() > 1).then(|| Field::new("tenant", "For", "").choice(choices)),
+        Some(
+            Field::new("replace", "Replace", "Accepts a moved tag, and other bytes of the same version")
+                .of(Kind::Checkbox),
+        ),
+    ];
+    let login = [
+        Field::new("user", "User name", ""),
+        Field::new("password", "Password", "It is used once, and not kept").of(Kind::Password),
+    ];
+    let page = FormPage {
+        title: "Install from a registry".to_owned(),
+        intro: "The host pulls the plugin with its signatures, and keeps it by its digest. Compiling may take a minute.".to_owned(),
+        groups: vec![Group::open("Plugin", fields.into_iter().flatten()), Group::folded("Login", login)],
+        button: "Install",
+        back: "/plugins".to_owned(),
+        warning: None,
+    };
+    let install = async {
+        let (tenant, replace) = (form.filled("tenant"), form.filled("replace").is_some());
+        let login = form.filled("user").map(|user| Login(user.to_owned(), form.raw("password").to_owned()));
+        let pull =
+            Pull { reference: form.get("reference"), login, tenant, replace }.receive(&app, &principal);
+        page_after(Installation::begin(&app, &principal, tenant, replace, pull).await?).await
+    };
+    page.answer(&frame, &form, install).await
+}

@@ -1,0 +1,53 @@
+//! The page "Receivers".
+
+pub(super) mod edit;
+
+use askama::Template;
+use axum::response::Response;
+use inquisitor_api_types::receivers::{Receivers, TestResult};
+use inquisitor_app::admission::receivers as admission;
+use inquisitor_app::gate::Action;
+use inquisitor_app::queries::receivers;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::problem::Result;
+
+use self::edit::{KINDS, type_of};
+use crate::form::Form;
+use crate::frame::{Frame, render, tenants};
+
+#[derive(Template)]
+#[template(path = "receivers.html")]
+struct List<'a> {
+    frame: Frame,
+    tenant: String,
+    tenants: Vec<String>,
+    receivers: Receivers,
+    /// The names of the watches that tell each receiver.
+    users: receivers::Users,
+    tested: Vec<TestResult>,
+    /// The form from which the reader has come to add a receiver.
+    back: &'a str,
+}
+
+pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
+    let tenant = app.gate.tenant_of(&principal, form.filled("tenant"))?;
+    let tested = match (form.filled("remove"), form.filled("watch")) {
+        _ if !form.is_sent => Vec::new(),
+        (Some(name), _) => admission::remove(&app, &principal, &tenant, name).await.map(|()| Vec::new())?,
+        (_, Some(id)) => admission::test_inquiry(&app, &principal, id).await?.items,
+        _ => admission::test_named(&app, &principal, &tenant, form.get("test")).await?.items,
+    };
+    let mut receivers = receivers::list(&app, &principal, &tenant).await?;
+    // Now leads here with the failures of all tenants that the reader sees.
+    receivers.failing = receivers::failing(&app, principal.sees())?;
+    let users = receivers::users(&app, &tenant).await?;
+    render(&List {
+        frame,
+        tenant,
+        tenants: tenants(&app, &principal),
+        receivers,
+        users,
+        tested,
+        back: form.back(""),
+    })
+}

@@ -1,0 +1,322 @@
+//! The three steps that add or replace a sensor: connect to it, pick its value, and set its limits.
+
+use askama::Template;
+use axum::response::Response;
+use inquisitor_api_types::keys::NewKey;
+use inquisitor_api_types::plugins::Plugin;
+use inquisitor_app::admission::keys;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::{plugins, watches};
+use inquisitor_app::saved::{Sample, SensorDraft};
+use inquisitor_app::{App, samples};
+use inquisitor_findings::format::{unit, with_unit};
+use inquisitor_journal::saved::Saved;
+use inquisitor_manifest::digest;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Path;
+use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::text::cut;
+
+use super::connection::{WAYS, Way};
+use super::json::{set, text};
+use super::limits;
+use super::told::Told;
+use super::value::Picked;
+use crate::form::{Field, Form, FormPage, Group};
+use crate::frame::{Frame, link, render, tenants};
+use crate::setup::sampling::{Contact, NewSecrets};
+use crate::setup::{self, Document, Sensor, Watch};
+
+/// The built-in plugins that read a device, and have no way of their own.
+const DEVICE_PLUGINS: [&str; 2] = ["scpi", "line"];
+
+#[derive(Template)]
+#[template(path = "sensors/ways.html")]
+struct Ways {
+    frame: Frame,
+    title: String,
+    tenant: String,
+    tenants: Vec<String>,
+    /// The address of this page, to which a link adds the way.
+    address: String,
+    plugins: Vec<Plugin>,
+}
+
+#[derive(Template)]
+#[template(path = "sensors/pick.html")]
+struct Pick {
+    frame: Frame,
+    title: String,
+    draft: Saved<SensorDraft>,
+    samples: Vec<Saved<Sample>>,
+    /// The secret of the key that was just created for a gateway.
+    key: Option<String>,
+    /// Those that the watch already has on this connection.
+    sensors: Vec<Sensor>,
+}
+
+impl Pick {
+    fn reader(&self, sample: &Sample, cell: &str) -> Option<String> {
+        self.sensors.iter().find(|one| one.reads(sample, cell)).map(|one| text(&one.instrument["id"]))
+    }
+}
+
+fn title(replaces: Option<&str>) -> String {
+    replaces.map_or_else(|| "Add a sensor".to_owned(), |name| format!("Replace the sensor of {name}"))
+}
+
+/// The cell of a sample, with its unit if a plugin has stated one.
+fn shown(sample: &Sample, cell: &str) -> String {
+    with_unit(sample.text(cell).unwrap_or_default(), sample.measured.get(cell).map_or("1", |(unit, _)| unit))
+}
+
+/// The manifest id of the running watch with this name, or a new one.
+async fn manifest_id(app: &App, tenant: &str, name: &str) -> Result<String> {
+    let running = watches::running(app, Some(tenant)).await?;
+    if let Some(watch) = running.iter().find(|watch| watch.name.to_lowercase() == name.to_lowercase()) {
+        return Ok(watch.manifest_id.clone());
+    }
+    let id =
+        Vec::from_iter(name.split(|one: char| !one.is_ascii_alphanumeric()).filter(|word| !word.is_empty()))
+            .join("-")
+            .to_lowercase();
+    let is_free = !id.is_empty() && running.iter().all(|watch| watch.manifest_id != id);
+    Ok(if is_free { id } else { format!("watch-{}", &digest(name.as_bytes())[..8]) })
+}
+
+/// The watch of this id and name if it runs, and its manifest or a new one.
+async fn watch(
+    app: &App,
+    principal: &Principal,
+    frame: &Frame,
+    tenant: &str,
+    (id, name): &(String, String),
+) -> Result<(Option<Watch>, Document)> {
+    let watch = Watch::running(app, principal, tenant, id).await?;
+    let document =
+        watch.as_ref().map_or_else(|| Ok(Document::new(id, name, frame.zone_name())), Watch::document)?;
+    Ok((watch, document))
+}
+
+pub(crate) async fn connect(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    mut form: Form,
+) -> Result<Response> {
+    app.gate.require(&principal, Action::InquirySubmit).await?;
+    let (tenant, replaces) =
+        (app.gate.tenant_of(&principal, form.filled("tenant"))?, form.filled("replaces").map(str::to_owned));
+    let (title, name) =
+        (title(replaces.as_deref()), keys::checked_name(form.filled("watch").unwrap_or("Sensors"))?);
+    let address = link(
+        "/sensors/new",
+        &[("tenant", &tenant), ("watch", form.get("watch")), ("replaces", form.get("replaces"))],
+    );
+    let (way, intro) = match (Way::named(form.get("via")), form.filled("plugin")) {
+        (Some((way, intro)), _) => (way, intro.to_owned()),
+        (None, Some(plugin)) => {
+            let details = plugins::details(&app, &principal, plugin, Some(&tenant)).await?;
+            let intro = format!("{}: {}", details.plugin.name, details.plugin.summary);
+            (Way::Plugin(Box::new(details)), intro)
+        }
+        (None, None) => {
+            let mut plugins = plugins::all(&app, &principal).await?.0;
+            plugins.retain(|one| {
+                (one.uploaded.is_some() || DEVICE_PLUGINS.contains(&one.name.as_str()))
+                    && one.tenant.as_ref().is_none_or(|own| *own == tenant)
+            });
+            plugins.sort_by_key(|one| one.name.clone());
+            plugins.dedup_by_key(|one| one.name.clone());
+            let tenants = if form.filled("watch").is_none() { tenants(&app, &principal) } else { Vec::new() };
+            return render(&Ways { frame, title, tenant, tenants, address, plugins });
+        }
+    };
+    form.suggest("watch", &name);
+    let named = (manifest_id(&app, &tenant, &name).await?, name);
+    let document = watch(&app, &principal, &frame, &tenant, &named).await.map(|(_, document)| document);
+    let [mut usual, rare] = way.groups(&mut form, document.as_ref().ok());
+    usual.fields.extend(Field::grant(&frame, &mut form).filter(|_| !matches!(way, Way::Webhook)));
+    let group = Field::new(
+        "watch",
+        "Name of the watch",
+        "Its sensors share their receivers and a daily report. A new name begins a new watch",
+    );
+    let groups = vec![usual, rare, Group::open("Watch", replaces.is_none().then(|| group.required(true)))];
+    let begin = async {
+        let mut secrets = NewSecrets::default();
+        let instrument = way.instrument(&form, &document?, &mut secrets)?;
+        let draft = SensorDraft {
+            watch: named,
+            instrument,
+            replaces,
+            origin: frame.origin.clone(),
+            listens_until: 0,
+            channel: String::new(),
+        };
+        let contact = Contact { app: &app, principal: &principal, tenant: &tenant, grants: form.grants() };
+        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets).await?))
+    };
+    FormPage {
+        title,
+        intro: format!("Step 1 of 3. {intro}"),
+        groups,
+        button: "Continue",
+        back: address,
+        warning: None,
+    }
+    .answer(&frame, &form, begin)
+    .await
+}
+
+fn expired() -> HttpError {
+    HttpError::not_found("this page has expired; begin again with “Add a sensor”")
+}
+
+async fn draft(
+    app: &App,
+    principal: &Principal,
+    name: &str,
+) -> Result<(Saved<SensorDraft>, Vec<Saved<Sample>>)> {
+    app.gate.require(principal, Action::InquirySubmit).await?;
+    let draft = app
+        .conductor
+        .all_saved::<SensorDraft>(principal.sees())?
+        .into_iter()
+        .find(|one| one.name == name)
+        .ok_or_else(expired)?;
+    let samples = samples::of(&app.conductor, &draft.tenant, &draft.value.channel)?;
+    Ok((draft, samples))
+}
+
+/// The only form of this page creates a key for the gateway.
+pub(crate) async fn pick(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Path(name): Path<String>,
+    form: Form,
+) -> Result<Response> {
+    let ((draft, samples), mut key) = (draft(&app, &principal, &name).await?, None);
+    if form.is_sent {
+        let (id, name) = draft.value.watch.clone();
+        let new = NewKey {
+            name: format!("Gateway of {}", cut(&name, 80)),
+            role: None,
+            push_to: Some(id),
+            tenant: Some(draft.tenant.clone()),
+            expires: None,
+        };
+        key = Some(keys::create(&app, &principal, new).await?.secret);
+    }
+    let (_, document) = watch(&app, &principal, &frame, &draft.tenant, &draft.value.watch).await?;
+    let sensors = document
+        .sensors()
+        .filter(|one| one.instrument["source"]["url"] == draft.value.instrument["source"]["url"])
+        .collect();
+    render(&Pick { sensors, frame, title: title(draft.value.replaces.as_deref()), draft, samples, key })
+}
+
+pub(crate) async fn finish(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Path(name): Path<String>,
+    mut form: Form,
+) -> Result<Response> {
+    let (Saved { tenant, value: draft, .. }, samples) = draft(&app, &principal, &name).await?;
+    let sample = samples
+        .into_iter()
+        .find(|one| one.name == form.get("sample") && one.value.is_number(form.raw("cell")))
+        .ok_or_else(expired)?;
+    let picked = Picked { sample, cell: form.raw("cell").to_owned() };
+    let ((watch, mut document), told) = (
+        watch(&app, &principal, &frame, &tenant, &draft.watch).await?,
+        Told::of(&app, &principal, &tenant).await?,
+    );
+    let old = draft
+        .replaces
+        .as_ref()
+        .map(|name| document.sensor(name).ok_or_else(expired))
+        .transpose()?
+        .map(|old| old.requirement);
+    let mut sensor = Sensor { instrument: draft.instrument, ..Sensor::default() };
+    let mut fields = Vec::from_iter(old.is_none().then(|| {
+        Field::new("name", "Name", "Such as Fridge 2. Messages and reports show it").required(true)
+    }));
+    fields.extend(picked.fields(&sensor, document.time_zone(), &mut form));
+    let mut intro = format!(
+        "Step 3 of 3. The value is {} = {}{}. Days and times are those of {}.",
+        picked.cell,
+        shown(&picked.sample.value, &picked.cell),
+        picked.sample.value.topic.as_ref().map(|topic| format!(" in {topic}")).unwrap_or_default(),
+        document.time_zone()
+    );
+    if let Some(old) = &old {
+        limits::suggest(&Sensor { requirement: old.clone(), ..Sensor::default() }, &mut form);
+        intro = format!("{intro} The limits stay in {}.", unit(&text(&old["unit"])));
+    } else {
+        form.suggest(
+            "door",
+            if picked.sample.value.unit(&picked.cell).starts_with('°') { "15 min" } else { "" },
+        );
+        // Sensors of one watch tend to be of one make. Their limits differ, so a person must choose those.
+        let last = document.sensors().last().map(|last| text(&last.requirement["max_gap"]));
+        form.suggest("silence", last.unwrap_or_else(|| "30 min".to_owned()));
+    }
+    let groups =
+        [Group::open("Sensor", fields)].into_iter().chain(limits::groups(&sensor, old.is_none())).collect();
+    let mut page = FormPage {
+        title: title(draft.replaces.as_deref()),
+        intro,
+        groups,
+        button: "Start watching",
+        back: format!("/sensors/new/{name}"),
+        warning: None,
+    };
+    told.add_to(&mut page, &frame, &document, &mut form);
+    let save = async {
+        let id = draft.replaces.clone().map_or_else(|| keys::checked_name(form.get("name")), Ok)?;
+        picked.apply(&mut sensor, &form)?;
+        match old {
+            Some(old) => take_over(&mut sensor, old)?,
+            None if document.sensor(&id).is_some() => {
+                return Err(HttpError::conflict("another sensor of this watch has this `name`"));
+            }
+            None => {}
+        }
+        if let Some(other) =
+            document.sensors().find(|other| other.instrument["id"] != id && other.overlaps(&sensor))
+        {
+            return Err(HttpError::conflict(format!(
+                "“{}” already reads this value; pick another one, or give both sensors a field that tells them apart",
+                text(&other.instrument["id"])
+            )));
+        }
+        limits::apply(&mut sensor, &form)?;
+        document.put(&id, sensor);
+        told.apply(&mut document, &form);
+        let inquiry = setup::save(&app, &principal, &tenant, &document, watch.as_ref()).await?;
+        Ok(link(
+            &format!("/sensors/{inquiry}"),
+            &[("sensor", &id), ("draft", if draft.replaces.is_none() { &name } else { "" })],
+        ))
+    };
+    page.answer(&frame, &form, save).await
+}
+
+/// Gives a new sensor the requirement of the one that it replaces, so that the record goes on.
+fn take_over(sensor: &mut Sensor, mut old: serde_json::Value) -> Result<()> {
+    let [before, after] = [&old, &sensor.requirement].map(|asked| text(&asked["unit"]));
+    if !before.is_empty() && !inquisitor_findings::units::is_comparable(&before, &after) {
+        return Err(HttpError::bad_request(format!(
+            "the limits are in {}, and this value is in {}",
+            unit(&before),
+            unit(&after)
+        )));
+    }
+    match sensor.reading_mut() {
+        Some(reading) => reading["quantity"] = old["quantity"].clone(),
+        None => set(&mut old, "quantity", sensor.requirement.get("quantity").cloned()),
+    }
+    let has_uncertainty = std::mem::replace(&mut sensor.requirement, old).get("decision").is_none();
+    limits::set_rule(sensor, has_uncertainty);
+    Ok(())
+}

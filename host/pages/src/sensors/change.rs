@@ -1,0 +1,146 @@
+//! The forms that change, pause and retire a sensor.
+
+use axum::response::Response;
+use inquisitor_api_types::pauses::NewPause;
+use inquisitor_app::App;
+use inquisitor_app::admission::{self, alarms};
+use inquisitor_app::error::shortened;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::inquiries;
+use inquisitor_findings::format::unit;
+use inquisitor_ledger::rfc3339;
+use inquisitor_server::api::auth::{Caller, Named};
+use inquisitor_server::problem::{HttpError, Result};
+
+use super::json::text;
+use super::limits;
+use super::told::Told;
+use crate::form::{Field, Form, FormPage, Group, Kind};
+use crate::frame::{Frame, link};
+use crate::setup::{self, Document, Sensor, Watch};
+
+fn page_of(watch: &str, sensor: &str) -> String {
+    link(&format!("/sensors/{watch}"), &[("sensor", sensor)])
+}
+
+async fn find(app: &App, principal: &Principal, id: &str, name: &str) -> Result<(Watch, Document, Sensor)> {
+    let watch = Watch::find(app, principal, id).await?;
+    app.gate.require(principal, Action::InquirySubmit).await?;
+    let document = watch.document()?;
+    let sensor = document
+        .sensor(name)
+        .ok_or_else(|| HttpError::not_found(format!("the watch has no sensor `{}`", shortened(name))))?;
+    Ok((watch, document, sensor))
+}
+
+pub(crate) async fn edit(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Named(id): Named,
+    mut form: Form,
+) -> Result<Response> {
+    let name = form.raw("sensor").to_owned();
+    let (watch, mut document, mut sensor) = find(&app, &principal, &id, &name).await?;
+    let (tenant, told) = (&watch.inquiry.tenant, Told::of(&app, &principal, &watch.inquiry.tenant).await?);
+    limits::suggest(&sensor, &mut form);
+    let mut page = FormPage {
+        title: format!("Change {name}"),
+        intro: format!(
+            "The limits are in {}. A change applies from now on, and the day’s report lists it.",
+            unit(&text(&sensor.requirement["unit"]))
+        ),
+        groups: limits::groups(&sensor, false).into(),
+        button: "Save",
+        back: page_of(&id, &name),
+        warning: None,
+    };
+    told.add_to(&mut page, &frame, &document, &mut form);
+    let save = async {
+        limits::apply(&mut sensor, &form)?;
+        document.put(&name, sensor);
+        told.apply(&mut document, &form);
+        Ok(page_of(&setup::save(&app, &principal, tenant, &document, Some(&watch)).await?, &name))
+    };
+    page.answer(&frame, &form, save).await
+}
+
+pub(crate) async fn retire(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Named(id): Named,
+    form: Form,
+) -> Result<Response> {
+    let name = form.raw("sensor");
+    let (watch, mut document, _) = find(&app, &principal, &id, name).await?;
+    document.remove(name);
+    let is_last = document.sensors().next().is_none();
+    let more = if is_last {
+        " It is the last sensor, so its watch ends, and is then listed under Inquiries."
+    } else {
+        ""
+    };
+    let intro = format!(
+        "The host stops reading this sensor, and raises no more alarms for it. Its record stays.{more}"
+    );
+    let retire = async {
+        if is_last {
+            let (_, permit) =
+                inquiries::look_up(&app, &principal, Action::InquiryCancel, &watch.inquiry.id).await?;
+            admission::cancel(&app, permit, &watch.inquiry.id).await?;
+        } else {
+            setup::save(&app, &principal, &watch.inquiry.tenant, &document, Some(&watch)).await?;
+        }
+        Ok(page_of(&id, name))
+    };
+    FormPage {
+        title: format!("Retire {name}?"),
+        intro,
+        button: "Retire",
+        back: page_of(&id, name),
+        ..FormPage::default()
+    }
+    .answer(&frame, &form, retire)
+    .await
+}
+
+/// Begins a pause, or ends the one in the field `end`.
+pub(crate) async fn pause(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Named(id): Named,
+    mut form: Form,
+) -> Result<Response> {
+    let (_, _permit) = inquiries::look_up(&app, &principal, Action::AlarmPause, &id).await?;
+    form.suggest("length", "1 h");
+    let name = form.raw("sensor");
+    let fields = [
+        Field::new("length", "For", "Such as 45 min or 2 h").required(true),
+        Field::new("reason", "Reason", "Such as Cleaning. Reports show it").required(true),
+        Field::new("all", "All sensors of this watch", "").of(Kind::Checkbox),
+    ];
+    let page = FormPage {
+        title: format!("Pause the alarms of {name}"),
+        intro: "The readings are still recorded and judged. Alarms begin again by themselves.".to_owned(),
+        groups: vec![Group::open("Pause", fields)],
+        button: "Pause",
+        back: page_of(&id, name),
+        warning: None,
+    };
+    let pause = async {
+        if let Ok(pause) = form.get("end").parse() {
+            alarms::end_pause(&app, &principal, &id, pause).await?;
+        } else {
+            let until = rfc3339(frame.now.saturating_add_unsigned(form.duration("length")?.unwrap_or(0)));
+            let subjects = Vec::from_iter(form.filled("all").is_none().then(|| name.to_owned()));
+            alarms::pause(
+                &app,
+                &principal,
+                &id,
+                NewPause { from: None, until, reason: form.get("reason").to_owned(), subjects },
+            )
+            .await?;
+        }
+        Ok(page_of(&id, name))
+    };
+    page.answer(&frame, &form, pause).await
+}

@@ -1,0 +1,339 @@
+//! The part of the forms that says how a sensor is reached.
+
+use inquisitor_api_types::plugins::PluginDetails;
+use inquisitor_journal::saved::SecretHolder;
+use inquisitor_manifest::secret::{escape, is_sensitive};
+use inquisitor_manifest::show_duration;
+use inquisitor_net::http::basic;
+use inquisitor_server::problem::{HttpError, Result};
+use serde_json::{Value, json};
+use url::Url;
+
+use super::json::{number, set, text};
+use crate::form::{Field, Form, Group, Kind};
+use crate::parameters::{self, Parameter};
+use crate::setup::Document;
+use crate::setup::sampling::NewSecrets;
+
+/// The value of `via`, the title and the explanation of each built-in way.
+pub(super) const WAYS: [(&str, &str, &str); 4] = [
+    ("webhook", "Webhook", "A gateway or a LoRaWAN network sends each message to this host."),
+    ("mqtt", "MQTT", "The sensor publishes to a broker, as Tasmota, Shelly and Zigbee2MQTT do."),
+    ("http", "HTTP", "This host asks the device for its values in JSON."),
+    ("modbus", "Modbus", "This host reads a register over Modbus TCP or a serial port."),
+];
+/// How often the messages that have arrived are judged.
+const MESSAGES_JUDGED: &str = "5s";
+
+pub(super) enum Way {
+    Webhook,
+    Mqtt,
+    Http,
+    Modbus,
+    Plugin(Box<PluginDetails>),
+}
+
+impl Way {
+    pub(super) fn named(via: &str) -> Option<(Self, &'static str)> {
+        let mut all = [Self::Webhook, Self::Mqtt, Self::Http, Self::Modbus].into_iter().zip(WAYS);
+        all.find(|(_, (name, ..))| *name == via).map(|(way, (.., intro))| (way, intro))
+    }
+
+    /// The fields that are always shown, and the others.
+    pub(super) fn groups(&self, form: &mut Form, document: Option<&Document>) -> [Group; 2] {
+        let interval = Field::new("interval", "Read every", "Such as 10 s or 5 min").required(true);
+        let [user, password] = [
+            Field::new("user", "User name", "Empty: no login"),
+            Field::new("password", "Password", "It is kept as a secret").of(Kind::Password),
+        ];
+        form.suggest("interval", "10 s");
+        let (usual, rare) = match self {
+            Self::Webhook => (vec![], vec![]),
+            Self::Mqtt => {
+                let known =
+                    document.and_then(|document| sources(document, "stream").last()).unwrap_or_default();
+                form.suggest("url", text(&known["url"]));
+                ["user", "certificates"]
+                    .into_iter()
+                    .for_each(|name| form.suggest(name, text(&known["parameters"][name])));
+                let password = match known["parameters"].get("password") {
+                    Some(_) => {
+                        Field::new("password", "Password", "Empty: as for the other sensors of this broker")
+                            .of(Kind::Password)
+                    }
+                    None => password,
+                };
+                let broker = Field::new(
+                    "url",
+                    "Broker",
+                    "Such as 10.0.0.9:1883, or mqtts://broker.example.com for TLS",
+                )
+                .required(true);
+                (
+                    vec![
+                        broker,
+                        Field::new("topic", "Topic", "Such as tele/+/SENSOR. Empty: all topics"),
+                        user,
+                        password,
+                    ],
+                    vec![Field::certificates()],
+                )
+            }
+            Self::Http => {
+                let headers = Field::new(
+                    "headers",
+                    "Headers",
+                    "One in each line, such as X-Api-Key: …. They are kept as secrets",
+                )
+                .of(Kind::Lines);
+                (
+                    vec![
+                        Field::new("url", "Address", "Such as http://10.0.0.8/status").required(true),
+                        interval,
+                        user,
+                        password,
+                    ],
+                    vec![headers, Field::certificates()],
+                )
+            }
+            Self::Modbus => {
+                let types =
+                    ["int16", "uint16", "int32", "uint32", "float32", "float64"].map(|name| (name, name));
+                let usual = vec![
+                    Field::new(
+                        "url",
+                        "Address",
+                        "Such as 10.0.0.5:502, or serial:NAME for a serial port of this host",
+                    )
+                    .required(true),
+                    Field::new("at", "Register", "Counted from 0: both 40001 and 30001 in a manual are 0")
+                        .required(true),
+                    Field::new("table", "Table", "")
+                        .choice([("holding", "Holding registers (4…)"), ("input", "Input registers (3…)")]),
+                    Field::new("type", "Type", "").choice(types),
+                    Field::new("scale", "Scale", "0.1 if the register holds tenths. Empty: 1"),
+                    interval,
+                ];
+                let order = Field::new("word_order", "Word order", "")
+                    .choice([("", "High word first"), ("little", "Low word first")]);
+                (
+                    usual,
+                    vec![
+                        Field::new("device", "Unit identifier", "Empty: 1"),
+                        order,
+                        Field::new("invalid", "Raw value of a broken sensor", "Such as -32768"),
+                    ],
+                )
+            }
+            Self::Plugin(plugin) => {
+                let mut usual =
+                    Vec::from_iter(parameters::of(&plugin.parameters).iter().map(parameter_field));
+                for (capability, label, hint) in [
+                    ("tcp", "Device that it may reach", "HOST:PORT, or serial:NAME"),
+                    ("http", "HTTP server that it may reach", "Such as https://api.example.com"),
+                ] {
+                    let Some(wanted) =
+                        plugin.plugin.capabilities.iter().find(|one| one.capability == capability)
+                    else {
+                        continue;
+                    };
+                    form.suggest(capability, if wanted.target.contains('*') { "" } else { &wanted.target });
+                    usual.push(Field::new(capability, label, hint));
+                }
+                usual.push(interval);
+                (usual, vec![])
+            }
+        };
+        [Group::open("Connection", usual), Group::folded("More settings", rare)]
+    }
+
+    /// The entry for `instruments`. Passwords go to `secrets`.
+    pub(super) fn instrument(
+        &self,
+        form: &Form,
+        document: &Document,
+        secrets: &mut NewSecrets,
+    ) -> Result<Value> {
+        let table = |source: Value| json!({ "type": "table", "source": source, "probeInterval": MESSAGES_JUDGED, "parameters": {} });
+        let mut polled = match self {
+            // The push sources of a manifest must be the same.
+            Self::Webhook => {
+                return Ok(table(sources(document, "push").next().unwrap_or(
+                    json!({ "type": "push", "parameters": { "time_zone": document.time_zone() } }),
+                )));
+            }
+            Self::Mqtt => return broker(form, document, secrets).map(table),
+            Self::Http => http(form, secrets)?,
+            Self::Modbus => modbus(form)?,
+            Self::Plugin(details) => plugin(details, form, secrets)?,
+        };
+        polled["probeInterval"] = show_duration(
+            form.duration("interval")?.ok_or_else(|| HttpError::bad_request("`interval` is needed"))?,
+        )
+        .into();
+        Ok(polled)
+    }
+}
+
+fn sources(document: &Document, kind: &str) -> impl Iterator<Item = Value> {
+    document
+        .sensors()
+        .map(|mut one| one.instrument["source"].take())
+        .filter(move |source| source["type"] == kind)
+}
+
+/// The address in a field, and its `host:port`. Without a scheme, it has the one of its port, or else the first.
+fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Result<(Url, String)> {
+    let typed = form.get(name);
+    let (scheme, _) =
+        schemes.iter().find(|(_, port)| typed.ends_with(&format!(":{port}"))).unwrap_or(&schemes[0]);
+    let read = || {
+        let url =
+            Url::parse(&if typed.contains("://") { typed.to_owned() } else { format!("{scheme}://{typed}") })
+                .ok()?;
+        let (_, port) = schemes.iter().find(|(scheme, _)| *scheme == url.scheme())?;
+        let authority =
+            format!("{}:{}", url.host_str().filter(|host| !host.contains('*'))?, url.port().unwrap_or(*port));
+        (url.username().is_empty() && url.password().is_none()).then_some((url, authority))
+    };
+    read().ok_or_else(|| {
+        HttpError::bad_request(format!(
+            "`{name}` must be an address as in its example, without a user name or a password"
+        ))
+    })
+}
+
+const HTTP: &[(&str, u16)] = &[("http", 80), ("https", 443)];
+
+/// The capability for a device, and its target.
+fn device(form: &Form, name: &str) -> Result<(&'static str, String)> {
+    match form.get(name).strip_prefix("serial:") {
+        Some(port) => Ok(("serial", port.trim().to_owned())),
+        None => Ok(("tcp", address(form, name, &[("tcp", 502)])?.1)),
+    }
+}
+
+fn broker(form: &Form, document: &Document, secrets: &mut NewSecrets) -> Result<Value> {
+    let (url, authority) = address(form, "url", &[("mqtt", 1883), ("mqtts", 8883)])?;
+    let url = format!("{}://{authority}", url.scheme());
+    let mut parameters =
+        json!({ "topics": [escape(form.filled("topic").unwrap_or("#"))], "time_zone": document.time_zone() });
+    ["user", "certificates"]
+        .into_iter()
+        .for_each(|name| set(&mut parameters, name, form.filled(name).map(escape)));
+    let known = sources(document, "stream")
+        .filter(|one| one["url"] == url && one["parameters"]["user"] == parameters["user"])
+        .last();
+    let password = match form.raw("password") {
+        "" => known.and_then(|known| known["parameters"].get("password").map(text)),
+        typed => Some(secrets.add(typed, SecretHolder::Server(authority))?),
+    };
+    set(&mut parameters, "password", password);
+    Ok(json!({ "type": "stream", "url": url, "parameters": parameters }))
+}
+
+fn http(form: &Form, secrets: &mut NewSecrets) -> Result<Value> {
+    let ((url, authority), mut headers) = (address(form, "url", HTTP)?, form.headers("headers")?);
+    if let Some(user) = form.filled("user") {
+        headers.insert("Authorization".to_owned(), basic(user, form.raw("password")));
+    }
+    let mut grant = json!({ "to": authority });
+    for (name, value) in headers {
+        if let Some(fault) = inquisitor_manifest::header_fault(&name) {
+            return Err(HttpError::bad_request(format!("`headers` has {name:.80?}, which {fault}")));
+        }
+        grant["headers"][name] = secrets.add(&value, SecretHolder::Server(authority.clone()))?.into();
+    }
+    set(&mut grant, "trust", form.filled("certificates").map(escape));
+    Ok(
+        json!({ "type": "json", "parameters": { "url": without_secrets(&url, "json", secrets)?, "values": [{}] }, "capabilities": { "http": [grant] } }),
+    )
+}
+
+/// An address with references in place of its password and of the keys in its query.
+fn without_secrets(url: &Url, plugin: &str, secrets: &mut NewSecrets) -> Result<String> {
+    let query = url
+        .query()
+        .unwrap_or_default()
+        .split('&')
+        .filter_map(|pair| pair.split_once('='))
+        .filter(|(name, _)| is_sensitive(name));
+    let mut found = query
+        .map(|(name, key)| (format!("{name}="), key))
+        .chain(url.password().map(|word| (format!("{}:", url.username()), word)));
+    found.try_fold(escape(url.as_str()), |text, (before, secret)| {
+        let reference = secrets.add(secret, SecretHolder::Plugin(plugin.to_owned()))?;
+        Ok(text.replacen(&format!("{before}{}", escape(secret)), &format!("{before}{reference}"), 1))
+    })
+}
+
+fn modbus(form: &Form) -> Result<Value> {
+    let ((capability, address), mut register) =
+        (device(form, "url")?, json!({ "quantity": "value", "unit": "1" }));
+    ["table", "type", "word_order"]
+        .into_iter()
+        .for_each(|name| set(&mut register, name, form.filled(name).map(escape)));
+    for name in ["at", "scale"] {
+        set(&mut register, name, form.number(name)?.map(number));
+    }
+    set(&mut register, "invalid", form.number("invalid")?.map(|raw| [number(raw)]));
+    let mut parameters = json!({ "address": address, "registers": [register] });
+    set(&mut parameters, "device", form.number("device")?.map(number));
+    Ok(json!({ "type": "modbus", "parameters": parameters, "capabilities": { capability: [address] } }))
+}
+
+fn field_name(parameter: &Parameter) -> String {
+    format!("parameters.{}", parameter.name)
+}
+
+fn holds_secret(parameter: &Parameter) -> bool {
+    parameter.is_text() && (parameter.is_secret || is_sensitive(&parameter.name))
+}
+
+fn parameter_field(parameter: &Parameter) -> Field {
+    let default = parameter.default.as_ref().map(|default| format!(" Empty: {default}")).unwrap_or_default();
+    let hint = format!("{}{default}", parameter.description.replace('`', ""));
+    let field = Field::new(&field_name(parameter), &parameter.name, &hint).required(parameter.is_required);
+    if holds_secret(parameter) {
+        return field.of(Kind::Password);
+    }
+    if let Some(values) = parameter.choices() {
+        // The form sends a choice as JSON.
+        let choices = values.iter().map(|value| (value.to_string(), text(value)));
+        return field.choice([(String::new(), String::new())].into_iter().chain(choices));
+    }
+    match parameter.alternatives.first() {
+        Some(first) if first.is_type("array") || first.is_type("object") => field.of(Kind::Lines),
+        _ => field,
+    }
+}
+
+/// A parameter that is not plain text is typed as it would stand in a manifest.
+fn plugin(details: &PluginDetails, form: &Form, secrets: &mut NewSecrets) -> Result<Value> {
+    let plugin = &details.plugin.name;
+    let mut instrument = json!({ "type": plugin, "parameters": {} });
+    for parameter in parameters::of(&details.parameters) {
+        let name = field_name(&parameter);
+        let Some(typed) = form.filled(&name) else { continue };
+        instrument["parameters"][&parameter.name] = match Url::parse(typed) {
+            _ if holds_secret(&parameter) => {
+                secrets.add(form.raw(&name), SecretHolder::Plugin(plugin.clone()))?.into()
+            }
+            Ok(url) if url.has_host() && (url.query().is_some() || url.password().is_some()) => {
+                without_secrets(&url, plugin, secrets)?.into()
+            }
+            _ if parameter.is_text() => escape(typed).into(),
+            _ => serde_saphyr::from_str(&escape(typed)).map_err(|_| {
+                HttpError::bad_request(format!("`{name}` must be {}, in YAML or JSON", parameter.accepts()))
+            })?,
+        };
+    }
+    let tcp = form.filled("tcp").map(|_| device(form, "tcp"));
+    for granted in
+        tcp.into_iter().chain(form.filled("http").map(|_| Ok(("http", address(form, "http", HTTP)?.1))))
+    {
+        let (capability, target) = granted?;
+        instrument["capabilities"][capability] = json!([target]);
+    }
+    Ok(instrument)
+}

@@ -1,0 +1,254 @@
+//! The part of the forms with a sensor's limits, accuracy and calibration.
+//!
+//! Only a changed answer changes the manifest, so that a form keeps whatever somebody has written there as text.
+
+use inquisitor_check::NamedLimits;
+use inquisitor_findings::units::Converter;
+use inquisitor_manifest::show_duration;
+use inquisitor_server::problem::{HttpError, Result};
+use serde_json::{Value, json};
+
+use super::json::{number, set, text};
+use crate::form::{Field, Form, Group, Kind};
+use crate::setup::Sensor;
+
+/// How far above the highest temperature a door may take it, in kelvin, unless the form says so.
+const DOOR_REACH: f64 = 7.0;
+const CALIBRATION: [&str; 5] = ["certificate", "serial", "date", "due", "offset"];
+
+/// Names, and ranges in °C.
+fn presets() -> [(&'static str, f64, f64); 4] {
+    let [fridge, freezer] = [NamedLimits::Refrigerated, NamedLimits::Frozen].map(NamedLimits::range);
+    [
+        ("Fridge", fridge.0, fridge.1),
+        ("Freezer", freezer.0, freezer.1),
+        ("Ultra-low freezer", -90.0, -60.0),
+        ("Room", 15.0, 25.0),
+    ]
+}
+
+/// Fills in the answers that describe a sensor.
+pub(super) fn suggest(sensor: &Sensor, form: &mut Form) {
+    let (asked, door) = (&sensor.requirement, &sensor.requirement["allow"][0]);
+    let reach = door.get("up_to").unwrap_or(&door["down_to"]);
+    for (name, value) in [
+        ("min", &asked["min"]),
+        ("max", &asked["max"]),
+        ("silence", &asked["max_gap"]),
+        ("door", &door["per_excursion"]),
+        ("reach", reach),
+    ] {
+        form.suggest(name, text(value));
+    }
+    let reading = sensor.reading().and_then(|reading| sensor.instrument.pointer(reading));
+    form.suggest("accuracy", reading.map(|reading| text(&reading["accuracy"])).unwrap_or_default());
+    CALIBRATION
+        .into_iter()
+        .for_each(|name| form.suggest(name, text(&sensor.instrument["calibration"][name])));
+}
+
+pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
+    let presets = presets().map(|(name, min, max)| (name, format!("{name}, {min} to {max} °C")));
+    let limits = [
+        has_presets.then(|| {
+            Field::new("preset", "Usual limits", "Or type your own")
+                .choice([("", String::new())].into_iter().chain(presets))
+        }),
+        Some(Field::new("min", "Lowest value", "")),
+        Some(Field::new("max", "Highest value", "")),
+        sensor.reading().map(|_| {
+            Field::new(
+                "accuracy",
+                "Accuracy",
+                "The ± of the data sheet, such as 0.5. Empty: readings count as shown",
+            )
+        }),
+    ];
+    let alarms = [
+        Field::new(
+            "door",
+            "A door or a defrost may last",
+            "A shorter excursion raises no alarm, and the report permits it. Empty: none is permitted",
+        ),
+        Field::new(
+            "reach",
+            "And may reach",
+            &format!("Beyond this, the alarm is immediate. Empty: {DOOR_REACH} °C above the highest value"),
+        ),
+        Field::new("silence", "Alarm after a silence of", "At least twice the time between two messages")
+            .required(true),
+    ];
+    let date = |name, label| {
+        let has_time = text(&sensor.instrument["calibration"][name]).contains(':');
+        Field::new(name, label, "").of(if has_time { Kind::Text } else { Kind::Date })
+    };
+    let calibration = [
+        Field::new("certificate", "Number of the certificate", ""),
+        Field::new("serial", "Serial number", ""),
+        date("date", "Calibrated on"),
+        date("due", "Next calibration"),
+        Field::new("offset", "Correction", "Added to each reading, such as -0.2"),
+    ];
+    let calibration = calibration.into_iter().filter(|_| !sensor.instrument["calibration"].is_array());
+    [
+        Group::open("Limits", limits.into_iter().flatten()),
+        Group::open("Doors and silence", alarms),
+        Group::folded("Calibration", calibration),
+    ]
+}
+
+/// Without an uncertainty, a guard band would leave every day undecided.
+pub(super) fn set_rule(sensor: &mut Sensor, has_uncertainty: bool) {
+    let simple = json!({ "rule": "simple_acceptance" });
+    if sensor.requirement.get("decision").is_none_or(|decision| *decision == simple) {
+        set(&mut sensor.requirement, "decision", (!has_uncertainty).then_some(simple));
+    }
+}
+
+pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
+    let mut before = Form::default();
+    suggest(sensor, &mut before);
+    let is_changed = |name: &str| before.get(name) != form.get(name);
+    let asked = &mut sensor.requirement;
+    let range = range(asked, form)?;
+    ["min", "max"].into_iter().zip(range).for_each(|(name, limit)| set(asked, name, limit.map(number)));
+    if is_changed("door") || is_changed("reach") {
+        door(asked, range, form)?;
+    } else if let Some(reach) = form.number("reach")? {
+        side(reach, range)
+            .filter(|side| asked["allow"][0].get(side).is_some())
+            .ok_or_else(reach_within_limits)?;
+    }
+    if is_changed("silence") {
+        // A restart of the host may lose messages. That is no worse than a silence of the same length.
+        let silence = form.duration("silence")?.map(show_duration);
+        if asked["max_loss"] == asked["max_gap"] {
+            set(asked, "max_loss", silence.clone());
+        }
+        set(asked, "max_gap", silence);
+    }
+    if let Some(reading) = sensor.reading_mut().filter(|_| is_changed("accuracy")) {
+        let accuracy = form.number("accuracy")?;
+        if accuracy.is_some_and(|accuracy| accuracy <= 0.0) {
+            return Err(HttpError::bad_request("`accuracy` must be above 0, or empty"));
+        }
+        set(reading, "accuracy", accuracy.map(number));
+        if accuracy.is_none() || before.filled("accuracy").is_none() {
+            set_rule(sensor, accuracy.is_some());
+        }
+    }
+    let mut calibration = sensor.instrument.get("calibration").cloned().unwrap_or(json!({}));
+    let is_one = calibration.is_object();
+    for name in CALIBRATION.into_iter().filter(|name| is_one && is_changed(name)) {
+        set(
+            &mut calibration,
+            name,
+            if name == "offset" {
+                form.number(name)?.map(number)
+            } else {
+                form.filled(name).map(Value::from)
+            },
+        );
+        if sensor.reading().is_none() && calibration.get("quantity").is_none() {
+            calibration["quantity"] = sensor.requirement["quantity"].clone();
+        }
+    }
+    set(&mut sensor.instrument, "calibration", Some(calibration).filter(|own| *own != json!({})));
+    Ok(())
+}
+
+/// A temperature in the unit of a requirement.
+fn from_celsius(asked: &Value, degrees: f64) -> Option<f64> {
+    Some(Converter::between("Cel", asked["unit"].as_str()?).ok()?.value(degrees))
+}
+
+/// Removes the rounding error of a conversion.
+fn rounded(value: f64) -> f64 {
+    (value * 100.0).round() / 100.0
+}
+
+fn range(asked: &Value, form: &Form) -> Result<[Option<f64>; 2]> {
+    let preset = presets().into_iter().find(|(name, ..)| *name == form.get("preset"));
+    let preset = preset.map(|(_, min, max)| [min, max].map(|limit| from_celsius(asked, limit).map(rounded)));
+    let why = match (preset, [form.number("min")?, form.number("max")?]) {
+        (None, [None, None]) => "choose limits, or fill in `min` or `max`",
+        (None, [Some(min), Some(max)]) if min >= max => "`min` must be below `max`",
+        (Some([None, _]), _) => "`preset` are for temperatures; type the limits of this value",
+        (Some(preset), typed) if typed != [None, None] && typed != preset => {
+            "either choose `preset`, or fill in `min` and `max`"
+        }
+        (preset, typed) => return Ok(preset.unwrap_or(typed)),
+    };
+    Err(HttpError::bad_request(why))
+}
+
+/// The field of an allowance that reaches this far. The door of an incubator lowers its temperature.
+fn side(reach: f64, [min, max]: [Option<f64>; 2]) -> Option<&'static str> {
+    max.filter(|max| reach > *max).map(|_| "up_to").or(min.filter(|min| reach < *min).map(|_| "down_to"))
+}
+
+fn reach_within_limits() -> HttpError {
+    HttpError::bad_request("`reach` needs a value beyond a limit, unless `door` is empty")
+}
+
+/// Writes the first allowance. The delay of the alarm follows from it, so that alarms and reports agree.
+fn door(asked: &mut Value, range: [Option<f64>; 2], form: &Form) -> Result<()> {
+    let mut allow = asked["allow"].as_array().cloned().unwrap_or_default();
+    let is_plain = |one: &Value| {
+        one.get("per_excursion").is_some()
+            && one.as_object().is_some_and(|fields| fields.len() == 2)
+            && ["up_to", "down_to"].iter().any(|side| one.get(side).is_some())
+    };
+    if !allow.first().is_none_or(is_plain) || asked["alarm"].get("delay").is_some() {
+        return Err(HttpError::conflict(
+            "the manifest has an allowance or a delay that `door` cannot express; edit it as text",
+        ));
+    }
+    let mut door = None;
+    if let Some(length) = form.duration("door")? {
+        let usual =
+            || Some(rounded(range[1]? + from_celsius(asked, DOOR_REACH)? - from_celsius(asked, 0.0)?));
+        let reach = form.number("reach")?.or_else(usual).ok_or_else(reach_within_limits)?;
+        door = Some(
+            json!({ side(reach, range).ok_or_else(reach_within_limits)?: number(reach), "per_excursion": show_duration(length) }),
+        );
+    }
+    allow.splice(..allow.len().min(1), door);
+    set(asked, "allow", Some(allow).filter(|allow| !allow.is_empty()));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The requirement after somebody has changed these answers.
+    fn after(requirement: Value, answers: &[(&str, &str)]) -> Result<Value> {
+        let (mut sensor, mut form) = (Sensor { requirement, instrument: json!({}) }, Form::default());
+        suggest(&sensor, &mut form);
+        answers.iter().for_each(|(name, value)| form.suggest(name, *value));
+        apply(&mut sensor, &form).map(|()| sensor.requirement)
+    }
+
+    #[test]
+    fn a_door_permits_one_side_only_in_the_unit_of_the_sensor() {
+        let fridge = after(json!({ "unit": "[degF]" }), &[("preset", "Fridge"), ("door", "20 min")]).unwrap();
+        assert_eq!(
+            fridge,
+            json!({ "unit": "[degF]", "min": 35.6, "max": 46.4, "allow": [{ "up_to": 59, "per_excursion": "20min" }] })
+        );
+        let incubator =
+            after(json!({ "unit": "Cel", "min": 36, "max": 38 }), &[("door", "5min"), ("reach", "30")])
+                .unwrap();
+        assert_eq!(incubator["allow"], json!([{ "down_to": 30, "per_excursion": "5min" }]));
+    }
+
+    #[test]
+    fn a_new_limit_keeps_what_was_written_as_text() {
+        let with = |max| json!({ "max": max, "max_gap": 600, "warning": { "max": 6 }, "allow": [{ "up_to": 25, "in_total": "72h" }] });
+        assert_eq!(after(with(8), &[("max", "7")]).unwrap(), with(7));
+        for wrong in [("door", "5min"), ("max", "30"), ("max", ""), ("min", "9")] {
+            assert!(after(with(8), &[wrong]).is_err(), "{wrong:?}");
+        }
+    }
+}

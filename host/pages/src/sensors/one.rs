@@ -1,0 +1,180 @@
+//! The page of one sensor. Any instrument of a continuous inquiry has one.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_api_types::inquiries::InquiryDetails;
+use inquisitor_api_types::pauses::Pause;
+use inquisitor_api_types::periods::range_name;
+use inquisitor_app::error::AppError;
+use inquisitor_app::gate::Action;
+use inquisitor_app::queries::board::{self, Gauge};
+use inquisitor_app::queries::plan::from_plan;
+use inquisitor_app::queries::{chart, inquiries, pauses, range, watches};
+use inquisitor_findings::finding::Finding;
+use inquisitor_findings::format::with_unit;
+use inquisitor_findings::numbers::Numbers;
+use inquisitor_journal::Journal as _;
+use inquisitor_manifest::spec::Calibration;
+use inquisitor_report::{Plot, reading_in_words};
+use inquisitor_server::api::auth::{Caller, Named};
+use inquisitor_server::problem::Result;
+use inquisitor_values::text::cut;
+use jiff::Timestamp;
+
+use super::list::told;
+use crate::alarms;
+use crate::badge::Badge;
+use crate::form::Form;
+use crate::frame::{Frame, link, period_folder, render};
+use crate::setup::Watch;
+
+const RANGES: [(&str, &str); 4] = [("1d", "Day"), ("7d", "Week"), ("30d", "Month"), ("365d", "Year")];
+const MAX_PAUSES: usize = 10;
+/// The bytes of the reason for a failed reading.
+const MAX_MESSAGE: usize = 300;
+
+#[derive(Template)]
+#[template(path = "sensors/one.html")]
+struct Sensor {
+    frame: Frame,
+    form: Form,
+    watch: Watch,
+    name: String,
+    quantity: String,
+    is_retired: bool,
+    gauge: Option<Gauge>,
+    /// Why the latest attempt gave no reading.
+    failure: Option<String>,
+    /// The lowest and the highest reading of today, each with its time.
+    today: Vec<(&'static str, String, i64)>,
+    from: String,
+    /// The name of the chosen range, or what is wrong with it.
+    range: Result<String, AppError>,
+    zone: String,
+    told: Vec<String>,
+    alarms: Vec<Alarm>,
+    pauses: Vec<Pause>,
+    calibrations: Vec<Calibration>,
+}
+
+pub(crate) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Named(id): Named,
+    form: Form,
+) -> Result<Response> {
+    let (watch, name) = (Watch::find(&app, &principal, &id).await?, form.raw("sensor").to_owned());
+    let (id, own) = (&watch.inquiry.id.clone(), name.clone());
+    let planned = from_plan(&app, id, move |mut plan| {
+        (
+            plan.instruments.remove(&own),
+            plan.time_zone(),
+            plan.calendar().map(|own| own.time_zone.clone()),
+            told(&plan),
+        )
+    });
+    let (mut instrument, time_zone, zone, told) = planned.await?.ok_or_else(|| inquiries::missing(id))?;
+    let is_retired = instrument.is_none() || !watches::is_watching(&watch.inquiry);
+    if instrument.is_none() {
+        instrument = watches::retired(&app, &watch.inquiry).await?.remove(&name);
+    }
+    // A consensus and a derived quantity have no series of their own.
+    let Some(instrument) = instrument.filter(|_| watch.inquiry.continuous && app.conductor.keeps_series())
+    else {
+        return Ok(Redirect::to(&link(&format!("/inquiries/{id}"), &[("quantity", form.get("quantity"))]))
+            .into_response());
+    };
+    let gauges = board::present(&app, Arc::new(watch.inquiry.clone()))
+        .await?
+        .filter(|_| !is_retired)
+        .unwrap_or_default()
+        .0;
+    let gauge = gauges.into_iter().find(|one| {
+        one.subject == name && form.filled("quantity").is_none_or(|quantity| quantity == one.quantity)
+    });
+    let from = form.all("from").next().unwrap_or(if is_retired { "" } else { RANGES[0].0 }).to_owned();
+    let range = range_name(&from, form.get("until"), &name);
+    let quantity = match gauge.as_ref().map(|gauge| gauge.quantity.as_str()).or(form.filled("quantity")) {
+        Some(known) => known.to_owned(),
+        None => {
+            let first = |finding: &Finding, _: &Numbers<'_>| {
+                Plot::quantities(finding).first().copied().unwrap_or_default().to_owned()
+            };
+            chart::draw(&app, &principal, id, Some(&range), first).await.unwrap_or_default()
+        }
+    };
+    let (today, wanted) = (
+        range_name(&time_zone.to_datetime(Timestamp::now()).date().to_string(), "", &name),
+        quantity.clone(),
+    );
+    let today = chart::draw(&app, &principal, id, Some(&today), move |finding, numbers| {
+        extremes(&wanted, finding, numbers)
+    });
+    let own = Some(name.clone());
+    let failure = move |details: &InquiryDetails| {
+        details
+            .step_details
+            .iter()
+            .filter(|one| one.step.instrument == own)
+            .find_map(|one| Some(cut(one.message.as_ref()?, MAX_MESSAGE)))
+    };
+    let mut pauses = pauses::list(&app, &principal, id).await?.items;
+    pauses.retain(|pause| pause.subjects.is_empty() || pause.subjects.contains(&name));
+    render(&Sensor {
+        today: today.await.unwrap_or_default(),
+        failure: inquiries::details(&app, watch.inquiry.clone(), None, failure)
+            .await?
+            .filter(|_| !is_retired),
+        range: range::find(&app, id, &range).await.map(|_| range),
+        alarms: alarms::of(&app, &principal, Some(id), Some(&name)).await?,
+        pauses: pauses.into_iter().rev().take(MAX_PAUSES).collect(),
+        calibrations: instrument.calibrations,
+        zone: zone.unwrap_or_else(|| "UTC".to_owned()),
+        frame,
+        form,
+        watch,
+        name,
+        quantity,
+        is_retired,
+        gauge,
+        from,
+        told,
+    })
+}
+
+/// The numbers are those of one sensor, which has another name before each change of its calibration.
+fn extremes(quantity: &str, finding: &Finding, numbers: &Numbers<'_>) -> Vec<(&'static str, String, i64)> {
+    let Some((_, unit)) = numbers.quantities().find(|(known, _)| *known == quantity) else {
+        return Vec::new();
+    };
+    let extreme = |(words, sign): (&'static str, f64)| {
+        let own = numbers.of(quantity).filter(|one| !one.is_excluded);
+        let found = own.min_by(|a, b| (sign * a.value).total_cmp(&(sign * b.value)))?;
+        Some((words, with_unit(&reading_in_words(finding, quantity, found.value), unit), found.time))
+    };
+    [("Today’s minimum", 1.0), ("Today’s maximum", -1.0)].into_iter().filter_map(extreme).collect()
+}
+
+impl Sensor {
+    /// The address of this page, or of a form below it.
+    fn link(&self, below: &str) -> String {
+        link(
+            &format!("/sensors/{}{below}", self.watch.inquiry.id),
+            &[("sensor", &self.name), ("quantity", &self.quantity)],
+        )
+    }
+
+    fn chart(&self, ending: &str, range: &str) -> String {
+        link(
+            &format!("/inquiries/{}/chart.{ending}", self.watch.inquiry.id),
+            &[("period", range), ("quantity", &self.quantity)],
+        )
+    }
+
+    fn date(&self, time: &i64) -> String {
+        inquisitor_values::Timestamp::from_nanos(*time).to_jiff().strftime("%Y-%m-%d").to_string()
+    }
+}

@@ -1,0 +1,100 @@
+//! The part of the forms that says which value of a message is the reading, and what it means.
+
+use inquisitor_app::samples::leaf;
+use inquisitor_app::saved::Sample;
+use inquisitor_journal::saved::Saved;
+use inquisitor_manifest::secret::escape;
+use inquisitor_manifest::spec::time_zone_named;
+use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_substrate::message::RECEIVED;
+use jiff::tz::TimeZone;
+use serde_json::json;
+
+use super::json::set;
+use crate::form::{Field, Form};
+use crate::setup::Sensor;
+
+/// The cell of a sample that a person has picked.
+pub(super) struct Picked {
+    pub(super) sample: Saved<Sample>,
+    pub(super) cell: String,
+}
+
+impl Picked {
+    pub(super) fn fields(&self, sensor: &Sensor, time_zone: &str, form: &mut Form) -> Vec<Field> {
+        let (sample, cell, is_table) = (&self.sample.value, &self.cell, sensor.instrument["type"] == "table");
+        if sensor.reading().is_none() {
+            return Vec::new();
+        }
+        let name_of =
+            |found: Option<&(String, String)>| found.map(|(name, _)| name.clone()).unwrap_or_default();
+        form.suggest("unit", sample.unit(cell));
+        form.suggest("device", name_of(sample.device(cell)));
+        form.suggest(
+            "time",
+            name_of(sample.time(cell, self.sample.at, &time_zone_named(time_zone).unwrap_or(TimeZone::UTC))),
+        );
+        let choice = |field: Field, none: &str, cells: Vec<&(String, String)>| {
+            let others = Vec::from_iter(
+                cells
+                    .into_iter()
+                    .filter(|(name, _)| name != cell)
+                    .map(|(name, text)| (name.clone(), format!("{name} = {text}"))),
+            );
+            (!others.is_empty())
+                .then(|| field.choice([(String::new(), none.to_owned())].into_iter().chain(others)))
+        };
+        let device = Field::new(
+            "device",
+            "Its messages have",
+            "The field that tells this sensor from others that send here",
+        );
+        let time = Field::new(
+            "time",
+            "Time of a reading",
+            "With a field, readings that arrive late keep their time",
+        );
+        let fields = [
+            Some(Field::new("unit", "Unit", "In which the sensor sends, such as °C, °F or %").required(true)),
+            choice(device, "Anything", sample.cells.iter().filter(|_| is_table).collect()),
+            choice(time, "When it arrives", sample.times(is_table).collect()),
+        ];
+        fields.into_iter().flatten().collect()
+    }
+
+    /// Makes the sensor read this value.
+    pub(super) fn apply(&self, sensor: &mut Sensor, form: &Form) -> Result<()> {
+        let (sample, cell, plugin) = (&self.sample.value, &self.cell, sensor.instrument["type"].clone());
+        if let Some(topic) = &sample.topic {
+            sensor.instrument["source"]["parameters"]["topics"] = json!([escape(topic)]);
+        }
+        let Some(reading) = sensor.reading_mut() else {
+            let (unit, has_uncertainty) = sample.measured.get(cell).cloned().unwrap_or_default();
+            sensor.requirement = json!({ "quantity": cell, "unit": unit });
+            super::limits::set_rule(sensor, has_uncertainty);
+            return Ok(());
+        };
+        let unit = inquisitor_substrate::ucum_of(form.get("unit"));
+        let unit = unit.ok_or_else(|| {
+            HttpError::bad_request("`unit` is not known; write one such as °C, %, hPa or ppm, or 1 for none")
+        })?;
+        let meaning = sample.meaning(cell);
+        let quantity = match inquisitor_check::quantity_of(&unit) {
+            Some(known) => known,
+            None if sample.unit(cell) == "%" || leaf(form.get("unit")) == "rh" => "humidity",
+            None if meaning.starts_with(char::is_alphabetic) => &meaning,
+            None => "value",
+        };
+        (reading["quantity"], reading["unit"]) = (quantity.into(), unit.as_str().into());
+        set(reading, "value", (plugin != "modbus").then(|| escape(cell)));
+        set(reading, "time", form.filled("time").or((plugin == "table").then_some(RECEIVED)).map(escape));
+        set(
+            reading,
+            "where",
+            form.filled("device").and_then(|name| Some(json!({ name: escape(sample.text(name)?) }))),
+        );
+        sensor.requirement = json!({ "quantity": quantity, "unit": unit });
+        super::limits::set_rule(sensor, false);
+        Ok(())
+    }
+}

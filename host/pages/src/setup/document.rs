@@ -1,0 +1,210 @@
+//! A manifest that forms can edit. Each of its sensors is an instrument and a requirement of the same name. Pure.
+
+use inquisitor_app::saved::Sample;
+use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
+
+const LISTS: [&str; 2] = ["instruments", "requirements"];
+/// The keys that come first, in this order.
+const ORDER: [&str; 14] = [
+    "id",
+    "name",
+    "type",
+    "url",
+    "receiver",
+    "period",
+    "time_zone",
+    "source",
+    "instruments",
+    "requirements",
+    "value",
+    "quantity",
+    "min",
+    "max",
+];
+
+pub(crate) struct Document(Value);
+
+/// Why a form could spoil a manifest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum NotEditable {
+    #[error("its sensors do not each have a source and a requirement of their own")]
+    SharedParts,
+    #[error("a form would drop its comments")]
+    Comments,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Sensor {
+    pub(crate) instrument: Value,
+    pub(crate) requirement: Value,
+}
+
+impl Document {
+    pub(crate) fn new(id: &str, name: &str, time_zone: &str) -> Self {
+        Self(
+            json!({ "id": id, "name": name, "period": "day", "time_zone": time_zone, "instruments": [], "requirements": [] }),
+        )
+    }
+
+    pub(crate) fn parse(text: &str) -> Result<Self, NotEditable> {
+        let document = Self(inquisitor_manifest::parse("manifest", text).json());
+        let is_own = |asked: &Value| asked["instruments"] == json!([asked["id"]]);
+        let [instruments, requirements] = LISTS.map(|list| document.list(list));
+        if instruments.is_empty()
+            || instruments.len() != requirements.len()
+            || !requirements.iter().all(is_own)
+            || document.sensors().count() != instruments.len()
+            || ["substrate", "protocol"].iter().any(|shared| document.0.get(shared).is_some())
+        {
+            return Err(NotEditable::SharedParts);
+        }
+        if text.matches('#').count() > document.0.to_string().matches('#').count() {
+            return Err(NotEditable::Comments);
+        }
+        Ok(document)
+    }
+
+    pub(crate) fn text(&self) -> String {
+        let yaml = serde_saphyr::to_string(&Ordered(&self.0)).ok();
+        // JSON is a manifest too, and has no text that reads back as something else.
+        yaml.filter(|text| inquisitor_manifest::parse("manifest", text).json() == self.0)
+            .unwrap_or_else(|| format!("{:#}", self.0))
+    }
+
+    fn list(&self, name: &str) -> &[Value] {
+        self.0[name].as_array().map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn time_zone(&self) -> &str {
+        self.0["time_zone"].as_str().unwrap_or("UTC")
+    }
+
+    pub(crate) fn sensors(&self) -> impl Iterator<Item = Sensor> {
+        self.list("instruments").iter().filter_map(|one| self.sensor(one["id"].as_str()?))
+    }
+
+    pub(crate) fn sensor(&self, name: &str) -> Option<Sensor> {
+        let [instrument, requirement] =
+            LISTS.map(|list| self.list(list).iter().find(|one| one["id"] == name).cloned());
+        Some(Sensor { instrument: instrument?, requirement: requirement? })
+    }
+
+    /// Adds a sensor, or replaces the one of this name.
+    pub(crate) fn put(&mut self, name: &str, mut sensor: Sensor) {
+        sensor.requirement["instruments"] = json!([name]);
+        for (list, mut entry) in LISTS.into_iter().zip([sensor.instrument, sensor.requirement]) {
+            entry["id"] = name.into();
+            let Some(entries) = self.0[list].as_array_mut() else { continue };
+            match entries.iter_mut().find(|one| one["id"] == name) {
+                Some(old) => *old = entry,
+                None => entries.push(entry),
+            }
+        }
+    }
+
+    pub(crate) fn remove(&mut self, name: &str) {
+        for list in LISTS {
+            self.0[list] = self.list(list).iter().filter(|one| one["id"] != name).cloned().collect();
+        }
+    }
+
+    /// The entries of `alarms.notify`.
+    pub(crate) fn routes(&self) -> Vec<Value> {
+        self.0["alarms"]["notify"].as_array().cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn set_routes(&mut self, routes: Vec<Value>) {
+        if routes != self.routes() {
+            self.0["alarms"]["notify"] = routes.into();
+        }
+    }
+}
+
+impl Sensor {
+    /// The JSON Pointer to the parameters that state the quantity, the unit and the accuracy. Other plugins decide these themselves.
+    pub(crate) fn reading(&self) -> Option<&'static str> {
+        let pointer = match self.instrument["type"].as_str()? {
+            "table" => "/parameters",
+            "json" => "/parameters/values/0",
+            "modbus" => "/parameters/registers/0",
+            _ => return None,
+        };
+        let quantity = &self.instrument.pointer(pointer)?["quantity"];
+        self.requirement.get("quantity").is_none_or(|asked| asked == quantity).then_some(pointer)
+    }
+
+    pub(crate) fn reading_mut(&mut self) -> Option<&mut Value> {
+        self.instrument.pointer_mut(self.reading()?)
+    }
+
+    /// Whether it takes its value from this cell of a message.
+    pub(crate) fn reads(&self, sample: &Sample, cell: &str) -> bool {
+        let own = &self.instrument["parameters"];
+        own["value"] == cell
+            && self.instrument["source"]["parameters"]["topics"][0].as_str() == sample.topic.as_deref()
+            && own["where"]
+                .as_object()
+                .into_iter()
+                .flatten()
+                .all(|(name, text)| sample.text(name) == text.as_str())
+    }
+
+    /// Whether both would take the same value from some message.
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        let same = |pointer| self.instrument.pointer(pointer) == other.instrument.pointer(pointer);
+        let takes_all = [self, other].iter().any(|one| one.instrument["parameters"]["where"].is_null());
+        self.instrument["type"] == "table"
+            && ["/source/url", "/source/parameters/topics", "/parameters/value"].into_iter().all(same)
+            && (takes_all || same("/parameters/where"))
+    }
+}
+
+struct Ordered<'a>(&'a Value);
+
+impl Serialize for Ordered<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            Value::Array(items) => serializer.collect_seq(items.iter().map(Ordered)),
+            Value::Object(fields) => {
+                let mut fields = Vec::from_iter(fields.iter().map(|(key, value)| (key, Ordered(value))));
+                fields.sort_by_key(|(key, _)| {
+                    ORDER.iter().position(|first| first == key).unwrap_or(ORDER.len())
+                });
+                serializer.collect_map(fields)
+            }
+            plain => plain.serialize(serializer),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with(name: &str) -> Document {
+        let mut document = Document::new("lab", "Lab", "UTC");
+        document.put(
+            name,
+            Sensor { instrument: json!({ "type": "thermal" }), requirement: json!({ "max": 8, "min": 2.5 }) },
+        );
+        document
+    }
+
+    #[test]
+    fn any_name_survives_the_text() {
+        for name in ["Fridge #2", "007", "1e3", "no", "null", "a: b", "- a", "*a", "冷蔵庫", "'\"<b>"] {
+            let text = with(name).text();
+            assert!(text.starts_with("id: lab\nname: Lab\n"), "{text}");
+            assert_eq!(Document::parse(&text).unwrap().0, with(name).0);
+        }
+    }
+
+    #[test]
+    fn a_manifest_that_a_form_would_spoil_is_left_alone() {
+        let shared = "instruments: [{ id: a, type: thermal }]\nrequirements: [{ id: storage, max: 8 }]";
+        for text in [&format!("# Approved by Ada\n{}", with("a").text()), shared, "manifest: {}", "[]", ""] {
+            assert!(Document::parse(text).is_err(), "{text}");
+        }
+    }
+}

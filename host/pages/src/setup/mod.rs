@@ -1,0 +1,9 @@
+//! What the forms for sensors work on. They keep no configuration of their own: each change is an edit of an ordinary manifest, which
+//! goes through `admission`.
+
+mod document;
+pub(crate) mod sampling;
+mod watch;
+
+pub(crate) use self::document::{Document, Sensor};
+pub(crate) use self::watch::{Watch, save, submit, validate};

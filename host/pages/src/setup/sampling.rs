@@ -1,0 +1,247 @@
+//! Reaches a new sensor for the first time, under the rules that will apply to its manifest.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use inquisitor_app::admission::{self, admit_addresses};
+use inquisitor_app::clock::now;
+use inquisitor_app::error::{AppError, Result};
+use inquisitor_app::gate::policy::Address;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::saved::{Sample, SensorDraft};
+use inquisitor_app::{App, samples};
+use inquisitor_engine::observed_in;
+use inquisitor_findings::format::plain;
+use inquisitor_journal::saved::{SavedSecret, SecretHolder};
+use inquisitor_journal::{Command, Journal as _};
+use inquisitor_manifest::secret;
+use inquisitor_manifest::spec::Substrate;
+use inquisitor_net::Trust;
+use inquisitor_net::redact::Redactor;
+use inquisitor_net::secrets::MIN_SECRET_BYTES;
+use inquisitor_policy::{Bounds, SECRET_PREFIX};
+use serde_json::{Value, json};
+use tokio::time::timeout;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::watch;
+
+/// How long the host waits for the messages of a new sensor. Some send only once an hour.
+const LISTENS: Duration = Duration::from_secs(70 * 60);
+const PATIENCE: Duration = Duration::from_secs(15);
+/// The brokers that a member listens to at once, and the time that it takes at least for each of their messages.
+const MAX_LISTENERS: usize = 32;
+const PACE: Duration = Duration::from_millis(20);
+/// The bytes and the values of a document.
+const MAX_DOCUMENT: usize = 256 << 10;
+const MAX_VALUES: usize = 200;
+
+/// The secrets of one form, each with its new name.
+#[derive(Default)]
+pub(crate) struct NewSecrets(Vec<(String, SavedSecret)>);
+
+impl NewSecrets {
+    /// Returns the reference that takes the secret's place in a manifest.
+    pub(crate) fn add(&mut self, text: &str, holder: SecretHolder) -> Result<String> {
+        if text.len() < MIN_SECRET_BYTES {
+            return Err(AppError::invalid(format!(
+                "a password or token needs at least {MIN_SECRET_BYTES} characters"
+            )));
+        }
+        let name = format!("{SECRET_PREFIX}{:016X}", rand::random::<u64>());
+        self.0.push((name.clone(), SavedSecret { text: text.to_owned(), holder }));
+        Ok(format!("${{{name}}}"))
+    }
+}
+
+pub(crate) struct Contact<'a> {
+    pub(crate) app: &'a Arc<App>,
+    pub(crate) principal: &'a Principal,
+    pub(crate) tenant: &'a str,
+    /// Whether a missing address is added to the tenant's policy.
+    pub(crate) grants: bool,
+}
+
+fn unreachable(why: impl std::fmt::Display) -> AppError {
+    AppError::conflict(format!("the sensor could not be read: {why}"))
+}
+
+impl Contact<'_> {
+    /// Saves a draft, and gets its samples or begins to listen for them. Returns the name of the draft.
+    pub(crate) async fn begin(&self, mut draft: SensorDraft, secrets: NewSecrets) -> Result<String> {
+        let name = uuid::Uuid::new_v4().simple().to_string();
+        for (name, secret) in &secrets.0 {
+            self.commit(&draft, Command::save(self.tenant, name, secret)).await?;
+        }
+        draft.channel.clone_from(&name);
+        if draft.instrument.get("source").is_some() {
+            draft.listens_until = now() + LISTENS.as_nanos() as i64;
+        }
+        let sample = match draft.instrument["source"]["type"].as_str() {
+            Some("push") => {
+                draft.channel = samples::pushed_channel(&draft.watch.0);
+                self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await.map(|()| None)
+            }
+            Some(_) => self.listen(draft.clone()).await.map(|()| None),
+            None if draft.instrument["type"] == "json" => self.fetch(&draft.instrument).await.map(Some),
+            None => Box::pin(self.observe(draft.instrument.clone())).await.map(Some),
+        };
+        samples::keep(&self.app.conductor, self.tenant, &draft.channel, Vec::from_iter(sample?)).await?;
+        self.commit(&draft, Command::save(self.tenant, &name, &draft)).await.map(|()| name)
+    }
+
+    async fn commit(&self, draft: &SensorDraft, change: Command) -> Result<()> {
+        let permit = self
+            .app
+            .gate
+            .permit(self.principal, Action::InquirySubmit, &draft.watch.0, Some(self.tenant))
+            .await?;
+        self.app.gate.commit(permit, change).await.map(drop)
+    }
+
+    async fn admit(&self, authority: &str, is_of_http: bool) -> Result<Bounds> {
+        self.app.gate.count_submission(self.tenant)?;
+        let address = Address { authority: authority.to_owned(), is_of_http };
+        admit_addresses(self.app, self.principal, Action::InquirySubmit, self.tenant, &[address], self.grants)
+            .await
+    }
+
+    /// An instrument with its secrets in place of their references. A form escapes the references that a person types.
+    fn resolved(&self, instrument: &Value) -> Result<(Value, Redactor)> {
+        let mut look_up =
+            |name: &str| Some(self.app.conductor.saved::<SavedSecret>(self.tenant, name).ok()??.text);
+        let resolved = secret::resolve(&instrument.as_object().cloned().unwrap_or_default(), &mut look_up)
+            .map_err(unreachable)?;
+        Ok((resolved.value.into(), Redactor::new(resolved.used.iter().filter_map(|name| look_up(name)))))
+    }
+
+    async fn listen(&self, draft: SensorDraft) -> Result<()> {
+        let source: Substrate = serde_json::from_value(self.resolved(&draft.instrument)?.0["source"].take())
+            .map_err(unreachable)?;
+        let (host, authority) = (self.app.execution.executor.host(), source.authority().unwrap_or_default());
+        let grants = host.egress.grants_within(&self.admit(&authority, false).await?, authority);
+        let (viewer, mut messages) = tokio::sync::mpsc::channel(samples::MAX_SAMPLES);
+        let listening =
+            timeout(PATIENCE, inquisitor_sources::preview_mqtt(host, &source, grants, viewer)).await;
+        let listening =
+            listening.map_err(|_| unreachable("the broker does not answer"))?.map_err(unreachable)?;
+        let (conductor, tenant) = (self.app.conductor.clone(), self.tenant.to_owned());
+        let task = tokio::spawn(async move {
+            let keeping = async {
+                while let Some((topic, body)) = messages.recv().await {
+                    // If a message cannot be kept, the device's next one is.
+                    let _ =
+                        samples::keep_message(&conductor, &tenant, &draft.channel, Some(topic), body).await;
+                    tokio::time::sleep(PACE).await;
+                }
+            };
+            if timeout(LISTENS, futures::future::join(listening, keeping)).await.is_ok() {
+                let ended = SensorDraft { listens_until: now(), ..draft };
+                let _ = conductor.propose(Command::save(&tenant, &ended.channel, &ended)).await;
+            }
+        });
+        let mut listeners = self.app.listeners.lock();
+        listeners.retain(|task| !task.is_finished());
+        listeners.push_front(AbortOnDropHandle::new(task));
+        listeners.truncate(MAX_LISTENERS);
+        Ok(())
+    }
+
+    /// Requests the document that the `json` plugin will read.
+    async fn fetch(&self, instrument: &Value) -> Result<Sample> {
+        let ((instrument, redactor), egress) =
+            (self.resolved(instrument)?, &self.app.execution.executor.host().egress);
+        let (grant, text) = (&instrument["capabilities"]["http"][0], |value: &Value| {
+            value.as_str().unwrap_or_default().to_owned()
+        });
+        let mut grants =
+            egress.grants_within(&self.admit(&text(&grant["to"]), true).await?, text(&grant["to"]));
+        grants.trust.extend(
+            grant["trust"]
+                .as_str()
+                .map(|own| Trust::new(text(&grant["to"]), own, None))
+                .transpose()
+                .map_err(unreachable)?,
+        );
+        let request = http::Request::get(text(&instrument["parameters"]["url"]))
+            .header(http::header::ACCEPT, "application/json");
+        let request = grant["headers"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .fold(request, |request, (name, value)| request.header(name, text(value)));
+        let request = request.body(Default::default()).map_err(unreachable)?;
+        let mut answer = Box::pin(egress.send(grants, request, PATIENCE / 2)).await.map_err(unreachable)?;
+        if !answer.head.status().is_success() {
+            return Err(unreachable(format!("it answered {}", answer.head.status())));
+        }
+        let document = serde_json::from_slice(
+            &timeout(PATIENCE, answer.beginning(MAX_DOCUMENT)).await.unwrap_or_default(),
+        );
+        let document = document.map_err(|_| {
+            unreachable(format!("its answer is not JSON of at most {} KiB", MAX_DOCUMENT >> 10))
+        })?;
+        let mut sample = Sample::default();
+        flatten(&document, "", &mut sample.cells);
+        sample.cells.iter_mut().for_each(|(_, text)| redactor.redact(text));
+        Ok(sample)
+    }
+
+    /// Runs the instrument in an inquiry of its own.
+    async fn observe(&self, mut instrument: Value) -> Result<Sample> {
+        let Self { app, principal, tenant, grants } = *self;
+        instrument.as_object_mut().map(|fields| fields.remove("probeInterval"));
+        let manifest = json!({ "name": "First reading of a new sensor", "instruments": [instrument], "execution": { "timeout": PATIENCE.as_secs() } });
+        let validation = watch::validate(app, principal, tenant, format!("{manifest:#}")).await?;
+        let steps = validation.validated.plan.as_ref().map(|plan| plan.steps.clone()).unwrap_or_default();
+        let (id, mut sample) =
+            (watch::submit(app, principal, validation, None, grants).await?, Sample::default());
+        admission::until_ended(app, &id, PATIENCE).await;
+        for (position, step) in steps.iter().enumerate() {
+            let Some(attempt) = app.conductor.attempts(&id, position, 0..=u32::MAX, 1, true).await?.pop()
+            else {
+                continue;
+            };
+            let seen = observed_in(app.conductor.as_ref(), step, &attempt.record)
+                .await?
+                .map_err(unreachable)?
+                .observation;
+            let single = seen
+                .readings
+                .into_iter()
+                .map(|one| (one.quantity, one.value.as_f64(), (one.unit, one.uncertainty.is_some())));
+            let series = seen.series.into_iter().map(|one| {
+                (one.quantity, one.values.last().copied(), (one.unit, !one.uncertainties.is_empty()))
+            });
+            for (quantity, value, measured) in single.chain(series) {
+                if let Some(value) = value.filter(|_| sample.cells.len() < MAX_VALUES)
+                    && sample.measured.insert(quantity.clone(), measured).is_none()
+                {
+                    sample.cells.push((quantity, plain(value)));
+                }
+            }
+        }
+        if sample.cells.is_empty() {
+            Err(unreachable(format!("it gave no number within {} seconds", PATIENCE.as_secs())))
+        } else {
+            Ok(sample)
+        }
+    }
+}
+
+/// Lists the values of a document by their JSON Pointers.
+fn flatten(value: &Value, pointer: &str, cells: &mut Vec<(String, String)>) {
+    match value {
+        _ if cells.len() >= MAX_VALUES => {}
+        Value::Array(items) => {
+            items.iter().enumerate().for_each(|(at, item)| flatten(item, &format!("{pointer}/{at}"), cells));
+        }
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                flatten(field, &format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1")), cells);
+            }
+        }
+        Value::String(text) => cells.push((pointer.to_owned(), text.clone())),
+        other => cells.push((pointer.to_owned(), other.to_string())),
+    }
+}

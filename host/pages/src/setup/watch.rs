@@ -1,0 +1,133 @@
+//! Reads the manifest of a watch, and submits its next version.
+
+use std::sync::Arc;
+
+use inquisitor_app::App;
+use inquisitor_app::admission::{self, Draft, Replaces, SentFiles, Validation};
+use inquisitor_app::error::{AppError, Result};
+use inquisitor_app::gate::policy::Address;
+use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::watches;
+use inquisitor_conductor::Summary;
+use inquisitor_journal::{AttemptStore as _, InquiryId};
+use inquisitor_policy::Origin;
+
+use super::document::Document;
+
+/// The newest inquiry of a watch, with its manifest.
+pub(crate) struct Watch {
+    pub(crate) inquiry: Summary,
+    pub(crate) text: String,
+}
+
+impl Watch {
+    pub(crate) async fn find(app: &App, principal: &Principal, id: &str) -> Result<Self> {
+        let inquiry = watches::newest(app, principal, id).await?;
+        Ok(Self {
+            text: String::from_utf8_lossy(&app.conductor.blob(&inquiry.manifest).await?).into_owned(),
+            inquiry,
+        })
+    }
+
+    pub(crate) async fn running(
+        app: &App,
+        principal: &Principal,
+        tenant: &str,
+        manifest_id: &str,
+    ) -> Result<Option<Self>> {
+        let Some(id) = app.conductor.running_of(tenant, manifest_id)? else { return Ok(None) };
+        Ok(Some(Self::find(app, principal, &id).await?).filter(|watch| watches::is_watching(&watch.inquiry)))
+    }
+
+    pub(crate) fn check_editable(&self) -> Result<()> {
+        match &self.inquiry.origin {
+            Origin::Declared { file } => Err(AppError::conflict(format!(
+                "this manifest is declared in `{file}`, so it is read-only here; change that file"
+            ))),
+            _ if !watches::is_watching(&self.inquiry) => Err(AppError::conflict("this watch has ended")),
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn document(&self) -> Result<Document> {
+        self.check_editable()?;
+        Document::parse(&self.text).map_err(|why| {
+            AppError::conflict(format!(
+                "the manifest of “{}” is edited as text, because {why}",
+                self.inquiry.name
+            ))
+        })
+    }
+}
+
+/// Validates a manifest for this tenant, whether or not it names one.
+pub(crate) async fn validate(
+    app: &Arc<App>,
+    principal: &Principal,
+    tenant: &str,
+    text: String,
+) -> Result<Validation> {
+    let narrowed =
+        Principal { tenant: Some(app.gate.tenant_of(principal, Some(tenant))?), ..principal.clone() };
+    admission::validate(
+        app,
+        &narrowed,
+        Draft { declared: None, text: text.into(), files: SentFiles::default() },
+    )
+    .await
+}
+
+/// Submits a manifest in place of `before`. With `grants`, the addresses that it lacks are added to the tenant's policy.
+pub(crate) async fn submit(
+    app: &App,
+    principal: &Principal,
+    validation: Validation,
+    before: Option<&Watch>,
+    grants: bool,
+) -> Result<InquiryId> {
+    if let Some((before, plan)) = before.zip(validation.validated.plan.as_ref()) {
+        before.check_editable()?;
+        if before.text == validation.validated.parsed.text() {
+            return Ok(before.inquiry.id.clone());
+        }
+        if plan.manifest_id != before.inquiry.manifest_id || !plan.is_continuous() {
+            return Err(AppError::conflict(format!(
+                "an edit must keep `id: {}`, and an instrument with a `probeInterval`",
+                before.inquiry.manifest_id
+            )));
+        }
+    }
+    if let Some(plan) = validation.validated.plan.as_ref().filter(|_| grants) {
+        admission::admit_addresses(
+            app,
+            principal,
+            Action::InquirySubmit,
+            &validation.tenant,
+            &Address::all(plan),
+            true,
+        )
+        .await?;
+    }
+    let replaces = before.map_or(Replaces::Nothing, |before| Replaces::Inquiry(before.inquiry.id.clone()));
+    Ok(admission::submit(
+        app,
+        principal,
+        validation,
+        Origin::Key { key: principal.key.clone() },
+        None,
+        replaces,
+    )
+    .await?
+    .id())
+}
+
+/// Submits what a form has written.
+pub(crate) async fn save(
+    app: &Arc<App>,
+    principal: &Principal,
+    tenant: &str,
+    document: &Document,
+    before: Option<&Watch>,
+) -> Result<InquiryId> {
+    submit(app, principal, validate(app, principal, tenant, document.text()).await?, before, false).await
+}

@@ -1,0 +1,101 @@
+//! The page "Verify": `inquisitor verify` in a browser.
+
+use std::time::Duration;
+
+use askama::Template;
+use axum::body::Body;
+use axum::response::Response;
+use bytes::Bytes;
+use http::HeaderMap;
+use inquisitor_app::App;
+use inquisitor_app::gate::{Action, Principal, signers};
+use inquisitor_proof::timestamp::{Certificates, MAX_ANSWER};
+use inquisitor_proof::{Auditor, Bundle, Outcome, Verification, verify};
+use inquisitor_report::changes::release_of;
+use inquisitor_report::printable;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::problem::{HttpError, Result};
+
+use crate::form::Form;
+use crate::frame::{Frame, render, size};
+
+const PATIENCE: Duration = Duration::from_secs(300);
+const MAX_FILES: usize = 8;
+
+#[derive(Template)]
+#[template(path = "verify.html")]
+struct Verify {
+    frame: Frame,
+    max_bytes: u64,
+    signer: String,
+    result: Option<Verification>,
+}
+
+pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
+    app.gate.require(&principal, Action::InquiryRead).await?;
+    render(&Verify { frame, max_bytes: app.config.max_plugin_bytes, signer: String::new(), result: None })
+}
+
+pub(super) async fn submit(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response> {
+    app.gate.require(&principal, Action::InquiryRead).await?;
+    let (_slot, max_bytes) = (app.plugins.uploads.slot(principal.sees())?, app.config.max_plugin_bytes);
+    let form = Form::with_files(&headers, body, max_bytes).await?;
+    let signer = form
+        .filled("signer")
+        .map(str::parse)
+        .transpose()
+        .map_err(|error| HttpError::bad_request(format!("{error}")))?;
+    let (_turn, files) = (app.plugins.uploads.compiling.wait(principal.sees(), 1).await, form.files.clone());
+    let (bundle, held) = app.in_turn(&principal, move || sort(&files, max_bytes)).await??;
+    let threads = app.execution.executor.host().threads.clone();
+    let work = threads.run(async move {
+        let auditor = Auditor { signer, may_run: &|digest| may_run(&app, &principal, digest), ..held };
+        tokio::time::timeout(PATIENCE, verify(bundle, &auditor, &app.plugins.runtime)).await
+    });
+    let result = work.await.map_err(|error| HttpError::internal(&error))?.map_err(|_| {
+        HttpError::bad_request("this bundle takes more than five minutes; check it with `inquisitor verify`")
+    })?;
+    render(&Verify { frame, max_bytes, signer: form.get("signer").to_owned(), result: Some(result) })
+}
+
+/// Tells the bundle, a certificate and reports apart by their content.
+fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'static>)> {
+    let mut bundle = Err(format!("choose a bundle, and at most {MAX_FILES} files"));
+    let mut held = Auditor { signer: None, reports: Vec::new(), certificates: None, may_run: &|_| false };
+    let mut files = Vec::from_iter(files.iter().filter(|_| files.len() <= MAX_FILES));
+    // A tar file comes before a PDF that has the same bundle attached.
+    files.sort_by_key(|(_, bytes)| bytes.starts_with(b"%PDF"));
+    for (name, bytes) in files {
+        if let Some(found) =
+            Some(bytes).filter(|bytes| bytes.len() <= MAX_ANSWER).and_then(|bytes| Certificates::read(bytes))
+        {
+            held.certificates = Some(found);
+            continue;
+        }
+        if bundle.is_err() {
+            bundle =
+                Bundle::read(&bytes[..], limit).map_err(|error| format!("{name} is not a bundle: {error}"));
+            if bundle.is_ok() {
+                continue;
+            }
+        }
+        held.reports.push((name.clone(), Auditor::digest_of(bytes, limit)));
+    }
+    Ok((bundle.map_err(HttpError::bad_request)?, held))
+}
+
+/// A bundle must not bring code onto the host that the same key could not upload.
+fn may_run(app: &App, principal: &Principal, digest: &str) -> bool {
+    let catalogue = &app.plugins.catalogue;
+    let known =
+        principal.sees().map_or_else(|| catalogue.everything(), |tenant| catalogue.visible_to(tenant));
+    release_of(digest).is_some()
+        || known.installed().any(|one| one.info.digest == digest)
+        || (principal.may(Action::PluginUpload)
+            && signers::refusal(&app.conductor.registry(), principal.sees(), None).is_none())
+}
