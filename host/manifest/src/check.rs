@@ -2,15 +2,39 @@
 //! types, numbers out of range, unknown words. [`crate::rules`] checks whether values fit together.
 
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, list, quote};
+use crate::path::Path;
+use crate::secret;
 use crate::shape::{Forms, Object, Others, Shape, Tagged, TextRule, Words};
 use crate::source::Span;
 use crate::text_rule::{check_secrets, suggest};
-use crate::tree::{At, Path, Scalar};
-use crate::{secret, units};
+use crate::tree::{At, Scalar};
 
 /// Gathers what is wrong with a document.
 pub(crate) struct Checker<'a> {
     pub(crate) diagnostics: &'a mut Diagnostics,
+}
+
+/// What should have stood in the place of a value of the wrong type.
+#[derive(Clone, Copy)]
+enum Expected<'a> {
+    Text,
+    Boolean,
+    List,
+    Object,
+    /// Anything for which there is no special help, in words.
+    Other(&'a str),
+}
+
+impl<'a> Expected<'a> {
+    fn in_words(self) -> &'a str {
+        match self {
+            Self::Text => "a text",
+            Self::Boolean => "true or false",
+            Self::List => "a list",
+            Self::Object => "an object",
+            Self::Other(words) => words,
+        }
+    }
 }
 
 impl Checker<'_> {
@@ -22,7 +46,7 @@ impl Checker<'_> {
             Shape::Number { min, max, above } => self.number(at, path, *min, *max, *above),
             Shape::Boolean => {
                 if at.boolean().is_none() {
-                    self.wrong_type(at, path, "true or false");
+                    self.wrong_type(at, path, Expected::Boolean);
                 }
             }
             Shape::Size => self.size(at, path),
@@ -32,7 +56,7 @@ impl Checker<'_> {
                 if at.is_map() {
                     self.parameters(at, path);
                 } else {
-                    self.wrong_type(at, path, "an object");
+                    self.wrong_type(at, path, Expected::Object);
                 }
             }
             Shape::Object(object) => self.object(at, path, object),
@@ -46,7 +70,7 @@ impl Checker<'_> {
                 } else if at.text().is_some() {
                     self.text(at, path, *rule);
                 } else {
-                    self.wrong_type(at, path, words);
+                    self.wrong_type(at, path, Expected::Other(words));
                 }
             }
             Shape::Shorthand { short, long } => self.check(at, path, if at.is_map() { long } else { short }),
@@ -67,21 +91,21 @@ impl Checker<'_> {
         self.diagnostics.push(Diagnostic::new(at.source(), code, span, path, message).maybe_help(help));
     }
 
-    fn wrong_type(&mut self, at: At<'_>, path: &Path<'_>, expected: &str) {
-        let message = format!("expected {expected}, found {}", at.describe());
+    fn wrong_type(&mut self, at: At<'_>, path: &Path<'_>, expected: Expected<'_>) {
+        let message = format!("expected {}, found {}", expected.in_words(), at.describe());
         let help = match (expected, at.scalar()) {
             (
-                "a text",
+                Expected::Text,
                 Some(Scalar::Integer(_) | Scalar::Unsigned(_) | Scalar::Number(_) | Scalar::Boolean(_)),
             ) => at.written().map(|written| format!("put it in quotes: \"{written}\"")),
-            ("true or false", Some(Scalar::Text("yes" | "on" | "Yes" | "On"))) => {
+            (Expected::Boolean, Some(Scalar::Text("yes" | "on" | "Yes" | "On"))) => {
                 Some("write true".to_owned())
             }
-            ("true or false", Some(Scalar::Text("no" | "off" | "No" | "Off"))) => {
+            (Expected::Boolean, Some(Scalar::Text("no" | "off" | "No" | "Off"))) => {
                 Some("write false".to_owned())
             }
             (_, Some(Scalar::Null)) => Some("give it a value, or leave the field out".to_owned()),
-            ("a list", _) => {
+            (Expected::List, _) => {
                 Some("write each entry on a line of its own after `- `, or all between [ and ]".to_owned())
             }
             _ => None,
@@ -92,7 +116,7 @@ impl Checker<'_> {
     fn text(&mut self, at: At<'_>, path: &Path<'_>, rule: TextRule) {
         let text = if rule == TextRule::CharacterFormat { at.written() } else { at.text() };
         let Some(text) = text else {
-            return self.wrong_type(at, path, "a text");
+            return self.wrong_type(at, path, Expected::Text);
         };
         if rule.resolves_secrets() {
             self.secrets(at, path, text);
@@ -118,7 +142,11 @@ impl Checker<'_> {
 
     fn word(&mut self, at: At<'_>, path: &Path<'_>, words: &Words) {
         let Some(word) = at.text() else {
-            return self.wrong_type(at, path, &format!("a text, {}", list(words.known.iter().copied())));
+            return self.wrong_type(
+                at,
+                path,
+                Expected::Other(&format!("a text, {}", list(words.known.iter().copied()))),
+            );
         };
         if words.known.contains(&word) {
             return;
@@ -160,7 +188,7 @@ impl Checker<'_> {
     fn integer(&mut self, at: At<'_>, path: &Path<'_>, min: u64, max: u64) {
         match at.unsigned() {
             Some(value) if (min..=max).contains(&value) => {}
-            None if at.number().is_none() => self.wrong_type(at, path, "a whole number"),
+            None if at.number().is_none() => self.wrong_type(at, path, Expected::Other("a whole number")),
             _ => {
                 let message =
                     format!("{} is not a whole number from {min} to {max}", at.written().unwrap_or_default());
@@ -171,7 +199,7 @@ impl Checker<'_> {
 
     fn number(&mut self, at: At<'_>, path: &Path<'_>, min: f64, max: f64, above: bool) {
         let Some(value) = at.number() else {
-            return self.wrong_type(at, path, "a number");
+            return self.wrong_type(at, path, Expected::Other("a number"));
         };
         let large_enough = if above { value > min } else { value >= min };
         if large_enough && value <= max {
@@ -183,11 +211,7 @@ impl Checker<'_> {
     }
 
     fn size(&mut self, at: At<'_>, path: &Path<'_>) {
-        let size = match at.text() {
-            Some(text) => units::size(text),
-            None => at.unsigned(),
-        };
-        match size {
+        match at.size() {
             Some(1..) => {}
             Some(0) => self.push(
                 at,
@@ -203,12 +227,12 @@ impl Checker<'_> {
                     "write a number with B, KB, MB, GB, KiB, MiB or GiB, as `64MiB`, or a number of bytes";
                 self.push(at, Code::InvalidValue, at.span(), path, message, Some(help.to_owned()));
             }
-            None => self.wrong_type(at, path, "a size such as `64MiB` or a number of bytes"),
+            None => self.wrong_type(at, path, Expected::Other("a size such as `64MiB` or a number of bytes")),
         }
     }
 
     fn duration(&mut self, at: At<'_>, path: &Path<'_>, min: u64) {
-        match read_duration(at) {
+        match at.duration() {
             Some(duration) if duration >= min => {}
             Some(_) => {
                 let message = format!("{} is too short", at.written().map(quote).unwrap_or_default());
@@ -221,31 +245,24 @@ impl Checker<'_> {
                 let help = "write a number with ms, s, min, h or d, as `10s`, or a number of seconds";
                 self.push(at, Code::InvalidValue, at.span(), path, message, Some(help.to_owned()));
             }
-            None => self.wrong_type(at, path, "a length of time such as `10s` or a number of seconds"),
+            None => self.wrong_type(
+                at,
+                path,
+                Expected::Other("a length of time such as `10s` or a number of seconds"),
+            ),
         }
     }
 
     fn seconds(&mut self, at: At<'_>, path: &Path<'_>) {
-        if read_seconds(at).is_some() {
+        if at.whole_seconds().is_some() {
             return;
         }
-        match read_duration(at) {
-            Some(_) => {
-                let message = format!(
-                    "{} is not a whole number of seconds, at least 1",
-                    at.written().unwrap_or_default()
-                );
-                self.push(at, Code::OutOfRange, at.span(), path, message, None);
-            }
-            None if at.number().is_some() => {
-                let message = format!(
-                    "{} is not a whole number of seconds, at least 1",
-                    at.written().unwrap_or_default()
-                );
-                self.push(at, Code::OutOfRange, at.span(), path, message, None);
-            }
-            None => self.duration(at, path, 1),
+        if at.duration().is_none() && at.number().is_none() {
+            return self.duration(at, path, 1);
         }
+        let message =
+            format!("{} is not a whole number of seconds, at least 1", at.written().unwrap_or_default());
+        self.push(at, Code::OutOfRange, at.span(), path, message, None);
     }
 
     /// Any parameters are accepted, as long as they are JSON and their secret references are well formed.
@@ -283,7 +300,7 @@ impl Checker<'_> {
 
     fn list(&mut self, at: At<'_>, path: &Path<'_>, item: &Shape, min: usize, max: usize) {
         if !at.is_list() {
-            return self.wrong_type(at, path, "a list");
+            return self.wrong_type(at, path, Expected::List);
         }
         let length = at.items().len();
         if length < min {
@@ -302,7 +319,7 @@ impl Checker<'_> {
 
     fn map(&mut self, at: At<'_>, path: &Path<'_>, value: &Shape, max: usize) {
         if !at.is_map() {
-            return self.wrong_type(at, path, "an object");
+            return self.wrong_type(at, path, Expected::Object);
         }
         let length = at.entries().len();
         if length > max {
@@ -317,24 +334,24 @@ impl Checker<'_> {
     /// Judge an object, its fields included.
     pub(crate) fn object(&mut self, at: At<'_>, path: &Path<'_>, object: &Object) {
         if !at.is_map() {
-            return self.wrong_type(at, path, "an object");
+            return self.wrong_type(at, path, Expected::Object);
         }
         for entry in at.entries() {
             let key = entry.key_text();
             let path = path.key(key);
-            match (object.fields.iter().find(|field| field.name == key), object.rest) {
+            match (object.field(key), &object.rest) {
                 (Some(field), _) => self.check(entry, &path, &field.shape),
                 (None, Some(rest)) => self.check(entry, &path, rest),
                 (None, None) => self.unknown_field(entry, &path, object),
             }
         }
-        for field in object.fields {
-            if field.is_required && at.get(field.name).is_none() {
-                self.missing(at, path, field.name, field.about);
+        for field in &object.fields {
+            if field.is_required && at.get(field.key).is_none() {
+                self.missing(at, path, field.key.name(), field.about);
             }
         }
-        if !object.one_of.is_empty() && !object.one_of.iter().any(|name| at.get(name).is_some()) {
-            let message = format!("{} is missing", list(object.one_of.iter().copied()));
+        if !object.one_of.is_empty() && !object.one_of.iter().any(|key| at.get(*key).is_some()) {
+            let message = format!("{} is missing", list(object.one_of.iter().map(|key| key.name())));
             self.push(
                 at,
                 Code::MissingField,
@@ -360,7 +377,7 @@ impl Checker<'_> {
 
     fn unknown_field(&mut self, entry: At<'_>, path: &Path<'_>, object: &Object) {
         let key = entry.key_text();
-        let names = object.fields.iter().map(|field| field.name);
+        let names = object.fields.iter().map(|field| field.key.name());
         let message = format!("unknown field {}", quote(key));
         // Finding similar names is slow, and there may be hundreds of thousands of unknown fields.
         let help = (!self.diagnostics.are_many()).then(|| suggest(key, names));
@@ -369,18 +386,22 @@ impl Checker<'_> {
 
     fn tagged(&mut self, at: At<'_>, path: &Path<'_>, tagged: &Tagged) {
         if !at.is_map() {
-            return self.wrong_type(at, path, "an object");
+            return self.wrong_type(at, path, Expected::Object);
         }
         let Some(tag) = at.get(tagged.tag) else {
             let kinds = list(tagged.known.iter().map(|(name, _)| *name));
-            return self.missing(at, path, tagged.tag, &format!("the {}, {kinds}", tagged.what));
+            return self.missing(at, path, tagged.tag.name(), &format!("the {}, {kinds}", tagged.what));
         };
-        let tag_path = path.key(tagged.tag);
+        let tag_path = path.field(tagged.tag);
         let known: Vec<&str> = tagged.known.iter().map(|(name, _)| *name).collect();
         let Some(word) = tag.text() else {
-            return self.wrong_type(tag, &tag_path, &format!("a text, {}", list(known.iter().copied())));
+            return self.wrong_type(
+                tag,
+                &tag_path,
+                Expected::Other(&format!("a text, {}", list(known.iter().copied()))),
+            );
         };
-        if let Some((_, object)) = tagged.known.iter().find(|(name, _)| *name == word) {
+        if let Some(object) = tagged.object(word) {
             self.object(at, path, object);
         } else {
             let message = format!("{} is not a {}", quote(word), tagged.what);
@@ -391,19 +412,24 @@ impl Checker<'_> {
 
     fn forms(&mut self, at: At<'_>, path: &Path<'_>, forms: &Forms) {
         if !at.is_map() {
-            return self.wrong_type(at, path, "an object");
+            return self.wrong_type(at, path, Expected::Object);
         }
         let mut matching = forms.forms.iter().filter_map(|form| {
-            let sign = form.signs.iter().find_map(|sign| at.get(sign))?;
+            let sign = form.signs.iter().find_map(|sign| at.get(*sign))?;
             Some((form, sign))
         });
-        let all_signs = || list(forms.forms.iter().flat_map(|form| form.signs.iter().copied()));
+        let all_signs =
+            || list(forms.forms.iter().flat_map(|form| form.signs.iter().map(|sign| sign.name())));
         match (matching.next(), matching.next()) {
-            (Some((form, _)), None) => self.object(at, path, form.object),
+            (Some((form, _)), None) => self.object(at, path, &form.object),
             (None, _) => {
                 // No field tells which form it is; most probably that field is misspelt.
-                let names: Vec<&str> =
-                    forms.forms.iter().flat_map(|form| form.object.fields).map(|field| field.name).collect();
+                let names: Vec<&str> = forms
+                    .forms
+                    .iter()
+                    .flat_map(|form| &form.object.fields)
+                    .map(|field| field.key.name())
+                    .collect();
                 for entry in at.entries().filter(|entry| !names.contains(&entry.key_text())) {
                     let key = entry.key_text();
                     let help = suggest(key, names.iter().copied());
@@ -461,29 +487,5 @@ fn say_duration(nanoseconds: u64) -> String {
         n if n % 1_000_000_000 == 0 => format!("{}s", n / 1_000_000_000),
         n if n % 1_000_000 == 0 => format!("{}ms", n / 1_000_000),
         n => format!("{n}ns"),
-    }
-}
-
-/// Nanoseconds of a length of time; a plain number counts seconds.
-pub(crate) fn read_duration(at: At<'_>) -> Option<u64> {
-    match at.text() {
-        Some(text) => units::duration(text),
-        None => at.number().and_then(units::seconds),
-    }
-}
-
-/// Whole seconds, at least one.
-pub(crate) fn read_seconds(at: At<'_>) -> Option<u64> {
-    const SECOND: u64 = 1_000_000_000;
-    read_duration(at)
-        .filter(|duration| *duration >= SECOND && duration % SECOND == 0)
-        .map(|duration| duration / SECOND)
-}
-
-/// Bytes of a size; a plain number counts bytes.
-pub(crate) fn read_size(at: At<'_>) -> Option<u64> {
-    match at.text() {
-        Some(text) => units::size(text),
-        None => at.unsigned(),
     }
 }

@@ -413,8 +413,17 @@ pub(crate) fn similar<'a>(word: &str, candidates: impl IntoIterator<Item = &'a s
     similar.into_iter().map(|(_, candidate)| candidate).collect()
 }
 
-/// Words as a list for people: `a, b or c`.
+/// Words as a choice for people: `a, b or c`.
 pub(crate) fn list<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
+    join(words, "or")
+}
+
+/// Words that all apply: `a, b and c`.
+pub(crate) fn list_all<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
+    join(words, "and")
+}
+
+fn join<'a>(words: impl IntoIterator<Item = &'a str>, conjunction: &str) -> String {
     /// More choices than this help nobody.
     const MOST: usize = 40;
     let words: Vec<&str> = words.into_iter().take(MOST + 1).collect();
@@ -422,7 +431,7 @@ pub(crate) fn list<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
         [] => "nothing".to_owned(),
         [word] => (*word).to_owned(),
         words if words.len() > MOST => format!("{}, …", words[..MOST].join(", ")),
-        [first @ .., last] => format!("{} or {last}", first.join(", ")),
+        [first @ .., last] => format!("{} {conjunction} {last}", first.join(", ")),
     }
 }
 
@@ -463,6 +472,12 @@ mod tests {
         assert_eq!(diagnostics.summary(), "1004 errors, 1 warning (the first 1000 are shown)");
         let both = diagnostics.clone().merged(diagnostics);
         assert_eq!((both.errors(), both.warnings(), both.omitted()), (2008, 2, 1010));
+    }
+
+    #[test]
+    fn a_list_changes_none_of_its_words() {
+        assert_eq!(list(["a", "b", "c"]), "a, b or c");
+        assert_eq!(list_all(["open or ajar", "shut"]), "open or ajar and shut");
     }
 
     #[test]

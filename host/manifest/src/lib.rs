@@ -3,21 +3,23 @@
 //! It is pure: no file, no clock, no network. It knows plugins only through a [`Catalogue`], asks the catalogue to
 //! judge units and expressions, and runs nothing.
 //!
-//! Where to start reading: [`parse`] below, which runs the stages in order. `yaml` builds a tree of `tree`. `format`
-//! describes the manifest in the terms of `shape`. `check` judges the tree by that description, and `rules` by
-//! everything that the description cannot express. `lower` makes the values of [`spec`]. [`compile`] resolves
-//! instruments and orders steps. [`schema`] writes the description as JSON Schema. Every mistake is a [`Diagnostic`]
-//! with its place, and every stage goes on after one, so that an author sees all mistakes at once.
+//! Where to start reading: [`parse`] below, which runs the stages in order. `yaml` builds a tree of `tree`. The types of
+//! [`spec`] declare each field of the manifest once, with the traits of `declare`, which gives their `shape`. `check`
+//! judges the tree by that shape, `document` reads it into those types, and `rules` checks everything that a shape cannot
+//! express. [`compile`] resolves instruments and orders steps. [`schema`] writes the shape as JSON Schema. Every mistake
+//! is a [`Diagnostic`] with its place, and every stage goes on after one, so that an author sees all mistakes at once.
 
 mod catalogue;
 mod changes;
 mod check;
 mod compile;
+mod declare;
+mod defaults;
 mod diagnostic;
-mod format;
-mod lower;
+mod document;
 mod parameters_schema;
 mod parsed;
+mod path;
 pub mod pattern;
 pub mod plan;
 mod problem;
@@ -43,7 +45,7 @@ pub use changes::changes;
 pub use compile::compiler::MAX_EDGES;
 pub use compile::{Validated, compile, validate, validate_parsed};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};
-pub use format::{API_VERSION, MIN_PROBE_INTERVAL, RESOURCE_KIND};
+pub use document::{API_VERSION, RESOURCE_KIND, Spelling};
 pub use parameters_schema::ParametersSchema;
 pub use parsed::{Location, Parsed, SecretReference, digest, parse, parse_bytes};
 pub use problem::ParameterProblem;
@@ -51,8 +53,7 @@ pub use render::{Style, render};
 pub use rules::MAX_REPORTS;
 pub use schema::schema;
 pub use script::{Script, line_and_rest};
-pub use shape::Spelling;
 pub use source::{Position, Span};
-pub use spec::{MAX_INSTRUMENTS, MAX_STEPS, header_fault};
+pub use spec::{MAX_INSTRUMENTS, MAX_STEPS, MIN_PROBE_INTERVAL, header_fault};
 pub use units::{duration, show_duration, show_size, size};
 pub use yaml::{MAX_DEPTH, MAX_MANIFEST_BYTES, MAX_NODES};

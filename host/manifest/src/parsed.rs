@@ -6,13 +6,14 @@ use sha2::{Digest, Sha256};
 
 use crate::check::Checker;
 use crate::diagnostic::{Code, Diagnostic, Diagnostics};
-use crate::format::{BODY, RESOURCE, RESOURCE_KIND, WRAPPER};
+use crate::document::{Layout, Spelling};
+use crate::path::Path;
 use crate::rules::Rules;
-use crate::shape::{Shape, Spelling};
+use crate::shape::{Form, Object, Shape};
 use crate::source::{Source, Span};
-use crate::spec::{Manifest, Substrate};
-use crate::tree::{At, Document, Path, Tree};
-use crate::{lower, pattern, secret, yaml};
+use crate::spec::{Instrument, Manifest, Phase, Protocol, Step, Substrate};
+use crate::tree::{At, Document, Tree};
+use crate::{pattern, secret, yaml};
 
 /// A manifest's text with what was understood of it and what is wrong with it.
 #[derive(Debug, Clone)]
@@ -29,17 +30,6 @@ pub struct Parsed {
     layout: Layout,
     /// The files that each pattern matches, in order.
     matches: BTreeMap<String, Vec<String>>,
-}
-
-/// Where the manifest's body is in the document.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Layout {
-    /// Below `manifest`.
-    Wrapped,
-    /// At the top.
-    Bare,
-    /// Below `spec`.
-    Kubernetes,
 }
 
 /// A place in a manifest's text.
@@ -108,59 +98,15 @@ pub fn parse(name: &str, text: &str) -> Parsed {
         return Parsed::failed(source, digest, diagnostics);
     };
     let layout = Layout::of(root);
-    let mut checker = Checker { diagnostics: &mut diagnostics };
-    let whole = match layout {
-        Layout::Wrapped => &WRAPPER,
-        Layout::Bare => &BODY,
-        Layout::Kubernetes => &RESOURCE,
-    };
-    checker.check(root, &Path::Root, &Shape::Object(whole));
-    let manifest = layout.body(root).filter(|body| body.is_map()).map(|body| {
-        let resource = (layout == Layout::Kubernetes).then_some(root);
-        let manifest = lower::manifest(body, resource, &digest);
-        let root_path = Path::Root;
-        let path = layout.key().map_or(root_path, |key| root_path.key(key));
-        Rules { manifest: &manifest, diagnostics: &mut diagnostics }.check(body, &path);
-        manifest
-    });
+    Checker { diagnostics: &mut diagnostics }.check(root, &Path::Root, layout.shape());
+    let manifest = layout.read(root, &digest);
+    if let Some(manifest) = &manifest
+        && let Some(body) = layout.body(root)
+    {
+        Rules { manifest, diagnostics: &mut diagnostics }.check(body, &layout.body_path());
+    }
     diagnostics.sort();
     Parsed { manifest, diagnostics, digest, source, tree, layout, matches: BTreeMap::new() }
-}
-
-impl Layout {
-    fn of(root: At<'_>) -> Self {
-        let is_resource = root.get("apiVersion").is_some()
-            || root.get("kind").and_then(At::text) == Some(RESOURCE_KIND)
-            || (root.get("spec").is_some() && root.get("manifest").is_none());
-        match (is_resource, root.get("manifest").is_some()) {
-            (true, _) => Self::Kubernetes,
-            (false, true) => Self::Wrapped,
-            (false, false) => Self::Bare,
-        }
-    }
-
-    fn spelling(self) -> Spelling {
-        match self {
-            Self::Wrapped | Self::Bare => Spelling::Wrapped,
-            Self::Kubernetes => Spelling::Kubernetes,
-        }
-    }
-
-    /// The field that holds the body.
-    fn key(self) -> Option<&'static str> {
-        match self {
-            Self::Wrapped => Some("manifest"),
-            Self::Bare => None,
-            Self::Kubernetes => Some("spec"),
-        }
-    }
-
-    fn body(self, root: At<'_>) -> Option<At<'_>> {
-        match self.key() {
-            Some(key) => root.get(key),
-            None => Some(root),
-        }
-    }
 }
 
 impl Parsed {
@@ -243,14 +189,9 @@ impl Parsed {
         self.layout.body(self.root()?)
     }
 
-    pub(crate) fn body_path(&self) -> Path<'static> {
-        const ROOT: Path<'static> = Path::Root;
-        self.layout.key().map_or(Path::Root, |key| Path::Key(&ROOT, key))
-    }
-
     /// The full path of a field, given its path within the body.
     pub(crate) fn path_of(&self, rest: &str) -> String {
-        match self.body_path() {
+        match self.layout.body_path() {
             Path::Root => rest.to_owned(),
             body => format!("{body}.{rest}"),
         }
@@ -260,16 +201,16 @@ impl Parsed {
     /// 6901). If it leads nowhere, the result is the last place that it reaches. `None` if there is no such instrument.
     pub fn instrument_parameter(&self, id: &str, pointer: &str) -> Option<Location> {
         let index = self.manifest.as_ref()?.instruments.iter().position(|instrument| instrument.id == id)?;
-        let instrument = self.body()?.get("instruments")?.item(index)?;
-        Some(self.location(instrument.get("parameters").unwrap_or(instrument).pointer(pointer)))
+        let instrument = self.body()?.get(Manifest::INSTRUMENTS)?.item(index)?;
+        Some(self.location(instrument.get(Instrument::PARAMETERS).unwrap_or(instrument).pointer(pointer)))
     }
 
     /// Like [`Self::instrument_parameter`], for the parameters of a step.
     pub fn step_parameter(&self, name: &str, pointer: &str) -> Option<Location> {
-        let phases = self.body()?.at(&["protocol", "phases"])?;
-        let mut steps = phases.items().filter_map(|phase| phase.get("steps")).flat_map(At::items);
-        let step = steps.find(|step| step.get("name").and_then(At::text) == Some(name))?;
-        Some(self.location(step.get("parameters").unwrap_or(step).pointer(pointer)))
+        let phases = self.body()?.at(&[Manifest::PROTOCOL, Protocol::PHASES])?;
+        let mut steps = phases.items().filter_map(|phase| phase.get(Phase::STEPS)).flat_map(At::items);
+        let step = steps.find(|step| step.get(Step::NAME).and_then(At::text) == Some(name))?;
+        Some(self.location(step.get(Step::PARAMETERS).unwrap_or(step).pointer(pointer)))
     }
 
     fn location(&self, at: At<'_>) -> Location {
@@ -282,7 +223,7 @@ impl Parsed {
     pub fn secrets(&self) -> Vec<SecretReference> {
         let mut found = Vec::new();
         if let Some(body) = self.body() {
-            self.gather_secrets(body, &self.body_path(), &BODY_SHAPE, &mut found);
+            self.gather_secrets(body, &self.layout.body_path(), Layout::Bare.shape(), &mut found);
         }
         found
     }
@@ -292,16 +233,13 @@ impl Parsed {
             Shape::Parameters => self.gather_all(at, path, found),
             Shape::Text(rule) if rule.resolves_secrets() => self.gather_all(at, path, found),
             Shape::Object(object) | Shape::TextOr(_, object, _) => {
-                for entry in at.entries() {
-                    if let Some(field) = object.fields.iter().find(|field| field.name == entry.key_text()) {
-                        self.gather_secrets(entry, &path.key(field.name), &field.shape, found);
-                    }
-                }
+                self.gather_in_fields(at, path, object, found);
             }
             Shape::Tagged(tagged) => {
-                let word = at.get(tagged.tag).and_then(At::text);
-                if let Some((_, object)) = tagged.known.iter().find(|(name, _)| Some(*name) == word) {
-                    self.gather_secrets(at, path, &Shape::Object(object), found);
+                if let Some(object) =
+                    at.get(tagged.tag).and_then(At::text).and_then(|word| tagged.object(word))
+                {
+                    self.gather_in_fields(at, path, object, found);
                 }
             }
             Shape::Shorthand { short, long } => {
@@ -313,10 +251,34 @@ impl Parsed {
                     self.gather_secrets(at, &path.index(index), item, found);
                 }
             }
-            // Axioms and maps of names hold neither parameters nor paths.
-            Shape::Forms(_) | Shape::Map { .. } => {}
+            Shape::Map { value, .. } => {
+                for entry in at.entries() {
+                    self.gather_secrets(entry, &path.key(entry.key_text()), value, found);
+                }
+            }
+            Shape::Forms(forms) => {
+                let has_form = |form: &&Form| form.signs.iter().any(|sign| at.get(*sign).is_some());
+                if let Some(form) = forms.forms.iter().find(has_form) {
+                    self.gather_in_fields(at, path, &form.object, found);
+                }
+            }
             Shape::Text(_) | Shape::Words(_) | Shape::Integer { .. } | Shape::Number { .. } => {}
             Shape::Boolean | Shape::Size | Shape::Duration { .. } | Shape::Seconds => {}
+        }
+    }
+
+    fn gather_in_fields(
+        &self,
+        at: At<'_>,
+        path: &Path<'_>,
+        object: &Object,
+        found: &mut Vec<SecretReference>,
+    ) {
+        for entry in at.entries() {
+            let name = entry.key_text();
+            if let Some(shape) = object.field(name).map(|field| &field.shape).or(object.rest.as_deref()) {
+                self.gather_secrets(entry, &path.key(name), shape, found);
+            }
         }
     }
 
@@ -333,5 +295,3 @@ impl Parsed {
         }
     }
 }
-
-static BODY_SHAPE: Shape = Shape::Object(&BODY);

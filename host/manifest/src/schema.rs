@@ -7,16 +7,16 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
-use crate::format::{BODY, RESOURCE, WRAPPER};
+use crate::document::Layout;
 use crate::shape::{Field, Forms, MAX_NAME, Object, Others, Shape, Tagged, TextRule, Words};
 use crate::units::{DURATION_PATTERN, SIZE_PATTERN};
 
 /// JSON Schema of a manifest in either spelling.
 pub fn schema() -> Value {
     let mut writer = Writer { definitions: BTreeMap::new() };
-    let wrapped = writer.reference(&WRAPPER);
-    let bare = writer.reference(&BODY);
-    let resource = writer.reference(&RESOURCE);
+    let wrapped = writer.shape(Layout::Wrapped.shape());
+    let bare = writer.shape(Layout::Bare.shape());
+    let resource = writer.shape(Layout::Kubernetes.shape());
     let definitions: Map<String, Value> = writer.definitions.into_iter().collect();
     json!({
         "$schema": "https://json-schema.org/draft/2020-12/schema",
@@ -36,25 +36,26 @@ struct Writer {
 }
 
 impl Writer {
-    /// A reference to an object's definition. Writes the definition if it is missing.
+    /// Writes an object's definition, and returns a reference to it.
     fn reference(&mut self, object: &Object) -> Value {
         let name = object.name.to_owned();
-        if !self.definitions.contains_key(&name) {
-            self.definitions.insert(name.clone(), Value::Null);
-            let definition = self.object(object);
-            self.definitions.insert(name.clone(), definition);
-        }
+        let definition = self.object(object);
+        let earlier = self.definitions.insert(name.clone(), definition);
+        debug_assert!(
+            earlier.is_none_or(|earlier| earlier == self.definitions[&name]),
+            "two different objects are declared with the name `{name}`"
+        );
         json!({ "$ref": format!("#/$defs/{name}") })
     }
 
     fn object(&mut self, object: &Object) -> Value {
         let mut properties = Map::new();
-        for field in object.fields {
-            properties.insert(field.name.to_owned(), self.field(field));
+        for field in &object.fields {
+            properties.insert(field.key.name().to_owned(), self.field(field));
         }
         let required: Vec<&str> =
-            object.fields.iter().filter(|field| field.is_required).map(|field| field.name).collect();
-        let rest = object.rest.map_or(Value::Bool(false), |rest| self.shape(rest));
+            object.fields.iter().filter(|field| field.is_required).map(|field| field.key.name()).collect();
+        let rest = object.rest.as_ref().map_or(Value::Bool(false), |rest| self.shape(rest));
         let mut definition = json!({
             "description": object.about,
             "type": "object",
@@ -65,7 +66,8 @@ impl Writer {
             definition["required"] = json!(required);
         }
         if !object.one_of.is_empty() {
-            definition["anyOf"] = object.one_of.iter().map(|name| json!({ "required": [name] })).collect();
+            definition["anyOf"] =
+                object.one_of.iter().map(|key| json!({ "required": [key.name()] })).collect();
         }
         definition
     }
@@ -141,7 +143,7 @@ impl Writer {
     }
 
     fn forms(&mut self, forms: &Forms) -> Value {
-        let forms: Vec<Value> = forms.forms.iter().map(|form| self.reference(form.object)).collect();
+        let forms: Vec<Value> = forms.forms.iter().map(|form| self.reference(&form.object)).collect();
         json!({ "oneOf": forms })
     }
 }

@@ -10,7 +10,7 @@ use crate::diagnostic::{Code, Diagnostic};
 use crate::parameters_schema::ParametersSchema;
 use crate::parsed::Parsed;
 use crate::source::Span;
-use crate::spec::Instrument;
+use crate::spec::{Instrument, Manifest};
 use crate::tree::At;
 
 /// `contentMediaType` of a script begins with this.
@@ -92,7 +92,7 @@ impl Parsed {
     /// The line of the manifest in which a script begins. `None` if its lines are not lines of the manifest, as in a
     /// quoted text.
     pub(crate) fn script_line(&self, index: usize, parameter: &str) -> Option<usize> {
-        let at = self.parameters(index)?.get(parameter)?;
+        let at = self.parameters(index)?.entry(parameter)?;
         let lines: Vec<&str> = at.text()?.lines().map(str::trim).collect();
         let blank = lines.iter().take_while(|line| line.is_empty()).count();
         let (begins, _) = self.source().line(at.span().start);
@@ -107,7 +107,7 @@ impl Parsed {
     }
 
     fn parameters(&self, index: usize) -> Option<At<'_>> {
-        self.body()?.get("instruments")?.item(index)?.get("parameters")
+        self.body()?.get(Manifest::INSTRUMENTS)?.item(index)?.get(Instrument::PARAMETERS)
     }
 
     fn in_script(&self, code: Code, span: Span, index: usize, pointer: &str, message: &str) -> Diagnostic {

@@ -1,13 +1,16 @@
-//! The terms in which the format is described: what a value may be. [`crate::format`] uses them to describe the
-//! manifest. [`crate::check`] judges a tree by that description, and [`crate::schema`] writes it as JSON Schema. So
-//! the parser and the schema cannot differ.
+//! The terms in which the format is described: what a value may be. The types of [`crate::spec`] derive their shape.
+//! [`crate::check`] judges a tree by it, and [`crate::schema`] writes it as JSON Schema. So the parser and the schema
+//! cannot differ.
+
+use crate::path::Key;
 
 /// What a value may be.
+#[derive(Clone)]
 pub(crate) enum Shape {
     /// A text of some form.
     Text(TextRule),
     /// One word of a vocabulary.
-    Words(&'static Words),
+    Words(Words),
     /// A whole number, both bounds inclusive.
     Integer { min: u64, max: u64 },
     /// A number, both bounds inclusive; with `above`, `min` itself is too small.
@@ -23,21 +26,21 @@ pub(crate) enum Shape {
     /// An object whose fields are defined by its consumer. Secret references are resolved in it.
     Parameters,
     /// An object.
-    Object(&'static Object),
+    Object(Object),
     /// A list.
-    List { item: &'static Shape, min: usize, max: usize },
+    List { item: Box<Shape>, min: usize, max: usize },
     /// One item, or a list of them.
-    OneOrMany { item: &'static Shape, max: usize },
+    OneOrMany { item: Box<Shape>, max: usize },
     /// An object whose field names are chosen by the author.
-    Map { value: &'static Shape, max: usize },
+    Map { value: Box<Shape>, max: usize },
     /// A text, or an object. The last field describes both in words.
-    TextOr(TextRule, &'static Object, &'static str),
+    TextOr(TextRule, Object, &'static str),
     /// An object of the shape `long`, or anything else as the shorthand `short`.
-    Shorthand { short: &'static Shape, long: &'static Shape },
+    Shorthand { short: Box<Shape>, long: Box<Shape> },
     /// An object whose kind is given by the value of one field.
-    Tagged(&'static Tagged),
+    Tagged(Tagged),
     /// An object whose kind follows from which fields it has.
-    Forms(&'static Forms),
+    Forms(Forms),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -89,6 +92,7 @@ pub(crate) enum TextRule {
 /// Characters of a name. Names are keys of maps, labels of metrics and parts of file names.
 pub(crate) const MAX_NAME: usize = 256;
 
+#[derive(Clone, Copy)]
 pub(crate) struct Words {
     /// What the words are, in the singular.
     pub(crate) what: &'static str,
@@ -109,20 +113,33 @@ pub(crate) enum Others {
     Warned,
 }
 
+#[derive(Clone)]
 pub(crate) struct Object {
     /// Unique among the objects: its name in the JSON Schema.
     pub(crate) name: &'static str,
     /// Describes it for people.
     pub(crate) about: &'static str,
-    pub(crate) fields: &'static [Field],
+    pub(crate) fields: Vec<Field>,
     /// Shape of all further fields, if the author may choose their names.
-    pub(crate) rest: Option<&'static Shape>,
+    pub(crate) rest: Option<Box<Shape>>,
     /// Fields of which at least one must be there; empty if there is no such rule.
-    pub(crate) one_of: &'static [&'static str],
+    pub(crate) one_of: Vec<Key>,
 }
 
+impl Object {
+    /// An object without fields.
+    pub(crate) fn new(name: &'static str, about: &'static str) -> Self {
+        Self { name, about, fields: Vec::new(), rest: None, one_of: Vec::new() }
+    }
+
+    pub(crate) fn field(&self, name: &str) -> Option<&Field> {
+        self.fields.iter().find(|field| field.key.name() == name)
+    }
+}
+
+#[derive(Clone)]
 pub(crate) struct Field {
-    pub(crate) name: &'static str,
+    pub(crate) key: Key,
     /// What it holds.
     pub(crate) shape: Shape,
     /// Whether it must be there.
@@ -132,33 +149,41 @@ pub(crate) struct Field {
 }
 
 /// Objects told apart by the value of a field.
+#[derive(Clone)]
 pub(crate) struct Tagged {
     /// What the kinds are, in the singular.
     pub(crate) what: &'static str,
     /// The field whose value gives the kind.
-    pub(crate) tag: &'static str,
+    pub(crate) tag: Key,
     /// Values of the tag, each with its object. Each object has the tag among its fields.
-    pub(crate) known: &'static [(&'static str, &'static Object)],
+    pub(crate) known: Vec<(&'static str, Object)>,
+}
+
+impl Tagged {
+    /// Adds a kind of object, whose first field becomes the tag. `about` describes the tag.
+    pub(crate) fn add(&mut self, word: &'static [&'static str; 1], about: &'static str, mut object: Object) {
+        let shape = Shape::Words(Words { what: self.what, known: word, others: Others::Refused });
+        object.fields.insert(0, Field { key: self.tag, shape, is_required: true, about });
+        self.known.push((word[0], object));
+    }
+
+    /// The object that this value of the tag stands for.
+    pub(crate) fn object(&self, word: &str) -> Option<&Object> {
+        self.known.iter().find(|(known, _)| *known == word).map(|(_, object)| object)
+    }
 }
 
 /// Objects told apart by which fields they have.
+#[derive(Clone)]
 pub(crate) struct Forms {
     /// What it is, with its article.
     pub(crate) what: &'static str,
-    pub(crate) forms: &'static [Form],
+    pub(crate) forms: Vec<Form>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Form {
     /// The object has this form if any of these fields is there.
-    pub(crate) signs: &'static [&'static str],
-    pub(crate) object: &'static Object,
-}
-
-/// Which of the two spellings a manifest uses.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Spelling {
-    /// Below `manifest:`, or with the body's fields at the top.
-    Wrapped,
-    /// As a resource with `apiVersion`, `kind`, `metadata` and `spec`.
-    Kubernetes,
+    pub(crate) signs: Vec<Key>,
+    pub(crate) object: Object,
 }

@@ -2,7 +2,7 @@
 
 use inquisitor_values::serial_port::is_port_name;
 
-use crate::diagnostic::{nearest, quote};
+use crate::diagnostic::{list_all, nearest, quote};
 use crate::shape::{MAX_NAME, TextRule};
 use crate::spec::{
     AMAZON, BROKERS, CharacterFormat, DATABASES, FORMAT_RULE, HTTP, PORT_NAME_RULE, Schemes, authority,
@@ -230,7 +230,7 @@ pub(crate) fn suggest<'a>(word: &str, known: impl IntoIterator<Item = &'a str> +
             format!("write {}", known.into_iter().map(quote).collect::<String>())
         }
         Some(nearest) => format!("did you mean {}?", quote(nearest)),
-        None => format!("known are {}", crate::diagnostic::list(known).replace(" or ", " and ")),
+        None => format!("known are {}", list_all(known)),
     }
 }
 

@@ -3,11 +3,11 @@
 //! Nodes lie in one vector and refer to each other by number. Scalars without escapes are not copied from the text.
 //! So a manifest of a few megabytes takes only a few times its size. An alias is a second reference to a node.
 
-use std::fmt;
-
 use serde_json::{Map, Number, Value};
 
+use crate::path::Key;
 use crate::source::{Source, Span};
+use crate::units;
 
 /// Number of a node in its tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -212,13 +212,24 @@ impl<'a> At<'a> {
         children.chunks_exact(2).map(move |pair| At { document, key: Some(pair[0]), node: pair[1] })
     }
 
-    pub(crate) fn get(self, key: &str) -> Option<At<'a>> {
-        self.entries().find(|entry| entry.key_text() == key)
+    /// The value of a declared field.
+    pub(crate) fn get(self, key: Key) -> Option<At<'a>> {
+        self.entry(key.name())
+    }
+
+    /// The value of a field whose name the format does not declare, such as a parameter or a state.
+    pub(crate) fn entry(self, name: &str) -> Option<At<'a>> {
+        self.entries().find(|entry| entry.key_text() == name)
     }
 
     /// The value that a path of keys leads to.
-    pub(crate) fn at(self, keys: &[&str]) -> Option<At<'a>> {
-        keys.iter().try_fold(self, |at, key| at.get(key))
+    pub(crate) fn at(self, keys: &[Key]) -> Option<At<'a>> {
+        keys.iter().try_fold(self, |at, key| at.get(*key))
+    }
+
+    /// The items of the list in a field; empty if there is no such list.
+    pub(crate) fn items_of(self, key: Key) -> impl Iterator<Item = At<'a>> {
+        self.get(key).into_iter().flat_map(At::items)
     }
 
     pub(crate) fn item(self, index: usize) -> Option<At<'a>> {
@@ -280,6 +291,29 @@ impl<'a> At<'a> {
         }
     }
 
+    /// Nanoseconds of a length of time; a plain number counts seconds.
+    pub(crate) fn duration(self) -> Option<u64> {
+        match self.text() {
+            Some(text) => units::duration(text),
+            None => self.number().and_then(units::seconds),
+        }
+    }
+
+    /// Seconds of a length of time that is one or more whole seconds.
+    pub(crate) fn whole_seconds(self) -> Option<u64> {
+        const SECOND: u64 = 1_000_000_000;
+        let duration = self.duration()?;
+        if duration >= SECOND && duration.is_multiple_of(SECOND) { Some(duration / SECOND) } else { None }
+    }
+
+    /// Bytes of a size; a plain number counts bytes.
+    pub(crate) fn size(self) -> Option<u64> {
+        match self.text() {
+            Some(text) => units::size(text),
+            None => self.unsigned(),
+        }
+    }
+
     /// The node as JSON. Infinities, which JSON does not have, become null; the checker has already reported them.
     pub(crate) fn json(self) -> Value {
         if self.is_map() {
@@ -311,7 +345,7 @@ impl<'a> At<'a> {
             let next = if at.is_list() {
                 token.parse().ok().and_then(|index| at.item(index))
             } else {
-                at.get(&token)
+                at.entry(&token)
             };
             match next {
                 Some(next) => at = next,
@@ -382,56 +416,6 @@ pub(crate) fn resolve(text: &str) -> Scalar<'_> {
     Scalar::Text(text)
 }
 
-/// The path of a node from the root of the manifest. It lives on the stack while the tree is walked, and becomes text
-/// only for a diagnostic.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Path<'a> {
-    Root,
-    Key(&'a Path<'a>, &'a str),
-    Index(&'a Path<'a>, usize),
-}
-
-impl<'a> Path<'a> {
-    pub(crate) fn key(&'a self, key: &'a str) -> Path<'a> {
-        Path::Key(self, key)
-    }
-
-    pub(crate) fn index(&'a self, index: usize) -> Path<'a> {
-        Path::Index(self, index)
-    }
-
-    /// This path as text, appended to a parent path that is text already.
-    pub(crate) fn within(&self, mut parent: String) -> String {
-        let own = self.to_string();
-        if !parent.is_empty() && !own.starts_with('[') {
-            parent.push('.');
-        }
-        parent.push_str(&own);
-        parent
-    }
-}
-
-impl fmt::Display for Path<'_> {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Path::Root => Ok(()),
-            Path::Index(parent, index) => write!(formatter, "{parent}[{index}]"),
-            Path::Key(parent, key) => {
-                let simple = !key.is_empty()
-                    && key.len() <= 64
-                    && key.chars().all(|c| c.is_alphanumeric() || c == '_' || c == '-' || c == '$');
-                match (simple, parent) {
-                    (true, Path::Root) => write!(formatter, "{key}"),
-                    (true, _) => write!(formatter, "{parent}.{key}"),
-                    (false, _) => {
-                        write!(formatter, "{parent}[{:?}]", crate::diagnostic::shorten((*key).to_owned(), 64))
-                    }
-                }
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -460,14 +444,5 @@ mod tests {
         ] {
             assert_eq!(resolve(text), scalar, "{text:?}");
         }
-    }
-
-    #[test]
-    fn paths_read_as_people_write_them() {
-        let root = Path::Root;
-        let parameters = root.key("parameters");
-        let list = parameters.key("a b");
-        assert_eq!(list.index(3).to_string(), "parameters[\"a b\"][3]");
-        assert_eq!(root.key("a").key("b").index(0).to_string(), "a.b[0]");
     }
 }

@@ -5,8 +5,9 @@ use std::collections::HashMap;
 use saphyr_parser::{Event, Parser, ScalarStyle, Tag};
 
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, quote};
+use crate::path::Path;
 use crate::source::{Source, Span};
-use crate::tree::{NodeId, Path, Scalar, Style, Tree, resolve};
+use crate::tree::{NodeId, Scalar, Style, Tree, resolve};
 
 /// Bytes of a manifest. Ten thousand steps take two million. Anything larger is data, which belongs in the substrate.
 pub const MAX_MANIFEST_BYTES: usize = 4 << 20;
@@ -452,11 +453,11 @@ mod tests {
         let tree = read(&source, &mut Diagnostics::default()).unwrap();
         let root = Document { source: &source, tree: &tree }.root().unwrap();
         let spanned = |at: crate::tree::At<'_>| source.slice(at.span()).to_owned();
-        assert_eq!(spanned(root.get("é").unwrap()), "é");
-        assert_eq!(spanned(root.at(&["é", "a"]).unwrap()), "'x'");
-        assert_eq!(spanned(root.get("list").unwrap().item(0).unwrap()), "one");
-        assert_eq!(spanned(root.get("list").unwrap()), "list");
-        assert_eq!(spanned(root.get("last").unwrap()), "text");
+        assert_eq!(spanned(root.entry("é").unwrap()), "é");
+        assert_eq!(spanned(root.pointer("/é/a")), "'x'");
+        assert_eq!(spanned(root.entry("list").unwrap().item(0).unwrap()), "one");
+        assert_eq!(spanned(root.entry("list").unwrap()), "list");
+        assert_eq!(spanned(root.entry("last").unwrap()), "text");
     }
 
     #[test]

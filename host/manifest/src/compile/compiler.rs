@@ -3,6 +3,7 @@
 use crate::catalogue::Catalogue;
 use crate::diagnostic::{Code, Diagnostic, Diagnostics};
 use crate::parsed::Parsed;
+use crate::path::Key;
 use crate::spec::{Manifest, Substrate};
 use crate::tree::At;
 
@@ -39,8 +40,13 @@ pub(crate) struct Member {
 
 impl<'a> Compiler<'a> {
     /// The value of a field of the body with its path.
-    pub(super) fn field(&self, keys: &[&str]) -> Option<At<'a>> {
+    pub(super) fn field(&self, keys: &[Key]) -> Option<At<'a>> {
         self.parsed.body()?.at(keys)
+    }
+
+    /// The items of a list in the body; empty if there is no such list.
+    pub(super) fn items(&self, keys: &[Key]) -> impl Iterator<Item = At<'a>> + use<'a> {
+        self.field(keys).into_iter().flat_map(At::items)
     }
 
     /// The text of a path into the body.

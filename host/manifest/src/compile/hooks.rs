@@ -7,7 +7,12 @@ use super::compiler::{Compiler, UNITS};
 use super::parameters::path_of;
 use crate::catalogue::{Catalogue, ParameterOwner};
 use crate::diagnostic::Code;
+use crate::path::Key;
 use crate::problem::ParameterProblem;
+use crate::spec::{
+    Analysis, Axiom, Calibration, Derived, Falsification, Instrument, Manifest, Reporting, Requirement,
+    StateRange, WrittenBelief, WrittenSubstrate,
+};
 use crate::tree::At;
 
 /// Bytes of all expressions of axioms and formulas of derived quantities together. Each is parsed and tried out,
@@ -21,11 +26,9 @@ impl<'a> Compiler<'a> {
     pub(super) fn ask_catalogue(&mut self) {
         // Many axioms use the same unit, and each check may have to parse it.
         let mut judged: HashMap<&'a str, Result<(), String>> = HashMap::new();
-        for (index, axiom) in
-            self.field(&["falsification", "axioms"]).into_iter().flat_map(At::items).enumerate()
-        {
-            self.unit(axiom, &format!("falsification.axioms[{index}]"), &mut judged);
-            let Some((at, text)) = axiom.get("expression").and_then(|at| Some((at, at.text()?))) else {
+        for (index, axiom) in self.items(&[Manifest::FALSIFICATION, Falsification::AXIOMS]).enumerate() {
+            self.unit(axiom, Axiom::UNIT, &format!("falsification.axioms[{index}]"), &mut judged);
+            let Some((at, text)) = axiom.get(Axiom::EXPRESSION).and_then(|at| Some((at, at.text()?))) else {
                 continue;
             };
             if text.is_empty() {
@@ -37,20 +40,23 @@ impl<'a> Compiler<'a> {
                 self.complain(Some(at), &path, Code::InvalidExpression, message, None);
             }
         }
-        for range in self.field(&["belief", "observe"]).into_iter().flat_map(At::entries) {
-            self.unit(range, &format!("belief.observe.{}", range.key_text()), &mut judged);
+        for range in self.field(&[Manifest::BELIEF, WrittenBelief::OBSERVE]).into_iter().flat_map(At::entries)
+        {
+            self.unit(range, StateRange::UNIT, &format!("belief.observe.{}", range.key_text()), &mut judged);
         }
-        for section in ["requirements", "derived"] {
-            for (index, at) in self.field(&[section]).into_iter().flat_map(At::items).enumerate() {
-                self.unit(at, &format!("{section}[{index}]"), &mut judged);
+        for (section, unit) in
+            [(Manifest::REQUIREMENTS, Requirement::UNIT), (Manifest::DERIVED, Derived::UNIT)]
+        {
+            for (index, at) in self.items(&[section]).enumerate() {
+                self.unit(at, unit, &format!("{section}[{index}]"), &mut judged);
             }
         }
-        for (index, instrument) in self.field(&["instruments"]).into_iter().flat_map(At::items).enumerate() {
-            let Some(calibration) = instrument.get("calibration") else { continue };
+        for (index, instrument) in self.items(&[Manifest::INSTRUMENTS]).enumerate() {
+            let Some(calibration) = instrument.get(Instrument::CALIBRATIONS) else { continue };
             let path = format!("instruments[{index}].calibration");
-            self.unit(calibration, &path, &mut judged);
+            self.unit(calibration, Calibration::UNIT, &path, &mut judged);
             for (index, one) in calibration.items().enumerate() {
-                self.unit(one, &format!("{path}[{index}]"), &mut judged);
+                self.unit(one, Calibration::UNIT, &format!("{path}[{index}]"), &mut judged);
             }
         }
         for (owner, problem) in self.catalogue.check_parameters(self.manifest) {
@@ -80,26 +86,30 @@ impl<'a> Compiler<'a> {
 
     fn refused_parameter(&mut self, owner: ParameterOwner, problem: &ParameterProblem) {
         let is_source = matches!(owner, ParameterOwner::Source(_));
-        let (keys, item): (&[&str], Option<(usize, usize)>) = match owner {
+        let (keys, item): (&[Key], Option<(usize, usize)>) = match owner {
             ParameterOwner::Source(index) => {
-                (&["instruments"], Some((index, self.manifest.instruments.len())))
+                (&[Manifest::INSTRUMENTS], Some((index, self.manifest.instruments.len())))
             }
-            ParameterOwner::Substrate => (&["substrate", "source"], None),
-            ParameterOwner::Test(index) => {
-                (&["analysis", "statistical"], Some((index, self.manifest.analysis.statistical.len())))
-            }
-            ParameterOwner::Visualization(index) => {
-                (&["analysis", "visualizations"], Some((index, self.manifest.analysis.visualizations.len())))
-            }
-            ParameterOwner::Artifact(index) => {
-                (&["reporting", "artifacts"], Some((index, self.manifest.reporting.artifacts.len())))
-            }
-            ParameterOwner::Destination(index) => {
-                (&["reporting", "destinations"], Some((index, self.manifest.reporting.destinations.len())))
-            }
+            ParameterOwner::Substrate => (&[Manifest::SUBSTRATE, WrittenSubstrate::SOURCE], None),
+            ParameterOwner::Test(index) => (
+                &[Manifest::ANALYSIS, Analysis::STATISTICAL],
+                Some((index, self.manifest.analysis.statistical.len())),
+            ),
+            ParameterOwner::Visualization(index) => (
+                &[Manifest::ANALYSIS, Analysis::VISUALIZATIONS],
+                Some((index, self.manifest.analysis.visualizations.len())),
+            ),
+            ParameterOwner::Artifact(index) => (
+                &[Manifest::REPORTING, Reporting::ARTIFACTS],
+                Some((index, self.manifest.reporting.artifacts.len())),
+            ),
+            ParameterOwner::Destination(index) => (
+                &[Manifest::REPORTING, Reporting::DESTINATIONS],
+                Some((index, self.manifest.reporting.destinations.len())),
+            ),
         };
         let mut owner = self.field(keys);
-        let mut path = keys.join(".");
+        let mut path = keys.iter().map(|key| key.name()).collect::<Vec<_>>().join(".");
         if let Some((index, count)) = item {
             // Invalid items are missing from the manifest. Then positions differ, and we cannot tell which item is meant.
             if owner.is_some_and(|list| list.items().count() != count) {
@@ -109,7 +119,7 @@ impl<'a> Compiler<'a> {
             path = format!("{path}[{index}]");
         }
         if is_source {
-            owner = owner.and_then(|instrument| instrument.get("source"));
+            owner = owner.and_then(|instrument| instrument.get(Instrument::SOURCE));
             path.push_str(".source");
         }
         let at = owner.map(|owner| owner.pointer(&problem.pointer));
@@ -117,8 +127,8 @@ impl<'a> Compiler<'a> {
         self.complain(at, &path, Code::InvalidParameter, problem.message.clone(), None);
     }
 
-    fn unit(&mut self, at: At<'a>, path: &str, judged: &mut HashMap<&'a str, Result<(), String>>) {
-        let Some((at, code)) = at.get("unit").and_then(|at| Some((at, at.text()?))) else { return };
+    fn unit(&mut self, at: At<'a>, key: Key, path: &str, judged: &mut HashMap<&'a str, Result<(), String>>) {
+        let Some((at, code)) = at.get(key).and_then(|at| Some((at, at.text()?))) else { return };
         if code.is_empty() {
             return;
         }
@@ -126,7 +136,7 @@ impl<'a> Compiler<'a> {
         if let Err(reason) = verdict {
             self.complain(
                 Some(at),
-                &format!("{path}.unit"),
+                &format!("{path}.{key}"),
                 Code::InvalidUnit,
                 reason,
                 Some(UNITS.to_owned()),

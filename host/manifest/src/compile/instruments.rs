@@ -9,10 +9,12 @@ use serde_json::Value;
 use super::broker;
 use super::compiler::Compiler;
 use crate::catalogue::{PluginInfo, PluginReference, ResolveError, WantedCapability};
-use crate::diagnostic::{Code, Diagnostic, list, nearest, quote};
+use crate::diagnostic::{Code, Diagnostic, list, list_all, nearest, quote};
 use crate::plan::{ANY_QUANTITY, Plan, PlannedInstrument};
 use crate::shape::TextRule;
-use crate::spec::{Capabilities, Parameters};
+use crate::spec::{
+    Axiom, Capabilities, Falsification, Instrument, Limits, Manifest, Observe, Parameters, WrittenBelief,
+};
 use crate::tree::At;
 
 /// The plugin of each instrument, in the manifest's order; `None` if it could not be resolved.
@@ -22,11 +24,11 @@ impl<'a> Compiler<'a> {
     /// Resolve every instrument, and check that it gets the memory it needs.
     pub(super) fn instruments(&mut self) -> Resolved {
         let manifest = self.manifest;
-        let declared = self.field(&["instruments"]);
+        let declared = self.field(&[Manifest::INSTRUMENTS]);
         let mut resolved = Resolved::with_capacity(manifest.instruments.len());
         let mut warned = BTreeSet::new();
         for (index, instrument) in manifest.instruments.iter().enumerate() {
-            let at = declared.and_then(|list| list.item(index)).and_then(|at| at.get("type"));
+            let at = declared.and_then(|list| list.item(index)).and_then(|at| at.get(Instrument::KIND));
             // The checker has already reported a text that does not name a plugin.
             let plugin = match instrument.kind.parse::<PluginReference>() {
                 Err(_) => None,
@@ -52,22 +54,34 @@ impl<'a> Compiler<'a> {
         let mut planned = BTreeMap::new();
         for (index, (instrument, plugin)) in self.manifest.instruments.iter().zip(resolved).enumerate() {
             let Some(plugin) = plugin else { continue };
+            // The pattern names every field, so that a new one cannot be forgotten here. The plugin stands for `kind` and
+            // `provider`, and the members for `id` and `source`.
+            let Instrument {
+                parameters,
+                probe_interval,
+                calibrations,
+                capabilities,
+                kind: _,
+                provider: _,
+                id: _,
+                source: _,
+            } = instrument;
             let script = plugin.parameters_schema.script();
-            let granted = self.manifest.capabilities.and(&instrument.capabilities);
-            let broker = broker::source(plugin, &instrument.parameters, &granted);
+            let granted = self.manifest.capabilities.and(capabilities);
+            let broker = broker::source(plugin, parameters, &granted);
             for member in &self.members[index] {
                 let one = PlannedInstrument {
                     plugin: plugin.name.clone(),
                     version: plugin.version.clone(),
                     digest: plugin.digest.clone(),
                     source: broker.clone().or_else(|| member.source.clone()),
-                    parameters: instrument.parameters.clone(),
+                    parameters: parameters.clone(),
                     signer: None,
                     script_line: script.and_then(|parameter| self.parsed.script_line(index, parameter)),
-                    probe_interval: instrument.probe_interval,
-                    calibrations: instrument.calibrations.clone(),
+                    probe_interval: *probe_interval,
+                    calibrations: calibrations.clone(),
                     quantities: plugin.quantities.iter().map(|quantity| quantity.name.clone()).collect(),
-                    capabilities: instrument.capabilities.clone(),
+                    capabilities: capabilities.clone(),
                 };
                 planned.insert(member.id.clone(), one);
             }
@@ -96,7 +110,7 @@ impl<'a> Compiler<'a> {
                 (Code::AmbiguousPlugin, format!("say which: {}", list(candidates.iter().map(String::as_str))))
             }
             ResolveError::WrongVersion { installed, .. } => {
-                let versions = list(installed.iter().map(String::as_str)).replace(" or ", " and ");
+                let versions = list_all(installed.iter().map(String::as_str));
                 (Code::PluginVersionNotInstalled, format!("installed: {versions}"))
             }
         };
@@ -116,7 +130,7 @@ impl<'a> Compiler<'a> {
             quote(&plugin.name),
             plugin.minimum_memory
         );
-        let Some(limit_at) = self.field(&["limits", "memory"]) else { return };
+        let Some(limit_at) = self.field(&[Manifest::LIMITS, Limits::MEMORY]) else { return };
         let path = self.path("limits.memory");
         let source = self.parsed.source();
         let mut found = Diagnostic::new(source, Code::NotEnoughMemory, limit_at.span(), path, message)
@@ -168,20 +182,20 @@ impl<'a> Compiler<'a> {
         if measured.contains(ANY_QUANTITY) {
             return; // The parameters of an instrument decide what it measures.
         }
-        let axioms = self.field(&["falsification", "axioms"]);
+        let axioms = self.field(&[Manifest::FALSIFICATION, Falsification::AXIOMS]);
         for (index, axiom) in axioms.into_iter().flat_map(At::items).enumerate() {
-            if let Some(at) = axiom.get("quantity") {
+            if let Some(at) = axiom.get(Axiom::QUANTITY) {
                 self.quantity(at, &format!("falsification.axioms[{index}].quantity"), &measured);
             }
         }
-        if let Some(at) = self.field(&["belief", "observe", "quantity"]) {
+        if let Some(at) = self.field(&[Manifest::BELIEF, WrittenBelief::OBSERVE, Observe::QUANTITY]) {
             self.quantity(at, "belief.observe.quantity", &measured);
         }
     }
 
     /// Warn of instruments that read the same data as another one, as when a line was copied and its column not changed.
     pub(super) fn duplicates(&mut self, plan: &Plan) {
-        let declared = self.field(&["instruments"]);
+        let declared = self.field(&[Manifest::INSTRUMENTS]);
         for (copy, first) in plan.duplicates() {
             let index = self.manifest.instruments.iter().position(|instrument| instrument.id == copy);
             let Some(index) = index else { continue };
@@ -210,7 +224,7 @@ impl<'a> Compiler<'a> {
         }
         let help = match nearest(name, measured.iter().copied()) {
             Some(near) => format!("did you mean {}?", quote(near)),
-            None => format!("measured: {}", list(measured.iter().copied()).replace(" or ", " and ")),
+            None => format!("measured: {}", list_all(measured.iter().copied())),
         };
         self.complain(Some(at), path, Code::UnmeasuredQuantity, message, Some(help));
     }

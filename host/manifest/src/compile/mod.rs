@@ -15,10 +15,12 @@ mod sources;
 mod steps;
 
 use self::compiler::Compiler;
+use self::instruments::Resolved;
 use crate::catalogue::Catalogue;
 use crate::diagnostic::{Code, Diagnostics};
 use crate::parsed::{Parsed, parse};
-use crate::plan::Plan;
+use crate::plan::{Plan, PlannedStep};
+use crate::spec::{Manifest, Substrate};
 
 /// Compile a manifest. The diagnostics are those that compiling adds; [`Parsed::diagnostics`] holds the others. There
 /// is a plan only if neither has errors.
@@ -41,7 +43,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
         let message = "the instruments name too many columns of a `push` or `stream` source".to_owned();
         let help =
             "write the source once, as `substrate`, and spell each column as its `types` does".to_owned();
-        let at = compiler.field(&["instruments"]);
+        let at = compiler.field(&[Manifest::INSTRUMENTS]);
         compiler.complain(at, "instruments", Code::PlanTooLarge, message, Some(help));
     }
     let substrate = compiler.expand_sources();
@@ -55,41 +57,77 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
         compiler.diagnostics.sort();
         return (None, compiler.diagnostics);
     }
-    let (mut requirements, mut analysis) = (manifest.requirements.clone(), manifest.analysis.clone());
-    let listed = requirements.iter_mut().map(|asked| &mut asked.instruments);
-    listed
-        .chain(analysis.statistical.iter_mut().map(|test| &mut test.groups))
-        .for_each(|ids| compiler.expand_ids(ids));
-    let plan = steps.map(|steps| Plan {
-        manifest_id: manifest.id.clone(),
-        name: manifest.name.clone(),
-        manifest_digest: parsed.digest.clone(),
-        tenant: manifest.tenant.clone(),
-        author: Some(manifest.metadata.author.clone()).filter(|author| !author.is_empty()),
-        kind: manifest.kind.clone(),
-        tags: manifest.metadata.tags.clone(),
-        instruments: compiler.planned(&resolved),
-        steps,
-        substrate,
-        execution: manifest.execution.clone(),
-        preflight: manifest.preflight.clone(),
-        falsification: manifest.falsification.clone(),
-        arbitration: manifest.arbitration.clone(),
-        requirements,
-        derived: manifest.derived.clone(),
-        belief: manifest.belief.clone(),
-        analysis,
-        reporting: manifest.reporting.clone(),
-        notify: manifest.notify.clone(),
-        monitoring: manifest.monitoring.clone(),
-        limits: manifest.limits.clone(),
-        capabilities: manifest.capabilities.clone(),
-    });
+    let plan = steps.map(|steps| compiler.plan(&resolved, steps, substrate));
     if let Some(plan) = &plan {
         compiler.duplicates(plan);
     }
     compiler.diagnostics.sort();
     (plan, compiler.diagnostics)
+}
+
+impl Compiler<'_> {
+    fn plan(&self, resolved: &Resolved, steps: Vec<PlannedStep>, substrate: Option<Substrate>) -> Plan {
+        // The pattern names every field, so that a new one cannot be forgotten here.
+        let Manifest {
+            id,
+            name,
+            tenant,
+            kind,
+            metadata,
+            execution,
+            preflight,
+            falsification,
+            arbitration,
+            requirements,
+            derived,
+            belief,
+            analysis,
+            reporting,
+            notify,
+            monitoring,
+            limits,
+            capabilities,
+            // The checker accepts only versions that mean the same.
+            version: _,
+            // The earlier stages have turned these into the arguments.
+            protocol: _,
+            substrate: _,
+            instruments: _,
+        } = self.manifest;
+        let mut requirements = requirements.clone();
+        for requirement in &mut requirements {
+            self.expand_ids(&mut requirement.instruments);
+        }
+        let mut analysis = analysis.clone();
+        for test in &mut analysis.statistical {
+            self.expand_ids(&mut test.groups);
+        }
+        Plan {
+            manifest_id: id.clone(),
+            name: name.clone(),
+            manifest_digest: self.parsed.digest.clone(),
+            tenant: tenant.clone(),
+            author: Some(metadata.author.clone()).filter(|author| !author.is_empty()),
+            kind: kind.clone(),
+            tags: metadata.tags.clone(),
+            instruments: self.planned(resolved),
+            steps,
+            substrate,
+            execution: execution.clone(),
+            preflight: preflight.clone(),
+            falsification: falsification.clone(),
+            arbitration: arbitration.clone(),
+            requirements,
+            derived: derived.clone(),
+            belief: belief.clone(),
+            analysis,
+            reporting: reporting.clone(),
+            notify: notify.clone(),
+            monitoring: monitoring.clone(),
+            limits: limits.clone(),
+            capabilities: capabilities.clone(),
+        }
+    }
 }
 
 /// A manifest that went through both stages.

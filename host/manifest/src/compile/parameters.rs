@@ -11,10 +11,11 @@ use super::compiler::{Compiler, UNITS};
 use super::instruments::Resolved;
 use super::steps::Work;
 use crate::catalogue::PluginInfo;
-use crate::diagnostic::{Code, Diagnostic, list, nearest, quote};
+use crate::diagnostic::{Code, Diagnostic, list, list_all, nearest, quote};
+use crate::path::Key;
 use crate::schema_guard::Guarded;
 use crate::secret;
-use crate::spec::Parameters;
+use crate::spec::{Instrument, Manifest, Parameters, Phase, Protocol, Step};
 use crate::tree::At;
 
 /// Budget for checking all parameters of a manifest. The cost is roughly the values of the parameters times the
@@ -46,6 +47,8 @@ struct Subject<'a> {
     parameters: &'a Parameters,
     /// The instrument or the step that has them.
     owner: Option<At<'a>>,
+    /// The owner's field that holds them.
+    key: Key,
     path: String,
 }
 
@@ -54,12 +57,13 @@ impl<'a> Compiler<'a> {
     pub(super) fn check_parameters(&mut self, resolved: &Resolved) {
         let manifest = self.manifest;
         let mut schemas = Schemas { compiled: BTreeMap::new(), work_left: MAX_WORK };
-        let declared = self.field(&["instruments"]);
+        let declared = self.field(&[Manifest::INSTRUMENTS]);
         for (index, (instrument, plugin)) in manifest.instruments.iter().zip(resolved).enumerate() {
             let Some(plugin) = plugin else { continue };
             let subject = Subject {
                 parameters: &instrument.parameters,
                 owner: declared.and_then(|list| list.item(index)),
+                key: Instrument::PARAMETERS,
                 path: format!("instruments[{index}]"),
             };
             self.check_subject(&mut schemas, plugin, Which::Session, &subject);
@@ -74,10 +78,11 @@ impl<'a> Compiler<'a> {
         for plugin in resolved.iter().flatten() {
             every.insert(&plugin.digest, plugin);
         }
-        let phases_at = self.field(&["protocol", "phases"]);
+        let phases_at = self.field(&[Manifest::PROTOCOL, Protocol::PHASES]);
         for (phase_index, phase) in manifest.protocol.phases.iter().enumerate() {
-            let steps_at =
-                phases_at.and_then(|phases| phases.item(phase_index)).and_then(|phase| phase.get("steps"));
+            let steps_at = phases_at
+                .and_then(|phases| phases.item(phase_index))
+                .and_then(|phase| phase.get(Phase::STEPS));
             for (index, step) in phase.steps.iter().flatten().enumerate() {
                 if !matches!(Work::of_step(step), Work::Observe { .. }) {
                     continue;
@@ -85,6 +90,7 @@ impl<'a> Compiler<'a> {
                 let subject = Subject {
                     parameters: &step.parameters,
                     owner: steps_at.and_then(|steps| steps.item(index)),
+                    key: Step::PARAMETERS,
                     path: format!("protocol.phases[{phase_index}].steps[{index}]"),
                 };
                 match &step.instrument {
@@ -158,7 +164,7 @@ impl<'a> Compiler<'a> {
             found.into_iter().filter(|(_, code)| !code.is_empty() && !secret::text_has_secret(code))
         {
             if let Err(reason) = self.catalogue.check_unit(code) {
-                let root = subject.owner.and_then(|owner| owner.get("parameters"));
+                let root = subject.owner.and_then(|owner| owner.get(subject.key));
                 let at = root.map(|root| root.pointer(&pointer)).or(subject.owner);
                 let path = format!("{}.parameters{}", subject.path, path_of(root, &pointer));
                 self.complain(at, &path, Code::InvalidUnit, reason, Some(UNITS.to_owned()));
@@ -177,8 +183,9 @@ impl<'a> Compiler<'a> {
         );
         let help = "the fault is the plugin's, not the manifest's; tell its author, or use another version"
             .to_owned();
-        let at =
-            subject.owner.map(|owner| owner.get("type").or_else(|| owner.get("instrument")).unwrap_or(owner));
+        let at = subject.owner.map(|owner| {
+            owner.get(Instrument::KIND).or_else(|| owner.get(Step::INSTRUMENT)).unwrap_or(owner)
+        });
         self.complain(at, &subject.path, Code::InvalidPluginSchema, message, Some(help));
     }
 
@@ -189,7 +196,7 @@ impl<'a> Compiler<'a> {
         subject: &Subject<'a>,
         error: &ValidationError<'_>,
     ) {
-        let root = subject.owner.and_then(|owner| owner.get("parameters"));
+        let root = subject.owner.and_then(|owner| owner.get(subject.key));
         let pointer = error.instance_path().as_str();
         let at = root.map(|root| root.pointer(pointer)).or(subject.owner);
         let path = format!("{}.parameters{}", subject.path, path_of(root, pointer));
@@ -208,9 +215,9 @@ impl<'a> Compiler<'a> {
                 for key in unexpected {
                     let help = match nearest(key, known.iter().copied()) {
                         Some(near) => format!("did you mean {}?", quote(near)),
-                        None => format!("it takes {}", list(known.iter().copied()).replace(" or ", " and ")),
+                        None => format!("it takes {}", list_all(known.iter().copied())),
                     };
-                    let entry = at.and_then(|at| at.get(key));
+                    let entry = at.and_then(|at| at.entry(key));
                     let span = entry.or(at).map(At::key_span).unwrap_or_default();
                     let message = format!("{of_plugin} has no parameter {}", quote(key));
                     let path = self.path(&format!("{path}.{key}"));

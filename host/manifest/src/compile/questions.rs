@@ -5,9 +5,12 @@ use std::collections::BTreeSet;
 use super::compiler::Compiler;
 use super::instruments::Resolved;
 use crate::catalogue::PluginInfo;
-use crate::diagnostic::{Code, list, quote};
+use crate::diagnostic::{Code, list_all, quote};
 use crate::plan::ANY_QUANTITY;
-use crate::spec::{Axiom, MAX_HISTORY, Manifest, Method, Requirement, SETTLING_ROUNDS, Subject};
+use crate::spec::{
+    Axiom, Derived, Falsification, MAX_HISTORY, Manifest, Method, Requirement, SETTLING_ROUNDS, Subject,
+    WrittenExecution,
+};
 use crate::tree::At;
 
 impl<'a> Compiler<'a> {
@@ -22,7 +25,7 @@ impl<'a> Compiler<'a> {
         let plugins: Vec<&PluginInfo> = resolved.iter().flatten().map(AsRef::as_ref).collect();
         self.derived_quantities(&plugins);
         let manifest = self.manifest;
-        let listed = self.field(&["requirements"]);
+        let listed = self.field(&[Manifest::REQUIREMENTS]);
         // Invalid requirements are missing from the manifest. Then positions differ, and we cannot tell which one is meant.
         if listed.map_or(0, |list| list.items().len()) != manifest.requirements.len() {
             return;
@@ -51,7 +54,7 @@ impl<'a> Compiler<'a> {
                 && !manifest.requirements.is_empty()
                 && !manifest.requirements.iter().any(covers)
             {
-                let at = self.field(&["instruments"]).and_then(|list| list.item(index));
+                let at = self.field(&[Manifest::INSTRUMENTS]).and_then(|list| list.item(index));
                 let message = format!(
                     "no requirement covers {}, so it has no limits and raises no alarm",
                     quote(&instrument.id)
@@ -70,13 +73,13 @@ impl<'a> Compiler<'a> {
     }
 
     fn requirement(&mut self, at: Option<At<'a>>, path: &str, asked: &Requirement, plugins: &[&PluginInfo]) {
-        let quantity_at = at.and_then(|at| at.get("quantity"));
+        let quantity_at = at.and_then(|at| at.get(Requirement::QUANTITY));
         if let Some(derived) = self.manifest.derived.iter().find(|derived| derived.quantity == asked.quantity)
         {
             let unit = asked.unit.as_deref().unwrap_or(&derived.unit);
             if let Err(reason) = self.catalogue.check_conversion(&derived.unit, unit) {
                 let message = format!("{} has another unit: {reason}", quote(&asked.quantity));
-                let unit_at = at.and_then(|at| at.get("unit"));
+                let unit_at = at.and_then(|at| at.get(Requirement::UNIT));
                 self.complain(unit_at, &format!("{path}.unit"), Code::ImpossibleRequirement, message, None);
             }
             return;
@@ -112,7 +115,7 @@ impl<'a> Compiler<'a> {
                 .find_map(|declared| self.catalogue.check_conversion(&declared.unit, unit).err());
             if let Some(reason) = foreign {
                 let message = format!("{} has another unit: {reason}", quote(&asked.quantity));
-                let unit_at = at.and_then(|at| at.get("unit"));
+                let unit_at = at.and_then(|at| at.get(Requirement::UNIT));
                 self.complain(unit_at, &format!("{path}.unit"), Code::ImpossibleRequirement, message, None);
             }
         }
@@ -164,10 +167,10 @@ impl<'a> Compiler<'a> {
             .map(|quantity| quantity.name.as_str())
             .collect();
         let manifest = self.manifest;
-        let listed = self.field(&["derived"]);
+        let listed = self.field(&[Manifest::DERIVED]);
         for (index, derived) in manifest.derived.iter().enumerate() {
             let at = listed.and_then(|list| list.item(index));
-            let expression_at = at.and_then(|at| at.get("expression"));
+            let expression_at = at.and_then(|at| at.get(Derived::EXPRESSION));
             let path = format!("derived[{index}]");
             let expression = &derived.expression;
             match self.judge(expression, |catalogue| catalogue.check_formula(expression)) {
@@ -184,8 +187,7 @@ impl<'a> Compiler<'a> {
                 Ok(names) if !known.contains(ANY_QUANTITY) => {
                     for name in names.iter().filter(|name| !known.contains(name.as_str())) {
                         let message = format!("no declared instrument measures {}", quote(name));
-                        let help =
-                            format!("known here: {}", list(known.iter().copied()).replace(" or ", " and "));
+                        let help = format!("known here: {}", list_all(known.iter().copied()));
                         self.complain(
                             expression_at,
                             &format!("{path}.expression"),
@@ -199,7 +201,7 @@ impl<'a> Compiler<'a> {
             }
             if !known.insert(&derived.quantity) {
                 let message = format!("there is another quantity {} already", quote(&derived.quantity));
-                let quantity_at = at.and_then(|at| at.get("quantity"));
+                let quantity_at = at.and_then(|at| at.get(Derived::QUANTITY));
                 self.complain(quantity_at, &format!("{path}.quantity"), Code::DuplicateName, message, None);
             }
         }
@@ -208,7 +210,7 @@ impl<'a> Compiler<'a> {
     /// Warn of a limit that is written as an axiom. An axiom excludes impossible readings; it does not ask a question.
     fn limits_as_axioms(&mut self) {
         let manifest = self.manifest;
-        let axioms = self.field(&["falsification", "axioms"]);
+        let axioms = self.field(&[Manifest::FALSIFICATION, Falsification::AXIOMS]);
         if axioms.map_or(0, |list| list.items().len()) != manifest.falsification.axioms.len() {
             return;
         }
@@ -253,7 +255,7 @@ impl<'a> Compiler<'a> {
         }
         let message =
             format!("a history of {history} rounds forgets readings before the axioms have judged them");
-        let at = self.field(&["execution", "history"]);
+        let at = self.field(&[Manifest::EXECUTION, WrittenExecution::HISTORY]);
         let help = Some(match needed <= u64::from(MAX_HISTORY) {
             true => format!("write `history: {needed}` or more"),
             false => format!("{needed} would be needed; shorten `frozen`, or observe at a longer interval"),

@@ -6,7 +6,9 @@ use super::compiler::{Compiler, MAX_PARAMETERS_MIB, Member};
 use crate::diagnostic::{Code, quote};
 use crate::pattern::{self, MAX_PATTERNS, unique};
 use crate::plan::memory_of;
-use crate::spec::{MAX_FILES, MAX_INSTRUMENTS, NamedFile, Substrate};
+use crate::spec::{
+    FileSource, Instrument, MAX_FILES, MAX_INSTRUMENTS, Manifest, NamedFile, Substrate, WrittenSubstrate,
+};
 
 /// A source whose patterns were looked up.
 #[derive(Clone)]
@@ -55,7 +57,7 @@ impl Compiler<'_> {
         }
         if manifest.substrate.is_some() && manifest.instruments.iter().all(|one| one.source.is_some()) {
             let message = "`substrate` has no effect: every instrument has its own `source`".to_owned();
-            let at = self.field(&["substrate"]);
+            let at = self.field(&[Manifest::SUBSTRATE]);
             self.complain(at, "substrate", Code::IgnoredField, message, Some("leave it out".to_owned()));
             return None;
         }
@@ -141,14 +143,14 @@ impl Compiler<'_> {
     }
 
     fn refuse_source(&mut self, owner: Option<usize>, message: String, help: String) {
-        let (at, path) = match owner {
-            Some(index) => (
-                self.field(&["instruments"]).and_then(|list| list.item(index)),
-                format!("instruments[{index}]"),
-            ),
-            None => (self.field(&["substrate"]), "substrate".to_owned()),
+        let (source, path) = match owner {
+            Some(index) => {
+                let instrument = self.field(&[Manifest::INSTRUMENTS]).and_then(|list| list.item(index));
+                (instrument.and_then(|at| at.get(Instrument::SOURCE)), format!("instruments[{index}]"))
+            }
+            None => (self.field(&[Manifest::SUBSTRATE, WrittenSubstrate::SOURCE]), "substrate".to_owned()),
         };
-        let at = at.and_then(|at| at.get("source")).map(|at| at.get("path").unwrap_or(at));
+        let at = source.map(|at| at.get(FileSource::PATH).unwrap_or(at));
         self.complain(at, &format!("{path}.source"), Code::InvalidValue, message, Some(help));
     }
 }

@@ -5,8 +5,9 @@ use std::collections::{HashMap, HashSet};
 use super::compiler::{Compiler, MAX_EDGES, MAX_PARAMETERS_MIB};
 use super::order::{Cycle, Disorder, Rank, Unit, arrange};
 use crate::diagnostic::{Code, quote};
+use crate::path::Key;
 use crate::plan::{Action, PlannedStep, memory_of};
-use crate::spec::{MAX_STEPS, Phase, ProtocolKind, Step};
+use crate::spec::{MAX_STEPS, Manifest, Phase, Protocol, ProtocolKind, Step};
 use crate::tree::At;
 
 /// The work of a step or a plain phase, before it is expanded to instruments.
@@ -128,17 +129,30 @@ impl<'a> Compiler<'a> {
         let mut owners = Vec::new();
         for &unit in &arranged.units {
             let source = &sources[unit];
+            let (break_on_failure, at_most_once) = match source.step.map(|(_, step)| step) {
+                // The pattern names every field, so that a new one cannot be forgotten here. The ignored ones are in the
+                // name, the action and the order.
+                Some(&Step {
+                    break_on_failure,
+                    at_most_once,
+                    name: _,
+                    kind: _,
+                    instrument: _,
+                    parameters: _,
+                    depends_on: _,
+                }) => (break_on_failure, at_most_once),
+                None => (false, false),
+            };
             for (name, action) in self.expand(source) {
                 owners.push(unit);
-                let at_most_once =
-                    action.instrument().is_some() && source.step.is_some_and(|(_, step)| step.at_most_once);
+                let at_most_once = at_most_once && action.instrument().is_some();
                 steps.push(PlannedStep {
                     name,
                     phase: source.phase.name.clone(),
                     action,
                     after: after.next().unwrap_or_default(),
                     needs: needs.next().unwrap_or_default(),
-                    break_on_failure: source.step.is_some_and(|(_, step)| step.break_on_failure),
+                    break_on_failure,
                     at_most_once,
                 });
             }
@@ -184,15 +198,15 @@ impl<'a> Compiler<'a> {
         );
         let known = ["initialization", "execution", "analysis", "reporting", "cleanup"];
         let help = format!("{}, or give it steps", crate::text_rule::suggest(name, known));
-        let at = self.field(&["protocol", "phases"]).and_then(|phases| phases.item(index));
+        let at = self.field(&[Manifest::PROTOCOL, Protocol::PHASES]).and_then(|phases| phases.item(index));
         self.complain(at, &format!("protocol.phases[{index}]"), Code::UnknownPhase, message, Some(help));
     }
 
     /// Where a step or a plain phase stands.
     fn at(&self, source: &Source<'_>) -> Option<At<'a>> {
-        let phase = self.field(&["protocol", "phases"])?.item(source.phase_index)?;
+        let phase = self.field(&[Manifest::PROTOCOL, Protocol::PHASES])?.item(source.phase_index)?;
         match source.step {
-            Some((index, _)) => phase.get("steps")?.item(index),
+            Some((index, _)) => phase.get(Phase::STEPS)?.item(index),
             None => Some(phase),
         }
     }
@@ -208,20 +222,28 @@ impl<'a> Compiler<'a> {
             Work::Close => "a cleanup step",
         };
         if !step.parameters.is_empty() {
-            self.ignored(source, "parameters", &format!("{what} takes no parameters"));
+            self.ignored(source, Step::PARAMETERS, &format!("{what} takes no parameters"));
         }
         if step.instrument.is_some() && source.work != Work::SelfTest {
-            self.ignored(source, "instrument", &format!("{what} is the host's work and asks no instrument"));
+            self.ignored(
+                source,
+                Step::INSTRUMENT,
+                &format!("{what} is the host's work and asks no instrument"),
+            );
         }
         if step.at_most_once && source.work != Work::SelfTest {
-            self.ignored(source, "repeatable", &format!("{what} is the host's work and calls no instrument"));
+            self.ignored(
+                source,
+                Step::AT_MOST_ONCE,
+                &format!("{what} is the host's work and calls no instrument"),
+            );
         }
     }
 
-    fn ignored(&mut self, source: &Source<'a>, field: &str, why: &str) {
+    fn ignored(&mut self, source: &Source<'a>, field: Key, why: &str) {
         let at = self.at(source).and_then(|step| step.get(field));
         let path = format!("{}.{field}", source.path());
-        let message = format!("{} has no effect: {why}", quote(field));
+        let message = format!("{} has no effect: {why}", quote(field.name()));
         self.complain(at, &path, Code::IgnoredField, message, Some("leave it out".to_owned()));
     }
 
@@ -262,7 +284,7 @@ impl<'a> Compiler<'a> {
                     "the steps of the plan would have {edges} dependencies; at most {MAX_EDGES} are accepted"
                 );
                 let help = "between two phases of many parallel steps put one with a single step, or use fewer steps in a phase";
-                let at = self.field(&["protocol", "phases"]);
+                let at = self.field(&[Manifest::PROTOCOL, Protocol::PHASES]);
                 self.complain(at, "protocol.phases", Code::PlanTooLarge, message, Some(help.to_owned()));
             }
             Disorder::Cycles(cycles) => {
@@ -317,7 +339,7 @@ impl<'a> Compiler<'a> {
             }
         };
         let wanted = sources[second].name();
-        let list = self.at(&sources[first]).and_then(|step| step.get("depends_on"));
+        let list = self.at(&sources[first]).and_then(|step| step.get(Step::DEPENDS_ON));
         let index = list.and_then(|list| list.items().position(|at| at.text() == Some(wanted)));
         let at = list.and_then(|list| list.item(index.unwrap_or_default()));
         let path = format!("{}.depends_on[{}]", sources[first].path(), index.unwrap_or_default());
@@ -345,7 +367,7 @@ impl<'a> Compiler<'a> {
             _ => return,
         };
         let help = "a step without `instrument` becomes one for each instrument".to_owned();
-        let phases = self.field(&["protocol", "phases"]);
+        let phases = self.field(&[Manifest::PROTOCOL, Protocol::PHASES]);
         self.complain(phases, "protocol.phases", Code::PlanTooLarge, message, Some(help));
     }
 

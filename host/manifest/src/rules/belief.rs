@@ -1,21 +1,23 @@
 //! Checks the states, ranges and transitions of a belief.
 
 use super::Rules;
-use crate::diagnostic::{Code, Diagnostic, quote};
+use crate::diagnostic::{Code, Diagnostic, list_all, quote};
+use crate::path::Path;
+use crate::spec::{Observe, StateRange, WrittenBelief};
 use crate::text_rule::suggest;
-use crate::tree::{At, Path};
+use crate::tree::At;
 
 impl Rules<'_> {
     pub(super) fn belief(&mut self, at: At<'_>, path: &Path<'_>) {
-        let Some(states_at) = at.get("states") else { return };
+        let Some(states_at) = at.get(WrittenBelief::STATES) else { return };
         let mut states: Vec<&str> = Vec::new();
         for (index, state) in states_at.items().enumerate() {
             let Some(name) = state.text() else { continue };
-            let states_path = path.key("states");
+            let states_path = path.field(WrittenBelief::STATES);
             if states.contains(&name) {
                 let first = states_at.items().find(|at| at.text() == Some(name)).unwrap_or(state);
                 self.duplicate(state, first, &states_path.index(index), "state", name);
-            } else if name == "quantity" {
+            } else if name == Observe::QUANTITY.name() {
                 let message =
                     "`quantity` cannot be the name of a state: `observe` has a field of that name".to_owned();
                 self.push(state, Code::Conflict, &states_path.index(index), message, None);
@@ -23,11 +25,11 @@ impl Rules<'_> {
                 states.push(name);
             }
         }
-        if let Some(observe) = at.get("observe") {
-            self.observed(observe, &path.key("observe"), &states);
+        if let Some(observe) = at.get(WrittenBelief::OBSERVE) {
+            self.observed(observe, &path.field(WrittenBelief::OBSERVE), &states);
         }
-        if let Some(transition) = at.get("transition") {
-            self.transition(transition, &path.key("transition"), &states);
+        if let Some(transition) = at.get(WrittenBelief::TRANSITION) {
+            self.transition(transition, &path.field(WrittenBelief::TRANSITION), &states);
         }
     }
 
@@ -43,17 +45,17 @@ impl Rules<'_> {
     }
 
     fn observed(&mut self, observe: At<'_>, path: &Path<'_>, states: &[&str]) {
-        for entry in observe.entries().filter(|entry| entry.key_text() != "quantity") {
+        for entry in observe.entries().filter(|entry| entry.key_text() != Observe::QUANTITY.name()) {
             let path = path.key(entry.key_text());
             self.unknown_state(entry, &path, states);
-            self.range(entry, &path);
+            self.range(entry, StateRange::MIN, StateRange::MAX, &path);
         }
         let without: Vec<&str> =
-            states.iter().copied().filter(|state| observe.get(state).is_none()).collect();
+            states.iter().copied().filter(|state| observe.entry(state).is_none()).collect();
         if without.len() > 1 {
             let message = format!(
                 "the states {} have no range, so nothing tells them apart",
-                crate::diagnostic::list(without.iter().copied()).replace(" or ", " and ")
+                list_all(without.iter().copied())
             );
             let help =
                 "give a range to every state but at most one, which is what lies outside of the others"

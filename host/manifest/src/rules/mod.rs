@@ -1,17 +1,23 @@
 //! Checks how values fit together: names are unique, references lead somewhere, ranges are not empty.
 
+mod access;
 mod belief;
 mod monitoring;
 mod requirements;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use crate::declare::Declared;
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, nearest, quote};
+use crate::path::{Key, Path};
 use crate::pattern;
-use crate::spec::header_fault;
-use crate::spec::{Instrument, MAX_INSTRUMENTS, Manifest, Method, Substrate};
+use crate::spec::{
+    Analysis, Arbitration, Axiom, Calibration, CalibrationPoint, Engine, Falsification, Instrument,
+    MAX_INSTRUMENTS, Manifest, Method, Phase, Protocol, Reporting, StatisticalTest, Step, Substrate,
+    WrittenArbitration, WrittenExecution, WrittenSubstrate,
+};
 use crate::text_rule::suggest;
-use crate::tree::{At, Path};
+use crate::tree::At;
 
 /// Artifacts and visualizations of an inquiry, together.
 pub const MAX_REPORTS: usize = 64;
@@ -28,42 +34,39 @@ impl<'m> Rules<'m> {
     pub(crate) fn check(&mut self, body: At<'_>, path: &Path<'_>) {
         self.instruments(body, path);
         self.protocol(body, path);
-        if let Some(axioms) = body.at(&["falsification", "axioms"]) {
-            let path = path.key("falsification");
-            let path = path.key("axioms");
+        if let Some(axioms) = body.at(&[Manifest::FALSIFICATION, Falsification::AXIOMS]) {
+            let path = path.field(Manifest::FALSIFICATION);
+            let path = path.field(Falsification::AXIOMS);
             for (index, axiom) in axioms.items().enumerate() {
-                self.range(axiom, &path.index(index));
+                self.range(axiom, Axiom::MIN, Axiom::MAX, &path.index(index));
             }
         }
-        if let Some(at) = body.get("arbitration") {
-            self.arbitration(at, &path.key("arbitration"));
+        if let Some(at) = body.get(Manifest::ARBITRATION) {
+            self.arbitration(at, &path.field(Manifest::ARBITRATION));
         }
         self.pushed(body, path);
-        if let Some(history) = body.at(&["execution", "history"]) {
-            let path = path.key("execution");
-            self.history(history, &path.key("history"));
+        if let Some(history) = body.at(&[Manifest::EXECUTION, WrittenExecution::HISTORY]) {
+            let path = path.field(Manifest::EXECUTION);
+            self.history(history, &path.field(WrittenExecution::HISTORY));
         }
         self.reports(body, path);
         self.destinations(body, path);
-        self.added_headers(body, path);
-        self.trusted(body, path);
-        for (index, instrument) in body.get("instruments").into_iter().flat_map(At::items).enumerate() {
-            let path = path.key("instruments");
-            let path = path.index(index);
-            self.added_headers(instrument, &path);
-            self.trusted(instrument, &path);
+        self.capabilities(body, Manifest::CAPABILITIES, path);
+        for (index, instrument) in body.items_of(Manifest::INSTRUMENTS).enumerate() {
+            let path = path.field(Manifest::INSTRUMENTS);
+            self.capabilities(instrument, Instrument::CAPABILITIES, &path.index(index));
         }
         self.requirements(body, path);
         self.monitoring(body, path);
         self.calibrations(body, path);
-        if let Some(at) = body.get("belief") {
-            self.belief(at, &path.key("belief"));
+        if let Some(at) = body.get(Manifest::BELIEF) {
+            self.belief(at, &path.field(Manifest::BELIEF));
         }
-        if let Some(tests) = body.at(&["analysis", "statistical"]) {
-            let path = path.key("analysis");
-            let path = path.key("statistical");
+        if let Some(tests) = body.at(&[Manifest::ANALYSIS, Analysis::STATISTICAL]) {
+            let path = path.field(Manifest::ANALYSIS);
+            let path = path.field(Analysis::STATISTICAL);
             for (index, test) in tests.items().enumerate() {
-                self.groups(test, "groups", &path.index(index));
+                self.groups(test, StatisticalTest::GROUPS, &path.index(index));
             }
         }
     }
@@ -88,24 +91,30 @@ impl<'m> Rules<'m> {
     }
 
     fn instruments(&mut self, body: At<'_>, path: &Path<'_>) {
-        let Some(list) = body.get("instruments") else { return };
-        let path = path.key("instruments");
+        let Some(list) = body.get(Manifest::INSTRUMENTS) else { return };
+        let path = path.field(Manifest::INSTRUMENTS);
         let mut seen: HashMap<&str, At<'_>> = HashMap::new();
         for (index, instrument) in list.items().enumerate() {
-            let Some(id_at) = instrument.get("id") else { continue };
+            let Some(id_at) = instrument.get(Instrument::ID) else { continue };
             let Some(id) = id_at.text() else { continue };
             if id == "consensus" {
                 self.push(
                     id_at,
                     Code::Conflict,
-                    &path.index(index).key("id"),
+                    &path.index(index).field(Instrument::ID),
                     "no instrument can be called `consensus`: findings call so what all instruments say together".to_owned(),
                     Some("name it after the device or its place".to_owned()),
                 );
             }
             match seen.get(id) {
                 Some(first) => {
-                    self.duplicate(id_at, *first, &path.index(index).key("id"), "instrument id", id);
+                    self.duplicate(
+                        id_at,
+                        *first,
+                        &path.index(index).field(Instrument::ID),
+                        "instrument id",
+                        id,
+                    );
                 }
                 None => {
                     seen.insert(id, id_at);
@@ -140,20 +149,20 @@ impl<'m> Rules<'m> {
     }
 
     fn protocol(&mut self, body: At<'_>, path: &Path<'_>) {
-        let Some(phases) = body.at(&["protocol", "phases"]) else { return };
-        let path = path.key("protocol");
-        let path = path.key("phases");
+        let Some(phases) = body.at(&[Manifest::PROTOCOL, Protocol::PHASES]) else { return };
+        let path = path.field(Manifest::PROTOCOL);
+        let path = path.field(Protocol::PHASES);
         let mut names: BTreeMap<&str, At<'_>> = BTreeMap::new();
         for (index, phase) in phases.items().enumerate() {
             let path = path.index(index);
-            for (index, step) in phase.get("steps").into_iter().flat_map(At::items).enumerate() {
-                let Some((at, name)) = step.get("name").and_then(|at| Some((at, at.text()?))) else {
+            for (index, step) in phase.items_of(Phase::STEPS).enumerate() {
+                let Some((at, name)) = step.get(Step::NAME).and_then(|at| Some((at, at.text()?))) else {
                     continue;
                 };
-                let steps = path.key("steps");
+                let steps = path.field(Phase::STEPS);
                 let path = steps.index(index);
                 match names.get(name) {
-                    Some(first) => self.duplicate(at, *first, &path.key("name"), "step name", name),
+                    Some(first) => self.duplicate(at, *first, &path.field(Step::NAME), "step name", name),
                     None => {
                         names.insert(name, at);
                     }
@@ -162,11 +171,11 @@ impl<'m> Rules<'m> {
         }
         for (index, phase) in phases.items().enumerate() {
             let path = path.index(index);
-            let path = path.key("steps");
-            for (index, step) in phase.get("steps").into_iter().flat_map(At::items).enumerate() {
+            let path = path.field(Phase::STEPS);
+            for (index, step) in phase.items_of(Phase::STEPS).enumerate() {
                 let path = path.index(index);
-                if let Some(instrument) = step.get("instrument") {
-                    self.reference(instrument, &path.key("instrument"));
+                if let Some(instrument) = step.get(Step::INSTRUMENT) {
+                    self.reference(instrument, &path.field(Step::INSTRUMENT));
                 }
                 self.dependencies(step, &path, &names);
             }
@@ -174,8 +183,8 @@ impl<'m> Rules<'m> {
     }
 
     fn dependencies(&mut self, step: At<'_>, path: &Path<'_>, names: &BTreeMap<&str, At<'_>>) {
-        let Some(list) = step.get("depends_on") else { return };
-        let path = path.key("depends_on");
+        let Some(list) = step.get(Step::DEPENDS_ON) else { return };
+        let path = path.field(Step::DEPENDS_ON);
         for (index, at) in list.items().enumerate() {
             let Some(name) = at.text() else { continue };
             if names.contains_key(name) {
@@ -193,15 +202,15 @@ impl<'m> Rules<'m> {
     }
 
     /// If an object has `min` and `max`, `min` must not be above `max`.
-    fn range(&mut self, at: At<'_>, path: &Path<'_>) {
-        let (Some(min_at), Some(max_at)) = (at.get("min"), at.get("max")) else { return };
+    fn range(&mut self, at: At<'_>, min_key: Key, max_key: Key, path: &Path<'_>) {
+        let (Some(min_at), Some(max_at)) = (at.get(min_key), at.get(max_key)) else { return };
         let (Some(min), Some(max)) = (min_at.number(), max_at.number()) else { return };
         if min > max {
             let found = Diagnostic::new(
                 at.source(),
                 Code::Conflict,
                 max_at.span(),
-                path.key("max"),
+                path.field(max_key),
                 format!("max {max} is below min {min}; nothing lies between them"),
             );
             self.diagnostics.push(found.related(at.source(), min_at.span(), "min is here"));
@@ -210,29 +219,42 @@ impl<'m> Rules<'m> {
 
     fn arbitration(&mut self, at: At<'_>, path: &Path<'_>) {
         let arbitration = &self.manifest.arbitration;
-        if let (Some(engine), Some(method)) = (at.get("engine"), at.get("method"))
-            && engine.text() == Some("hermeneutic")
+        if let (Some(engine), Some(method)) =
+            (at.get(WrittenArbitration::ENGINE), at.get(Arbitration::METHOD))
+            && Engine::read(engine).is_some()
             && arbitration.method != Method::default()
         {
             let message = "`engine` stands for the default method, but `method` names another, which is used"
                 .to_owned();
             let help = format!("leave `engine` out beside `method: {}`", method.text().unwrap_or_default());
-            self.push(engine, Code::IgnoredField, &path.key("engine"), message, Some(help));
+            self.push(
+                engine,
+                Code::IgnoredField,
+                &path.field(WrittenArbitration::ENGINE),
+                message,
+                Some(help),
+            );
         }
-        let Some(faulty_at) = at.get("max_faulty") else { return };
+        let Some(faulty_at) = at.get(Arbitration::MAX_FAULTY) else { return };
         let needed = arbitration.method.instruments_needed(arbitration.max_faulty);
         let declared = self.manifest.instruments.len() as u64;
         // A pattern stands for any number of instruments.
         let is_pattern =
             |source: &Substrate| matches!(source, Substrate::File { path, .. } if pattern::is_pattern(path));
         if declared < needed && declared > 0 && !self.manifest.sources().any(is_pattern) {
-            let method = at.get("method").and_then(At::text).unwrap_or("mandel_paule");
+            let method = at.get(Arbitration::METHOD).and_then(At::text).unwrap_or("mandel_paule");
             let message = format!(
                 "{method} with max_faulty {} needs at least {needed} instruments; {declared} declared",
                 arbitration.max_faulty
             );
             let help = "declare more instruments, or lower max_faulty".to_owned();
-            self.push(faulty_at, Code::TooFewInstruments, &path.key("max_faulty"), message, Some(help));
+            self.push(
+                faulty_at,
+                Code::TooFewInstruments,
+                &path.field(Arbitration::MAX_FAULTY),
+                message,
+                Some(help),
+            );
         }
     }
 
@@ -240,11 +262,12 @@ impl<'m> Rules<'m> {
     /// Rows are sent to the inquiry as a whole, so all its sources of this type must be the same.
     fn pushed(&mut self, body: At<'_>, path: &Path<'_>) {
         let manifest = self.manifest;
-        let (substrate, instruments) = (path.key("substrate"), path.key("instruments"));
+        let substrate = path.field(Manifest::SUBSTRATE);
+        let instruments = path.field(Manifest::INSTRUMENTS);
         let mut first = None;
-        let mut check = |source: Option<&'m Substrate>, owner: Option<At<'_>>, path: &Path<'_>| {
+        let mut check = |source: Option<&'m Substrate>, owner: Option<At<'_>>, key: Key, path: &Path<'_>| {
             let Some(source @ Substrate::Push { .. }) = source else { return };
-            let Some(at) = owner.and_then(|owner| owner.at(&["source", "type"])) else { return };
+            let Some(at) = owner.and_then(|owner| owner.at(&[key, Substrate::TAG])) else { return };
             let reads = |instrument: &Instrument| {
                 instrument.probe_interval.is_some() && manifest.source_of(instrument) == Some(source)
             };
@@ -264,17 +287,22 @@ impl<'m> Rules<'m> {
             self.push(
                 at,
                 Code::Conflict,
-                &path.key("source").key("type"),
+                &path.field(key).field(Substrate::TAG),
                 message.to_owned(),
                 Some(help.to_owned()),
             );
         };
-        check(manifest.substrate.as_ref(), body.get("substrate"), &substrate);
-        let declared = body.get("instruments").into_iter().flat_map(At::items);
+        check(
+            manifest.substrate.as_ref(),
+            body.get(Manifest::SUBSTRATE),
+            WrittenSubstrate::SOURCE,
+            &substrate,
+        );
+        let declared = body.items_of(Manifest::INSTRUMENTS);
         for (index, (instrument, at)) in
             manifest.instruments.iter().zip(declared).take(MAX_INSTRUMENTS).enumerate()
         {
-            check(instrument.source.as_ref(), Some(at), &instruments.index(index));
+            check(instrument.source.as_ref(), Some(at), Instrument::SOURCE, &instruments.index(index));
         }
     }
 
@@ -289,68 +317,15 @@ impl<'m> Rules<'m> {
         self.push(at, Code::IgnoredField, path, message, Some(help));
     }
 
-    /// `trust` must hold the certificate itself, not the name of its file.
-    fn trusted(&mut self, granted: At<'_>, path: &Path<'_>) {
-        let path = path.key("capabilities");
-        for protocol in ["http", "tcp"] {
-            let Some(list) = granted.at(&["capabilities", protocol]) else { continue };
-            let path = path.key(protocol);
-            for (index, grant) in list.items().enumerate() {
-                let (trust, identity) = (grant.get("trust"), grant.get("identity"));
-                let path = path.index(index);
-                if let Some(trust) = trust
-                    && !trust.text().is_some_and(|text| text.contains("-----BEGIN CERTIFICATE-----"))
-                {
-                    let help =
-                        "paste what the file holds, from `-----BEGIN CERTIFICATE-----` on, below `trust: |`"
-                            .to_owned();
-                    let message = "`trust` holds no certificate (PEM)".to_owned();
-                    self.push(trust, Code::InvalidValue, &path.key("trust"), message, Some(help));
-                }
-                if let Some(tls) = grant.get("tls").filter(|tls| tls.boolean() == Some(false))
-                    && trust.or(identity).is_some()
-                {
-                    let message = "certificates are for TLS, and `tls: false` goes without".to_owned();
-                    let help = "leave one of them out".to_owned();
-                    self.push(tls, Code::Conflict, &path.key("tls"), message, Some(help));
-                }
-            }
-        }
-    }
-
-    /// Headers that the host adds must have one line of text, and must not frame the request.
-    fn added_headers(&mut self, granted: At<'_>, path: &Path<'_>) {
-        let Some(list) = granted.at(&["capabilities", "http"]) else { return };
-        let path = path.key("capabilities");
-        let path = path.key("http");
-        for (index, grant) in list.items().enumerate() {
-            let path = path.index(index);
-            let path = path.key("headers");
-            for header in grant.get("headers").into_iter().flat_map(At::entries) {
-                let name = header.key_text();
-                let wrong = if let Some(wrong) = header_fault(name) {
-                    wrong
-                } else if header.text().is_none_or(|text| text.contains(char::is_control)) {
-                    "has a value that is not one line of text"
-                } else {
-                    continue;
-                };
-                let help = "write it as `Authorization: \"Bearer ${TOKEN}\"`".to_owned();
-                let message = format!("the header {} {wrong}", quote(name));
-                self.push(header, Code::InvalidValue, &path.key(name), message, Some(help));
-            }
-        }
-    }
-
     fn destinations(&mut self, body: At<'_>, path: &Path<'_>) {
-        let Some(list) = body.at(&["reporting", "destinations"]) else { return };
+        let Some(list) = body.at(&[Manifest::REPORTING, Reporting::DESTINATIONS]) else { return };
         if list.items().count() > MAX_DESTINATIONS {
             let message = format!("there are more than {MAX_DESTINATIONS} destinations");
             let help = "write the reports to one place, and copy them from there".to_owned();
             self.push(
                 list,
                 Code::OutOfRange,
-                &path.key("reporting").key("destinations"),
+                &path.field(Manifest::REPORTING).field(Reporting::DESTINATIONS),
                 message,
                 Some(help),
             );
@@ -359,7 +334,8 @@ impl<'m> Rules<'m> {
 
     /// Each artifact and each chart becomes a report. The record of an inquiry holds at most [`MAX_REPORTS`].
     fn reports(&mut self, body: At<'_>, path: &Path<'_>) {
-        let lists = [["reporting", "artifacts"], ["analysis", "visualizations"]];
+        let lists =
+            [[Manifest::REPORTING, Reporting::ARTIFACTS], [Manifest::ANALYSIS, Analysis::VISUALIZATIONS]];
         let mut left = MAX_REPORTS;
         for [section, name] in lists {
             let Some(list) = body.at(&[section, name]) else { continue };
@@ -368,7 +344,7 @@ impl<'m> Rules<'m> {
                 let message =
                     format!("there are more than {MAX_REPORTS} artifacts and visualizations in all");
                 let help = "leave some out, or ask for them in an inquiry of their own".to_owned();
-                self.push(list, Code::OutOfRange, &path.key(section).key(name), message, Some(help));
+                self.push(list, Code::OutOfRange, &path.field(section).field(name), message, Some(help));
                 return;
             }
             left -= count;
@@ -376,17 +352,17 @@ impl<'m> Rules<'m> {
     }
 
     fn calibrations(&mut self, body: At<'_>, path: &Path<'_>) {
-        let Some(list) = body.get("instruments") else { return };
-        let path = path.key("instruments");
+        let Some(list) = body.get(Manifest::INSTRUMENTS) else { return };
+        let path = path.field(Manifest::INSTRUMENTS);
         for (index, instrument) in list.items().enumerate() {
-            let Some(at) = instrument.get("calibration") else { continue };
+            let Some(at) = instrument.get(Instrument::CALIBRATIONS) else { continue };
             let path = path.index(index);
-            let path = path.key("calibration");
+            let path = path.field(Instrument::CALIBRATIONS);
             if at.is_list() {
                 let mut seen = BTreeSet::new();
                 for (index, one) in at.items().enumerate() {
                     let path = path.index(index);
-                    if !seen.insert(one.get("quantity").and_then(At::text)) {
+                    if !seen.insert(one.get(Calibration::QUANTITY).and_then(At::text)) {
                         let message = "there is another calibration for this quantity".to_owned();
                         let help = Some("name the `quantity` of each, and give each once".to_owned());
                         self.push(one, Code::DuplicateName, &path, message, help);
@@ -401,29 +377,32 @@ impl<'m> Rules<'m> {
 
     fn calibration(&mut self, at: At<'_>, path: &Path<'_>) {
         let mut shown = BTreeSet::new();
-        for (index, point) in at.get("points").into_iter().flat_map(At::items).enumerate() {
-            let Some((at, value)) = point.get("at").and_then(|at| Some((at, at.number()?))) else { continue };
+        for (index, point) in at.items_of(Calibration::POINTS).enumerate() {
+            let Some((at, value)) = point.get(CalibrationPoint::AT).and_then(|at| Some((at, at.number()?)))
+            else {
+                continue;
+            };
             if !shown.insert(value.to_bits()) {
-                let path = path.key("points");
+                let path = path.field(Calibration::POINTS);
                 let path = path.index(index);
                 let message = format!("there is another correction at {value}");
-                self.push(at, Code::DuplicateName, &path.key("at"), message, None);
+                self.push(at, Code::DuplicateName, &path.field(CalibrationPoint::AT), message, None);
             }
         }
-        if let Some(drift) = at.get("drift")
-            && at.get("date").is_none()
+        if let Some(drift) = at.get(Calibration::DRIFT_PER_YEAR)
+            && at.get(Calibration::DATE).is_none()
         {
             let message =
                 "nobody knows how far it has drifted without the `date` of the calibration".to_owned();
             let help = Some("add `date`".to_owned());
-            self.push(drift, Code::MissingField, &path.key("drift"), message, help);
+            self.push(drift, Code::MissingField, &path.field(Calibration::DRIFT_PER_YEAR), message, help);
         }
     }
 
     /// Every instrument in a list must be declared, and may be listed only once.
-    fn groups(&mut self, owner: At<'_>, field: &str, path: &Path<'_>) {
+    fn groups(&mut self, owner: At<'_>, field: Key, path: &Path<'_>) {
         let Some(groups) = owner.get(field) else { return };
-        let path = path.key(field);
+        let path = path.field(field);
         let mut seen = BTreeSet::new();
         for (index, group) in groups.items().enumerate() {
             self.reference(group, &path.index(index));

@@ -3,40 +3,45 @@
 use std::collections::HashMap;
 
 use super::Rules;
+use crate::declare::{Declared, ValueKind, date};
 use crate::diagnostic::{Code, Diagnostic};
-use crate::tree::{At, Path};
+use crate::path::Path;
+use crate::spec::{Allowance, Decision, DecisionRuleName, Extent, Manifest, Requirement, WarningLimits};
+use crate::tree::At;
 
 impl Rules<'_> {
     /// Report requirements that contradict themselves.
     pub(super) fn requirements(&mut self, body: At<'_>, path: &Path<'_>) {
-        let Some(list) = body.get("requirements") else { return };
-        let path = path.key("requirements");
+        let Some(list) = body.get(Manifest::REQUIREMENTS) else { return };
+        let path = path.field(Manifest::REQUIREMENTS);
         let mut ids: HashMap<&str, At<'_>> = HashMap::new();
         for (index, requirement) in list.items().enumerate() {
             let path = path.index(index);
-            if let Some((at, id)) = requirement.get("id").and_then(|at| Some((at, at.text()?))) {
+            if let Some((at, id)) = requirement.get(Requirement::ID).and_then(|at| Some((at, at.text()?))) {
                 match ids.get(id) {
-                    Some(first) => self.duplicate(at, *first, &path.key("id"), "requirement id", id),
+                    Some(first) => {
+                        self.duplicate(at, *first, &path.field(Requirement::ID), "requirement id", id);
+                    }
                     None => {
                         ids.insert(id, at);
                     }
                 }
             }
-            self.range(requirement, &path);
-            self.groups(requirement, "instruments", &path);
+            self.range(requirement, Requirement::MIN, Requirement::MAX, &path);
+            self.groups(requirement, Requirement::INSTRUMENTS, &path);
             self.period(requirement, &path);
             self.recorded_period(requirement, &path);
             self.allowances(requirement, &path);
             self.warning(requirement, &path);
             self.alarm(requirement, &path);
-            if let Some(rule) = requirement.at(&["decision", "rule"])
-                && rule.text() == Some("simple_acceptance")
-                && let Some(risk) = requirement.at(&["decision", "risk"])
+            if let Some(rule) = requirement.at(&[Requirement::DECISION, Decision::RULE])
+                && DecisionRuleName::read(rule) == Some(DecisionRuleName::SimpleAcceptance)
+                && let Some(risk) = requirement.at(&[Requirement::DECISION, Decision::RISK])
             {
-                let path = path.key("decision");
+                let path = path.field(Requirement::DECISION);
                 let message = "`risk` has no effect: simple acceptance does not bound it".to_owned();
                 let help = Some("leave it out, or write `rule: guard_band`".to_owned());
-                self.push(risk, Code::IgnoredField, &path.key("risk"), message, help);
+                self.push(risk, Code::IgnoredField, &path.field(Decision::RISK), message, help);
             }
         }
     }
@@ -44,43 +49,57 @@ impl Rules<'_> {
     fn period(&mut self, requirement: At<'_>, path: &Path<'_>) {
         let instant = |key| {
             let at = requirement.get(key)?;
-            Some((at, crate::units::instant(at.text()?)?))
+            Some((at, date().read(at)?))
         };
-        let (Some((from_at, from)), Some((until_at, until))) = (instant("from"), instant("until")) else {
+        let (Some((from_at, from)), Some((until_at, until))) =
+            (instant(Requirement::FROM), instant(Requirement::UNTIL))
+        else {
             return;
         };
         if until <= from {
             let message = "the period ends before it begins";
             let span = until_at.span();
-            let found = Diagnostic::new(until_at.source(), Code::Conflict, span, path.key("until"), message);
+            let found = Diagnostic::new(
+                until_at.source(),
+                Code::Conflict,
+                span,
+                path.field(Requirement::UNTIL),
+                message,
+            );
             self.diagnostics.push(found.related(from_at.source(), from_at.span(), "it begins here"));
         }
     }
 
     /// A continuous inquiry is judged from its submission on, whatever its instruments have recorded.
     fn recorded_period(&mut self, requirement: At<'_>, path: &Path<'_>) {
-        let Some(at) = requirement.get("period").filter(|at| at.text() == Some("recorded")) else { return };
+        let Some(at) =
+            requirement.get(Requirement::PERIOD).filter(|at| Extent::read(*at) == Some(Extent::Recorded))
+        else {
+            return;
+        };
         if self.manifest.instruments.iter().any(|instrument| instrument.probe_interval.is_some()) {
             let message = "`recorded` is for finished records, and this inquiry is continuous".to_owned();
             let help = "leave out `period`, or every `probeInterval`".to_owned();
-            self.push(at, Code::Conflict, &path.key("period"), message, Some(help));
+            self.push(at, Code::Conflict, &path.field(Requirement::PERIOD), message, Some(help));
         }
     }
 
     /// Warning limits must lie within the requirement's limits, and only a continuous inquiry has a present state.
     fn warning(&mut self, requirement: At<'_>, path: &Path<'_>) {
-        let Some(warning) = requirement.get("warning") else { return };
-        let path = path.key("warning");
-        self.range(warning, &path);
-        let limit = |name| requirement.get(name).and_then(At::number);
-        for field in ["min", "max"] {
+        let Some(warning) = requirement.get(Requirement::WARNING) else { return };
+        let path = path.field(Requirement::WARNING);
+        self.range(warning, WarningLimits::MIN, WarningLimits::MAX, &path);
+        let limit = |key| requirement.get(key).and_then(At::number);
+        for field in [WarningLimits::MIN, WarningLimits::MAX] {
             let Some((at, value)) = warning.get(field).and_then(|at| Some((at, at.number()?))) else {
                 continue;
             };
-            if limit("min").is_some_and(|min| value <= min) || limit("max").is_some_and(|max| value >= max) {
+            if limit(Requirement::MIN).is_some_and(|min| value <= min)
+                || limit(Requirement::MAX).is_some_and(|max| value >= max)
+            {
                 let message = format!("the warning limit {value} is not inside the requirement's limits");
                 let help = "write a value between the requirement's `min` and `max`".to_owned();
-                self.push(at, Code::Conflict, &path.key(field), message, Some(help));
+                self.push(at, Code::Conflict, &path.field(field), message, Some(help));
             }
         }
         if self.manifest.instruments.iter().all(|instrument| instrument.probe_interval.is_none()) {
@@ -92,17 +111,22 @@ impl Rules<'_> {
 
     /// A permitted excursion must lead out of the required range; otherwise it permits nothing.
     fn allowances(&mut self, requirement: At<'_>, path: &Path<'_>) {
-        let Some(list) = requirement.get("allow") else { return };
-        let path = path.key("allow");
+        let Some(list) = requirement.get(Requirement::ALLOW) else { return };
+        let path = path.field(Requirement::ALLOW);
         for (index, allowance) in list.items().enumerate() {
             let path = path.index(index);
-            let is_precise = ["per_excursion", "in_total"].iter().any(|field| allowance.get(field).is_some());
-            if let Some(at) = allowance.get("for").filter(|_| is_precise) {
+            let is_precise = allowance.get(Allowance::PER_EXCURSION).is_some()
+                || allowance.get(Allowance::IN_TOTAL).is_some();
+            if let Some(at) = allowance.get(Allowance::LONGEST)
+                && is_precise
+            {
                 let message = "`for` does not say which duration it limits".to_owned();
                 let help = "write `per_excursion` or `in_total` in its place".to_owned();
-                self.push(at, Code::Conflict, &path.key("for"), message, Some(help));
+                self.push(at, Code::Conflict, &path.field(Allowance::LONGEST), message, Some(help));
             }
-            for (field, limit, beyond) in [("up_to", "max", 1.0), ("down_to", "min", -1.0)] {
+            for (field, limit, beyond) in
+                [(Allowance::UP_TO, Requirement::MAX, 1.0), (Allowance::DOWN_TO, Requirement::MIN, -1.0)]
+            {
                 let Some(at) = allowance.get(field) else { continue };
                 let Some(bound) = at.number() else { continue };
                 let message = match requirement.get(limit).and_then(At::number) {
@@ -112,7 +136,7 @@ impl Rules<'_> {
                     }
                     None => format!("{field} {bound} permits nothing: the requirement has no {limit}"),
                 };
-                self.push(at, Code::Conflict, &path.key(field), message, None);
+                self.push(at, Code::Conflict, &path.field(field), message, None);
             }
         }
     }

@@ -4,17 +4,25 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::SerialPort;
+use super::serial::SerialPort;
+use crate::declare::{Declared, TextRule, duration, integer, size};
 
 /// Limits of each call of an instrument; the tenant and the host cap them.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, Declared)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
-    /// Linear memory in bytes.
+    /// Linear memory, as `64MiB` or in bytes.
+    ///
+    /// The value is in bytes.
+    #[field(value = size())]
     pub memory: Option<u64>,
-    /// Budget of instructions, roughly. Limits CPU time in a deterministic way.
+    /// Instructions, roughly; a deterministic budget.
+    #[field(value = integer(1..=i64::MAX as u64))]
     pub fuel: Option<u64>,
-    /// Wall time of a call in nanoseconds.
+    /// Wall time, as `10s` or in seconds; 30 s where nothing is said, 10 min at most.
+    ///
+    /// The value is in nanoseconds.
+    #[field(value = duration())]
     pub wall: Option<u64>,
 }
 
@@ -140,11 +148,13 @@ pub struct Trust {
     pub identity: Option<String>,
 }
 
-/// A directory that instruments may see.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// A directory of the host, seen under the same path.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Declared)]
 pub struct FileGrant {
-    /// Absolute path, seen by the instrument under the same name.
+    /// Absolute path.
+    #[field(value = TextRule::AbsolutePath)]
     pub path: String,
-    /// Whether writing is refused.
+    /// Whether writing is refused; true.
+    #[field(default = true)]
     pub read_only: bool,
 }

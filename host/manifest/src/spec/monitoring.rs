@@ -6,8 +6,12 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan as _};
 use serde::{Deserialize, Serialize};
 
-use super::Route;
+use super::receivers::{Route, WrittenRoute};
+use crate::declare::{Declared, TextRule, converted, duration_at_least, list_of, not_negative};
 
+const MAX_RECEIVERS: usize = 8;
+/// The shortest time between two reminders, in nanoseconds.
+const MIN_REMIND: u64 = 1_000_000_000;
 /// `alarms.remind` if the manifest does not say, in nanoseconds.
 pub const DEFAULT_REMIND: u64 = 3_600_000_000_000;
 /// The shortest history of an inquiry with periods. Rounds wait in the history until they are archived.
@@ -24,12 +28,52 @@ pub struct Monitoring {
     pub calendar: Option<Calendar>,
 }
 
+/// The fields of the body that are about alarms and periods.
+#[derive(Declared)]
+pub(crate) struct WrittenMonitoring {
+    /// Turns alarms on, and says where their notices go.
+    alarms: Option<Alarms>,
+    /// Gives a continuous inquiry a finding and reports for each day, week or month.
+    period: Option<PeriodLength>,
+    /// The time zone of the periods, as `Europe/Berlin`.
+    #[field(value = TextRule::TimeZone)]
+    time_zone: Option<String>,
+}
+
+/// The notices that alarms send.
+#[derive(Default, Declared)]
+pub(crate) struct Alarms {
+    /// Who gets the notices.
+    #[field(value = list_of(converted(WrittenRoute::into_route), 0..=MAX_RECEIVERS), default)]
+    notify: Vec<Route>,
+    /// The time between two reminders of an alarm that nobody has acknowledged; 1 h.
+    #[field(value = duration_at_least(MIN_REMIND))]
+    remind: Option<u64>,
+}
+
+/// `defaults.rs` removes the result from a manifest that asks for no monitoring.
+impl From<WrittenMonitoring> for Monitoring {
+    fn from(WrittenMonitoring { alarms, period, time_zone }: WrittenMonitoring) -> Self {
+        let Alarms { notify, remind } = alarms.unwrap_or_default();
+        let calendar = period.zip(time_zone).map(|(length, time_zone)| Calendar { length, time_zone });
+        Self { remind: remind.unwrap_or(DEFAULT_REMIND), receivers: notify, calendar }
+    }
+}
+
 /// When the alarms of a requirement open and close.
-#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize, Declared)]
+#[object(name = "alarm")]
 pub struct AlarmRule {
-    /// How long an excursion or a silence lasts before its alarm opens, in nanoseconds.
+    /// How long an excursion or a silence lasts before its alarm opens; by default the `per_excursion` of an allowance,
+    /// or none.
+    ///
+    /// In nanoseconds.
+    #[field(value = duration_at_least(0))]
     pub delay: Option<u64>,
-    /// How far a value must be back within a limit to close the alarm, in the requirement's unit.
+    /// How far a value must be back within the limit to close the alarm; by default the guard band.
+    ///
+    /// In the requirement's unit.
+    #[field(value = not_negative())]
     pub hysteresis: Option<f64>,
 }
 
@@ -43,7 +87,8 @@ pub struct Calendar {
 }
 
 /// The length of a period.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "length of a period")]
 #[serde(rename_all = "snake_case")]
 pub enum PeriodLength {
     /// From midnight to midnight.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{HTTP, Schemes, authority, header_fault};
+use crate::declare::{Declared, Key, TextRule, duration_at_least, headers, list_of};
 
 const SMTP: Schemes = &[("smtp", 587), ("smtps", 465)];
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
@@ -24,6 +25,31 @@ pub struct Route {
     /// The receiver is told only of alarms that nobody has acknowledged after this many nanoseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<u64>,
+}
+
+/// A person or a system that gets notices of alarms.
+#[derive(Declared)]
+#[object(name = "receiver")]
+pub(crate) struct WrittenRoute {
+    /// The name of a receiver that the tenant keeps, in place of all fields but `after`.
+    #[field(value = TextRule::Name)]
+    receiver: Option<String>,
+    /// Tells this receiver only of alarms that nobody has acknowledged after this time.
+    #[field(value = duration_at_least(0))]
+    after: Option<u64>,
+    #[field(flatten)]
+    inline: Receiver,
+}
+
+impl WrittenRoute {
+    pub(super) fn into_route(self) -> Route {
+        let Self { receiver, after, inline } = self;
+        let target = match receiver {
+            Some(receiver) => Target::Named { receiver },
+            None => Target::Inline(Box::new(inline.normalized())),
+        };
+        Route { target, after }
+    }
 }
 
 /// Where a route leads.
@@ -53,48 +79,71 @@ impl Route {
     pub(crate) fn needs_format_9(&self) -> bool {
         let is_old = |one: &Receiver| {
             matches!(one.kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)
-                && one.fields().all(|field| field == "secret")
+                && one.fields().iter().all(|key| *key == Receiver::SECRET)
         };
         self.after.is_some() || !self.inline().is_some_and(is_old)
     }
 }
 
+// The doc comments of this struct are also those of the HTTP API.
 /// A person or a system that gets notices.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, Declared,
+)]
 #[serde(default, deny_unknown_fields)]
 pub struct Receiver {
     /// The service.
+    #[field(name = "type", default, about = "The service; webhook.")]
     #[serde(rename = "type")]
     pub kind: ReceiverKind,
     /// The address of the service.
+    #[field(
+        value = TextRule::Key,
+        default,
+        about = "The address of the service, as `smtp://mail.example.com:587` or `https://…`."
+    )]
     pub url: String,
     /// The signing key of a webhook, the token for Alertmanager or ntfy, or the integration key for PagerDuty.
+    #[field(value = TextRule::Key)]
     pub secret: Option<String>,
     /// The name for logging in.
+    #[field(value = TextRule::Key)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
     /// The password of `user`.
+    #[field(value = TextRule::Key, about = "The password of `user`, as `${SMTP_PASSWORD}`.")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
     /// The sender of e-mail.
+    #[field(value = TextRule::Name)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
     /// The recipients of e-mail.
+    #[field(value = list_of(TextRule::Name, 0..=MAX_RECIPIENTS), default)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub to: Vec<String>,
     /// A template for the body of a webhook's requests.
+    #[field(
+        value = TextRule::Key,
+        about = "A template for the body of a webhook's requests, with `{{subject}}`."
+    )]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
     /// Further headers of a webhook's requests.
+    #[field(value = headers(), default)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
     /// The certificates to trust as the server's, in PEM.
+    #[field(value = TextRule::Any)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificates: Option<String>,
 }
 
 /// The service of a receiver.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, ToSchema, Declared,
+)]
+#[words(what = "type of receiver")]
 #[serde(rename_all = "snake_case")]
 pub enum ReceiverKind {
     /// Standard Webhooks, or any body from a template.
@@ -113,6 +162,7 @@ pub enum ReceiverKind {
     /// Version 2 of PagerDuty's Events API.
     Pagerduty,
     /// An address that is requested every minute, so that it notices when the host has died. Only a tenant can keep one.
+    #[word(refused)]
     Heartbeat,
 }
 
@@ -133,12 +183,19 @@ impl ReceiverKind {
 
     /// The fields that the service needs and those that it may have, beside `url` and `certificates`.
     pub fn fields(self) -> (&'static [&'static str], &'static [&'static str]) {
+        const BODY: &str = Receiver::BODY.name();
+        const FROM: &str = Receiver::FROM.name();
+        const HEADERS: &str = Receiver::HEADERS.name();
+        const PASSWORD: &str = Receiver::PASSWORD.name();
+        const SECRET: &str = Receiver::SECRET.name();
+        const TO: &str = Receiver::TO.name();
+        const USER: &str = Receiver::USER.name();
         match self {
-            Self::Webhook => (&[], &["body", "headers", "secret", "user", "password"]),
-            Self::Alertmanager | Self::Ntfy => (&[], &["secret", "user", "password"]),
-            Self::Email => (&["from", "to"], &["user", "password"]),
-            Self::Pagerduty => (&["secret"], &[]),
-            Self::Heartbeat => (&[], &["user", "password"]),
+            Self::Webhook => (&[], &[BODY, HEADERS, SECRET, USER, PASSWORD]),
+            Self::Alertmanager | Self::Ntfy => (&[], &[SECRET, USER, PASSWORD]),
+            Self::Email => (&[FROM, TO], &[USER, PASSWORD]),
+            Self::Pagerduty => (&[SECRET], &[]),
+            Self::Heartbeat => (&[], &[USER, PASSWORD]),
             Self::Slack | Self::Teams => (&[], &[]),
         }
     }
@@ -201,72 +258,71 @@ impl Receiver {
     }
 
     /// The optional fields that it has.
-    fn fields(&self) -> impl Iterator<Item = &'static str> {
-        [
-            ("secret", self.secret.is_some()),
-            ("user", self.user.is_some()),
-            ("password", self.password.is_some()),
-            ("from", self.from.is_some()),
-            ("to", !self.to.is_empty()),
-            ("body", self.body.is_some()),
-            ("headers", !self.headers.is_empty()),
-            ("certificates", self.certificates.is_some()),
-        ]
-        .into_iter()
-        .filter_map(|(name, is_set)| is_set.then_some(name))
+    fn fields(&self) -> Vec<Key> {
+        let all = [
+            (Self::SECRET, self.secret.is_some()),
+            (Self::USER, self.user.is_some()),
+            (Self::PASSWORD, self.password.is_some()),
+            (Self::FROM, self.from.is_some()),
+            (Self::TO, !self.to.is_empty()),
+            (Self::BODY, self.body.is_some()),
+            (Self::HEADERS, !self.headers.is_empty()),
+            (Self::CERTIFICATES, self.certificates.is_some()),
+        ];
+        all.into_iter().filter(|(_, is_set)| *is_set).map(|(key, _)| key).collect()
     }
 
     /// Each wrong field, with the words that follow its name in a message. They quote no secret.
     pub fn faults(&self) -> Vec<(&'static str, String)> {
-        let ((needed, optional), service, mut faults) =
-            (self.kind.fields(), self.kind.in_words(), Vec::new());
-        let has_topic = self
-            .url
-            .split('?')
-            .next()
-            .is_some_and(|path| path.trim_end_matches('/').matches('/').count() > 2);
+        let mut faults = Vec::new();
+        let path = self.url.split('?').next().unwrap_or_default();
+        let has_topic = path.trim_end_matches('/').matches('/').count() > 2;
         if self.authority().is_none() || (self.kind == ReceiverKind::Ntfy && !has_topic) {
             let hint = if self.url.contains("${") { ", with secrets only after the host" } else { "" };
-            faults.push(("url", format!("must look like `{}`{hint}", self.kind.example())));
+            faults.push((Self::URL.name(), format!("must look like `{}`{hint}", self.kind.example())));
         }
-        let missing = needed.iter().filter(|name| self.fields().all(|own| own != **name));
-        faults.extend(missing.map(|name| (*name, format!("is needed for {service}"))));
-        let foreign =
-            self.fields().filter(|own| ![needed, optional, &["certificates"]].concat().contains(own));
-        faults.extend(foreign.map(|name| (name, format!("has no effect for {service}"))));
+
+        let (needed, optional) = self.kind.fields();
+        let service = self.kind.in_words();
+        let given = self.fields();
+        for name in needed {
+            if given.iter().all(|key| key.name() != *name) {
+                faults.push((name, format!("is needed for {service}")));
+            }
+        }
+        for key in given {
+            let name = key.name();
+            if key != Self::CERTIFICATES && !needed.contains(&name) && !optional.contains(&name) {
+                faults.push((name, format!("has no effect for {service}")));
+            }
+        }
+
         match (&self.user, &self.password) {
-            (Some(_), None) => faults.push(("password", "is needed with a user name".to_owned())),
-            (None, Some(_)) => faults.push(("user", "is needed with a password".to_owned())),
+            (Some(_), None) => faults.push((Self::PASSWORD.name(), "is needed with a user name".to_owned())),
+            (None, Some(_)) => faults.push((Self::USER.name(), "is needed with a password".to_owned())),
             (Some(_), _) if self.secret.is_some() && self.kind != ReceiverKind::Webhook => {
-                faults.push((
-                    "secret",
-                    "replaces the user name and the password, so give only one login".to_owned(),
-                ));
+                let fault = "replaces the user name and the password, so give only one login";
+                faults.push((Self::SECRET.name(), fault.to_owned()));
             }
             _ => {}
         }
-        for (field, text) in
-            self.from.iter().map(|from| ("from", from)).chain(self.to.iter().map(|to| ("to", to)))
-        {
-            faults.extend(
-                (!is_mailbox(text)).then(|| (field, format!("has {text:.80?}, which is no e-mail address"))),
-            );
+        for (key, texts) in [(Self::FROM, self.from.as_slice()), (Self::TO, self.to.as_slice())] {
+            for text in texts.iter().filter(|text| !is_mailbox(text)) {
+                faults.push((key.name(), format!("has {text:.80?}, which is no e-mail address")));
+            }
         }
-        faults.extend(
-            (self.to.len() > MAX_RECIPIENTS)
-                .then(|| ("to", format!("has more than {MAX_RECIPIENTS} addresses"))),
-        );
+        if self.to.len() > MAX_RECIPIENTS {
+            faults.push((Self::TO.name(), format!("has more than {MAX_RECIPIENTS} addresses")));
+        }
         if self.body.as_ref().is_some_and(|body| fill(body, |_| String::new()).is_none()) {
-            faults.push((
-                "body",
-                format!("knows only the placeholders {{{{{}}}}}", PLACEHOLDERS.join("}}, {{")),
-            ));
+            let fault = format!("knows only the placeholders {{{{{}}}}}", PLACEHOLDERS.join("}}, {{"));
+            faults.push((Self::BODY.name(), fault));
         }
-        let wrong = self
-            .headers
-            .keys()
-            .filter_map(|name| Some(format!("has {name:.80?}, which {}", header_fault(name)?)));
-        faults.extend(wrong.map(|fault| ("headers", fault)));
+        for name in self.headers.keys() {
+            if let Some(fault) = header_fault(name) {
+                faults.push((Self::HEADERS.name(), format!("has {name:.80?}, which {fault}")));
+            }
+        }
         faults
     }
 }

@@ -2,30 +2,39 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{DEFAULT_REGION, HTTP, Parameters, authority};
+use super::{DEFAULT_REGION, HTTP, MAX_DECLARATIONS, MAX_INSTRUMENTS, Parameters, authority};
+use crate::declare::{Declared, TextRule, list, list_of};
 
 /// Statistical tests and charts.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
 pub struct Analysis {
-    /// Tests in the order of the manifest.
+    /// Tests.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
     pub statistical: Vec<StatisticalTest>,
-    /// Charts in the order of the manifest.
+    /// Charts.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
     pub visualizations: Vec<Visualization>,
 }
 
 /// A statistical test.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+#[object(name = "test")]
 pub struct StatisticalTest {
     /// Which test.
     pub test: TestKind,
-    /// Ids of the instruments to compare; empty means all that have readings.
+    /// Ids of the instruments to compare; all.
+    ///
+    /// Empty means all that have readings.
+    #[field(value = list_of(TextRule::Name, 0..=MAX_INSTRUMENTS), default)]
     pub groups: Vec<String>,
     /// Parameters of the test, such as `quantity` and `alpha`.
+    #[field(default)]
     pub parameters: Parameters,
 }
 
 /// Which statistical test.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "test")]
 #[serde(rename_all = "snake_case")]
 pub enum TestKind {
     /// Means of the groups with their confidence intervals.
@@ -43,17 +52,21 @@ pub enum TestKind {
 }
 
 /// A chart.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+#[object(name = "chart")]
 pub struct Visualization {
     /// Which chart.
+    #[field(name = "type")]
     #[serde(rename = "type")]
     pub kind: ChartKind,
     /// Parameters of the chart, such as `quantity` and `bins`.
+    #[field(default)]
     pub parameters: Parameters,
 }
 
 /// Which chart.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "visualization", unsupported)]
 #[serde(rename_all = "snake_case")]
 pub enum ChartKind {
     /// Values over time, one line for each instrument.
@@ -67,28 +80,34 @@ pub enum ChartKind {
 }
 
 /// Artifacts to write.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
 pub struct Reporting {
     /// What to write.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
     pub artifacts: Vec<Artifact>,
-    /// Where to write it, beside the host's artifact store.
+    /// Where to, beside the artifact store.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
     pub destinations: Vec<Destination>,
 }
 
 /// A report to write.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
 pub struct Artifact {
     /// Which report.
+    #[field(name = "type")]
     #[serde(rename = "type")]
     pub kind: ArtifactKind,
-    /// In which format.
+    /// In which format; markdown.
+    #[field(default = ArtifactFormat::Markdown)]
     pub format: ArtifactFormat,
     /// Parameters of the report, such as `title`.
+    #[field(default)]
     pub parameters: Parameters,
 }
 
 /// Which report.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "artifact type")]
 #[serde(rename_all = "snake_case")]
 pub enum ArtifactKind {
     /// One page for those who decide.
@@ -102,7 +121,8 @@ pub enum ArtifactKind {
 }
 
 /// Format of a report.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "artifact format")]
 #[serde(rename_all = "snake_case")]
 pub enum ArtifactFormat {
     /// CommonMark.
@@ -116,21 +136,28 @@ pub enum ArtifactFormat {
 }
 
 /// Where to write artifacts.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+#[tagged(what = "destination type", about = "The type of destination.")]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Destination {
     /// A folder of the host.
+    #[object(name = "file-destination")]
     File {
-        /// Path as written; relative paths are relative to the manifest's folder.
+        /// Path, absolute or relative to the manifest's folder.
+        #[field(value = TextRule::Location)]
         path: String,
         /// Parameters of the destination.
+        #[field(default)]
         parameters: Parameters,
     },
     /// An object store that speaks S3.
+    #[object(name = "s3-destination")]
     S3 {
-        /// `s3://bucket/prefix` for Amazon's, or the address of a folder in another one.
+        /// `s3://bucket/folder` for Amazon's, or the address of a folder, as `https://minio.example.com/bucket/folder`.
+        #[field(value = TextRule::Store)]
         path: String,
-        /// Region and keys.
+        /// `region`, `access_key`, `secret_key` and `session_token`.
+        #[field(default)]
         parameters: Parameters,
     },
 }

@@ -6,6 +6,8 @@ use std::str::FromStr;
 use inquisitor_values::serial_port::is_port_name;
 use serde::{Deserialize, Serialize};
 
+use crate::declare::{At, Declared, Shape, TextRule, integer};
+
 /// The rule for names of serial ports, in words.
 pub const PORT_NAME_RULE: &str =
     "a name begins with a lower-case letter, and has up to 63 lower-case letters, digits, `-` and `_`";
@@ -15,26 +17,33 @@ pub(crate) const FORMAT_RULE: &str =
     "write the data bits (5 to 8), the parity (N, E or O) and the stop bits (1 or 2), as `8N1` or `7E1`";
 
 /// The lowest speed of a line, in baud. A speed of 0 would mean "hang up".
-pub(crate) const MIN_BAUD: u32 = 50;
+const MIN_BAUD: u32 = 50;
 /// The highest speed of a line, in baud: that of the fastest USB adapters.
-pub(crate) const MAX_BAUD: u32 = 12_000_000;
+const MAX_BAUD: u32 = 12_000_000;
 /// The speed of a line that states none.
-pub(crate) const DEFAULT_BAUD: u32 = 9600;
+const DEFAULT_BAUD: u32 = 9600;
 
-/// A named serial port and the settings of its line. It is written as `balance=/dev/ttyUSB0,9600,8N1,rtscts`, where everything
-/// after the device is optional.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// A serial port with its device. Only `inquisitor run` accepts this form.
+///
+/// The command line and stored plans write it as `balance=/dev/ttyUSB0,9600,8N1,rtscts`, where everything after the
+/// device is optional.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Declared)]
 #[serde(try_from = "String", into = "String")]
 pub struct SerialPort {
-    /// The name that manifests, policies and instruments use.
+    /// The name that instruments connect to.
+    #[field(value = TextRule::PortName)]
     pub name: String,
-    /// The absolute path of the device.
+    /// The path of the device, as `/dev/ttyUSB0`.
+    #[field(value = TextRule::Device)]
     pub device: String,
-    /// The speed.
+    /// The speed; 9600.
+    #[field(value = integer(MIN_BAUD..=MAX_BAUD), default = DEFAULT_BAUD)]
     pub baud: u32,
-    /// The bits of a character.
+    /// Data bits, parity and stop bits; `8N1`.
+    #[field(default)]
     pub format: CharacterFormat,
-    /// How either side asks the other to pause.
+    /// The flow control; `none`.
+    #[field(default)]
     pub flow_control: FlowControl,
 }
 
@@ -61,15 +70,17 @@ pub enum Parity {
 }
 
 /// The flow control of a line.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Declared)]
+#[words(what = "flow control")]
 pub enum FlowControl {
     /// No flow control.
     #[default]
     None,
     /// By the wires RTS and CTS.
+    #[word(name = "rtscts")]
     RtsCts,
     /// By the characters XON and XOFF, which the data must not contain.
+    #[word(name = "xonxoff")]
     XonXoff,
 }
 
@@ -92,6 +103,16 @@ impl CharacterFormat {
     }
 }
 
+impl Declared for CharacterFormat {
+    fn shape() -> Shape {
+        Shape::Text(TextRule::CharacterFormat)
+    }
+
+    fn read(at: At<'_>) -> Option<Self> {
+        Self::parse(at.written()?)
+    }
+}
+
 impl fmt::Display for CharacterFormat {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parity = match self.parity {
@@ -103,44 +124,69 @@ impl fmt::Display for CharacterFormat {
     }
 }
 
-impl FromStr for SerialPort {
-    type Err = String;
+/// The help for a mistake in a text that should be a serial port.
+const EXAMPLE: &str = "write it as `balance=/dev/ttyUSB0,9600,8N1`";
 
-    fn from_str(text: &str) -> Result<Self, String> {
-        const EXAMPLE: &str = "write it as `balance=/dev/ttyUSB0,9600,8N1`";
-        let (name, rest) =
-            text.trim().split_once('=').ok_or_else(|| format!("the serial port has no name; {EXAMPLE}"))?;
+/// Why a text is not a serial port. Each variant holds the wrong part of the text.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum SerialPortError {
+    /// The text has no `=`.
+    #[error("the serial port has no name; {EXAMPLE}")]
+    NoName,
+    /// The name breaks [`PORT_NAME_RULE`].
+    #[error("`{0}` is not a name for a serial port; {PORT_NAME_RULE}")]
+    Name(String),
+    /// The device is not an absolute path.
+    #[error("the device `{0}` is not an absolute path; {EXAMPLE}")]
+    Device(String),
+    /// The speed is no number, or out of range.
+    #[error("`{0}` is not a speed from {MIN_BAUD} to {MAX_BAUD} baud; {EXAMPLE}")]
+    Baud(String),
+    /// The character format is not like `8N1`.
+    #[error("`{0}` is not a character format; {FORMAT_RULE}")]
+    Format(String),
+    /// The flow control is unknown.
+    #[error("`{0}` is not a flow control; write `none`, `rtscts` or `xonxoff`")]
+    FlowControl(String),
+    /// Something follows the flow control.
+    #[error("`{0}` follows the last setting; separate several ports with `;`")]
+    Surplus(String),
+}
+
+impl FromStr for SerialPort {
+    type Err = SerialPortError;
+
+    fn from_str(text: &str) -> Result<Self, SerialPortError> {
+        let (name, rest) = text.trim().split_once('=').ok_or(SerialPortError::NoName)?;
         if !is_port_name(name) {
-            return Err(format!("`{name}` is not a name for a serial port; {PORT_NAME_RULE}"));
+            return Err(SerialPortError::Name(name.to_owned()));
         }
         let mut parts = rest.split(',').map(str::trim);
         let device = parts.next().unwrap_or_default();
         if !device.starts_with('/') {
-            return Err(format!("the device `{device}` is not an absolute path; {EXAMPLE}"));
+            return Err(SerialPortError::Device(device.to_owned()));
         }
         let baud = match parts.next() {
             None => DEFAULT_BAUD,
-            Some(part) => {
-                part.parse::<u32>().ok().filter(|baud| (MIN_BAUD..=MAX_BAUD).contains(baud)).ok_or_else(
-                    || format!("`{part}` is not a speed from {MIN_BAUD} to {MAX_BAUD} baud; {EXAMPLE}"),
-                )?
-            }
+            Some(part) => match part.parse() {
+                Ok(baud @ MIN_BAUD..=MAX_BAUD) => baud,
+                _ => return Err(SerialPortError::Baud(part.to_owned())),
+            },
         };
         let format = match parts.next() {
             None => CharacterFormat::default(),
-            Some(part) => CharacterFormat::parse(part)
-                .ok_or_else(|| format!("`{part}` is not a character format; {FORMAT_RULE}"))?,
+            Some(part) => {
+                CharacterFormat::parse(part).ok_or_else(|| SerialPortError::Format(part.to_owned()))?
+            }
         };
         let flow_control = match parts.next() {
             None | Some("none") => FlowControl::None,
             Some("rtscts") => FlowControl::RtsCts,
             Some("xonxoff") => FlowControl::XonXoff,
-            Some(part) => {
-                return Err(format!("`{part}` is not a flow control; write `none`, `rtscts` or `xonxoff`"));
-            }
+            Some(part) => return Err(SerialPortError::FlowControl(part.to_owned())),
         };
         if let Some(part) = parts.next() {
-            return Err(format!("`{part}` follows the last setting; separate several ports with `;`"));
+            return Err(SerialPortError::Surplus(part.to_owned()));
         }
         Ok(Self { name: name.to_owned(), device: device.to_owned(), baud, format, flow_control })
     }
@@ -158,9 +204,9 @@ impl fmt::Display for SerialPort {
 }
 
 impl TryFrom<String> for SerialPort {
-    type Error = String;
+    type Error = SerialPortError;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(text: String) -> Result<Self, SerialPortError> {
         text.parse()
     }
 }
@@ -197,7 +243,7 @@ mod tests {
             ("a=/dev/ttyS0,9600,8N1,dtr", "`dtr`"),
             ("a=/dev/ttyS0,9600,8N1,none,b=/dev/ttyS1", "`;`"),
         ] {
-            let message = given.parse::<SerialPort>().unwrap_err();
+            let message = given.parse::<SerialPort>().unwrap_err().to_string();
             assert!(message.contains(part), "{given}: {message}");
         }
     }

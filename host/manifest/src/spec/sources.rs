@@ -2,53 +2,74 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Parameters;
+use super::{MAX_FILES, Parameters};
+use crate::declare::{Declared, Others, TextRule, ValueKind, Words, list_of, one_or_many, shorthand};
 
 /// Where the data come from.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+#[tagged(what = "source type", about = "The type of source.")]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Substrate {
     /// A seeded generator.
+    #[object(name = "synthetic-source")]
     Synthetic {
         /// Name of the generator.
+        #[field(value = TextRule::Name)]
         generator: String,
-        /// Its parameters.
+        /// Parameters of the generator.
+        #[field(default)]
         parameters: Parameters,
     },
     /// A file of the host.
+    #[object(from = FileSource)]
     File {
         /// Path as written; relative paths are relative to the manifest's folder.
         path: String,
         /// Format, delimiter, header, types.
         parameters: Parameters,
     },
-    /// Rows that an HTTP API answers with.
+    /// Rows that an HTTP API answers with. The host asks it anew for each step.
+    #[object(name = "api-source")]
     Api {
         /// Address of the first page.
+        #[field(value = TextRule::Url)]
         url: String,
-        /// Headers, where the rows are in an answer, types.
+        /// `headers` of the request; `rows` and `next`: where an answer has its rows and the address of the next page;
+        /// types.
+        #[field(default)]
         parameters: Parameters,
     },
-    /// Rows that a database returns for a query.
+    /// Rows of a query that a PostgreSQL server answers. The host asks it anew for each step.
+    #[object(name = "database-source")]
     Database {
-        /// Address of the server, and the database's name.
+        /// Address of the server and name of the database, as `postgres://db.example.com/plant` or
+        /// `mysql://db.example.com/plant`.
+        #[field(value = TextRule::Database)]
         url: String,
-        /// Query, user, types.
+        /// `query`, its `values`, `user` and `password`; `tls`; types.
+        #[field(placeholder)]
         parameters: Parameters,
     },
-    /// Messages from a broker; each is a row.
+    /// Messages that a broker of MQTT or NATS passes on. The host listens anew for each step.
+    #[object(name = "stream-source")]
     Stream {
-        /// Address of the broker.
+        /// Address of the broker: `mqtts://broker.example.com`, or `tls://` for NATS; `mqtt://` and `nats://` are
+        /// without encryption.
+        #[field(value = TextRule::Broker)]
         url: String,
-        /// Topics, how long to listen, user, types.
+        /// `topics`; `window` and `rows`: how long to listen; `user` and `password`; types.
+        #[field(placeholder)]
         parameters: Parameters,
     },
     /// Rows that are sent to the inquiry while it runs.
+    #[object(name = "push-source")]
     Push {
-        /// Columns with their types and units.
+        /// `types` of the columns, by default those that the instruments name; `units`.
+        #[field(default)]
         parameters: Parameters,
     },
     /// The content of a file that came with the submission. In the plan it replaces the file that the manifest names.
+    #[object(skip)]
     Brought {
         /// Path as written in the manifest.
         path: String,
@@ -60,12 +81,58 @@ pub enum Substrate {
         parameters: Parameters,
     },
     /// Several files that are read one after another as one record.
+    #[object(skip)]
     Files {
         /// The files, in the manifest's order.
         files: Vec<NamedFile>,
         /// Format, delimiter, header, types. They apply to each file.
         parameters: Parameters,
     },
+}
+
+/// A file of the host.
+#[derive(Declared)]
+pub(crate) struct FileSource {
+    /// Path, absolute or relative to the manifest's folder. A list of files is one record. A pattern such as
+    /// `logger-*.csv` makes one instrument for each file.
+    #[field(value = paths())]
+    path: Vec<NamedFile>,
+    /// Format, delimiter, header, types.
+    #[field(default)]
+    parameters: Parameters,
+}
+
+impl From<FileSource> for Substrate {
+    fn from(FileSource { path, parameters }: FileSource) -> Self {
+        Self::of_files(path, parameters)
+    }
+}
+
+/// A path, or a list of at least one path.
+fn paths() -> impl ValueKind<Value = Vec<NamedFile>> {
+    one_or_many(TextRule::Location.map(NamedFile::of_host), MAX_FILES)
+        .and_then(|files| if files.is_empty() { None } else { Some(files) })
+}
+
+/// A source. A path or a list of paths is short for a source of the type `file`.
+pub(super) fn source() -> impl ValueKind<Value = Substrate> {
+    shorthand(paths().map(|files| Substrate::of_files(files, Parameters::new())))
+}
+
+/// Where the data come from.
+#[derive(Declared)]
+#[object(name = "substrate")]
+pub(crate) struct WrittenSubstrate {
+    /// The source.
+    #[field(value = source())]
+    source: Substrate,
+}
+
+impl WrittenSubstrate {
+    pub(super) fn into_source(self) -> Substrate {
+        let Self { source } = self;
+        source
+    }
 }
 
 /// The only parameter of a stream that the compiler has made for an instrument. A manifest cannot write it.
@@ -200,16 +267,25 @@ impl Substrate {
     }
 }
 
-/// Somebody who is told of the verdict.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// Somebody who is told of the verdict when it changes, by a signed POST after Standard Webhooks.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Declared)]
 pub struct Notice {
-    /// The address that notices are posted to.
+    /// The address to post to.
+    #[field(value = TextRule::Url)]
     pub url: String,
-    /// Signs the notices; has secret references.
+    /// What it is signed with, as `${HOOK_KEY}`.
+    #[field(value = TextRule::Key)]
     pub secret: Option<String>,
-    /// Verdicts that are reported; empty means every change.
+    /// Verdicts that are told; every change without it.
+    #[field(value = list_of(VERDICTS, 0..=VERDICTS.known.len()), default)]
     pub verdicts: Vec<String>,
 }
+
+const VERDICTS: Words = Words {
+    what: "verdict",
+    known: &["VERIFIED", "FALSIFIED", "INCONCLUSIVE", "MEASURED"],
+    others: Others::Refused,
+};
 
 impl Notice {
     /// `host:port` that the host has to reach.

@@ -9,6 +9,7 @@
 
 mod columns;
 mod common;
+mod defaults;
 mod diagnostics;
 mod json_schema;
 mod properties;

@@ -1,0 +1,105 @@
+//! The traits that tie a Rust type to the way in which a manifest writes it. `#[derive(Declared)]` implements them, and
+//! the header of [`crate::spec`] says how to use it.
+//!
+//! Reading reports nothing and ignores constraints, because [`crate::check`] reports every mistake. It reads as much as
+//! it can, so that even a wrong manifest can be compiled and checked further.
+
+mod collections;
+mod kind;
+mod scalars;
+
+use std::collections::BTreeMap;
+
+pub(crate) use inquisitor_manifest_derive::Declared;
+
+pub(crate) use self::collections::*;
+pub(crate) use self::kind::*;
+pub(crate) use self::scalars::*;
+pub(crate) use crate::shape::{Field, Form, Forms, Object, Others, Shape, Tagged, TextRule, Words};
+// The generated code finds everything that it needs in this module.
+pub(crate) use crate::path::Key;
+pub(crate) use crate::tree::At;
+
+/// The shape of a field. `T` lets the compiler check that the kind of value fits the field's type.
+pub(crate) fn shape_of<T>(kind: &impl ValueKind<Value = T>) -> Shape {
+    kind.shape()
+}
+
+/// The value of a field; `None` if it is missing or unreadable.
+pub(crate) fn read_field<T>(object: At<'_>, key: Key, kind: &impl ValueKind<Value = T>) -> Option<T> {
+    kind.read(object.get(key)?)
+}
+
+/// The fields of an object that `Owner` does not declare.
+pub(crate) fn read_rest<Owner: DeclaredObject, T: Declared>(object: At<'_>) -> BTreeMap<String, T> {
+    let owner = Owner::object();
+    let mut rest = BTreeMap::new();
+    for entry in object.entries() {
+        if owner.field(entry.key_text()).is_none()
+            && let Some(value) = T::read(entry)
+        {
+            rest.insert(entry.key_text().to_owned(), value);
+        }
+    }
+    rest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::Checker;
+    use crate::diagnostic::Diagnostics;
+    use crate::path::Path;
+    use crate::source::Source;
+    use crate::tree::Document;
+    use crate::yaml;
+
+    /// A shift.
+    #[derive(Debug, PartialEq, Declared)]
+    struct Shift {
+        /// Who is
+        /// on duty.
+        ///
+        /// Authors do not see this paragraph.
+        #[field(value = TextRule::Name)]
+        person: String,
+        /// How long.
+        #[field(name = "for", value = duration_at_least(1000))]
+        length: Option<u64>,
+        /// How often.
+        #[field(value = integer(1..=7), default = 5)]
+        days: u32,
+    }
+
+    /// The value of a text, with the help or else the message of each mistake.
+    fn check_and_read(text: &str) -> (Option<Shift>, Vec<String>) {
+        let source = Source::new("shift.yaml", text);
+        let mut diagnostics = Diagnostics::default();
+        let tree = yaml::read(&source, &mut diagnostics).unwrap();
+        let root = Document { source: &source, tree: &tree }.root().unwrap();
+        Checker { diagnostics: &mut diagnostics }.check(root, &Path::Root, &Shift::shape());
+        let mistakes = diagnostics.iter().map(|one| one.help.as_ref().unwrap_or(&one.message).clone());
+        (Shift::read(root), mistakes.collect())
+    }
+
+    #[test]
+    fn one_declaration_reads_a_field_and_gives_its_default() {
+        let shift = Shift { person: "Ada".to_owned(), length: Some(2_000_000_000), days: 5 };
+        assert_eq!(check_and_read("{ person: Ada, for: 2s }"), (Some(shift), Vec::new()));
+    }
+
+    #[test]
+    fn one_declaration_reports_all_mistakes() {
+        let (shift, mistakes) = check_and_read("{ for: 1ns, days: 8, colour: red }");
+        assert_eq!(shift, None);
+        assert_eq!(
+            mistakes,
+            [
+                "at least 1000ns",
+                "8 is not a whole number from 1 to 7",
+                "known are person, for and days",
+                "add `person`: Who is on duty.",
+            ]
+        );
+    }
+}

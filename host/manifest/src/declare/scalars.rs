@@ -1,0 +1,133 @@
+//! Kinds of single values: texts, numbers, sizes and times.
+
+use std::ops::RangeInclusive;
+
+use super::kind::{Declared, ValueKind};
+use crate::shape::{Shape, TextRule, Words};
+use crate::tree::At;
+use crate::units;
+
+/// A text of this form.
+impl ValueKind for TextRule {
+    type Value = String;
+
+    fn shape(&self) -> Shape {
+        Shape::Text(*self)
+    }
+
+    fn read(&self, at: At<'_>) -> Option<String> {
+        at.text().map(str::to_owned)
+    }
+}
+
+/// One of these words, kept as a text. An enum with `#[words(…)]` is the usual choice.
+impl ValueKind for Words {
+    type Value = String;
+
+    fn shape(&self) -> Shape {
+        Shape::Words(*self)
+    }
+
+    fn read(&self, at: At<'_>) -> Option<String> {
+        at.text().map(str::to_owned)
+    }
+}
+
+impl Declared for bool {
+    fn shape() -> Shape {
+        Shape::Boolean
+    }
+
+    fn read(at: At<'_>) -> Option<Self> {
+        at.boolean()
+    }
+}
+
+/// Any finite number.
+impl Declared for f64 {
+    fn shape() -> Shape {
+        Shape::Number { min: f64::NEG_INFINITY, max: f64::INFINITY, above: false }
+    }
+
+    fn read(at: At<'_>) -> Option<Self> {
+        at.number()
+    }
+}
+
+/// A shape with the function that reads it.
+struct Scalar<T> {
+    shape: Shape,
+    read: fn(At<'_>) -> Option<T>,
+}
+
+impl<T> ValueKind for Scalar<T> {
+    type Value = T;
+
+    fn shape(&self) -> Shape {
+        self.shape.clone()
+    }
+
+    fn read(&self, at: At<'_>) -> Option<T> {
+        (self.read)(at)
+    }
+}
+
+/// A whole number in this range.
+pub(crate) fn integer<T: Into<u64> + TryFrom<u64>>(range: RangeInclusive<T>) -> impl ValueKind<Value = T> {
+    let (min, max) = range.into_inner();
+    let shape = Shape::Integer { min: min.into(), max: max.into() };
+    Scalar { shape, read: |at| T::try_from(at.unsigned()?).ok() }
+}
+
+/// A number in this range.
+pub(crate) fn number(range: RangeInclusive<f64>) -> impl ValueKind<Value = f64> {
+    let (min, max) = range.into_inner();
+    Scalar { shape: Shape::Number { min, max, above: false }, read: f64::read }
+}
+
+/// A number above `min`, and up to `max`.
+pub(crate) fn number_above(min: f64, max: f64) -> impl ValueKind<Value = f64> {
+    Scalar { shape: Shape::Number { min, max, above: true }, read: f64::read }
+}
+
+pub(crate) fn positive() -> impl ValueKind<Value = f64> {
+    number_above(0.0, f64::INFINITY)
+}
+
+pub(crate) fn not_negative() -> impl ValueKind<Value = f64> {
+    number(0.0..=f64::INFINITY)
+}
+
+pub(crate) fn probability() -> impl ValueKind<Value = f64> {
+    number(0.0..=1.0)
+}
+
+/// A size such as `64MiB`, read as bytes.
+pub(crate) fn size() -> impl ValueKind<Value = u64> {
+    Scalar { shape: Shape::Size, read: |at| at.size() }
+}
+
+/// A length of time above zero, read as nanoseconds.
+pub(crate) fn duration() -> impl ValueKind<Value = u64> {
+    duration_at_least(1)
+}
+
+/// A length of time of at least `min` nanoseconds, read as nanoseconds.
+pub(crate) fn duration_at_least(min: u64) -> impl ValueKind<Value = u64> {
+    Scalar { shape: Shape::Duration { min }, read: |at| at.duration() }
+}
+
+/// A length of time of one or more whole seconds, read as seconds.
+pub(crate) fn whole_seconds() -> impl ValueKind<Value = u64> {
+    Scalar { shape: Shape::Seconds, read: |at| at.whole_seconds() }
+}
+
+/// A date or a time, read as nanoseconds since the Unix epoch.
+pub(crate) fn date() -> impl ValueKind<Value = i64> {
+    TextRule::Date.and_then(|text| units::instant(&text))
+}
+
+/// A change over time such as `0.05/a`, read as the change in a year.
+pub(crate) fn drift() -> impl ValueKind<Value = f64> {
+    TextRule::Drift.and_then(|text| units::per_year(&text))
+}

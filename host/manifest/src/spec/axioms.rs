@@ -1,0 +1,116 @@
+//! Axioms, which exclude readings that cannot be true.
+
+use serde::{Deserialize, Serialize};
+
+use super::MAX_DECLARATIONS;
+use crate::declare::{Declared, TextRule, duration, list, positive};
+
+/// Axioms that readings must satisfy.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
+pub struct Falsification {
+    /// Axioms.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
+    pub axioms: Vec<Axiom>,
+}
+
+/// One axiom.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+#[forms(what = "an axiom", precedence(Expression, Rate, Agreement, Frozen, Bounds))]
+#[serde(tag = "axiom", rename_all = "snake_case")]
+pub enum Axiom {
+    /// The value lies within bounds.
+    ///
+    /// Both bounds are inclusive.
+    #[object(name = "bounds-axiom", one_of(min, max))]
+    Bounds {
+        /// The quantity it speaks of.
+        #[field(value = TextRule::Name)]
+        quantity: String,
+        /// UCUM code; the reading's own where none is given.
+        #[field(value = TextRule::Unit)]
+        unit: Option<String>,
+        /// Smallest value.
+        #[field(sign)]
+        min: Option<f64>,
+        /// Largest value.
+        #[field(sign)]
+        max: Option<f64>,
+    },
+    /// Readings of one instrument do not change faster.
+    #[object(name = "rate-axiom")]
+    Rate {
+        /// The quantity it speaks of.
+        #[field(value = TextRule::Name)]
+        quantity: String,
+        /// UCUM code; the reading's own where none is given.
+        #[field(value = TextRule::Unit)]
+        unit: Option<String>,
+        /// Largest change.
+        #[field(value = positive(), sign)]
+        max_rate: f64,
+        /// In this time.
+        ///
+        /// In nanoseconds.
+        #[field(value = duration())]
+        per: u64,
+    },
+    /// Instruments agree with each other.
+    #[object(name = "agreement-axiom")]
+    Agreement {
+        /// The quantity it speaks of.
+        #[field(value = TextRule::Name)]
+        quantity: String,
+        /// UCUM code; the reading's own where none is given.
+        #[field(value = TextRule::Unit)]
+        unit: Option<String>,
+        /// Largest distance from the centre.
+        #[field(value = positive(), sign)]
+        agree_within: f64,
+        /// What the centre is; the median.
+        #[field(default = Center::Median)]
+        of: Center,
+    },
+    /// A sensor whose value does not change is dead.
+    #[object(name = "frozen-axiom")]
+    Frozen {
+        /// The quantity it speaks of.
+        #[field(value = TextRule::Name)]
+        quantity: String,
+        /// The longest time without a change.
+        ///
+        /// In nanoseconds.
+        #[field(name = "frozen", value = duration(), sign)]
+        longest: u64,
+    },
+    /// A CEL expression is true.
+    #[object(name = "expression-axiom")]
+    Expression {
+        /// The expression, over the reading and its neighbours.
+        #[field(value = TextRule::Expression, sign)]
+        expression: String,
+    },
+}
+
+impl Axiom {
+    /// The quantity that it speaks of. An expression may speak of any.
+    pub fn quantity(&self) -> Option<&str> {
+        match self {
+            Self::Bounds { quantity, .. }
+            | Self::Rate { quantity, .. }
+            | Self::Frozen { quantity, .. }
+            | Self::Agreement { quantity, .. } => Some(quantity),
+            Self::Expression { .. } => None,
+        }
+    }
+}
+
+/// The centre from which disagreement is measured.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "centre")]
+#[serde(rename_all = "snake_case")]
+pub enum Center {
+    /// Median of the instruments.
+    Median,
+    /// Mean of the instruments.
+    Mean,
+}

@@ -1,0 +1,94 @@
+//! The question in which state something was over time.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::declare::{Declared, TextRule, duration, list_of, map_of, number_above, probability};
+
+/// States of a belief. The cost of each moment grows with the square of their number.
+const MAX_STATES: usize = 32;
+
+/// A question of state over time.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Belief {
+    /// The states; the first is the one that the inquiry asserts.
+    pub states: Vec<String>,
+    /// The quantity that tells the states apart.
+    pub quantity: String,
+    /// The range of the quantity for each state that has one.
+    pub ranges: BTreeMap<String, StateRange>,
+    /// Probability of going from one state to another within `per`. The rest of each row up to 1 is the probability to stay.
+    pub transition: BTreeMap<String, BTreeMap<String, f64>>,
+    /// The time for which `transition` holds, in nanoseconds.
+    #[serde(default = "default_transition_time")]
+    pub per: u64,
+    /// Probability from which a state counts as decided, above 0.5 and up to 1.
+    pub decide_at: f64,
+    /// The longest loss of data that is tolerated, in nanoseconds. `None` tolerates no loss.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_loss: Option<u64>,
+}
+
+/// `belief.per` where the manifest does not say: an hour.
+pub const DEFAULT_TRANSITION_TIME: u64 = 3_600_000_000_000;
+
+fn default_transition_time() -> u64 {
+    DEFAULT_TRANSITION_TIME
+}
+
+/// A question of state over time.
+#[derive(Declared)]
+#[object(name = "belief")]
+pub(crate) struct WrittenBelief {
+    /// The states; the first is the one that the inquiry asserts.
+    #[field(value = list_of(TextRule::Name, 2..=MAX_STATES), placeholder)]
+    states: Vec<String>,
+    /// The quantity, and its range in each state but at most one.
+    observe: Observe,
+    /// Probability of going from one state to another within `per`.
+    #[field(value = map_of(map_of(probability(), MAX_STATES), MAX_STATES), default)]
+    transition: BTreeMap<String, BTreeMap<String, f64>>,
+    /// The time that `transition` speaks of; 1 h.
+    #[field(value = duration(), default = DEFAULT_TRANSITION_TIME)]
+    per: u64,
+    /// Probability from which a state counts as decided; 0.95.
+    #[field(value = number_above(0.5, 1.0), default = 0.95)]
+    decide_at: f64,
+    /// The longest loss of data that is tolerated. By default, any loss prevents VERIFIED.
+    #[field(value = duration())]
+    max_loss: Option<u64>,
+}
+
+/// The quantity, and its range by state.
+#[derive(Declared)]
+pub(crate) struct Observe {
+    /// The quantity it speaks of.
+    #[field(value = TextRule::Name)]
+    quantity: String,
+    #[field(rest = StateRange)]
+    ranges: BTreeMap<String, StateRange>,
+}
+
+impl WrittenBelief {
+    pub(super) fn into_belief(self) -> Belief {
+        let Self { states, observe: Observe { quantity, ranges }, transition, per, decide_at, max_loss } =
+            self;
+        Belief { states, quantity, ranges, transition, per, decide_at, max_loss }
+    }
+}
+
+/// The range of the quantity in a state.
+///
+/// Both ends are inclusive.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+#[object(one_of(min, max))]
+pub struct StateRange {
+    /// Smallest value.
+    pub min: Option<f64>,
+    /// Largest value.
+    pub max: Option<f64>,
+    /// UCUM code; the reading's own where none is given.
+    #[field(value = TextRule::Unit)]
+    pub unit: Option<String>,
+}

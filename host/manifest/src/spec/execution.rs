@@ -1,0 +1,132 @@
+//! How steps are run, and what is checked before the first one.
+
+use serde::{Deserialize, Serialize};
+
+use super::MAX_DECLARATIONS;
+use crate::declare::{Declared, integer, list, number, whole_seconds};
+
+/// How steps are run.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Execution {
+    /// How many steps run at once, 1 to [`MAX_WORKERS`].
+    pub max_workers: u32,
+    /// Attempts for a step, 1 to 10.
+    pub max_attempts: u32,
+    /// Attempt `n + 1` waits `backoff_factor · 2^(n-1)` seconds, 0.1 to 10.
+    pub backoff_factor: f64,
+    /// Time limit of one attempt in seconds.
+    pub attempt_timeout: Option<u64>,
+    /// Time limit of the whole inquiry in seconds.
+    pub timeout: Option<u64>,
+    /// How many observations of each step a continuous inquiry keeps and weighs, 1 to [`MAX_HISTORY`]. Of older ones,
+    /// only the digests stay in the ledger.
+    pub history: u32,
+}
+
+/// The largest `execution.concurrency.max_workers`.
+pub const MAX_WORKERS: u32 = 100;
+/// The largest `execution.history`.
+pub const MAX_HISTORY: u32 = 10_000;
+/// After this many later readings, no axiom except `frozen` can exclude a reading any more. Only then may it leave
+/// the history of a continuous inquiry.
+pub const SETTLING_ROUNDS: u32 = 8;
+/// `execution.history` where the manifest does not say.
+pub const DEFAULT_HISTORY: u32 = 256;
+
+impl Default for Execution {
+    fn default() -> Self {
+        Self {
+            max_workers: 1,
+            max_attempts: 1,
+            backoff_factor: 1.0,
+            attempt_timeout: None,
+            timeout: None,
+            history: DEFAULT_HISTORY,
+        }
+    }
+}
+
+/// How steps are run.
+#[derive(Declared)]
+#[object(name = "execution")]
+pub(crate) struct WrittenExecution {
+    /// How many at once.
+    #[field(default)]
+    concurrency: Concurrency,
+    /// What of a failed attempt.
+    #[field(default)]
+    retry_policy: RetryPolicy,
+    /// Time limit of the whole inquiry in seconds.
+    #[field(value = whole_seconds())]
+    timeout: Option<u64>,
+    /// Observations of each step of a continuous inquiry that are kept and weighed; 256, or what `frozen` needs.
+    #[field(value = integer(1..=MAX_HISTORY))]
+    history: Option<u32>,
+}
+
+/// How many steps run at once.
+#[derive(Default, Declared)]
+pub(crate) struct Concurrency {
+    /// Steps at once; 1 in a sequential protocol, else as many as can be.
+    #[field(value = integer(1..=MAX_WORKERS))]
+    pub(crate) max_workers: Option<u32>,
+}
+
+/// What of a failed attempt.
+#[derive(Default, Declared)]
+struct RetryPolicy {
+    /// Attempts for a step; 1.
+    #[field(value = integer(1..=10))]
+    max_attempts: Option<u32>,
+    /// Attempt n + 1 waits backoff_factor · 2^(n-1) seconds; 1.0.
+    #[field(value = number(0.1..=10.0))]
+    backoff_factor: Option<f64>,
+    /// Time limit of one attempt in seconds.
+    #[field(value = whole_seconds())]
+    timeout: Option<u64>,
+}
+
+impl WrittenExecution {
+    /// `defaults.rs` raises the defaults of `max_workers` and `history` where the rest of the manifest needs more.
+    pub(super) fn into_execution(self) -> Execution {
+        let Self { concurrency: Concurrency { max_workers }, retry_policy, timeout, history } = self;
+        let RetryPolicy { max_attempts, backoff_factor, timeout: attempt_timeout } = retry_policy;
+        let default = Execution::default();
+        Execution {
+            max_workers: max_workers.unwrap_or(default.max_workers),
+            max_attempts: max_attempts.unwrap_or(default.max_attempts),
+            backoff_factor: backoff_factor.unwrap_or(default.backoff_factor),
+            attempt_timeout,
+            timeout,
+            history: history.unwrap_or(default.history),
+        }
+    }
+}
+
+/// Checks before the first step.
+#[derive(Declared)]
+pub(super) struct Validation {
+    /// Checks to make.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
+    preflight_checks: Vec<PreflightCheck>,
+}
+
+impl Validation {
+    pub(super) fn into_checks(self) -> Vec<PreflightCheck> {
+        let Self { preflight_checks } = self;
+        preflight_checks
+    }
+}
+
+/// A check before the first step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "preflight check")]
+#[serde(rename_all = "snake_case")]
+pub enum PreflightCheck {
+    /// Every instrument's plugin loads and opens.
+    InstrumentAvailability,
+    /// The substrate opens and gives its columns.
+    SubstrateAccessibility,
+    /// The host has capacity for the inquiry now.
+    RateLimitCapacity,
+}

@@ -1,0 +1,153 @@
+//! How a manifest writes the access that it asks for. It has one entry for each address, and [`Capabilities`] has one list
+//! for each aspect.
+
+use std::collections::BTreeMap;
+
+use super::MAX_DECLARATIONS;
+use super::access::{AddedHeaders, Capabilities, FileGrant, Trust};
+use super::serial::SerialPort;
+use crate::declare::{
+    At, Declared, DeclaredObject, Shape, TextRule, ValueKind, headers, list, list_of, text_or_object,
+};
+
+/// Access that the instruments get, as far as the tenant's policy allows it.
+#[derive(Declared)]
+#[object(name = "capabilities")]
+pub(super) struct WrittenCapabilities {
+    #[field(flatten)]
+    network: Network,
+    /// Directories of the host.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
+    files: Vec<FileGrant>,
+}
+
+impl WrittenCapabilities {
+    pub(super) fn into_capabilities(self) -> Capabilities {
+        let Self { network, files } = self;
+        Capabilities { files, ..network.into_capabilities() }
+    }
+}
+
+/// Access to the network and to serial ports that one instrument gets.
+#[derive(Declared)]
+pub(crate) struct Network {
+    /// Authorities (`host:port`) for outgoing HTTP, with headers that the host adds.
+    #[field(value = list_of(http_grant(), 0..=MAX_DECLARATIONS), default)]
+    http: Vec<HttpGrant>,
+    /// Addresses (`host:port`) for outgoing TCP, with TLS where the host is to speak it.
+    #[field(value = list_of(tcp_grant(), 0..=MAX_DECLARATIONS), default)]
+    tcp: Vec<TcpGrant>,
+    /// Names of serial ports. An instrument connects to such a name as to a host.
+    #[field(value = list(0..=MAX_DECLARATIONS), default)]
+    serial: Vec<SerialGrant>,
+}
+
+impl Network {
+    pub(super) fn into_capabilities(self) -> Capabilities {
+        let Self { http, tcp, serial } = self;
+        let mut capabilities = Capabilities::default();
+        for HttpGrant { to, headers, certificates } in http {
+            if !headers.is_empty() {
+                capabilities.headers.push(AddedHeaders { to: to.clone(), headers });
+            }
+            if certificates.are_given() {
+                capabilities.trust.push(certificates.into_trust(&to));
+            }
+            capabilities.http.push(to);
+        }
+        for TcpGrant { to, tls, certificates, exclusive } in tcp {
+            if tls || certificates.are_given() {
+                capabilities.tls.push(certificates.into_trust(&to));
+            }
+            if exclusive {
+                capabilities.exclusive.push(to.clone());
+            }
+            capabilities.tcp.push(to);
+        }
+        for SerialGrant { name, device } in serial {
+            capabilities.serial.push(name);
+            capabilities.serial_devices.extend(device);
+        }
+        capabilities
+    }
+}
+
+/// An authority, with headers that the host adds to each request and no instrument sees.
+#[derive(Default, Declared)]
+pub(crate) struct HttpGrant {
+    /// The authority (`host:port`).
+    #[field(value = TextRule::Authority)]
+    to: String,
+    /// Texts by the names of headers. Secrets are resolved in them.
+    #[field(value = headers(), default)]
+    headers: BTreeMap<String, String>,
+    #[field(flatten)]
+    certificates: Certificates,
+}
+
+fn http_grant() -> impl ValueKind<Value = HttpGrant> {
+    let from_authority = |to| HttpGrant { to, ..HttpGrant::default() };
+    text_or_object(TextRule::Authority, from_authority, "`host:port`, or an object with to and headers")
+}
+
+/// An address, at which the host encrypts for the instrument or lets instruments take turns.
+#[derive(Default, Declared)]
+pub(crate) struct TcpGrant {
+    /// The address (`host:port`).
+    #[field(value = TextRule::Authority)]
+    to: String,
+    /// Whether the host speaks TLS there; true where `trust` or `identity` is given.
+    #[field(default)]
+    tls: bool,
+    #[field(flatten)]
+    certificates: Certificates,
+    /// Whether the device serves one client at a time, so that steps take turns; false.
+    #[field(default)]
+    exclusive: bool,
+}
+
+fn tcp_grant() -> impl ValueKind<Value = TcpGrant> {
+    let from_address = |to| TcpGrant { to, ..TcpGrant::default() };
+    text_or_object(TextRule::Authority, from_address, "`host:port`, or an object with to, tls and exclusive")
+}
+
+/// The fields for TLS that both kinds of grant have.
+#[derive(Default, Declared)]
+pub(crate) struct Certificates {
+    /// The certificate of the server or of its authority, as PEM; then no other counts there.
+    #[field(value = TextRule::Any)]
+    trust: Option<String>,
+    /// The certificate and private key with which the host proves itself there: a secret (PEM), as `${NAME}`.
+    #[field(value = TextRule::Identity)]
+    identity: Option<String>,
+}
+
+impl Certificates {
+    fn are_given(&self) -> bool {
+        self.trust.is_some() || self.identity.is_some()
+    }
+
+    fn into_trust(self, to: &str) -> Trust {
+        let Self { trust, identity } = self;
+        Trust { to: to.to_owned(), certificates: trust.unwrap_or_default(), identity }
+    }
+}
+
+/// An item of `serial`: the name of one of the host's ports, or a port with its device.
+struct SerialGrant {
+    name: String,
+    device: Option<SerialPort>,
+}
+
+impl Declared for SerialGrant {
+    fn shape() -> Shape {
+        let expected = "the name of a port, or an object with name and device";
+        Shape::TextOr(TextRule::PortName, SerialPort::object(), expected)
+    }
+
+    fn read(at: At<'_>) -> Option<Self> {
+        // The name counts even if the device is missing, so that no second mistake says that the port was not asked for.
+        let name = at.get(SerialPort::NAME).unwrap_or(at).text()?;
+        Some(Self { name: name.to_owned(), device: SerialPort::read(at) })
+    }
+}

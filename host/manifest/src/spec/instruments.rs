@@ -1,0 +1,126 @@
+//! Instruments and their calibrations.
+
+use serde::{Deserialize, Serialize};
+
+use super::Parameters;
+use super::access::Capabilities;
+use super::grants::Network;
+use super::sources::{Substrate, source};
+use crate::declare::{
+    Declared, TextRule, ValueKind, converted, date, declared, drift, duration_at_least, list, not_negative,
+    one_or_many, positive,
+};
+
+/// Shortest interval at which a continuous inquiry may observe an instrument, in nanoseconds (10 ms). Each
+/// observation stays in the ledger for ever.
+pub const MIN_PROBE_INTERVAL: u64 = 10_000_000;
+
+const MAX_CALIBRATION_POINTS: usize = 1000;
+/// Quantities that one instrument has calibrations for.
+const MAX_CALIBRATIONS: usize = 64;
+
+/// An instrument to ask.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+pub struct Instrument {
+    /// An installed plugin: `name`, `name@version` or `name@sha256:…`.
+    #[field(name = "type", value = TextRule::Plugin, placeholder)]
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// Unique in the manifest; by default the name of its file, or else of its plugin.
+    ///
+    /// `defaults.rs` fills in the default.
+    #[field(value = TextRule::Name, default)]
+    pub id: String,
+    /// Where the plugin comes from; `internal`.
+    #[field(value = TextRule::Provider, default = "internal".to_owned(), after = source)]
+    pub provider: String,
+    /// Where its data come from, in place of `substrate.source`.
+    #[field(value = source())]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<Substrate>,
+    /// Parameters of the session, checked by the plugin's schema.
+    #[field(default)]
+    pub parameters: Parameters,
+    /// Makes the inquiry continuous: the instrument is observed at this interval until the inquiry is stopped.
+    ///
+    /// In nanoseconds.
+    #[field(name = "probeInterval", value = duration_at_least(MIN_PROBE_INTERVAL))]
+    pub probe_interval: Option<u64>,
+    /// What its calibration certificate says; a list where it measures several quantities.
+    #[field(name = "calibration", value = one_or_many(declared(), MAX_CALIBRATIONS), default)]
+    pub calibrations: Vec<Calibration>,
+    /// What it may reach, and no other instrument by this.
+    ///
+    /// It never has files.
+    #[field(value = converted(Network::into_capabilities), default)]
+    pub capabilities: Capabilities,
+}
+
+/// The calibration of an instrument for a quantity.
+///
+/// Figures are in `unit`.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, Declared)]
+pub struct Calibration {
+    /// The quantity; every one of the instrument where none is named.
+    #[field(value = TextRule::Name)]
+    pub quantity: Option<String>,
+    /// UCUM code of the points, the drift and the resolution; the reading's own where none is given.
+    #[field(value = TextRule::Unit)]
+    pub unit: Option<String>,
+    /// Number of the certificate.
+    #[field(value = TextRule::Name)]
+    pub certificate: Option<String>,
+    /// Serial number of the instrument.
+    #[field(value = TextRule::Name)]
+    pub serial: Option<String>,
+    /// When it was calibrated.
+    ///
+    /// In nanoseconds since the Unix epoch.
+    #[field(value = date())]
+    pub date: Option<i64>,
+    /// When the next calibration is due.
+    ///
+    /// In nanoseconds since the Unix epoch.
+    #[field(value = date())]
+    pub due: Option<i64>,
+    /// Corrections by reading.
+    ///
+    /// In ascending order.
+    #[field(value = list(0..=MAX_CALIBRATION_POINTS).map(ascending), default)]
+    pub points: Vec<CalibrationPoint>,
+    /// What is added to every reading, beside the corrections of `points`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offset: Option<f64>,
+    /// How far the error may move since the calibration, as `0.05/a` for 0.05 a year.
+    ///
+    /// The value is the change in a year.
+    #[field(name = "drift", value = drift())]
+    pub drift_per_year: Option<f64>,
+    /// The step of the display, if the stated accuracy does not include it.
+    #[field(value = positive())]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resolution: Option<f64>,
+    /// The reference it was calibrated against; instruments that name the same one share its error.
+    #[field(value = TextRule::Name)]
+    pub shared: Option<String>,
+}
+
+/// One line of a calibration certificate.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, Declared)]
+pub struct CalibrationPoint {
+    /// What the instrument showed.
+    pub at: f64,
+    /// What must be added to the reading.
+    pub correction: f64,
+    /// Expanded uncertainty of the correction.
+    #[field(name = "U", value = not_negative())]
+    pub expanded_uncertainty: f64,
+    /// Coverage factor of `U`; 2.
+    #[field(name = "k", value = positive(), default = 2.0)]
+    pub coverage_factor: f64,
+}
+
+fn ascending(mut points: Vec<CalibrationPoint>) -> Vec<CalibrationPoint> {
+    points.sort_by(|a, b| a.at.total_cmp(&b.at));
+    points
+}

@@ -1,0 +1,135 @@
+//! The body of a manifest, which all spellings share.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::MAX_INSTRUMENTS;
+use super::access::{Capabilities, Limits};
+use super::arbitration::{Arbitration, WrittenArbitration};
+use super::axioms::Falsification;
+use super::belief::{Belief, WrittenBelief};
+use super::execution::{Execution, PreflightCheck, Validation, WrittenExecution};
+use super::grants::WrittenCapabilities;
+use super::instruments::Instrument;
+use super::monitoring::{Monitoring, WrittenMonitoring};
+use super::protocol::Protocol;
+use super::reports::{Analysis, Reporting};
+use super::requirements::{Derived, MAX_REQUIREMENTS, Requirement};
+use super::sources::{Notice, Substrate, WrittenSubstrate};
+use crate::declare::{Declared, TextRule, converted, list, list_of};
+
+/// Tags of a manifest. Each list of inquiries shows them.
+const MAX_TAGS: usize = 64;
+/// Addresses that are told of a verdict.
+const MAX_NOTICES: usize = 8;
+
+/// What an inquiry asks for.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+pub struct Manifest {
+    /// Version of the schema, `1.0` or `1.0.0`.
+    #[field(value = TextRule::Version, default = "1.0.0".to_owned())]
+    pub version: String,
+    /// Identifier, unique among a tenant's manifests; by default made from the digest of the text.
+    ///
+    /// `defaults.rs` fills in the default.
+    #[field(value = TextRule::Name, default)]
+    pub id: String,
+    /// Name for people; by default the id, or else the ids of the instruments.
+    ///
+    /// `defaults.rs` fills in the default.
+    #[field(value = TextRule::Name, default)]
+    pub name: String,
+    /// The tenant that asks; the key's own where none is named.
+    #[field(value = TextRule::Name)]
+    pub tenant: Option<String>,
+    /// The type of inquiry, which a tenant's policy allows or not, as `COMPLIANCE`.
+    #[field(value = TextRule::Name)]
+    pub kind: Option<String>,
+    /// Author, time, description, tags.
+    #[field(default)]
+    pub metadata: Metadata,
+    /// What to do, in which order; by default each instrument is observed once.
+    #[field(default = Protocol::observe_once())]
+    pub protocol: Protocol,
+    /// Where the data come from, unless an instrument has its own `source`.
+    #[field(value = converted(WrittenSubstrate::into_source))]
+    pub substrate: Option<Substrate>,
+    /// The instruments to ask.
+    #[field(value = list(1..=MAX_INSTRUMENTS), placeholder)]
+    pub instruments: Vec<Instrument>,
+    /// Concurrency, retries, time limits.
+    #[field(value = converted(WrittenExecution::into_execution), default)]
+    pub execution: Execution,
+    /// Checks before the first step.
+    #[field(name = "validation", value = converted(Validation::into_checks), default)]
+    pub preflight: Vec<PreflightCheck>,
+    /// Axioms that readings must satisfy.
+    #[field(default)]
+    pub falsification: Falsification,
+    /// How readings are combined.
+    #[field(value = converted(WrittenArbitration::into_arbitration), default)]
+    pub arbitration: Arbitration,
+    /// What must hold of the quantities: the question that the verdict answers.
+    #[field(value = list(0..=MAX_REQUIREMENTS), default)]
+    pub requirements: Vec<Requirement>,
+    /// Quantities that are calculated from others, with their uncertainty.
+    #[field(value = list(0..=MAX_REQUIREMENTS), default)]
+    pub derived: Vec<Derived>,
+    /// A question of state over time.
+    #[field(value = converted(WrittenBelief::into_belief))]
+    pub belief: Option<Belief>,
+    /// Statistical tests and charts.
+    #[field(default)]
+    pub analysis: Analysis,
+    /// Artifacts to write.
+    #[field(default)]
+    pub reporting: Reporting,
+    /// Who is told of the verdict.
+    #[field(value = list(0..=MAX_NOTICES), default)]
+    pub notify: Vec<Notice>,
+    /// Alarms and periods, if the manifest asks for either.
+    #[field(flatten = WrittenMonitoring)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub monitoring: Option<Monitoring>,
+    /// Limits of each call of an instrument.
+    #[field(default)]
+    pub limits: Limits,
+    /// Access that the instruments get.
+    #[field(value = converted(WrittenCapabilities::into_capabilities), default)]
+    pub capabilities: Capabilities,
+}
+
+impl Manifest {
+    /// The source that an instrument reads: its own, or else the substrate.
+    pub fn source_of<'a>(&'a self, instrument: &'a Instrument) -> Option<&'a Substrate> {
+        instrument.source.as_ref().or(self.substrate.as_ref())
+    }
+
+    /// Every source as written: the substrate, then those of the instruments.
+    pub fn sources(&self) -> impl Iterator<Item = &Substrate> {
+        self.substrate.iter().chain(self.instruments.iter().filter_map(|one| one.source.as_ref()))
+    }
+}
+
+/// Who made the manifest and what for.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, Declared)]
+pub struct Metadata {
+    /// Author.
+    ///
+    /// Empty if the manifest names none.
+    #[field(value = TextRule::Name, default)]
+    pub author: String,
+    /// Time of creation, RFC 3339.
+    #[field(value = TextRule::Time)]
+    pub created: Option<String>,
+    /// What the inquiry is for.
+    #[field(value = TextRule::Any)]
+    pub description: Option<String>,
+    /// Tags for search.
+    #[field(value = list_of(TextRule::Name, 0..=MAX_TAGS), default)]
+    pub tags: Vec<String>,
+    /// Labels of the Kubernetes spelling.
+    #[field(skip)]
+    pub labels: BTreeMap<String, String>,
+}

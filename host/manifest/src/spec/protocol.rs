@@ -1,0 +1,111 @@
+//! The order of work: phases and their steps.
+
+use serde::{Deserialize, Serialize};
+
+use super::{MAX_STEPS, Parameters};
+use crate::declare::{
+    Declared, Others, TextRule, ValueKind, Words, converted, list, list_of, text_or_object,
+};
+
+/// The order of work.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+pub struct Protocol {
+    /// How phases and steps are ordered.
+    #[field(name = "type", placeholder = ProtocolKind::Hybrid)]
+    #[serde(rename = "type")]
+    pub kind: ProtocolKind,
+    /// Phases: plain names, or names with steps.
+    #[field(value = list_of(phase(), 1..=MAX_STEPS), placeholder)]
+    pub phases: Vec<Phase>,
+}
+
+impl Protocol {
+    /// The protocol of a manifest that has none.
+    pub(super) fn observe_once() -> Self {
+        Self { kind: ProtocolKind::Hybrid, phases: vec![Phase::named("execution".to_owned())] }
+    }
+}
+
+/// How phases and steps are ordered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Declared)]
+#[words(what = "protocol type")]
+#[serde(rename_all = "snake_case")]
+pub enum ProtocolKind {
+    /// Phases in order, steps in order.
+    Sequential,
+    /// All steps at once, except where `depends_on` orders them.
+    Parallel,
+    /// Only `depends_on` orders the steps.
+    Dag,
+    /// Phases in order. The steps of a phase run at once, except where `depends_on` orders them.
+    Hybrid,
+}
+
+/// A phase with steps.
+///
+/// A manifest may also give a phase as a plain name.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+pub struct Phase {
+    /// The phase's name.
+    #[field(value = TextRule::Name, placeholder)]
+    pub name: String,
+    /// Its steps.
+    ///
+    /// `None` for a phase given as a plain name; then the name says what the phase does.
+    #[field(value = list(1..=MAX_STEPS).map(Some), placeholder = Some(Vec::new()))]
+    pub steps: Option<Vec<Step>>,
+}
+
+impl Phase {
+    /// A phase that is given as a plain name.
+    pub(crate) fn named(name: String) -> Self {
+        Self { name, steps: None }
+    }
+}
+
+/// An item of `phases`. An unreadable one gets an empty name, so that positions in the manifest are those in the text.
+fn phase() -> impl ValueKind<Value = Phase> {
+    text_or_object(TextRule::Name, Phase::named, "a name, or an object with name and steps")
+        .or_placeholder(|| Phase::named(String::new()))
+}
+
+const STEP_KINDS: Words = Words {
+    what: "step type",
+    known: &["measurement", "diagnostic", "calibration", "analysis", "reporting", "cleanup"],
+    others: Others::Warned,
+};
+
+/// A step of a phase.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
+pub struct Step {
+    /// Unique in the manifest.
+    #[field(value = TextRule::Name, placeholder)]
+    pub name: String,
+    /// What the step is for.
+    ///
+    /// One of the known words, or a word of the author's own.
+    #[field(name = "type", value = STEP_KINDS, placeholder = "measurement".to_owned())]
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// Id of the instrument; without it every declared one.
+    #[field(value = TextRule::Name)]
+    pub instrument: Option<String>,
+    /// Parameters of the step, checked by the plugin's schema.
+    #[field(default)]
+    pub parameters: Parameters,
+    /// Names of steps that must be done before.
+    #[field(value = list_of(TextRule::Name, 0..=MAX_STEPS), default)]
+    pub depends_on: Vec<String>,
+    /// Whether the failure of this step ends the inquiry; false.
+    #[field(default)]
+    pub break_on_failure: bool,
+    /// Whether the step says `repeatable: false`.
+    #[field(
+        name = "repeatable",
+        value = converted(|repeatable: bool| !repeatable),
+        default,
+        about = "Whether the step may run again after an attempt failed or was lost with its host; true."
+    )]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub at_most_once: bool,
+}
