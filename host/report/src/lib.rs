@@ -36,6 +36,7 @@ mod reports;
 mod text;
 mod times;
 mod verdict;
+pub mod wording;
 
 use inquisitor_findings::alarm::{Alarm, Pause};
 use inquisitor_findings::files::FileRead;

@@ -1,0 +1,229 @@
+//! The estimate of a quantity, with its uncertainty budget and the contribution of each instrument.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::coverage::Uncertainty;
+use crate::numeric::{self, Squared};
+
+/// The estimate of one quantity: its mean over the record. If a requirement speaks of the quantity, the estimate covers the
+/// requirement's period, and changes over time add nothing to its uncertainty.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Estimate {
+    /// Name of the quantity.
+    pub quantity: String,
+    /// UCUM code of every figure here.
+    pub unit: String,
+    /// The mean over the record, or over repeated readings.
+    pub value: f64,
+    /// Why no interval can be stated; then the uncertainties are `None`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_interval: Option<String>,
+    /// Standard uncertainty (k = 1).
+    pub standard_uncertainty: Option<f64>,
+    /// Effective degrees of freedom; `None` if they are infinite, or if there is no uncertainty.
+    #[serde(default)]
+    pub degrees_of_freedom: Option<f64>,
+    /// Coverage factor of the expanded uncertainty, for a level of confidence of 95 %.
+    pub coverage_factor: Option<f64>,
+    /// `coverage_factor · standard_uncertainty`.
+    pub expanded_uncertainty: Option<f64>,
+    /// Lower and upper end of the method's own interval. Only Marzullo and Brooks–Iyengar give one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub interval: Option<(f64, f64)>,
+    /// Name of the method.
+    pub method: String,
+    /// Readings that were used.
+    pub readings: usize,
+    /// The latest value.
+    #[serde(default)]
+    pub latest: Spot,
+    /// The least value; the first of equal ones.
+    #[serde(default)]
+    pub least: Spot,
+    /// The greatest value; the first of equal ones.
+    #[serde(default)]
+    pub greatest: Spot,
+    /// Whether every instrument with a weight above zero states an accuracy. If not, the uncertainty covers scatter
+    /// only.
+    #[serde(default)]
+    pub accuracy_is_known: bool,
+    /// What each instrument contributed, in the manifest's order.
+    pub contributions: Vec<Contribution>,
+    /// How well the instruments agree; `None` if only one contributed.
+    pub heterogeneity: Option<Heterogeneity>,
+    /// What the uncertainty is made of, the largest part first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub budget: Vec<BudgetLine>,
+    /// The estimate over time, at most [`MAX_COURSE`](crate::estimate::MAX_COURSE) moments; empty if the readings show
+    /// no course.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub course: Vec<Moment>,
+    /// Set if a continuous inquiry has forgotten older readings: the figures here begin at this time, in nanoseconds since the
+    /// Unix epoch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<i64>,
+}
+
+/// A value at a moment.
+#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Spot {
+    /// Nanoseconds since the Unix epoch.
+    pub time: i64,
+    /// The value.
+    pub value: f64,
+}
+
+/// One line of an uncertainty budget.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct BudgetLine {
+    /// What causes the uncertainty.
+    pub source: String,
+    /// How it was evaluated.
+    pub evaluation: Source,
+    /// Its part of the result's standard uncertainty, in the result's unit.
+    pub standard_uncertainty: f64,
+    /// Degrees of freedom; `None` if they are infinite.
+    pub degrees_of_freedom: Option<f64>,
+    /// Its share of the result's variance. The shares sum to 1. A line with a negative share is subtracted from the variance.
+    pub share: f64,
+}
+
+/// How a component of uncertainty was evaluated (GUM 2.3.2, 2.3.3).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum Source {
+    /// Type A: by the statistics of readings.
+    #[serde(rename = "A")]
+    Readings,
+    /// Type B: by other means, such as a certificate or a data sheet.
+    #[serde(rename = "B")]
+    Other,
+}
+
+impl BudgetLine {
+    pub(crate) fn new(source: String, evaluation: Source, part: Uncertainty) -> Self {
+        Self {
+            source,
+            evaluation,
+            standard_uncertainty: part.standard,
+            degrees_of_freedom: Some(part.degrees_of_freedom).filter(|dof| dof.is_finite()),
+            share: 0.0,
+        }
+    }
+
+    /// The lines above zero with their shares, the largest first.
+    pub(crate) fn with_shares(mut lines: Vec<Self>) -> Vec<Self> {
+        lines.retain(|line| line.standard_uncertainty > 0.0);
+        let largest = lines.iter().map(|line| line.standard_uncertainty).fold(0.0, f64::max);
+        let square = |line: &Self| (line.standard_uncertainty / largest).squared();
+        let total = numeric::sum(lines.iter().map(square));
+        for line in &mut lines {
+            line.share = square(line) / total;
+        }
+        lines.sort_by(|a, b| b.share.total_cmp(&a.share));
+        lines
+    }
+
+    /// As [`Self::with_shares`], with one more line, named `rest`, if the lines do not combine to `total`.
+    pub(crate) fn combining_to(total: f64, mut lines: Vec<Self>, rest: &str) -> Vec<Self> {
+        lines.retain(|line| line.standard_uncertainty > 0.0);
+        if total == 0.0 || !total.is_finite() {
+            return Vec::new();
+        }
+        lines.iter_mut().for_each(|line| line.share = (line.standard_uncertainty / total).squared());
+        let share = 1.0 - numeric::sum(lines.iter().map(|line| line.share));
+        if share.abs() > 1e-6 {
+            let source = if share < 0.0 { format!("{rest} (subtracted)") } else { rest.to_owned() };
+            let part = Uncertainty::known(total * share.abs().sqrt());
+            lines.push(Self { share, ..Self::new(source, Source::Other, part) });
+        }
+        lines.sort_by(|a, b| b.share.total_cmp(&a.share));
+        lines
+    }
+}
+
+/// The estimate at one moment.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Moment {
+    /// Nanoseconds since the Unix epoch.
+    pub time: i64,
+    /// The estimate.
+    pub value: f64,
+    /// Standard uncertainty.
+    pub standard_uncertainty: f64,
+    /// Its degrees of freedom; `None` if they are infinite.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub degrees_of_freedom: Option<f64>,
+    /// Number of instruments that contributed.
+    pub instruments: usize,
+}
+
+impl Moment {
+    pub(crate) fn uncertainty(&self) -> Uncertainty {
+        Uncertainty {
+            standard: self.standard_uncertainty,
+            degrees_of_freedom: self.degrees_of_freedom.unwrap_or(f64::INFINITY),
+        }
+    }
+}
+
+/// What one instrument contributed to an estimate.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Contribution {
+    /// Id of the instrument.
+    pub instrument: String,
+    /// The instrument's own value.
+    pub value: f64,
+    /// Its standard uncertainty; `None` if it is unknown.
+    pub standard_uncertainty: Option<f64>,
+    /// Its expanded uncertainty, 95 %.
+    #[serde(default)]
+    pub expanded_uncertainty: Option<f64>,
+    /// Whether it states an accuracy. If not, its uncertainty covers scatter only.
+    #[serde(default)]
+    pub states_accuracy: bool,
+    /// Its share of the estimate; the shares sum to 1. Zero if the instrument was set aside.
+    pub weight: f64,
+    /// Its readings that were used.
+    pub readings: usize,
+    /// Its value minus the estimate: its degree of equivalence.
+    #[serde(default)]
+    pub difference: f64,
+    /// Expanded uncertainty of `difference`, 95 %; `None` if there is nothing to compare with.
+    #[serde(default)]
+    pub difference_uncertainty: Option<f64>,
+    /// E_n: the magnitude of `difference` divided by `difference_uncertainty`. At most 1 if the instrument agrees.
+    #[serde(default)]
+    pub score: Option<f64>,
+    /// Whether it agrees with the estimate.
+    pub agrees: bool,
+}
+
+/// How well instruments agree.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Heterogeneity {
+    /// Cochran's Q.
+    pub q: f64,
+    /// Degrees of freedom.
+    pub degrees_of_freedom: usize,
+    /// Probability of a Q as large or larger if the instruments agree.
+    pub p_value: f64,
+    /// Share of the variation that is between instruments, 0 to 1.
+    pub i_squared: f64,
+    /// Variance between instruments.
+    pub tau_squared: f64,
+    /// How `tau_squared` was estimated, and whether the weights use it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tau_squared_by: Option<String>,
+    /// Birge ratio, √(Q / ν).
+    pub birge_ratio: f64,
+}
+
+/// A quantity without an estimate.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Undetermined {
+    /// Name of the quantity.
+    pub quantity: String,
+    /// Why there is no estimate.
+    pub reason: String,
+}

@@ -1,0 +1,1 @@
+//! The wording of estimates, derived quantities, exclusions, belief and statistical tests.

@@ -1,0 +1,3 @@
+//! The sentences of a finding, worded from its types.
+
+pub mod figures;
