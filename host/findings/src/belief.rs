@@ -27,7 +27,7 @@ pub(crate) use self::departures::{Covered, Departures};
 use crate::course::thin;
 use crate::coverage;
 use crate::distributions::normal;
-use crate::finding::{BeliefFinding, Departure, Moment};
+use crate::finding::{BeliefFinding, Departure, InvalidBelief, Moment, Withheld};
 use crate::numeric::{self, Sum, count, sum};
 use crate::series::{self, MOST_SCATTER};
 use crate::units::Converter;
@@ -56,7 +56,7 @@ pub struct Believed {
     /// What is believed.
     pub finding: BeliefFinding,
     /// Why nothing is decided, whatever the probabilities say.
-    pub withheld: Option<String>,
+    pub withheld: Option<Withheld>,
     /// Departures beyond [`MAX_DEPARTURES`].
     pub unlisted_departures: usize,
 }
@@ -67,7 +67,12 @@ pub struct Believed {
 /// # Errors
 /// When the manifest's model is invalid: too many states or none, a transition that is not a probability, a range whose
 /// unit does not convert to `unit`.
-pub fn believe(belief: &Belief, unit: &str, course: &[Moment], unassessed: u64) -> Result<Believed, String> {
+pub fn believe(
+    belief: &Belief,
+    unit: &str,
+    course: &[Moment],
+    unassessed: u64,
+) -> Result<Believed, InvalidBelief> {
     let model = Model::new(belief, unit)?;
     let k = belief.states.len();
     let moments = course.len();
@@ -156,16 +161,16 @@ struct Model {
 }
 
 impl Model {
-    fn new(belief: &Belief, unit: &str) -> Result<Self, String> {
+    fn new(belief: &Belief, unit: &str) -> Result<Self, InvalidBelief> {
         let k = belief.states.len();
         if k == 0 || k > MAX_STATES {
-            return Err(format!("belief has {k} states; 1 to {MAX_STATES} are possible"));
+            return Err(InvalidBelief::StateCount { states: k, limit: MAX_STATES });
         }
         let ranges = belief
             .states
             .iter()
             .map(|state| belief.ranges.get(state).map(|range| in_unit(state, range, unit)).transpose())
-            .collect::<Result<_, String>>()?;
+            .collect::<Result<_, InvalidBelief>>()?;
         #[allow(clippy::cast_precision_loss)]
         let per = belief.per.max(1) as f64;
         let mut rates = Vec::with_capacity(k);
@@ -174,14 +179,12 @@ impl Model {
             let given = |to: &String| row.and_then(|row| row.get(to)).copied().unwrap_or(0.0);
             let mut probabilities: Vec<f64> = belief.states.iter().map(given).collect();
             if probabilities.iter().any(|p| !(0.0..=1.0).contains(p)) {
-                return Err(format!("the transitions from {state} are not all probabilities"));
+                return Err(InvalidBelief::NotProbabilities { state: state.clone() });
             }
             probabilities[from] = 0.0;
             let leaving = sum(probabilities.iter().copied());
             if leaving > 1.0 + 1e-9 {
-                return Err(format!(
-                    "the probabilities to leave {state} add up to {leaving}, which is more than 1"
-                ));
+                return Err(InvalidBelief::LeavingAboveOne { state: state.clone(), sum: leaving });
             }
             if leaving < MIN_LEAVING {
                 // Every state can be left. Otherwise the majority of the moments would decide about all of them.
@@ -270,13 +273,16 @@ pub(crate) fn asserted_range(belief: &Belief, unit: &str) -> Option<(f64, f64)> 
     in_unit(asserted, belief.ranges.get(asserted)?, unit).ok()
 }
 
-fn in_unit(state: &str, range: &StateRange, unit: &str) -> Result<(f64, f64), String> {
+fn in_unit(state: &str, range: &StateRange, unit: &str) -> Result<(f64, f64), InvalidBelief> {
     let converter = Converter::between(range.unit.as_deref().unwrap_or(unit), unit)
-        .map_err(|error| format!("the range of state {state}: {error}"))?;
+        .map_err(|error| InvalidBelief::RangeInWrongUnit { state: state.to_owned(), error })?;
     let min = range.min.map_or(f64::NEG_INFINITY, |min| converter.value(min));
     let max = range.max.map_or(f64::INFINITY, |max| converter.value(max));
     if min.is_nan() || max.is_nan() {
-        return Err(format!("the range of state {state} cannot be expressed in {unit}"));
+        return Err(InvalidBelief::RangeWithoutCounterpart {
+            state: state.to_owned(),
+            unit: unit.to_owned(),
+        });
     }
     // Some scales run backwards, as pH does.
     Ok((min.min(max), min.max(max)))
@@ -410,162 +416,4 @@ impl<'b> Tracker<'b> {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
-    use super::*;
-
-    fn cold_chain() -> Belief {
-        let to = |state: &str, p: f64| BTreeMap::from([(state.to_owned(), p)]);
-        Belief {
-            states: vec!["compliant".to_owned(), "excursion".to_owned()],
-            quantity: "temperature".to_owned(),
-            ranges: BTreeMap::from([(
-                "compliant".to_owned(),
-                StateRange { min: Some(2.0), max: Some(8.0), unit: Some("Cel".to_owned()) },
-            )]),
-            transition: BTreeMap::from([
-                ("compliant".to_owned(), to("excursion", 0.01)),
-                ("excursion".to_owned(), to("compliant", 0.05)),
-            ]),
-            decide_at: 0.95,
-            max_loss: None,
-            per: 100,
-        }
-    }
-
-    fn course(values: &[f64], u: f64) -> Vec<Moment> {
-        (0..)
-            .zip(values)
-            .map(|(time, value)| Moment {
-                time,
-                value: *value,
-                standard_uncertainty: u,
-                degrees_of_freedom: None,
-                instruments: 3,
-            })
-            .collect()
-    }
-
-    #[test]
-    fn the_probability_of_a_range() {
-        let p = within((-1.0, 1.0), 0.0, 1.0);
-        assert!((p - 0.682_689_492_137_086).abs() < 1e-10, "{p}");
-        let p = within((-1.96, 1.96), 0.0, 1.0);
-        assert!((p - 0.950_004_209_703_559).abs() < 1e-10, "{p}");
-        let tail = within((10.0, f64::INFINITY), 0.0, 1.0);
-        assert!((tail / 7.619_853_024_160_5e-24 - 1.0).abs() < 1e-9, "{tail}");
-        assert_eq!(within((2.0, 8.0), 8.0, 0.0), 1.0);
-    }
-
-    #[test]
-    fn a_good_record_is_asserted() {
-        let believed = believe(&cold_chain(), "Cel", &course(&[5.0; 100], 0.1), 0).unwrap().finding;
-        assert_eq!(believed.decision.as_deref(), Some("compliant"));
-        assert!(believed.held_throughout > 0.99);
-        assert!(believed.departures.is_empty());
-    }
-
-    #[test]
-    fn an_excursion_is_found_with_its_extreme() {
-        let mut values = vec![5.0; 100];
-        values[40] = 9.0;
-        values[41] = 12.0;
-        values[42] = 10.0;
-        let believed = believe(&cold_chain(), "Cel", &course(&values, 0.1), 0).unwrap().finding;
-        assert_eq!(believed.decision.as_deref(), Some("excursion"));
-        assert!(believed.held_throughout < 1e-6);
-        assert_eq!(believed.departures.len(), 1);
-        let departure = &believed.departures[0];
-        assert_eq!((departure.from, departure.until, departure.extreme), (40, 42, 12.0));
-    }
-
-    #[test]
-    fn what_is_not_sure_is_not_decided() {
-        // On the limit, so either state is as likely at that moment.
-        let believed = believe(&cold_chain(), "Cel", &course(&[8.0], 0.5), 0).unwrap().finding;
-        assert_eq!(believed.decision, None);
-        assert!((believed.held_throughout - 0.5).abs() < 1e-9);
-    }
-
-    #[test]
-    fn a_single_estimate_gives_its_own_probability() {
-        let believed = believe(&cold_chain(), "K", &course(&[278.15], 1.0), 0).unwrap().finding;
-        let expected = within((275.15, 281.15), 278.15, 1.0);
-        assert!((believed.held_throughout - expected).abs() < 1e-9);
-        assert!((believed.final_probabilities[0].1 - expected).abs() < 1e-9);
-    }
-
-    #[test]
-    fn forwards_and_backwards_agree_with_the_sum_over_all_paths() {
-        let belief = cold_chain();
-        let model = Model::new(&belief, "Cel").unwrap();
-        let course = course(&[5.0, 8.2, 7.9, 8.4, 6.0], 0.3);
-        let n = course.len();
-        let emissions: Vec<Vec<f64>> =
-            course.iter().map(|moment| model.emissions(moment, 0.0, f64::INFINITY)).collect();
-        let transitions = model.transitions(&course);
-        let (mut total, mut held) = (0.0, 0.0);
-        let mut marginals = vec![[0.0; 2]; n];
-        for path in 0..1_usize << n {
-            let state = |t: usize| path >> t & 1;
-            let mut p = 0.5 * emissions[0][state(0)];
-            for t in 1..n {
-                p *= transitions[t - 1][state(t - 1)][state(t)] * emissions[t][state(t)];
-            }
-            total += p;
-            held += if path == 0 { p } else { 0.0 };
-            for (t, marginal) in marginals.iter_mut().enumerate() {
-                marginal[state(t)] += p;
-            }
-        }
-        let mut smoothed = vec![vec![0.0; 2]; n];
-        assert!((run(&transitions, &emissions, &mut smoothed) - held / total).abs() < 1e-12);
-        for (smoothed, marginal) in smoothed.iter().zip(marginals) {
-            assert!((smoothed[1] - marginal[1] / total).abs() < 1e-12);
-        }
-    }
-
-    #[test]
-    fn one_error_holds_for_the_whole_record() {
-        // Φ((8 − 7.85)/0.17), however many readings there are.
-        for n in [1, 10, 1000] {
-            let believed = believe(&cold_chain(), "Cel", &course(&vec![7.85; n], 0.17), 0).unwrap().finding;
-            assert!((believed.held_throughout - 0.811).abs() < 0.004, "{n}: {}", believed.held_throughout);
-            assert_eq!(believed.decision, None);
-        }
-    }
-
-    #[test]
-    fn transitions_count_time_and_not_moments() {
-        let model = Model::new(&cold_chain(), "Cel").unwrap();
-        let whole = model.over(100);
-        assert!((whole[0][1] - 0.01).abs() < 1e-3, "{whole:?}");
-        let half = model.over(50);
-        let twice = half[0][0] * half[0][1] + half[0][1] * half[1][1];
-        assert!((twice - whole[0][1]).abs() < 1e-9);
-    }
-
-    #[test]
-    fn without_transitions_an_excursion_is_one_all_the_same() {
-        let belief = Belief { transition: BTreeMap::new(), ..cold_chain() };
-        let mut values = vec![5.0; 100];
-        values[40..50].fill(12.0);
-        let believed = believe(&belief, "Cel", &course(&values, 0.1), 0).unwrap().finding;
-        assert_eq!(believed.decision.as_deref(), Some("excursion"));
-    }
-
-    #[test]
-    fn time_that_nobody_saw_is_not_known_to_be_good() {
-        let believed = believe(&cold_chain(), "Cel", &course(&[5.0; 100], 0.1), 1).unwrap().finding;
-        assert_eq!(believed.decision, None);
-    }
-
-    #[test]
-    fn a_model_that_is_none_is_refused() {
-        let mut belief = cold_chain();
-        belief.transition.insert("compliant".to_owned(), BTreeMap::from([("excursion".to_owned(), 1.5)]));
-        assert!(believe(&belief, "Cel", &[], 0).unwrap_err().contains("not all probabilities"));
-        assert!(believe(&cold_chain(), "m", &[], 0).unwrap_err().contains("cannot be converted"));
-    }
-}
+mod tests;

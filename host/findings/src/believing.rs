@@ -3,17 +3,16 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::show_duration;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::arbitration::{self, Quorum};
 use crate::axioms::{self, Judged};
 use crate::belief::{self, Believed};
 use crate::dissent::{self, Dissenters};
 use crate::estimate::{Estimated, Estimator};
-use crate::finding::Moment;
-use crate::format;
-use crate::requirements::max_loss_for;
-use crate::requirements::{Carryover, Clock, Evidence};
+use crate::finding::{InvalidBelief, Moment, Withheld};
+use crate::loss::Losses;
+use crate::requirements::{Carryover, Clock, Evidence, max_loss_for};
 use crate::table::Table;
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP, Trace, traces};
 use crate::witnesses::listed;
@@ -24,7 +23,7 @@ pub(crate) fn believe(
     estimated: &[Estimated],
     carryover: &Carryover,
     next: &mut Carryover,
-) -> (Option<Believed>, Option<String>) {
+) -> (Option<Believed>, Option<InvalidBelief>) {
     let Evidence { plan, estimator, judged, clock, .. } = *evidence;
     let Some(belief) = &plan.belief else { return (None, None) };
     let one = estimated.iter().find(|one| one.estimate.quantity == belief.quantity);
@@ -57,48 +56,40 @@ pub(crate) fn believe(
     };
     let decision = believed.finding.decision.as_ref();
     let is_asserted = decision == belief.states.first();
-    let range = belief::asserted_range(belief, unit).filter(|_| is_asserted);
-    let unknown_accuracy = || {
-        let quantity = &belief.quantity;
-        let why = "give its instruments an accuracy, or a `calibration`";
-        (!one.estimate.accuracy_is_known).then(|| format!("nothing bounds how wrong {quantity} is: {why}"))
-    };
-    let silent = || {
-        silent_witnesses(estimator.table, &ids, &seen, quorum).filter(|_| is_asserted || decision.is_none())
-    };
-    let lost = || {
-        let lost = |id: &str| evidence.losses.beyond(id, belief.max_loss);
-        let first = |id: &&str| {
-            let first = lost(id).next()?;
-            let accepting =
-                ids.iter().flat_map(|id| lost(id)).max_by_key(|span| span.longest()).and_then(max_loss_for);
-            let advice = accepting.map(|longest| {
-                format!(
-                    "; if your procedure accepts that, write `max_loss: {}` in the belief",
-                    show_duration(longest)
-                )
-            });
-            Some(format!("{id} did not read {}{}", first.in_words(), advice.unwrap_or_default()))
-        };
-        ids.iter().filter(|_| is_asserted).filter_map(first).nth(quorum.max_faulty as usize)
-    };
+    let is_undecided = decision.is_none();
+    let max_faulty = quorum.max_faulty as usize;
     let mut dissenters = carryover.outvoted.clone();
-    let contradicted = || {
-        let range = range?;
+    let mut first_doubt = || {
+        if !one.estimate.accuracy_is_known {
+            return Some(Withheld::NoAccuracy { quantity: belief.quantity.clone() });
+        }
+        if let Some(too_few) = arbitration::too_few(&plan.arbitration, &belief.quantity, quorum.listed) {
+            return Some(Withheld::TooFewInstruments(too_few));
+        }
+        let silent = silent_witnesses(estimator.table, &ids, &seen);
+        if silent.len() > max_faulty && (is_asserted || is_undecided) {
+            return Some(Withheld::Silent { instruments: silent });
+        }
+        // Missing data can hide a departure, but cannot undo one. So the remaining doubts concern only the asserted state.
+        if !is_asserted {
+            return None;
+        }
+        if let Some(cause) = ids.iter().find_map(|id| carryover.unjudged(id)) {
+            return Some(Withheld::Unjudged { cause });
+        }
+        if let Some(cause) =
+            evidence.unknown_value(carryover, &belief.quantity, |id| ids.contains(id), max_faulty)
+        {
+            return Some(Withheld::Unjudged { cause });
+        }
+        if let Some(lost) = lost(evidence.losses, &ids, belief.max_loss, max_faulty) {
+            return Some(lost);
+        }
+        let range = belief::asserted_range(belief, unit)?;
         dissent(plan, estimator, number, &seen, range, unit, &mut dissenters)
             .or_else(|| possibly_true(plan, estimator.table, judged, &seen, number, range, unit))
     };
-    believed.withheld = unknown_accuracy()
-        .or_else(|| arbitration::too_few(&plan.arbitration, &belief.quantity, ids.len().max(seen.len())))
-        .or_else(silent)
-        .or_else(|| ids.iter().filter(|_| is_asserted).find_map(|id| carryover.unjudged(id)))
-        .or_else(|| {
-            evidence
-                .unknown_value(carryover, &belief.quantity, |id| ids.contains(id), quorum.max_faulty as usize)
-                .filter(|_| is_asserted)
-        })
-        .or_else(lost)
-        .or_else(contradicted);
+    believed.withheld = first_doubt();
     let finding = &mut believed.finding;
     // The systematic error is one for the whole record, so the worst stretch decides.
     finding.held_throughout = carryover.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);
@@ -134,21 +125,27 @@ fn believed_course(one: &Estimated, rounding: f64) -> Vec<Moment> {
     course
 }
 
-/// Names the instruments without a usable reading, if they are more than may be faulty.
-fn silent_witnesses(
-    table: &Table<'_>,
-    ids: &BTreeSet<&str>,
-    seen: &[Trace<'_>],
-    quorum: Quorum,
-) -> Option<String> {
+/// A loss that `max_loss` does not tolerate, if more than `max_faulty` instruments have one.
+fn lost(losses: &Losses, ids: &BTreeSet<&str>, max_loss: Option<u64>, max_faulty: usize) -> Option<Withheld> {
+    let mut first_of_each = ids.iter().filter_map(|id| Some((*id, losses.beyond(id, max_loss).next()?)));
+    let (instrument, first) = first_of_each.nth(max_faulty)?;
+    let longest = ids.iter().flat_map(|id| losses.beyond(id, max_loss)).max_by_key(|span| span.longest())?;
+    Some(Withheld::Lost {
+        instrument: instrument.to_owned(),
+        lost: first.lost_data(),
+        max_loss: max_loss_for(longest).map(TimeSpan::from_nanos),
+    })
+}
+
+/// The instruments without a usable reading.
+fn silent_witnesses(table: &Table<'_>, ids: &BTreeSet<&str>, seen: &[Trace<'_>]) -> Vec<String> {
     let has_readings = |id: &&&str| {
         seen.iter().any(|one| table.instruments[one.instrument as usize] == **id && !one.points().is_empty())
     };
-    let silent: Vec<String> = ids.iter().filter(|id| !has_readings(id)).map(|id| (*id).to_owned()).collect();
-    (silent.len() > quorum.max_faulty as usize).then(|| dissent::silent_in_words(&silent))
+    ids.iter().filter(|id| !has_readings(id)).map(|id| (*id).to_owned()).collect()
 }
 
-/// A sentence about an excluded reading outside of the asserted state's range that may be true: it is near the accepted
+/// An excluded reading outside of the asserted state's range that may be true: it is near the accepted
 /// ones, and no other instrument was read at that time.
 fn possibly_true(
     plan: &Plan,
@@ -158,7 +155,7 @@ fn possibly_true(
     quantity: u32,
     (least, greatest): (f64, f64),
     unit: &str,
-) -> Option<String> {
+) -> Option<Withheld> {
     let values = || seen.iter().flat_map(|trace| trace.points().iter().map(|point| point.value));
     let accepted = (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max));
     // The belief already rests on other instruments that were read near that time.
@@ -179,14 +176,11 @@ fn possibly_true(
             && is_alone(*row)
     };
     let row = judged.excluded().find(may_be_true)?.0 as usize;
-    let value = format::with_unit(&format::significant(table.value[row], 4), unit);
-    let time = format::time(table.time[row]);
-    Some(format!(
-        "an axiom excluded {value} at {time}, but it may be true: no second instrument contradicts it"
-    ))
+    let time = Timestamp::from_nanos(table.time[row]);
+    Some(Withheld::ExcludedMayBeTrue { time, value: table.value[row], unit: unit.to_owned() })
 }
 
-/// A sentence about readings outside of the asserted state's range that were not outvoted.
+/// Readings outside of the asserted state's range that were not outvoted.
 fn dissent(
     plan: &Plan,
     estimator: &Estimator<'_, '_>,
@@ -195,15 +189,14 @@ fn dissent(
     range: (f64, f64),
     unit: &str,
     dissenters: &mut Dissenters,
-) -> Option<String> {
+) -> Option<Withheld> {
     let listed = listed(plan, estimator.table, estimator.table.quantities[quantity as usize]);
     let quorum = Quorum::new(listed.len(), plan.arbitration.max_faulty);
     let found = dissent::find(estimator, quantity, seen, quorum, range);
     for one in &found {
         dissent::remember(dissenters, estimator.table.instruments[one.instrument as usize], *one);
     }
-    let max_faulty = quorum.max_faulty as usize;
-    dissent::in_words(dissenters, max_faulty, unit).filter(|_| !dissent::are_outvoted(dissenters, max_faulty))
+    dissent::not_outvoted(dissenters, quorum.max_faulty as usize, unit)
 }
 
 /// Nanoseconds that the course does not cover, from the first to the last reading of any instrument, excluded ones too.

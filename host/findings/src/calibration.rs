@@ -10,9 +10,10 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_values::Timestamp;
 
 use crate::coverage::Uncertainty;
-use crate::finding::{BudgetLine, Source};
+use crate::finding::{BudgetLine, BudgetSource, NotApplied, OverdueCalibration, Source};
 use crate::numeric::Squared;
 use crate::table::Table;
 use crate::units::{Converter, UnitError};
@@ -28,8 +29,8 @@ pub(crate) struct Calibrations<'p> {
     prepared: BTreeMap<(u32, u32), Prepared<'p>>,
     /// References that calibrations name, by number.
     pub(crate) references: Vec<&'p str>,
-    /// Sentences about calibrations that could not be applied as written.
-    pub(crate) notes: Vec<String>,
+    /// Calibrations that could not be applied as written.
+    pub(crate) notes: Vec<NotApplied>,
 }
 
 #[derive(Debug)]
@@ -69,10 +70,10 @@ impl<'p> Calibrations<'p> {
                 let Some(calibration) = of_quantity(&planned.calibrations, name) else { continue };
                 let Some(unit) = units[quantity as usize] else { continue };
                 if is_unspecific(calibration) && table.gives_several(rank) {
-                    all.notes.push(format!(
-                        "the calibration of {id} was not applied to {name}: {id} measures several quantities, so write \
-                         under `calibration` which `quantity` it is of"
-                    ));
+                    all.notes.push(NotApplied::CalibrationWithoutQuantity {
+                        instrument: (*id).to_owned(),
+                        quantity: (*name).to_owned(),
+                    });
                     continue;
                 }
                 let own = shown.get(&(rank, quantity)).copied().unwrap_or(unit);
@@ -81,7 +82,11 @@ impl<'p> Calibrations<'p> {
                         all.prepared.insert((rank, quantity), prepared);
                     }
                     Err(error) => {
-                        all.notes.push(format!("the calibration of {id} was not applied to {name}: {error}"));
+                        all.notes.push(NotApplied::CalibrationInWrongUnit {
+                            instrument: (*id).to_owned(),
+                            quantity: (*name).to_owned(),
+                            error,
+                        });
                     }
                 }
             }
@@ -115,20 +120,18 @@ impl<'p> Calibrations<'p> {
         // The subtraction leaves a rounding error where no accuracy is stated.
         let stated = if stated > 1e-6 * own { stated } else { 0.0 };
         let reference = prepared.and_then(|prepared| self.references.get(prepared.reference? as usize));
-        let certificate = prepared.and_then(|prepared| prepared.calibration.certificate.as_deref());
-        let lines = [
-            ("stated accuracy".to_owned(), stated),
-            (
-                certificate.map_or("calibration".to_owned(), |number| format!("certificate {number}")),
-                certified,
-            ),
-            ("drift since the calibration".to_owned(), drift),
-            ("resolution".to_owned(), rounding),
-            (reference.map_or(String::new(), |name| format!("the reference {name}")), shared),
+        let certificate = prepared.and_then(|prepared| prepared.calibration.certificate.clone());
+        let line = |source, part| BudgetLine::new(source, Source::Other, Uncertainty::known(part));
+        let mut lines = vec![
+            line(BudgetSource::StatedAccuracy, stated),
+            line(BudgetSource::Calibration { certificate }, certified),
+            line(BudgetSource::Drift, drift),
+            line(BudgetSource::Resolution, rounding),
         ];
-        let lines =
-            lines.map(|(source, part)| BudgetLine::new(source, Source::Other, Uncertainty::known(part)));
-        BudgetLine::with_shares(lines.to_vec())
+        if let Some(name) = reference {
+            lines.push(line(BudgetSource::Reference { name: (*name).to_owned() }, shared));
+        }
+        BudgetLine::with_shares(lines)
     }
 
     /// Correct a reading; `None` if the instrument has no calibration for the quantity.
@@ -276,20 +279,18 @@ fn known(stated: f64) -> f64 {
     if stated.is_nan() { 0.0 } else { stated }
 }
 
-/// Sentences about calibrations that were overdue when the instrument last gave a reading.
-pub(crate) fn overdue(plan: &Plan, table: &Table<'_>) -> Vec<String> {
-    let mut sentences = Vec::new();
+/// Calibrations that were overdue when the instrument last gave a reading.
+pub(crate) fn overdue(plan: &Plan, table: &Table<'_>) -> Vec<OverdueCalibration> {
+    let mut overdue = Vec::new();
     for (id, latest) in table.instruments.iter().zip(table.latest()) {
         let Some(last) = latest else { continue };
         let calibrations = plan.instruments.get(*id).into_iter().flat_map(|planned| &planned.calibrations);
         for due in calibrations.filter_map(|calibration| calibration.due).filter(|due| *due < last) {
-            sentences.push(format!(
-                "the calibration of {id} was overdue: it was due on {}",
-                crate::format::date(due)
-            ));
+            overdue
+                .push(OverdueCalibration { instrument: (*id).to_owned(), due: Timestamp::from_nanos(due) });
         }
     }
-    sentences
+    overdue
 }
 
 #[cfg(test)]

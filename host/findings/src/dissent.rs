@@ -6,10 +6,12 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::Timestamp;
+
 use crate::arbitration::Quorum;
 use crate::coverage;
 use crate::estimate::Estimator;
-use crate::format;
+use crate::finding::{DissentingReading, Withheld};
 use crate::points::Point;
 use crate::trace::{SAME_MOMENT, Trace};
 use crate::units::Converter;
@@ -132,45 +134,26 @@ pub(crate) fn remember(dissenters: &mut Dissenters, instrument: &str, dissent: D
     dissenters.entry(instrument.to_owned()).or_insert(first).is_outvoted &= is_outvoted;
 }
 
-/// Whether all dissenting readings were outvoted, and come from at most `max_faulty` instruments.
-pub(crate) fn are_outvoted(dissenters: &Dissenters, max_faulty: usize) -> bool {
-    dissenters.len() <= max_faulty && dissenters.values().all(|one| one.is_outvoted)
-}
-
-/// Says that more instruments are silent than may be.
-pub(crate) fn silent_in_words(silent: &[String]) -> String {
-    format!("{} gave no usable reading; `max_faulty` says how many may fail", silent.join(", "))
-}
-
-/// Dissenting instruments that a sentence names.
+/// Dissenting instruments that a finding names.
 const MAX_NAMED: usize = 3;
 
-/// Names the dissenting instruments, and says whether they were outvoted; `None` if there are none.
-pub(crate) fn in_words(dissenters: &Dissenters, max_faulty: usize, unit: &str) -> Option<String> {
-    if dissenters.is_empty() {
+/// Why the dissent withholds a decision; `None` if all dissenting readings were outvoted, and come from at most `max_faulty`
+/// instruments.
+pub(crate) fn not_outvoted(dissenters: &Dissenters, max_faulty: usize, unit: &str) -> Option<Withheld> {
+    let all_contradicted = dissenters.values().all(|one| one.is_outvoted);
+    if all_contradicted && dissenters.len() <= max_faulty {
         return None;
     }
-    let named = |(instrument, one): (&String, &Dissenter)| {
-        let value = format::with_unit(&format::significant(one.value, 4), unit);
-        format!("{instrument} read {value} at {}", format::time(one.time))
-    };
-    let named: Vec<String> = dissenters.iter().take(MAX_NAMED).map(named).collect();
-    let more = match dissenters.len().saturating_sub(MAX_NAMED) {
-        0 => String::new(),
-        more => format!(" ({more} more likewise)"),
-    };
-    let follows = if !dissenters.values().all(|one| one.is_outvoted) {
-        "too few other instruments contradict this at the same time".to_owned()
-    } else if dissenters.len() > max_faulty {
-        match max_faulty {
-            0 => "no instrument may be outvoted".to_owned(),
-            1 => "only one instrument may be outvoted (`max_faulty`)".to_owned(),
-            _ => format!("only {max_faulty} instruments may be outvoted (`max_faulty`)"),
-        }
-    } else if dissenters.len() == 1 {
-        "was outvoted".to_owned()
-    } else {
-        "were outvoted".to_owned()
-    };
-    Some(format!("{}{more}, and {follows}", named.join(", ")))
+    let mut readings = Vec::new();
+    for (instrument, first) in dissenters.iter().take(MAX_NAMED) {
+        let time = Timestamp::from_nanos(first.time);
+        readings.push(DissentingReading { instrument: instrument.clone(), time, value: first.value });
+    }
+    Some(Withheld::Dissent {
+        readings,
+        instruments: dissenters.len(),
+        all_contradicted,
+        max_faulty,
+        unit: unit.to_owned(),
+    })
 }

@@ -16,7 +16,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Axiom;
 
 use crate::table::Table;
-use crate::units::{is_comparable, validate};
+use crate::units::{check_unit, is_comparable};
 
 /// Distinct units of one quantity that are considered. Each is compared with every other one, and a plugin may send any
 /// number.
@@ -63,8 +63,8 @@ pub(crate) fn choose<'a>(
 
 fn choose_one<'a>(units: &[(&'a str, BTreeSet<u32>)], declared: Option<&str>) -> Option<&'a str> {
     let fits = |unit: &str| match declared {
-        Some(declared) if validate(declared).is_ok() => is_comparable(unit, declared),
-        _ => validate(unit).is_ok(),
+        Some(declared) if check_unit(declared).is_ok() => is_comparable(unit, declared),
+        _ => check_unit(unit).is_ok(),
     };
     let fitting: Vec<&(&'a str, BTreeSet<u32>)> = units.iter().filter(|(unit, _)| fits(unit)).collect();
     let support = |unit: &str| -> usize {

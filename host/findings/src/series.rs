@@ -38,8 +38,7 @@ const CAUTION: f64 = 0.2;
 const MAX_BLOCKS: usize = 1024;
 
 /// The record is too short to show how long its errors last.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the record is too short to tell scatter from slow errors")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TooShort;
 
 /// The long-run variance of a series.

@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 
 use inquisitor_units::{Place, code_of};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::curves::{Scale, is_curved};
@@ -16,21 +18,33 @@ use crate::curves::{Scale, is_curved};
 pub const MAX_UNIT_BYTES: usize = 128;
 
 /// Why a code is not a unit, or a value cannot be expressed in another one.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
 pub enum UnitError {
     /// The code is empty.
     #[error("the unit is empty; use `1` for a number without a unit")]
     Empty,
-    /// The code is longer than [`MAX_UNIT_BYTES`].
-    #[error("the unit has {0} bytes; a UCUM code has at most {MAX_UNIT_BYTES}")]
-    TooLong(usize),
+    /// The code is longer than a UCUM code can be.
+    #[error("the unit has {bytes} bytes; a UCUM code has at most {MAX_UNIT_BYTES}")]
+    TooLong {
+        /// Its length.
+        bytes: usize,
+    },
+    /// The unit is written as people write it, and UCUM spells it otherwise.
+    #[error("`{unit}` is not a UCUM code: write `{spelling}`")]
+    Misspelled {
+        /// The unit as it was written.
+        unit: String,
+        /// Its UCUM code.
+        spelling: String,
+    },
     /// UCUM does not know the code.
-    #[error("`{code}` is not a UCUM code: {reason}")]
+    #[error("`{unit}` is not a UCUM code: {message}")]
     Unknown {
         /// The code.
-        code: String,
-        /// What is wrong with it, or what would be right.
-        reason: String,
+        unit: String,
+        /// The message of the parser.
+        message: String,
     },
     /// The units measure different things, or one of them cannot be converted at all.
     #[error("`{from}` cannot be converted to `{to}`")]
@@ -42,37 +56,32 @@ pub enum UnitError {
     },
 }
 
-/// Whether `code` is a UCUM code; if not, the message says what is wrong.
-///
-/// # Errors
-/// When the code is empty, longer than [`MAX_UNIT_BYTES`] or unknown to UCUM.
-pub fn check_unit(code: &str) -> Result<(), String> {
-    validate(code).map_err(|error| error.to_string())
-}
-
-/// Whether values in one unit can be expressed in another; if not, the message says why.
+/// Whether values in one unit can be expressed in another.
 ///
 /// # Errors
 /// When one of them is not a unit, or they measure different things.
-pub fn check_conversion(from: &str, to: &str) -> Result<(), String> {
-    Converter::between(from, to).map(|_| ()).map_err(|error| error.to_string())
+pub fn check_conversion(from: &str, to: &str) -> Result<(), UnitError> {
+    Converter::between(from, to)?;
+    Ok(())
 }
 
 /// Whether `code` is a UCUM code.
 ///
 /// # Errors
 /// When the code is empty, longer than [`MAX_UNIT_BYTES`] or unknown to UCUM.
-pub fn validate(code: &str) -> Result<(), UnitError> {
+pub fn check_unit(code: &str) -> Result<(), UnitError> {
     if code.is_empty() {
         return Err(UnitError::Empty);
     }
     if code.len() > MAX_UNIT_BYTES {
-        return Err(UnitError::TooLong(code.len()));
+        return Err(UnitError::TooLong { bytes: code.len() });
     }
-    ucum::validate(code).map_err(|error| {
-        let reason = as_ucum(code).map_or_else(|| error.to_string(), |right| format!("write `{right}`"));
-        UnitError::Unknown { code: code.to_owned(), reason }
-    })
+    let Err(error) = ucum::validate(code) else { return Ok(()) };
+    let unit = code.to_owned();
+    match as_ucum(code) {
+        Some(spelling) => Err(UnitError::Misspelled { unit, spelling }),
+        None => Err(UnitError::Unknown { unit, message: error.to_string() }),
+    }
 }
 
 /// Signs that UCUM codes do not use, each with its replacement.
@@ -143,11 +152,11 @@ impl Converter {
     /// # Errors
     /// When one of them is not a unit, or they measure different things.
     pub fn between(from: &str, to: &str) -> Result<Self, UnitError> {
-        validate(from)?;
+        check_unit(from)?;
         if from == to {
             return Ok(Self(Kind::Same));
         }
-        validate(to)?;
+        check_unit(to)?;
         let not_comparable = || UnitError::NotComparable { from: from.to_owned(), to: to.to_owned() };
         // A conversion of an ordinary value tells whether the crate converts between the two at all.
         ucum::convert(1.0, from, to).map_err(|_| not_comparable())?;
@@ -260,7 +269,7 @@ mod tests {
         for (written, code) in written.into_iter().zip(codes) {
             assert_eq!(
                 check_unit(written).unwrap_err(),
-                format!("`{written}` is not a UCUM code: write `{code}`")
+                UnitError::Misspelled { unit: written.to_owned(), spelling: code.to_owned() }
             );
         }
         for (name, _) in inquisitor_units::spellings(Place::Advice) {
@@ -272,9 +281,9 @@ mod tests {
     fn wrong_codes_are_named() {
         assert_eq!(check_unit("Cel"), Ok(()));
         assert_eq!(check_unit("%"), Ok(()));
-        assert!(check_unit("").unwrap_err().contains("use `1`"));
-        assert!(check_unit("nonsense").unwrap_err().contains("`nonsense` is not a UCUM code: "));
-        assert!(check_unit(&"m.".repeat(100)).unwrap_err().contains("200 bytes"));
+        assert_eq!(check_unit(""), Err(UnitError::Empty));
+        assert!(matches!(check_unit("nonsense"), Err(UnitError::Unknown { unit, .. }) if unit == "nonsense"));
+        assert_eq!(check_unit(&"m.".repeat(100)), Err(UnitError::TooLong { bytes: 200 }));
         assert_eq!(
             convert(1.0, "m", "s"),
             Err(UnitError::NotComparable { from: "m".to_owned(), to: "s".to_owned() })

@@ -4,9 +4,9 @@
 //! subtracted, so that leading digits that all values share cost nothing: NIST's certified values are met to nine digits and
 //! more.
 
-use super::{Named, Outcome, checked};
+use super::{NamedValues, TestFigures, checked};
 use crate::distributions::fisher_tail;
-use crate::format::{p_value, significant};
+use crate::finding::{TestConclusion, TestRefusal};
 use crate::numeric::{self, Spread, Squared, count};
 
 /// Compare the means of two or more groups.
@@ -14,9 +14,9 @@ use crate::numeric::{self, Spread, Squared, count};
 /// # Errors
 /// When there are fewer than two groups, one is empty, no group has more than one value, or all values in each
 /// group are equal.
-pub fn one_way(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
+pub fn one_way(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRefusal> {
     if groups.len() < 2 {
-        return Err(format!("anova compares at least two groups, and {} have readings", groups.len()));
+        return Err(TestRefusal::TooFewGroupsForAnova { groups: groups.len() });
     }
     if groups.iter().any(|group| group.in_time && group.values.len() > 1 && !group.is_independent()) {
         return with_memory(groups, alpha);
@@ -26,22 +26,20 @@ pub fn one_way(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
         .iter()
         .map(|group| {
             let shifted: Vec<f64> = group.values.iter().map(|value| value - origin).collect();
-            Spread::of(&shifted).ok_or_else(|| format!("{} has no readings", group.name))
+            Spread::of(&shifted).ok_or_else(|| TestRefusal::EmptyGroup { group: group.name.clone() })
         })
-        .collect::<Result<Vec<Spread>, String>>()?;
+        .collect::<Result<Vec<Spread>, TestRefusal>>()?;
     let total: usize = spreads.iter().map(|spread| spread.n).sum();
     let df_between = count(groups.len() - 1);
     let df_within = count(total - groups.len());
     if df_within < 1.0 {
-        return Err("anova needs a group with more than one reading".to_owned());
+        return Err(TestRefusal::NoRepeatedReadings);
     }
     let grand = numeric::sum(spreads.iter().map(|s| s.mean * count(s.n))) / count(total);
     let ss_between = numeric::sum(spreads.iter().map(|s| count(s.n) * (s.mean - grand).squared()));
     let ss_within = numeric::sum(spreads.iter().map(|s| s.squares));
     if ss_within <= 0.0 {
-        return Err(
-            "the readings of each group are equal, so that there is no scatter to compare with".to_owned()
-        );
+        return Err(TestRefusal::NoScatterWithinGroups);
     }
     let ms_between = ss_between / df_between;
     let ms_within = ss_within / df_within;
@@ -59,21 +57,24 @@ pub fn one_way(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
         ("r_squared", ss_between / (ss_between + ss_within)),
         ("residual_standard_deviation", ms_within.sqrt()),
     ];
-    let says = if p < alpha { "the means differ" } else { "no difference of the means is shown" };
-    Ok(Outcome {
+
+    Ok(TestFigures {
         figures: figures.map(|(name, figure)| (name.to_owned(), figure)).to_vec(),
-        conclusion: format!(
-            "{says}: F({df_between}, {df_within}) = {}, {} at α = {alpha}",
-            significant(f, 4),
-            p_value(p)
-        ),
+        conclusion: TestConclusion::Anova {
+            significant: p < alpha,
+            f,
+            df_between,
+            df_within,
+            p_value: p,
+            alpha,
+        },
     })
 }
 
 /// Welch's test of means whose uncertainties differ, for readings that are correlated in time (B. L. Welch 1951, "On
 /// the comparison of several mean values", Biometrika 38, 330–336).
-fn with_memory(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
-    let errors = groups.iter().map(Named::standard_error).collect::<Result<Vec<_>, _>>()?;
+fn with_memory(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRefusal> {
+    let errors = groups.iter().map(NamedValues::standard_error).collect::<Result<Vec<_>, _>>()?;
     let means: Vec<f64> = groups.iter().filter_map(|group| numeric::mean(&group.values)).collect();
     let weights: Vec<f64> = errors.iter().map(|error| 1.0 / error.standard.squared()).collect();
     let total = numeric::sum(weights.iter().copied());
@@ -85,17 +86,18 @@ fn with_memory(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
     let f = between / (k - 1.0) / (1.0 + 2.0 * (k - 2.0) / (k * k - 1.0) * lack);
     let df_within = (k * k - 1.0) / (3.0 * lack);
     let p = fisher_tail(f, checked(k - 1.0)?, checked(df_within)?);
-    let says = if p < alpha { "the means differ" } else { "no difference of the means is shown" };
-    Ok(Outcome {
+
+    Ok(TestFigures {
         figures: [("df_between", k - 1.0), ("df_within", df_within), ("f", f), ("p_value", p)]
             .map(|(name, figure)| (name.to_owned(), figure))
             .to_vec(),
-        conclusion: format!(
-            "{says}: Welch's F({}, {}) = {}, {} at α = {alpha}, for readings that remember their past",
-            k - 1.0,
-            significant(df_within, 3),
-            significant(f, 4),
-            p_value(p)
-        ),
+        conclusion: TestConclusion::WelchAnova {
+            significant: p < alpha,
+            f,
+            df_between: k - 1.0,
+            df_within,
+            p_value: p,
+            alpha,
+        },
     })
 }

@@ -3,11 +3,11 @@
 //! d ± U(d) with 95 % and E_n = |d| / U(d), at most 1 if the instrument agrees (M. G. Cox 2002, "The evaluation of key
 //! comparison data", Metrologia 39, 589–595; ISO 13528).
 
-use super::Outcome;
-use crate::arbitration::{EQUIVALENCE, Input};
+use super::TestFigures;
+use crate::arbitration::Input;
 use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
-use crate::finding::Contribution;
+use crate::finding::{Contribution, TestConclusion, TestRefusal};
 
 /// Compare the instruments of an estimate, or only those in `only`, with the estimate, or with the instrument
 /// `reference`.
@@ -18,26 +18,23 @@ pub(super) fn compare(
     estimated: &Estimated,
     reference: Option<&str>,
     only: &[String],
-) -> Result<Outcome, String> {
+) -> Result<TestFigures, TestRefusal> {
     let all = || estimated.estimate.contributions.iter().zip(&estimated.inputs);
     if all().len() < 2 {
-        return Err("one instrument gave it, and there is nothing to compare it with".to_owned());
+        return Err(TestRefusal::SingleInstrument);
     }
     let reference = reference
         .map(|id| {
             all()
                 .find(|(one, _)| one.instrument == id)
-                .ok_or_else(|| format!("`reference`: {id} gave no reading that is left"))
+                .ok_or_else(|| TestRefusal::ReferenceWithoutReadings { instrument: id.to_owned() })
         })
         .transpose()?;
     if let Some((one, _)) = all().find(|(one, _)| !one.states_accuracy) {
-        return Err(format!(
-            "{} states no accuracy, so nothing tells whether it agrees: give it one, or a `calibration`",
-            one.instrument
-        ));
+        return Err(TestRefusal::NoAccuracy { instrument: one.instrument.clone() });
     }
     let mut figures = Vec::with_capacity(3 * all().len());
-    let mut apart = Vec::new();
+    let mut not_equivalent = Vec::new();
     for (one, input) in all() {
         let id = &one.instrument;
         let is_reference = reference.is_some_and(|(reference, _)| reference.instrument == *id);
@@ -48,7 +45,7 @@ pub(super) fn compare(
             Some((_, reference)) => between(input, reference),
             None => from_consensus(one),
         }
-        .ok_or_else(|| format!("nothing tells how sure {id} is"))?;
+        .ok_or_else(|| TestRefusal::NoUncertainty { instrument: id.clone() })?;
         let score = if difference == 0.0 { 0.0 } else { difference.abs() / expanded };
         figures.extend([
             (format!("d({id})"), difference),
@@ -56,15 +53,11 @@ pub(super) fn compare(
             (format!("En({id})"), score),
         ]);
         if score > 1.0 {
-            apart.push(id.as_str());
+            not_equivalent.push(id.clone());
         }
     }
-    let with = reference.map_or("the consensus", |(reference, _)| reference.instrument.as_str());
-    let conclusion = match apart.as_slice() {
-        [] => format!("all agree with {with}"),
-        apart => format!("not equivalent with {with}: {}", apart.join(", ")),
-    };
-    Ok(Outcome { figures, conclusion: format!("{conclusion} ({EQUIVALENCE})") })
+    let reference = reference.map(|(reference, _)| reference.instrument.clone());
+    Ok(TestFigures { figures, conclusion: TestConclusion::Equivalence { reference, not_equivalent } })
 }
 
 fn from_consensus(one: &Contribution) -> Option<(f64, f64)> {

@@ -1,7 +1,7 @@
 //! The means of groups with their confidence intervals, and the largest difference between two of them.
 
-use super::{Named, Outcome, critical_t};
-use crate::format::significant;
+use super::{NamedValues, TestFigures, critical_t};
+use crate::finding::{TestConclusion, TestRefusal};
 use crate::numeric::{self, Spread, count};
 
 /// Compare the means of one or more groups. Each has a confidence interval of level 1 − alpha after Student; the largest
@@ -9,9 +9,9 @@ use crate::numeric::{self, Spread, count};
 ///
 /// # Errors
 /// When there is no group, or one has fewer than two values.
-pub fn compare(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
+pub fn compare(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRefusal> {
     if groups.is_empty() {
-        return Err("no group has readings".to_owned());
+        return Err(TestRefusal::NoGroups);
     }
     let mut figures = Vec::with_capacity(5 * groups.len() + 3);
     let mut means = Vec::with_capacity(groups.len());
@@ -34,8 +34,8 @@ pub fn compare(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
     let lowest = (0..means.len()).min_by(by_mean).unwrap_or(0);
     let highest = (0..means.len()).max_by(by_mean).unwrap_or(0);
     if lowest == highest {
-        let mean = significant(means[0].0, 6);
-        return Ok(Outcome { figures, conclusion: format!("the mean of {} is {mean}", groups[0].name) });
+        let conclusion = TestConclusion::Mean { group: groups[0].name.clone(), mean: means[0].0 };
+        return Ok(TestFigures { figures, conclusion });
     }
     let ((high, of_high), (low, of_low)) = (means[highest], means[lowest]);
     let difference = high - low;
@@ -51,17 +51,16 @@ pub fn compare(groups: &[Named], alpha: f64) -> Result<Outcome, String> {
         ("lower".to_owned(), difference - half),
         ("upper".to_owned(), difference + half),
     ]);
-    let says =
-        if difference - half > 0.0 { "the means differ" } else { "no difference of the means is shown" };
-    let conclusion = format!(
-        "{says}: the largest difference, of {} and {}, is {} with the interval [{}, {}] at α = {alpha} over all pairs",
-        groups[highest].name,
-        groups[lowest].name,
-        significant(difference, 4),
-        significant(difference - half, 4),
-        significant(difference + half, 4)
-    );
-    Ok(Outcome { figures, conclusion })
+    let conclusion = TestConclusion::LargestDifference {
+        significant: difference - half > 0.0,
+        highest: groups[highest].name.clone(),
+        lowest: groups[lowest].name.clone(),
+        difference,
+        lower: difference - half,
+        upper: difference + half,
+        alpha,
+    };
+    Ok(TestFigures { figures, conclusion })
 }
 
 #[cfg(test)]
@@ -71,14 +70,15 @@ mod tests {
     #[test]
     fn intervals_of_means() {
         let groups = [
-            Named { name: "a".to_owned(), values: vec![1.0, 2.0, 3.0], in_time: false },
-            Named { name: "b".to_owned(), values: vec![11.0, 12.0, 13.0], in_time: false },
+            NamedValues { name: "a".to_owned(), values: vec![1.0, 2.0, 3.0], in_time: false },
+            NamedValues { name: "b".to_owned(), values: vec![11.0, 12.0, 13.0], in_time: false },
         ];
-        let outcome = compare(&groups, 0.05).unwrap();
-        let figure = |name: &str| outcome.figures.iter().find(|(known, _)| known == name).unwrap().1;
+        let result = compare(&groups, 0.05).unwrap();
+        let figure = |name: &str| result.figures.iter().find(|(known, _)| known == name).unwrap().1;
         // t(0.975, 2) = 4.302653, s/√3 = 0.577350.
         assert!((figure("upper(a)") - (2.0 + 4.302_652_73 * 0.577_350_269)).abs() < 1e-7);
         assert_eq!(figure("largest_difference"), 10.0);
-        assert!(figure("lower") > 0.0 && outcome.conclusion.starts_with("the means differ"));
+        assert!(figure("lower") > 0.0);
+        assert!(matches!(result.conclusion, TestConclusion::LargestDifference { significant: true, .. }));
     }
 }

@@ -17,12 +17,12 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{StatisticalTest, TestKind};
 
-use self::parameters::Given;
+use self::parameters::TestParameters;
 use self::sample::Samples;
 use crate::coverage::Uncertainty;
 use crate::distributions::{self, student};
 use crate::estimate::Estimated;
-use crate::finding::TestResult;
+use crate::finding::{TestConclusion, TestRefusal, TestResult, TestedValues};
 use crate::groups::Group;
 use crate::numeric::{self, Squared};
 use crate::series::{self, TooShort};
@@ -36,11 +36,11 @@ pub const MAX_GROUPS: usize = 1000;
 
 /// The figures of a test by their usual names, and the result.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Outcome {
+pub struct TestFigures {
     /// Figures in the order in which they are usually given.
     pub figures: Vec<(String, f64)>,
-    /// The result in a sentence.
-    pub conclusion: String,
+    /// What they show.
+    pub conclusion: TestConclusion,
 }
 
 pub(crate) fn run_all(
@@ -68,10 +68,12 @@ fn run(
         groups: test.groups.clone(),
         figures: Vec::new(),
         refused: None,
+        refused_detail: None,
         conclusion: String::new(),
+        conclusion_detail: Some(TestConclusion::NotRun),
     };
-    let outcome = (|| -> Result<Outcome, String> {
-        let given = Given::new(name, &test.parameters, known(test.test))?;
+    let calculated = (|| -> Result<TestFigures, TestRefusal> {
+        let given = TestParameters::new(name, &test.parameters, known(test.test))?;
         let quantity = sample::quantity(plan, table, groups, given.text("quantity")?)?;
         table.quantities[quantity as usize].clone_into(&mut result.quantity);
         let samples = Samples::of(table, groups, quantity, units[quantity as usize], &test.groups)?;
@@ -86,37 +88,34 @@ fn run(
                 correlation::pearson(&x, &y, samples.in_time(), alpha)
             }
             TestKind::Regression => {
-                let (x, y, what) = samples.regressed(&given)?;
-                regression::line(&x, &y, samples.in_time(), &what, alpha)
+                let (x, y, regressor) = samples.regressed(&given)?;
+                regression::line(&x, &y, samples.in_time(), regressor, alpha)
             }
             TestKind::Equivalence => {
                 let name = table.quantities[quantity as usize];
                 let estimate = estimated.iter().find(|one| one.estimate.quantity == name);
-                let estimate = estimate.ok_or_else(|| format!("{name} has no estimate to compare with"))?;
+                let estimate =
+                    estimate.ok_or_else(|| TestRefusal::NoEstimate { quantity: name.to_owned() })?;
                 equivalence::compare(estimate, given.text("reference")?, &test.groups)
             }
         }
     })();
-    match outcome {
-        Ok(outcome) if outcome.figures.iter().all(|(_, figure)| figure.is_finite()) => {
-            result.figures = outcome.figures;
-            result.conclusion = outcome.conclusion;
+    match calculated {
+        Ok(TestFigures { figures, conclusion }) if figures.iter().all(|(_, figure)| figure.is_finite()) => {
+            result.figures = figures;
+            result.conclusion_detail = Some(conclusion);
         }
-        Ok(_) => refuse(
-            &mut result,
-            "the figures are not finite: the values are equal, too few or too large".to_owned(),
-        ),
-        Err(reason) => refuse(&mut result, reason),
+        Ok(_) => result.refused_detail = Some(TestRefusal::NotFinite),
+        Err(refusal) => result.refused_detail = Some(refusal),
     }
     result
 }
 
-fn refuse(result: &mut TestResult, reason: String) {
-    result.conclusion = format!("{} was not run: {reason}", result.test);
-    result.refused = Some(reason);
-}
-
-fn t_test(samples: &Samples<'_, '_>, given: &Given<'_>, alpha: f64) -> Result<Outcome, String> {
+fn t_test(
+    samples: &Samples<'_, '_>,
+    given: &TestParameters<'_>,
+    alpha: f64,
+) -> Result<TestFigures, TestRefusal> {
     let paired = given.boolean("paired")?.unwrap_or(false);
     let equal_variance = given.boolean("equal_variance")?;
     let mu = given.number("mu")?;
@@ -124,7 +123,7 @@ fn t_test(samples: &Samples<'_, '_>, given: &Given<'_>, alpha: f64) -> Result<Ou
     match (values.as_slice(), paired) {
         ([_, _], true) => {
             if equal_variance.is_some() {
-                return Err("`equal_variance` has no meaning for a paired test".to_owned());
+                return Err(TestRefusal::EqualVarianceOfPairs);
             }
             let (a, b) = samples.pairs()?;
             t_test::paired(&a, &b, samples.in_time(), mu.unwrap_or(0.0), alpha)
@@ -134,16 +133,12 @@ fn t_test(samples: &Samples<'_, '_>, given: &Given<'_>, alpha: f64) -> Result<Ou
         }
         ([one], false) => {
             if equal_variance.is_some() {
-                return Err("`equal_variance` has no meaning for a single group".to_owned());
+                return Err(TestRefusal::EqualVarianceOfOneGroup);
             }
-            let mu = mu.ok_or("a t-test of one group needs the parameter `mu`, the mean to test against")?;
+            let mu = mu.ok_or(TestRefusal::MuNeeded)?;
             t_test::one_sample(one, mu, alpha)
         }
-        (groups, _) => Err(format!(
-            "a t-test compares two groups, or one with `mu`, and {} have readings{}",
-            groups.len(),
-            if groups.len() > 2 { "; name two in `groups`, or use `anova`" } else { "" }
-        )),
+        (groups, _) => Err(TestRefusal::WrongGroupsForTTest { groups: groups.len() }),
     }
 }
 
@@ -161,9 +156,12 @@ pub fn name(test: TestKind) -> &'static str {
 
 /// Every parameter of a test that is unknown or of the wrong type; pointers lead into the test's object.
 pub fn check_parameters(test: &StatisticalTest) -> Vec<ParameterProblem> {
-    Given::problems(name(test.test), &test.parameters, known(test.test))
+    TestParameters::problems(name(test.test), &test.parameters, known(test.test))
         .into_iter()
-        .map(|(parameter, message)| ParameterProblem { pointer: format!("/parameters/{parameter}"), message })
+        .map(|(parameter, error)| ParameterProblem {
+            pointer: format!("/parameters/{parameter}"),
+            message: error.to_string(),
+        })
         .collect()
 }
 
@@ -180,7 +178,7 @@ pub fn known(test: TestKind) -> &'static [&'static str] {
 
 /// Values with the name of their group.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Named {
+pub struct NamedValues {
     /// Name of the group.
     pub name: String,
     /// Its values.
@@ -189,18 +187,9 @@ pub struct Named {
     pub in_time: bool,
 }
 
-impl Named {
-    /// The uncertainty of their mean: s/√n, or more if the values are correlated in time.
-    fn standard_error(&self) -> Result<Uncertainty, String> {
-        match series::of_mean(&self.values, self.in_time) {
-            Ok(Some(error)) => Ok(error),
-            Ok(None) => Err(format!(
-                "{}: it needs at least two values, and there are {}",
-                self.name,
-                self.values.len()
-            )),
-            Err(TooShort) => Err(too_short(&self.name)),
-        }
+impl NamedValues {
+    fn standard_error(&self) -> Result<Uncertainty, TestRefusal> {
+        standard_error(&self.values, self.in_time, TestedValues::Group { group: self.name.clone() })
     }
 
     /// Whether the values count as independent of each other.
@@ -210,26 +199,28 @@ impl Named {
     }
 }
 
-fn too_short(what: &str) -> String {
-    format!(
-        "the readings of {what} follow their own past for so long that the record holds too few independent ones; take a longer \
-         record"
-    )
+/// The uncertainty of a mean: s/√n, or more if the values are correlated in time. `of` names the values in a refusal.
+fn standard_error(values: &[f64], in_time: bool, of: TestedValues) -> Result<Uncertainty, TestRefusal> {
+    match series::of_mean(values, in_time) {
+        Ok(Some(error)) => Ok(error),
+        Ok(None) => Err(TestRefusal::TooFewValues { of, values: values.len() }),
+        Err(TooShort) => Err(TestRefusal::Autocorrelated { of }),
+    }
 }
 
 /// The standard error of a slope, divided by the one for independent residuals, and its degrees of freedom; `None` if
 /// the residuals are independent. With xᵢ and the residuals eᵢ over time, it rests on the long-run variance of
 /// (xᵢ − x̄) eᵢ.
-fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f64, f64)>, String> {
+fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f64, f64)>, TooShort> {
     let n = residuals.len();
-    let refused = |_: TooShort| too_short("the residuals");
-    let rest = series::long_run(residuals, in_time).map_err(refused)?;
+
+    let rest = series::long_run(residuals, in_time)?;
     if !in_time || rest.is_none_or(|rest| rest.degrees_of_freedom == numeric::count(n - 1)) {
         return Ok(None);
     }
     let center = numeric::mean(x).unwrap_or(0.0);
     let scores: Vec<f64> = x.iter().zip(residuals).map(|(x, e)| (x - center) * e).collect();
-    let Some(scores) = series::long_run(&scores, true).map_err(refused)? else { return Ok(None) };
+    let Some(scores) = series::long_run(&scores, true)? else { return Ok(None) };
     let squares = numeric::sum(x.iter().map(|x| (x - center).squared()));
     let variance = numeric::sum(residuals.iter().map(|e| e * e)) / numeric::count(n - 2);
     let ratio = (numeric::count(n) * scores.variance / squares / variance).sqrt();
@@ -237,20 +228,20 @@ fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f6
 }
 
 /// Two-sided probability of a t as far from zero or farther.
-fn two_sided_t(t: f64, degrees_of_freedom: f64) -> Result<f64, String> {
+fn two_sided_t(t: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(2.0 * student::tail(t.abs(), checked(degrees_of_freedom)?))
 }
 
 /// The t whose magnitude is exceeded with the probability `alpha`.
-fn critical_t(alpha: f64, degrees_of_freedom: f64) -> Result<f64, String> {
+fn critical_t(alpha: f64, degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     Ok(student::quantile(1.0 - alpha / 2.0, checked(degrees_of_freedom)?))
 }
 
 /// The degrees of freedom, if a test can be run with them.
-fn checked(degrees_of_freedom: f64) -> Result<f64, String> {
+fn checked(degrees_of_freedom: f64) -> Result<f64, TestRefusal> {
     if distributions::is_valid(degrees_of_freedom) {
         Ok(degrees_of_freedom)
     } else {
-        Err("the readings leave no degrees of freedom".to_owned())
+        Err(TestRefusal::NoDegreesOfFreedom)
     }
 }

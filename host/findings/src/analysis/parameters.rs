@@ -4,17 +4,23 @@ use inquisitor_manifest::spec::Parameters;
 use serde_json::Value;
 
 use super::DEFAULT_ALPHA;
+use crate::finding::TestParameterError;
 
-fn unknown(test: &str, name: &str, known: &[&str]) -> String {
-    format!("{test} has no parameter `{name}`; it knows {}", known.join(", "))
+fn unknown(test: &str, name: &str, known: &[&str]) -> TestParameterError {
+    let known = known.iter().map(|name| (*name).to_owned()).collect();
+    TestParameterError::Unknown { test: test.to_owned(), name: name.to_owned(), known }
 }
 
 /// The parameters that a manifest gives.
-pub(super) struct Given<'p>(&'p Parameters);
+pub(super) struct TestParameters<'p>(&'p Parameters);
 
-impl<'p> Given<'p> {
+impl<'p> TestParameters<'p> {
     /// Refuses a parameter that the test does not know, because nothing may be accepted and ignored.
-    pub(super) fn new(test: &str, parameters: &'p Parameters, known: &[&str]) -> Result<Self, String> {
+    pub(super) fn new(
+        test: &str,
+        parameters: &'p Parameters,
+        known: &[&str],
+    ) -> Result<Self, TestParameterError> {
         for name in parameters.keys() {
             if !known.contains(&name.as_str()) {
                 return Err(unknown(test, name, known));
@@ -24,7 +30,11 @@ impl<'p> Given<'p> {
     }
 
     /// Every parameter that is unknown or of the wrong type, with what is wrong.
-    pub(super) fn problems(test: &str, parameters: &'p Parameters, known: &[&str]) -> Vec<(String, String)> {
+    pub(super) fn problems(
+        test: &str,
+        parameters: &'p Parameters,
+        known: &[&str],
+    ) -> Vec<(String, TestParameterError)> {
         let given = Self(parameters);
         let wrong = |name: &str| match name {
             _ if !known.contains(&name) => Some(unknown(test, name, known)),
@@ -36,40 +46,39 @@ impl<'p> Given<'p> {
         parameters.keys().filter_map(|name| Some((name.clone(), wrong(name)?))).collect()
     }
 
-    pub(super) fn text(&self, name: &str) -> Result<Option<&'p str>, String> {
+    pub(super) fn text(&self, name: &str) -> Result<Option<&'p str>, TestParameterError> {
         match self.0.get(name) {
             None => Ok(None),
             Some(Value::String(text)) => Ok(Some(text)),
-            Some(other) => Err(format!("`{name}` must be a text, not {other}")),
+            Some(other) => Err(TestParameterError::NotText { name: name.to_owned(), value: other.clone() }),
         }
     }
 
-    pub(super) fn number(&self, name: &str) -> Result<Option<f64>, String> {
-        match self.0.get(name) {
-            None => Ok(None),
-            Some(value) => value
-                .as_f64()
-                .filter(|number| number.is_finite())
-                .map(Some)
-                .ok_or_else(|| format!("`{name}` must be a number, not {value}")),
+    pub(super) fn number(&self, name: &str) -> Result<Option<f64>, TestParameterError> {
+        let Some(value) = self.0.get(name) else { return Ok(None) };
+        match value.as_f64() {
+            Some(number) if number.is_finite() => Ok(Some(number)),
+            _ => Err(TestParameterError::NotNumber { name: name.to_owned(), value: value.clone() }),
         }
     }
 
-    pub(super) fn boolean(&self, name: &str) -> Result<Option<bool>, String> {
+    pub(super) fn boolean(&self, name: &str) -> Result<Option<bool>, TestParameterError> {
         match self.0.get(name) {
             None => Ok(None),
             Some(Value::Bool(boolean)) => Ok(Some(*boolean)),
-            Some(other) => Err(format!("`{name}` must be true or false, not {other}")),
+            Some(other) => {
+                Err(TestParameterError::NotBoolean { name: name.to_owned(), value: other.clone() })
+            }
         }
     }
 
     /// The significance level, between 0 and 1.
-    pub(super) fn alpha(&self) -> Result<f64, String> {
+    pub(super) fn alpha(&self) -> Result<f64, TestParameterError> {
         let alpha = self.number("alpha")?.unwrap_or(DEFAULT_ALPHA);
         if alpha > 0.0 && alpha < 1.0 {
             Ok(alpha)
         } else {
-            Err(format!("`alpha` must lie between 0 and 1, and is {alpha}"))
+            Err(TestParameterError::AlphaOutOfRange { alpha })
         }
     }
 }
@@ -88,8 +97,10 @@ mod tests {
             unreachable!()
         };
         let known = ["quantity", "alpha", "mu", "paired"];
-        let names: Vec<String> =
-            Given::problems("t_test", &parameters, &known).into_iter().map(|(name, _)| name).collect();
+        let names: Vec<String> = TestParameters::problems("t_test", &parameters, &known)
+            .into_iter()
+            .map(|(name, _)| name)
+            .collect();
         assert_eq!(names, ["alpha", "beta", "mu", "quantity"]);
     }
 }

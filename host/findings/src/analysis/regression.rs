@@ -3,26 +3,33 @@
 //! Sums are taken about the means, so that x and y far from zero lose no digits: NIST's certified values are met to nine
 //! digits and more.
 
-use super::{Outcome, slope_error, two_sided_t};
-use crate::format::{p_value, significant};
+use super::{TestFigures, slope_error, two_sided_t};
+use crate::finding::{FittedLine, Regressor, TestConclusion, TestRefusal};
 use crate::numeric::{self, Spread, count};
+use crate::series::TooShort;
 
-/// Fit a line. `what` says what x is, for the conclusion. Surplus values of the longer side are ignored. `in_time` says
+/// Fit a line. `regressor` says what x is, for the conclusion. Surplus values of the longer side are ignored. `in_time` says
 /// that the points follow each other in time; if the residuals are then correlated, the standard errors are wider.
 ///
 /// # Errors
 /// When there are fewer than three points, or x does not vary.
-pub fn line(x: &[f64], y: &[f64], in_time: bool, what: &str, alpha: f64) -> Result<Outcome, String> {
+pub fn line(
+    x: &[f64],
+    y: &[f64],
+    in_time: bool,
+    regressor: Regressor,
+    alpha: f64,
+) -> Result<TestFigures, TestRefusal> {
     let n = x.len().min(y.len());
     let (x, y) = (&x[..n], &y[..n]);
     if n < 3 {
-        return Err(format!("a line with its uncertainty needs at least three points, and there are {n}"));
+        return Err(TestRefusal::TooFewPoints { points: n });
     }
     let (Some(sx), Some(sy)) = (Spread::of(x), Spread::of(y)) else {
-        return Err("there are no points".to_owned());
+        return Err(TestRefusal::TooFewPoints { points: n });
     };
     if sx.squares <= 0.0 {
-        return Err(format!("x ({what}) does not vary, so that no line can be drawn"));
+        return Err(TestRefusal::ConstantRegressor { x: regressor });
     }
     let products = numeric::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
     let slope = products / sx.squares;
@@ -33,20 +40,16 @@ pub fn line(x: &[f64], y: &[f64], in_time: bool, what: &str, alpha: f64) -> Resu
     let variance = residuals / free;
     // Points on a horizontal line are explained in full, by a slope of zero.
     let r_squared = if sy.squares > 0.0 { (1.0 - residuals / sy.squares).max(0.0) } else { 1.0 };
+    let line = FittedLine { x: regressor, intercept, slope, r_squared };
     let widened = match slope_error(x, &rest, in_time) {
         Ok(widened) => widened,
         // The line itself is valid; only its uncertainty is unknown.
-        Err(reason) => {
+        Err(TooShort) => {
             let figures =
                 [("slope", slope), ("intercept", intercept), ("r_squared", r_squared), ("n", count(n))];
-            return Ok(Outcome {
+            return Ok(TestFigures {
                 figures: figures.map(|(name, figure)| (name.to_owned(), figure)).to_vec(),
-                conclusion: format!(
-                    "y = {} + {} · x, r² = {}; x is {what}; no interval: {reason}",
-                    significant(intercept, 6),
-                    significant(slope, 6),
-                    significant(r_squared, 6)
-                ),
+                conclusion: TestConclusion::LineWithoutInterval { line },
             });
         }
     };
@@ -56,7 +59,7 @@ pub fn line(x: &[f64], y: &[f64], in_time: bool, what: &str, alpha: f64) -> Resu
     // A line without residuals has an infinite t; the largest number stands for it.
     let t = if slope == 0.0 { 0.0 } else { (slope / slope_error).clamp(-f64::MAX, f64::MAX) };
     let p = two_sided_t(t, df)?;
-    Ok(Outcome {
+    Ok(TestFigures {
         figures: [
             ("slope", slope),
             ("slope_standard_error", slope_error),
@@ -71,13 +74,6 @@ pub fn line(x: &[f64], y: &[f64], in_time: bool, what: &str, alpha: f64) -> Resu
         ]
         .map(|(name, figure)| (name.to_owned(), figure))
         .to_vec(),
-        conclusion: format!(
-            "y = {} + {} · x, r² = {}, the slope {} zero: {} at α = {alpha}; x is {what}",
-            significant(intercept, 6),
-            significant(slope, 6),
-            significant(r_squared, 6),
-            if p < alpha { "is not" } else { "may be" },
-            p_value(p)
-        ),
+        conclusion: TestConclusion::Line { significant: p < alpha, line, p_value: p, alpha },
     })
 }

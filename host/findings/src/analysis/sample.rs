@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 
-use super::parameters::Given;
-use super::{MAX_GROUPS, Named};
+use super::parameters::TestParameters;
+use super::{MAX_GROUPS, NamedValues};
+use crate::finding::{Regressor, TestRefusal};
 use crate::groups::{Group, Moments, by_instrument, mean_time, mean_value, of_quantity};
 use crate::table::{Row, Table};
 
@@ -19,28 +20,23 @@ pub(super) fn quantity(
     table: &Table<'_>,
     groups: &[Group],
     named: Option<&str>,
-) -> Result<u32, String> {
+) -> Result<u32, TestRefusal> {
     let mut present: Vec<u32> = groups.iter().map(|group| group.quantity).collect();
     present.dedup();
-    let names = || {
-        let names: Vec<&str> = present.iter().map(|q| table.quantities[*q as usize]).collect();
-        if names.is_empty() {
-            "there are none".to_owned()
-        } else {
-            format!("there are: {}", names.join(", "))
-        }
-    };
+    let available =
+        || present.iter().map(|quantity| table.quantities[*quantity as usize].to_owned()).collect();
     let find = |name: &str| table.quantity_named(name).filter(|quantity| present.contains(quantity));
     if let Some(name) = named {
-        return find(name).ok_or_else(|| {
-            format!("no reading of {name} that is a number is left; of quantities with numbers {}", names())
-        });
+        return find(name)
+            .ok_or_else(|| TestRefusal::NoNumbers { quantity: name.to_owned(), available: available() });
     }
     match present.as_slice() {
         [only] => Ok(*only),
-        _ => plan.belief.as_ref().and_then(|belief| find(&belief.quantity)).ok_or_else(|| {
-            format!("the parameter `quantity` must name one; of quantities with numbers {}", names())
-        }),
+        _ => plan
+            .belief
+            .as_ref()
+            .and_then(|belief| find(&belief.quantity))
+            .ok_or_else(|| TestRefusal::QuantityNeeded { available: available() }),
     }
 }
 
@@ -61,27 +57,20 @@ impl<'t, 'a> Samples<'t, 'a> {
         quantity: u32,
         unit: Option<&'t str>,
         named: &[String],
-    ) -> Result<Self, String> {
+    ) -> Result<Self, TestRefusal> {
         let present = of_quantity(all, quantity);
-        let groups: Vec<Group> = if named.is_empty() {
-            present.to_vec()
-        } else {
-            named
-                .iter()
-                .map(|name| {
-                    present
-                        .iter()
-                        .find(|group| table.instruments[group.instrument as usize] == name)
-                        .cloned()
-                        .ok_or_else(|| {
-                            let quantity = table.quantities[quantity as usize];
-                            format!("instrument {name} has no reading of {quantity} that is left")
-                        })
-                })
-                .collect::<Result<_, String>>()?
-        };
+        let mut groups = if named.is_empty() { present.to_vec() } else { Vec::new() };
+        for name in named {
+            let Some(group) =
+                present.iter().find(|group| table.instruments[group.instrument as usize] == name)
+            else {
+                let quantity = table.quantities[quantity as usize].to_owned();
+                return Err(TestRefusal::NoReadings { instrument: name.clone(), quantity });
+            };
+            groups.push(group.clone());
+        }
         if groups.len() > MAX_GROUPS {
-            return Err(format!("{} groups are more than {MAX_GROUPS}; name some in `groups`", groups.len()));
+            return Err(TestRefusal::TooManyGroups { groups: groups.len(), limit: MAX_GROUPS });
         }
         Ok(Self { table, all, quantity, unit: unit.unwrap_or("1"), groups })
     }
@@ -90,13 +79,13 @@ impl<'t, 'a> Samples<'t, 'a> {
         self.groups.iter().map(|group| self.table.instruments[group.instrument as usize].to_owned()).collect()
     }
 
-    pub(super) fn named_values(&self) -> Vec<Named> {
+    pub(super) fn named_values(&self) -> Vec<NamedValues> {
         self.groups
             .iter()
             .map(|group| {
                 let in_time = group.interval(self.table).is_some();
                 let in_order = || group.rows.iter().map(|row| self.table.value[*row as usize]).collect();
-                Named {
+                NamedValues {
                     name: self.table.instruments[group.instrument as usize].to_owned(),
                     values: if in_time { in_order() } else { values(self.table, group) },
                     in_time,
@@ -110,44 +99,49 @@ impl<'t, 'a> Samples<'t, 'a> {
         self.groups.iter().all(|group| group.interval(self.table).is_some())
     }
 
-    /// The values of the two groups in pairs.
-    pub(super) fn pairs(&self) -> Result<(Vec<f64>, Vec<f64>), String> {
+    /// The values of the two groups of a t-test in pairs.
+    pub(super) fn pairs(&self) -> Result<(Vec<f64>, Vec<f64>), TestRefusal> {
         match self.groups.as_slice() {
             [a, b] => pair(self.table, a, b),
-            groups => Err(format!("pairs are formed of two groups, and there are {}", groups.len())),
+            groups => Err(TestRefusal::WrongGroupsForTTest { groups: groups.len() }),
         }
     }
 
     /// The pairs of a correlation: two instruments, or one with another of its quantities.
-    pub(super) fn correlated(&self, with: Option<&str>) -> Result<(Vec<f64>, Vec<f64>), String> {
+    pub(super) fn correlated(&self, with: Option<&str>) -> Result<(Vec<f64>, Vec<f64>), TestRefusal> {
         let Some(with) = with else {
-            return self.pairs().map_err(|error| {
-                format!("{error}; a correlation takes two instruments, or one and another quantity as `with`")
-            });
+            let [a, b] = self.groups.as_slice() else {
+                return Err(TestRefusal::WrongGroupsForCorrelation { groups: self.groups.len() });
+            };
+            return match pair(self.table, a, b) {
+                // The test may have been meant for two quantities of one instrument, so this refusal has its own advice.
+                Err(TestRefusal::UnequalCounts { first, second }) => {
+                    Err(TestRefusal::UnequalGroupsForCorrelation { first, second })
+                }
+                paired => paired,
+            };
         };
         let [a] = self.groups.as_slice() else {
-            return Err("with another quantity as `with`, `groups` must name one instrument".to_owned());
+            return Err(TestRefusal::WithNeedsOneGroup);
         };
         pair(self.table, a, &self.other(Some(with), Some(a.instrument))?)
     }
 
-    /// x and y of a regression, and what x and the slope are, in words.
-    pub(super) fn regressed(&self, given: &Given<'_>) -> Result<(Vec<f64>, Vec<f64>, String), String> {
+    /// x and y of a regression, and what x is.
+    pub(super) fn regressed(
+        &self,
+        given: &TestParameters<'_>,
+    ) -> Result<(Vec<f64>, Vec<f64>, Regressor), TestRefusal> {
         let [group] = self.groups.as_slice() else {
-            return Err(format!(
-                "a regression takes the readings of one instrument as y, and {} have some; name one in `groups`",
-                self.groups.len()
-            ));
+            return Err(TestRefusal::WrongGroupsForRegression { groups: self.groups.len() });
         };
-        let (x, quantity, instrument, attribute) = (
-            given.text("x")?,
-            given.text("x_quantity")?,
-            given.text("x_instrument")?,
-            given.text("x_attribute")?,
-        );
+        let x = given.text("x")?;
+        let quantity = given.text("x_quantity")?;
+        let instrument = given.text("x_instrument")?;
+        let attribute = given.text("x_attribute")?;
         let kinds = [x.is_some(), quantity.is_some() || instrument.is_some(), attribute.is_some()];
         if kinds.iter().filter(|given| **given).count() > 1 {
-            return Err("give one of `x`, `x_attribute`, or `x_quantity` and `x_instrument`".to_owned());
+            return Err(TestRefusal::SeveralRegressors);
         }
         if let Some(name) = attribute {
             return self.against_attribute(group, name);
@@ -159,55 +153,57 @@ impl<'t, 'a> Samples<'t, 'a> {
                     .zip(&self.table.instruments)
                     .find(|(_, instrument)| **instrument == id)
                     .map(|(rank, _)| rank)
-                    .ok_or_else(|| format!("`x_instrument`: there is no instrument {id}"))?,
+                    .ok_or_else(|| TestRefusal::UnknownInstrument { instrument: id.to_owned() })?,
             };
             let other = self.other(quantity, Some(rank))?;
             let (y, x) = pair(self.table, group, &other)?;
-            let what = format!(
-                "{} of {}",
-                self.table.quantities[other.quantity as usize], self.table.instruments[rank as usize]
-            );
-            return Ok((x, y, what));
+            let regressor = Regressor::Readings {
+                quantity: self.table.quantities[other.quantity as usize].to_owned(),
+                instrument: self.table.instruments[rank as usize].to_owned(),
+            };
+            return Ok((x, y, regressor));
         }
         match x {
             None | Some("time") => Ok(self.against_time(group)),
             Some("position") => {
                 let y = values(self.table, group);
                 let x = (0..y.len()).map(crate::numeric::count).collect();
-                Ok((x, y, "position, from 0".to_owned()))
+                Ok((x, y, Regressor::Position))
             }
-            Some(other) => Err(format!("`x` is `time` or `position`, not `{other}`")),
+            Some(other) => Err(TestRefusal::UnknownRegressor { x: other.to_owned() }),
         }
     }
 
-    fn against_time(&self, group: &Group) -> (Vec<f64>, Vec<f64>, String) {
+    fn against_time(&self, group: &Group) -> (Vec<f64>, Vec<f64>, Regressor) {
         let first = group.rows.first().map_or(0, |row| self.table.time[*row as usize]);
         #[allow(clippy::cast_precision_loss)]
         let seconds = |row: &Row| self.table.time[*row as usize].abs_diff(first) as f64 / 1e9;
         let x = group.rows.iter().map(seconds).collect();
         let y = group.rows.iter().map(|row| self.table.value[*row as usize]).collect();
-        (x, y, format!("seconds since the first reading; the slope is in {} per second", self.unit))
+        (x, y, Regressor::Time { y_unit: self.unit.to_owned() })
     }
 
-    fn against_attribute(&self, group: &Group, name: &str) -> Result<(Vec<f64>, Vec<f64>, String), String> {
+    fn against_attribute(
+        &self,
+        group: &Group,
+        name: &str,
+    ) -> Result<(Vec<f64>, Vec<f64>, Regressor), TestRefusal> {
         let mut rows = group.rows.clone();
         rows.sort_unstable();
         let mut x = Vec::with_capacity(rows.len());
         for row in &rows {
             let value = self.table.attributes(*row).get(name).and_then(crate::reading::Value::as_f64);
-            x.push(value.filter(|value| value.is_finite()).ok_or_else(|| {
-                format!(
-                    "a reading of step {} has no number as attribute `{name}`",
-                    self.table.observed(*row).step
-                )
+            x.push(value.filter(|value| value.is_finite()).ok_or_else(|| TestRefusal::MissingAttribute {
+                step: self.table.observed(*row).step.clone(),
+                attribute: name.to_owned(),
             })?);
         }
         let y = rows.iter().map(|row| self.table.value[*row as usize]).collect();
-        Ok((x, y, format!("attribute {name}")))
+        Ok((x, y, Regressor::Attribute { name: name.to_owned() }))
     }
 
     /// The readings of an instrument for another quantity, or for the same one if none is named.
-    fn other(&self, quantity: Option<&str>, instrument: Option<u32>) -> Result<Group, String> {
+    fn other(&self, quantity: Option<&str>, instrument: Option<u32>) -> Result<Group, TestRefusal> {
         let number = match quantity {
             None => Some(self.quantity),
             Some(name) => self.table.quantity_named(name),
@@ -222,7 +218,7 @@ impl<'t, 'a> Samples<'t, 'a> {
             .ok_or_else(|| {
                 let quantity = quantity.unwrap_or(self.table.quantities[self.quantity as usize]);
                 let instrument = instrument.map_or("", |rank| self.table.instruments[rank as usize]);
-                format!("instrument {instrument} has no reading of {quantity} that is left")
+                TestRefusal::NoReadings { instrument: instrument.to_owned(), quantity: quantity.to_owned() }
             })
     }
 }
@@ -234,17 +230,13 @@ fn values(table: &Table<'_>, group: &Group) -> Vec<f64> {
     rows.iter().map(|row| table.value[*row as usize]).collect()
 }
 
-fn pair(table: &Table<'_>, a: &Group, b: &Group) -> Result<(Vec<f64>, Vec<f64>), String> {
+fn pair(table: &Table<'_>, a: &Group, b: &Group) -> Result<(Vec<f64>, Vec<f64>), TestRefusal> {
     if a.interval(table).is_some() && b.interval(table).is_some() {
         return Ok(if a.instrument == b.instrument { by_time(table, a, b) } else { by_moment(table, a, b) });
     }
     let (x, y) = (values(table, a), values(table, b));
     if x.len() != y.len() {
-        return Err(format!(
-            "the readings have no times to pair them by, and there are {} and {} of them",
-            x.len(),
-            y.len()
-        ));
+        return Err(TestRefusal::UnequalCounts { first: x.len(), second: y.len() });
     }
     Ok((x, y))
 }

@@ -4,24 +4,24 @@
 //! freedom of Welch and Satterthwaite. All p-values are two-sided. Readings that are correlated in time count for fewer
 //! ([`crate::series`]).
 
-use super::{Named, Outcome, critical_t, two_sided_t};
+use super::{NamedValues, TestFigures, critical_t, standard_error, two_sided_t};
 use crate::coverage::Uncertainty;
-use crate::format::{p_value, significant};
+use crate::finding::{TestConclusion, TestRefusal, TestedMean, TestedValues};
 use crate::numeric::{self, Squared, count};
 
 /// Is the mean of a group `mu`?
 ///
 /// # Errors
 /// When there are fewer than two values, or all are equal.
-pub fn one_sample(group: &Named, mu: f64, alpha: f64) -> Result<Outcome, String> {
+pub fn one_sample(group: &NamedValues, mu: f64, alpha: f64) -> Result<TestFigures, TestRefusal> {
     let mean = numeric::mean(&group.values).unwrap_or(f64::NAN);
     let error = group.standard_error()?;
-    outcome(&Difference {
+    test(&Difference {
         estimate: mean,
         against: mu,
         error: error.standard,
         df: error.degrees_of_freedom,
-        what: format!("the mean of {}", group.name),
+        of: TestedMean::Group { group: group.name.clone() },
         extra: vec![("n", count(group.values.len())), ("mean", mean)],
         alpha,
     })
@@ -33,14 +33,14 @@ pub fn one_sample(group: &Named, mu: f64, alpha: f64) -> Result<Outcome, String>
 /// # Errors
 /// When a group has fewer than two values, or all values of both are equal.
 pub fn two_samples(
-    a: &Named,
-    b: &Named,
+    a: &NamedValues,
+    b: &NamedValues,
     mu: f64,
     equal_variance: bool,
     alpha: f64,
-) -> Result<Outcome, String> {
+) -> Result<TestFigures, TestRefusal> {
     let (ea, eb) = (a.standard_error()?, b.standard_error()?);
-    let mean = |group: &Named| numeric::mean(&group.values).unwrap_or(f64::NAN);
+    let mean = |group: &NamedValues| numeric::mean(&group.values).unwrap_or(f64::NAN);
     let (na, nb) = (count(a.values.len()), count(b.values.len()));
     // Pooling presumes independent readings.
     let error = if equal_variance && a.is_independent() && b.is_independent() {
@@ -50,12 +50,12 @@ pub fn two_samples(
     } else {
         ea.and(eb)
     };
-    outcome(&Difference {
+    test(&Difference {
         estimate: mean(a) - mean(b),
         against: mu,
         error: error.standard,
         df: error.degrees_of_freedom,
-        what: format!("the difference of {} and {}", a.name, b.name),
+        of: TestedMean::Difference { first: a.name.clone(), second: b.name.clone() },
         extra: vec![("mean_a", mean(a)), ("mean_b", mean(b))],
         alpha,
     })
@@ -65,17 +65,16 @@ pub fn two_samples(
 ///
 /// # Errors
 /// When there are fewer than two pairs, or all differ by the same.
-pub fn paired(a: &[f64], b: &[f64], in_time: bool, mu: f64, alpha: f64) -> Result<Outcome, String> {
+pub fn paired(a: &[f64], b: &[f64], in_time: bool, mu: f64, alpha: f64) -> Result<TestFigures, TestRefusal> {
     let values: Vec<f64> = a.iter().zip(b).map(|(a, b)| a - b).collect();
-    let pairs = Named { name: "the pairs".to_owned(), values, in_time };
-    let error = pairs.standard_error()?;
-    outcome(&Difference {
-        estimate: numeric::mean(&pairs.values).unwrap_or(f64::NAN),
+    let error = standard_error(&values, in_time, TestedValues::Pairs)?;
+    test(&Difference {
+        estimate: numeric::mean(&values).unwrap_or(f64::NAN),
         against: mu,
         error: error.standard,
         df: error.degrees_of_freedom,
-        what: "the mean difference of the pairs".to_owned(),
-        extra: vec![("pairs", count(pairs.values.len()))],
+        of: TestedMean::Pairs,
+        extra: vec![("pairs", count(values.len()))],
         alpha,
     })
 }
@@ -85,14 +84,14 @@ struct Difference {
     against: f64,
     error: f64,
     df: f64,
-    what: String,
+    of: TestedMean,
     extra: Vec<(&'static str, f64)>,
     alpha: f64,
 }
 
-fn outcome(one: &Difference) -> Result<Outcome, String> {
+fn test(one: &Difference) -> Result<TestFigures, TestRefusal> {
     if one.error <= 0.0 || !one.df.is_finite() {
-        return Err("the values are equal, so that there is no scatter to compare with".to_owned());
+        return Err(TestRefusal::NoScatter);
     }
     let t = (one.estimate - one.against) / one.error;
     let p = two_sided_t(t, one.df)?;
@@ -105,18 +104,18 @@ fn outcome(one: &Difference) -> Result<Outcome, String> {
         ("upper", one.estimate + half),
     ]);
     figures.extend(one.extra.iter().copied());
-    let says = if p < one.alpha { "is not" } else { "may be" };
-    Ok(Outcome {
+
+    Ok(TestFigures {
         figures: figures.into_iter().map(|(name, figure)| (name.to_owned(), figure)).collect(),
-        conclusion: format!(
-            "{} {says} {}: t({}) = {}, {} at α = {}",
-            one.what,
-            significant(one.against, 6),
-            significant(one.df, 4),
-            significant(t, 4),
-            p_value(p),
-            one.alpha
-        ),
+        conclusion: TestConclusion::TTest {
+            significant: p < one.alpha,
+            of: one.of.clone(),
+            mu: one.against,
+            t,
+            df: one.df,
+            p_value: p,
+            alpha: one.alpha,
+        },
     })
 }
 
@@ -124,12 +123,12 @@ fn outcome(one: &Difference) -> Result<Outcome, String> {
 mod tests {
     use super::*;
 
-    fn named(name: &str, values: &[f64]) -> Named {
-        Named { name: name.to_owned(), values: values.to_vec(), in_time: false }
+    fn named(name: &str, values: &[f64]) -> NamedValues {
+        NamedValues { name: name.to_owned(), values: values.to_vec(), in_time: false }
     }
 
-    fn figure(outcome: &Outcome, name: &str) -> f64 {
-        outcome.figures.iter().find(|(known, _)| known == name).unwrap().1
+    fn figure(result: &TestFigures, name: &str) -> f64 {
+        result.figures.iter().find(|(known, _)| known == name).unwrap().1
     }
 
     /// Student's own example of 1908: additional hours of sleep under two drugs, ten patients.
@@ -155,14 +154,21 @@ mod tests {
 
     #[test]
     fn one_sample_against_a_value() {
-        let outcome = one_sample(&named("a", &[5.1, 4.9, 5.0, 5.2]), 4.0, 0.05).unwrap();
-        assert!(figure(&outcome, "p_value") < 0.001);
-        assert!(outcome.conclusion.starts_with("the mean of a is not 4"), "{}", outcome.conclusion);
+        let result = one_sample(&named("a", &[5.1, 4.9, 5.0, 5.2]), 4.0, 0.05).unwrap();
+        assert!(figure(&result, "p_value") < 0.001);
+        let TestConclusion::TTest { significant, of, mu, .. } = result.conclusion else {
+            panic!("{result:?}")
+        };
+        assert_eq!((significant, of, mu), (true, TestedMean::Group { group: "a".to_owned() }, 4.0));
     }
 
     #[test]
     fn without_scatter_there_is_no_test() {
-        assert!(one_sample(&named("a", &[1.0, 1.0]), 0.0, 0.05).unwrap_err().contains("no scatter"));
-        assert!(one_sample(&named("a", &[1.0]), 0.0, 0.05).unwrap_err().contains("at least two"));
+        assert_eq!(one_sample(&named("a", &[1.0, 1.0]), 0.0, 0.05), Err(TestRefusal::NoScatter));
+        let of = TestedValues::Group { group: "a".to_owned() };
+        assert_eq!(
+            one_sample(&named("a", &[1.0]), 0.0, 0.05),
+            Err(TestRefusal::TooFewValues { of, values: 1 })
+        );
     }
 }

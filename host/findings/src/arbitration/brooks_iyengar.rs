@@ -5,6 +5,8 @@
 //! the middles, each weighed by the number of intervals that cover it; the interval runs from the lowest to the highest
 //! such region. Needs n ≥ 3f + 1. The uncertainty is that of the module `intervals`.
 
+use inquisitor_manifest::spec::Method;
+
 use super::intervals::{self, Region};
 use super::{Combined, Input, Refusal};
 use crate::numeric::{self, count, midpoint};
@@ -18,11 +20,11 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     if n == 0 {
         return Err(Refusal::Nothing);
     }
-    let intervals = intervals::of(inputs, "brooks_iyengar")?;
+    let intervals = intervals::of(inputs, Method::BrooksIyengar)?;
     let needed = n.saturating_sub(f).max(1);
     let regions = agreed(&intervals, needed);
     let (Some(first), Some(last)) = (regions.first(), regions.last()) else {
-        return Err(Refusal::NoOverlap { n, f, needed });
+        return Err(Refusal::NoOverlap { intervals: n, max_faulty: f, needed });
     };
     let (lower, upper) = (first.lower, last.upper);
     let votes = numeric::sum(regions.iter().map(|region| count(region.covered_by)));
@@ -88,6 +90,6 @@ mod tests {
     #[test]
     fn contradiction_is_refused() {
         let inputs = [0.0, 10.0, 20.0, 30.0].map(|value| Input::stated(value, 1.0));
-        assert_eq!(combine(&inputs, 1), Err(Refusal::NoOverlap { n: 4, f: 1, needed: 3 }));
+        assert_eq!(combine(&inputs, 1), Err(Refusal::NoOverlap { intervals: 4, max_faulty: 1, needed: 3 }));
     }
 }

@@ -35,6 +35,7 @@ pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
         i_squared: if q > nu { (q - nu) / q } else { 0.0 },
         tau_squared,
         tau_squared_by: None,
+        tau_squared_by_detail: None,
         birge_ratio: (q / nu).sqrt(),
     };
     let finite = [between.q, between.p_value, between.i_squared, between.tau_squared, between.birge_ratio]

@@ -1,5 +1,7 @@
 //! Closed intervals, and how many of them cover each part of the line.
 
+use inquisitor_manifest::spec::Method;
+
 use super::{INTERVAL_COVERAGE, Input, Refusal, propagated, scattered, weighted};
 use crate::coverage::{Uncertainty, factor};
 
@@ -12,7 +14,7 @@ pub(super) struct Region {
 }
 
 /// The interval of each input, value ± 2u.
-pub(super) fn of(inputs: &[Input], method: &'static str) -> Result<Vec<(f64, f64)>, Refusal> {
+pub(super) fn of(inputs: &[Input], method: Method) -> Result<Vec<(f64, f64)>, Refusal> {
     if !inputs.iter().any(|input| input.states_accuracy) {
         return Err(Refusal::AccuracyNeeded { method });
     }

@@ -8,6 +8,8 @@
 //! The width of the overlap does not tell the uncertainty: intervals that hardly touch overlap least. The uncertainty
 //! is that of the module `intervals`.
 
+use inquisitor_manifest::spec::Method;
+
 use super::{Combined, Input, Refusal, intervals};
 use crate::numeric::{count, midpoint};
 
@@ -20,9 +22,10 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
     if n == 0 {
         return Err(Refusal::Nothing);
     }
-    let intervals = intervals::of(inputs, "marzullo")?;
-    let (lower, upper) =
-        intersect(&intervals, f).ok_or(Refusal::NoOverlap { n, f, needed: n.saturating_sub(f).max(1) })?;
+    let intervals = intervals::of(inputs, Method::Marzullo)?;
+    let Some((lower, upper)) = intersect(&intervals, f) else {
+        return Err(Refusal::NoOverlap { intervals: n, max_faulty: f, needed: n.saturating_sub(f).max(1) });
+    };
     // The inputs whose intervals touch the result share the weight equally.
     let carries = |interval: &(f64, f64)| interval.0 <= upper && interval.1 >= lower;
     let carriers = count(intervals.iter().filter(|interval| carries(interval)).count());
@@ -76,6 +79,6 @@ mod tests {
         assert_eq!((combined.value, combined.interval), (11.5, Some((11.0, 12.0))));
         assert_eq!(combined.weights, vec![0.5, 0.5, 0.0]);
         let error = combine(&[Input::stated(0.0, 1.0), Input::stated(10.0, 1.0)], 0).unwrap_err();
-        assert_eq!(error, Refusal::NoOverlap { n: 2, f: 0, needed: 2 });
+        assert_eq!(error, Refusal::NoOverlap { intervals: 2, max_faulty: 0, needed: 2 });
     }
 }

@@ -33,10 +33,9 @@ pub mod weighted_mean;
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::spec::{Arbitration, Method};
-use thiserror::Error;
 
 use crate::coverage::Uncertainty;
-use crate::finding::Heterogeneity;
+use crate::finding::{Heterogeneity, Refusal, TauSquaredBy, TooFewInstruments};
 use crate::numeric::{self, Squared, count};
 
 /// What one instrument says.
@@ -116,77 +115,6 @@ impl Difference {
     }
 }
 
-/// Why there is no estimate.
-#[derive(Debug, Clone, PartialEq, Error)]
-pub enum Refusal {
-    /// Nothing to combine.
-    #[error("no reading is left")]
-    Nothing,
-    /// Fewer instruments than the method's guarantee needs.
-    #[error("{method} with max_faulty = {f} needs at least {needed} instruments, and {n} measure it")]
-    TooFew {
-        /// Name of the method.
-        method: &'static str,
-        /// Instruments that measure the quantity.
-        n: usize,
-        /// Faulty instruments to tolerate.
-        f: usize,
-        /// Instruments needed.
-        needed: usize,
-    },
-    /// More instruments are silent or excluded than may be faulty.
-    #[error("{missing} of {n} instruments are silent or excluded, and max_faulty = {f} allows {f}")]
-    LostQuorum {
-        /// Instruments that measure the quantity.
-        n: usize,
-        /// Those without a usable reading.
-        missing: usize,
-        /// Faulty instruments to tolerate.
-        f: usize,
-    },
-    /// The method weighs by uncertainty and an input has none, or zero.
-    #[error(
-        "{method} weighs by uncertainty, and an instrument has none above zero: it must state one, or give at \
-         least two readings that differ"
-    )]
-    UncertaintyNeeded {
-        /// Name of the method.
-        method: &'static str,
-    },
-    /// The method assumes that the interval of an honest instrument holds the true value. Scatter alone does not ensure
-    /// it.
-    #[error(
-        "{method} needs intervals that hold the true value, and no instrument states an accuracy: state one, or a \
-         `calibration`"
-    )]
-    AccuracyNeeded {
-        /// Name of the method.
-        method: &'static str,
-    },
-    /// Nothing tells how uncertain the value is.
-    #[error(
-        "nothing tells how sure it is: no accuracy is stated, and the readings are one or all the same. State the \
-         instrument's accuracy, or its `calibration`"
-    )]
-    NoUncertainty,
-    /// No point lies in as many intervals as there must be honest instruments.
-    #[error(
-        "no value lies in {needed} of {n} intervals: more than {f} instruments are faulty, or their uncertainties \
-         are too small"
-    )]
-    NoOverlap {
-        /// Inputs.
-        n: usize,
-        /// Faulty instruments to tolerate.
-        f: usize,
-        /// Intervals that must share a point.
-        needed: usize,
-    },
-    /// The arithmetic left the range of numbers.
-    #[error("the values are too large or too far apart for arithmetic")]
-    OutOfRange,
-}
-
 /// The instruments that measure a quantity, and how many of them may be silent, excluded or wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Quorum {
@@ -221,27 +149,29 @@ impl Quorum {
         let n = self.listed.max(left);
         let needed = usize::try_from(method.instruments_needed(self.max_faulty)).unwrap_or(usize::MAX);
         if n < needed {
-            return Err(Refusal::TooFew { method: method_name(method), n, f, needed });
+            return Err(Refusal::TooFew { method, instruments: n, max_faulty: f, needed });
         }
-        f.checked_sub(n - left).ok_or(Refusal::LostQuorum { n, missing: n - left, f })
+        f.checked_sub(n - left).ok_or(Refusal::LostQuorum {
+            instruments: n,
+            missing: n - left,
+            max_faulty: f,
+        })
     }
 }
 
 /// Why a consensus of so many instruments proves nothing; `None` if it can outvote `max_faulty` of them.
-pub(crate) fn too_few(arbitration: &Arbitration, quantity: &str, listed: usize) -> Option<String> {
+pub(crate) fn too_few(arbitration: &Arbitration, quantity: &str, listed: usize) -> Option<TooFewInstruments> {
     let Arbitration { method, max_faulty, .. } = arbitration;
     let needed = method.instruments_needed(*max_faulty);
     if *max_faulty == 0 || listed == 0 || u64::try_from(listed).is_ok_and(|listed| listed >= needed) {
         return None;
     }
-    let (measure, trusted) = match listed {
-        1 => ("1 measures".to_owned(), "this one is"),
-        _ => (format!("{listed} measure"), "all of them are"),
-    };
-    Some(format!(
-        "with `max_faulty` = {max_faulty}, a consensus needs {needed} instruments, and {measure} {quantity}: add more, or set \
-         `max_faulty` to 0 if {trusted} trusted"
-    ))
+    Some(TooFewInstruments {
+        quantity: quantity.to_owned(),
+        instruments: listed,
+        max_faulty: *max_faulty,
+        needed,
+    })
 }
 
 /// Coverage factor of the intervals that Marzullo and Brooks–Iyengar intersect. For normal errors, value ± 2u holds the
@@ -312,16 +242,17 @@ pub(crate) fn agreement(
     let filled = with_unknown_accuracy(inputs).into_iter().zip(weights);
     let counting: Vec<Input> = filled.filter(|(_, weight)| **weight > 0.0).map(|(input, _)| input).collect();
     let (tau_squared, by) = match method_for(method, inputs, quorum) {
-        Method::MandelPaule => {
-            (random_effects::between(&counting).squared(), "Paule and Mandel, as in the weights")
-        }
+        Method::MandelPaule => (random_effects::between(&counting).squared(), TauSquaredBy::MandelPaule),
         Method::DersimonianLaird => {
             let tau_squared = heterogeneity::between(&counting).map_or(0.0, |between| between.tau_squared);
-            (tau_squared, "DerSimonian and Laird, as in the weights")
+            (tau_squared, TauSquaredBy::DersimonianLaird)
         }
-        _ => (all.tau_squared, "DerSimonian and Laird; the weights do not use it"),
+        _ => (all.tau_squared, TauSquaredBy::DersimonianLairdUnused),
     };
-    tau_squared.is_finite().then(|| Heterogeneity { tau_squared, tau_squared_by: Some(by.to_owned()), ..all })
+    if !tau_squared.is_finite() {
+        return None;
+    }
+    Some(Heterogeneity { tau_squared, tau_squared_by_detail: Some(by), ..all })
 }
 
 /// An instrument that states no accuracy may have any systematic error. Beside others that state theirs, it counts as
@@ -398,10 +329,6 @@ fn bound(inputs: &[Input], combined: &mut Combined) {
         combined.uncertainty = widest;
     }
 }
-
-/// The convention of [`differences`] in words.
-pub const EQUIVALENCE: &str =
-    "U(d) at 95 % from the instruments' own uncertainties, without τ, after Cox 2002";
 
 /// The degree of equivalence of each input with the estimate: its difference dᵢ with
 /// u²(dᵢ) = (1 − 2wᵢ) uᵢ² + Σ wⱼ² uⱼ², as the input is part of the estimate itself (M. G. Cox 2002, "The evaluation of

@@ -11,6 +11,8 @@
 //! with binary outcome", Statist. Med. 20, 3875–3889; the bound of C. Röver and others 2015, BMC Med. Res. Methodol. 15, 99).
 //! For few instruments that differ, this alone keeps its level of confidence.
 
+use inquisitor_manifest::spec::Method;
+
 use super::{Combined, Input, Refusal, equal, heterogeneity, precisions, scattered, weighted};
 use crate::numeric::{self, Squared, count};
 
@@ -36,7 +38,7 @@ pub fn mandel_paule(inputs: &[Input]) -> Result<Combined, Refusal> {
 /// # Errors
 /// When one has no uncertainty above zero.
 pub fn dersimonian_laird(inputs: &[Input]) -> Result<Combined, Refusal> {
-    let needs = || Refusal::UncertaintyNeeded { method: "dersimonian_laird" };
+    let needs = || Refusal::UncertaintyNeeded { method: Method::DersimonianLaird };
     let between = heterogeneity::between(inputs).ok_or_else(needs)?.tau_squared.sqrt();
     let weights = precisions(inputs, between).ok_or_else(needs)?;
     combine(inputs, &weights, internal(inputs, between))
@@ -170,7 +172,7 @@ mod tests {
         let inputs = [Input::stated(1.0, 0.1), Input::bare(2.0)];
         assert_eq!(
             dersimonian_laird(&inputs),
-            Err(Refusal::UncertaintyNeeded { method: "dersimonian_laird" })
+            Err(Refusal::UncertaintyNeeded { method: Method::DersimonianLaird })
         );
     }
 }

@@ -20,7 +20,10 @@ fn faults_of_any_kind_count() {
         assert!((4.9..5.2).contains(&one_lies.value), "{method:?}: {one_lies:?}");
         let one_is_silent = combine(method, &[a, b], SEVERAL).unwrap();
         assert!((one_is_silent.value - 5.05).abs() < 1e-9, "{method:?}: {one_is_silent:?}");
-        assert_eq!(combine(method, &[a], SEVERAL), Err(Refusal::LostQuorum { n: 3, missing: 2, f: 1 }));
+        assert_eq!(
+            combine(method, &[a], SEVERAL),
+            Err(Refusal::LostQuorum { instruments: 3, missing: 2, max_faulty: 1 })
+        );
     }
     let error = combine(Method::Median, &[a, b], Quorum { listed: 2, max_faulty: 1 }).unwrap_err();
     assert_eq!(

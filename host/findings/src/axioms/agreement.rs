@@ -14,7 +14,8 @@
 
 use inquisitor_manifest::spec::Center;
 
-use super::{Judged, comparable};
+use super::comparable::comparable;
+use super::judged::Judged;
 use crate::groups::{Moments, by_instrument, mean_value};
 use crate::numeric;
 use crate::table::{Row, Table};

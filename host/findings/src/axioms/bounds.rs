@@ -1,6 +1,7 @@
 //! Bounds: the value lies between a lower and an upper bound, both inclusive.
 
-use super::{Judged, NO_COUNTERPART};
+use super::judged::Judged;
+use crate::finding::EvaluationError;
 use crate::table::Table;
 use crate::units::Converters;
 
@@ -49,12 +50,14 @@ pub(super) fn judge<'a>(
             Ok(converter) => {
                 let value = converter.value(table.raw[i]);
                 if value.is_nan() {
-                    judged.exclude_unevaluated(row, rule, NO_COUNTERPART);
+                    judged.exclude_unevaluated(row, rule, &EvaluationError::NoCounterpart);
                 } else if let Some(margin) = bounds.beyond(value) {
                     judged.exclude(row, rule, Some(margin));
                 }
             }
-            Err(error) => judged.exclude_unevaluated(row, rule, &error.to_string()),
+            Err(error) => {
+                judged.exclude_unevaluated(row, rule, &EvaluationError::InvalidUnit { error: error.clone() })
+            }
         }
     }
 }

@@ -12,8 +12,10 @@ use cel::common::types::{CelDouble, CelInt, CelNull, CelString};
 use cel::common::value::CowVal;
 use cel::context::VariableResolver;
 
-use super::Judged;
+use super::judged::Judged;
 use super::language::{Compiled, with_stack};
+use super::metered::{MAX_STEPS, Unevaluated, stable_message};
+use crate::finding::{EvaluationError, NotApplied, Rule};
 use crate::groups::{Group, Moments, by_instrument, group, mean_value, of_quantity};
 use crate::reading::Value;
 use crate::table::{Place, Row, Table};
@@ -43,9 +45,10 @@ pub(super) fn judge(
         }
     });
     if let Err(error) = done {
+        let error = EvaluationError::InvalidExpression { error };
         // Without a thread nothing was evaluated, so nothing was shown to hold.
         for (at, text) in expressions {
-            let rule = judged.rule(Some(*at), *text);
+            let rule = judged.rule(Some(*at), Rule::Expression { expression: (*text).to_owned() });
             for row in table.rows() {
                 if judged.survives(row) {
                     judged.exclude_unevaluated(row, rule, &error);
@@ -64,10 +67,11 @@ fn one(
     steps: &mut u64,
     stop: &AtomicBool,
 ) {
-    let rule = judged.rule(Some(at), text);
+    let rule = judged.rule(Some(at), Rule::Expression { expression: text.to_owned() });
     let compiled = match Compiled::new(text) {
         Ok(compiled) => compiled,
         Err(error) => {
+            let error = EvaluationError::InvalidExpression { error };
             // Nothing tells to which readings a broken expression applies, so all are excluded.
             for row in table.rows().filter(|row| judged.survives(*row)).collect::<Vec<_>>() {
                 judged.exclude_unevaluated(row, rule, &error);
@@ -80,16 +84,15 @@ fn one(
         match table.quantity_named(name) {
             Some(quantity) => named.push((name.as_str(), quantity)),
             None => {
-                judged.notes.push(format!(
-                    "axiom {} names {name}, of which there is no reading, so it was applied to nothing",
-                    at + 1
-                ));
+                judged
+                    .notes
+                    .push(NotApplied::ExpressionWithoutReadings { axiom: at, quantity: name.clone() });
                 return;
             }
         }
     }
     let groups = group(table, |row| judged.survives(row));
-    let mut violations: Vec<(Row, Option<String>)> = Vec::new();
+
     for (quantity, name) in (0..).zip(&table.quantities) {
         if !compiled.speaks_of_all && !named.iter().any(|(_, one)| *one == quantity) {
             continue;
@@ -128,33 +131,33 @@ fn one(
                     bound: &bound,
                     others: others.as_ref().map(|others| others.without(table, *row)),
                 };
-                let violation = if *steps == 0 {
-                    Some(Some(format!(
-                        "the expressions of a finding may take {MAX_STEPS_IN_ALL} steps together, and these were taken"
-                    )))
+                let holds = if *steps == 0 {
+                    Err(EvaluationError::StepsUsedUp { limit: MAX_STEPS_IN_ALL })
                 } else {
                     evaluate(&compiled, &scope)
                 };
                 *steps = steps.saturating_sub(compiled.metered.steps());
-                violations.extend(violation.map(|violation| (*row, violation)));
+                // The groups were formed beforehand, so an excluded reading stays a neighbour of the others.
+                match holds {
+                    Ok(true) => {}
+                    Ok(false) => judged.exclude(*row, rule, None),
+                    Err(error) => judged.exclude_unevaluated(*row, rule, &error),
+                }
             }
-        }
-    }
-    for (row, error) in violations {
-        match error {
-            None => judged.exclude(row, rule, None),
-            Some(error) => judged.exclude_unevaluated(row, rule, &error),
         }
     }
 }
 
-/// `None` if the expression is true for the reading, `Some(None)` if it is false, and `Some(Some(error))` otherwise.
-fn evaluate(compiled: &Compiled, scope: &Scope<'_, '_>) -> Option<Option<String>> {
+/// Whether the expression is true for the reading.
+fn evaluate(compiled: &Compiled, scope: &Scope<'_, '_>) -> Result<bool, EvaluationError> {
     match compiled.metered.evaluate(scope) {
-        Ok(cel::Value::Bool(true)) => None,
-        Ok(cel::Value::Bool(false)) => Some(None),
-        Ok(other) => Some(Some(format!("it gives a {}, not true or false", other.type_of()))),
-        Err(error) => Some(Some(error.to_string().chars().take(MAX_ERROR_CHARS).collect())),
+        Ok(cel::Value::Bool(holds)) => Ok(holds),
+        Ok(other) => Err(EvaluationError::NotBoolean { result_type: other.type_of().to_string() }),
+        Err(Unevaluated::Steps) => Err(EvaluationError::TooManySteps { limit: MAX_STEPS }),
+        Err(Unevaluated::Error(error)) => {
+            let message = stable_message(&error).chars().take(MAX_ERROR_CHARS).collect();
+            Err(EvaluationError::Interpreter { message })
+        }
     }
 }
 

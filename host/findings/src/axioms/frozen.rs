@@ -3,7 +3,7 @@
 //! A run of equal readings is excluded once it lasts as long as the axiom says. This includes its first reading: a
 //! sensor that dies often jumps to the value that it then repeats.
 
-use super::Judged;
+use super::judged::Judged;
 use crate::groups::group;
 use crate::table::Table;
 

@@ -35,7 +35,8 @@ use cel::common::value::CowVal;
 use cel::context::VariableResolver;
 use cel::{ExecutionError, Program, Value};
 
-use super::metered::{Metered, Unevaluated};
+use super::metered::{MAX_STEPS, Metered, Unevaluated};
+use crate::finding::ExpressionError;
 
 /// Longest expression in bytes.
 pub const MAX_EXPRESSION_BYTES: usize = 4 << 10;
@@ -67,24 +68,24 @@ pub const OWN_NAMES: [&str; 11] = [
 /// quantities still applies to those quantities.
 const PLACING_NAMES: [&str; 5] = ["unit", "time", "instrument", "step", "attributes"];
 
-/// Whether an axiom's expression can be used; if not, the message says what is wrong and what would be right.
+/// Whether an axiom's expression can be used.
 ///
 /// # Errors
 /// When it is longer or more nested than allowed, is not CEL, calls an unknown function, nests loops, or gives
 /// something other than true or false.
-pub fn check_expression(text: &str) -> Result<(), String> {
+pub fn check_expression(text: &str) -> Result<(), ExpressionError> {
     with_stack(|| Compiled::new(text).map(|_| ()))?
 }
 
 /// Run on a stack that holds the parsing and evaluation of any admitted expression.
-pub(crate) fn with_stack<T: Send>(work: impl FnOnce() -> T + Send) -> Result<T, String> {
+pub(crate) fn with_stack<T: Send>(work: impl FnOnce() -> T + Send) -> Result<T, ExpressionError> {
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new()
             .name("expressions".to_owned())
             .stack_size(STACK_BYTES)
             .spawn_scoped(scope, work)
-            .map_err(|error| format!("no thread to evaluate expressions on: {error}"))?;
-        thread.join().map_err(|_| "the expression evaluator failed".to_owned())
+            .map_err(|error| ExpressionError::NoThread { message: error.to_string() })?;
+        thread.join().map_err(|_| ExpressionError::EvaluatorFailed)
     })
 }
 
@@ -102,7 +103,7 @@ pub(crate) struct Compiled {
 
 impl Compiled {
     /// Compile; call on the stack of [`with_stack`].
-    pub(crate) fn new(text: &str) -> Result<Self, String> {
+    pub(crate) fn new(text: &str) -> Result<Self, ExpressionError> {
         measure(text)?;
         let program = Program::compile(text).map_err(|errors| first_error(&errors))?;
         let mut survey = Survey::default();
@@ -126,22 +127,17 @@ impl Compiled {
 
     /// Evaluate with a number for every quantity, to find mistakes that only an evaluation shows: unknown functions,
     /// arithmetic of doubles with integers, results that are not true or false. Other errors depend on the reading.
-    fn try_out(&self, free: &BTreeSet<String>) -> Result<(), String> {
+    fn try_out(&self, free: &BTreeSet<String>) -> Result<(), ExpressionError> {
         match self.metered.evaluate(&Sample(free)) {
             Ok(Value::Bool(_)) => Ok(()),
-            Ok(other) => Err(format!(
-                "the expression gives a {}, and an axiom must be true or false; compare it with something",
-                other.type_of()
-            )),
-            Err(error @ Unevaluated::Steps) => Err(format!("{error}: make its lists and texts smaller")),
+            Ok(other) => Err(ExpressionError::NotBoolean { result_type: other.type_of().to_string() }),
+            Err(Unevaluated::Steps) => Err(ExpressionError::TooManySteps { limit: MAX_STEPS }),
             Err(Unevaluated::Error(error)) => match error {
                 ExecutionError::UndeclaredReference(name) => {
-                    Err(format!("there is no function `{name}` in the expression language (CEL)"))
+                    Err(ExpressionError::UnknownFunction { name: name.to_string() })
                 }
                 ExecutionError::NoSuchOverload(error) if mixes_numbers(error.argument_types()) => {
-                    Err(format!(
-                        "{error}: readings are doubles, so write whole numbers in arithmetic as `2.0`, not `2`"
-                    ))
+                    Err(ExpressionError::MixedArguments { message: error.to_string() })
                 }
                 ExecutionError::UnsupportedBinaryOperator(
                     operator,
@@ -152,10 +148,7 @@ impl Compiled {
                     operator,
                     Value::Int(_) | Value::UInt(_),
                     Value::Float(_),
-                ) => Err(format!(
-                    "`{operator}` of a double and an integer: readings are doubles, so write whole numbers in arithmetic \
-                     as `2.0`, not `2`"
-                )),
+                ) => Err(ExpressionError::MixedOperands { operator: operator.to_owned() }),
                 _ => Ok(()),
             },
         }
@@ -185,44 +178,35 @@ fn mixes_numbers(types: &[String]) -> bool {
 
 /// Refuse an expression that could be too deep for the parser, by counting characters alone. Those in strings count,
 /// too: the limit is generous, and a count that understands quotes could be tricked.
-pub(crate) fn measure(text: &str) -> Result<(), String> {
+pub(crate) fn measure(text: &str) -> Result<(), ExpressionError> {
     if text.trim().is_empty() {
-        return Err("the expression is empty".to_owned());
+        return Err(ExpressionError::Empty);
     }
     if text.len() > MAX_EXPRESSION_BYTES {
-        return Err(format!(
-            "the expression has {} bytes; at most {MAX_EXPRESSION_BYTES} are allowed",
-            text.len()
-        ));
+        return Err(ExpressionError::TooLong { bytes: text.len(), limit: MAX_EXPRESSION_BYTES });
     }
     let brackets = text.chars().filter(|c| "([{".contains(*c)).count();
     if brackets > MAX_BRACKETS {
-        return Err(format!(
-            "the expression has {brackets} opening brackets; at most {MAX_BRACKETS} are allowed, so make it two axioms"
-        ));
+        return Err(ExpressionError::TooManyBrackets { brackets, limit: MAX_BRACKETS });
     }
     let words =
         text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').filter(|word| *word == "in").count();
     let operators = text.chars().filter(|c| "([{+-*/%<>=!&|?:.".contains(*c)).count() + words;
     if operators > MAX_OPERATORS {
-        return Err(format!(
-            "the expression has {operators} characters of operators; at most {MAX_OPERATORS} are allowed, so make it \
-             two axioms"
-        ));
+        return Err(ExpressionError::TooManyOperators { operators, limit: MAX_OPERATORS });
     }
     Ok(())
 }
 
-pub(crate) fn first_error(errors: &cel::ParseErrors) -> String {
-    errors.errors.first().map_or_else(
-        || "the expression is not CEL".to_owned(),
-        |error| {
-            // The parser's own message may go on with a dump of its state.
-            let message: String = error.msg.lines().next().unwrap_or_default().chars().take(200).collect();
-            let (line, column) = error.pos;
-            if line > 0 { format!("line {line}, column {}: {message}", column.max(0)) } else { message }
-        },
-    )
+pub(crate) fn first_error(errors: &cel::ParseErrors) -> ExpressionError {
+    let Some(error) = errors.errors.first() else { return ExpressionError::NotCel };
+    // The parser's own message may go on with a dump of its state.
+    let message: String = error.msg.lines().next().unwrap_or_default().chars().take(200).collect();
+    let (line, column) = error.pos;
+    if line <= 0 {
+        return ExpressionError::Syntax { message };
+    }
+    ExpressionError::SyntaxAt { line: line.unsigned_abs(), column: column.max(0).unsigned_abs(), message }
 }
 
 #[derive(Default)]
@@ -237,7 +221,7 @@ impl Survey {
         node: &'e IdedExpr,
         bound: &mut Vec<&'e str>,
         in_loop: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), ExpressionError> {
         match &node.expr {
             Expr::Unspecified | Expr::Literal(_) => {}
             Expr::Ident(name) => {
@@ -253,11 +237,7 @@ impl Survey {
             }
             Expr::Comprehension(one) => {
                 if in_loop {
-                    return Err(
-                        "a loop (`all`, `exists`, `map`, `filter`) within a loop is not allowed: its work \
-                                would grow with the product of the lists"
-                            .to_owned(),
-                    );
+                    return Err(ExpressionError::NestedLoop);
                 }
                 self.visit(&one.iter_range, bound, false)?;
                 self.visit(&one.accu_init, bound, false)?;
@@ -295,7 +275,7 @@ impl Survey {
         entry: &'e EntryExpr,
         bound: &mut Vec<&'e str>,
         in_loop: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), ExpressionError> {
         match entry {
             EntryExpr::StructField(field) => self.visit(&field.value, bound, in_loop),
             EntryExpr::MapEntry(pair) => {
@@ -345,23 +325,33 @@ mod tests {
 
     #[test]
     fn bad_expressions_say_what_is_wrong() {
-        for (text, part) in [
-            ("", "empty"),
-            ("value >", "line 1"),
-            ("value + 1.0", "must be true or false"),
-            ("value * 2 > 1.0", "`2.0`, not `2`"),
-            ("frobnicate(value)", "no function `frobnicate`"),
-            ("others.all(a, others.all(b, a < b))", "within a loop"),
-            ("step.matches(instrument)", "text in quotes"),
-            ("step.matches('(a{1000}){1000}')", "too large"),
-            ("step.matches('a(')", "unclosed group"),
-            ("['aaaaaaaaaaaaaaaa']MAPS == []", "20000 steps"),
-            ("[[]]LISTS == []", "20000 steps"),
+        let error = |text: &str| check_expression(text).expect_err(text);
+        assert_eq!(error(""), ExpressionError::Empty);
+        assert!(matches!(error("value >"), ExpressionError::SyntaxAt { line: 1, .. }));
+        assert!(matches!(error("value + 1.0"), ExpressionError::NotBoolean { .. }));
+        assert!(matches!(
+            error("value * 2 > 1.0"),
+            ExpressionError::MixedOperands { .. } | ExpressionError::MixedArguments { .. }
+        ));
+        assert_eq!(
+            error("frobnicate(value)"),
+            ExpressionError::UnknownFunction { name: "frobnicate".to_owned() }
+        );
+        assert_eq!(error("others.all(a, others.all(b, a < b))"), ExpressionError::NestedLoop);
+        assert_eq!(error("step.matches(instrument)"), ExpressionError::PatternNotConstant);
+        assert_eq!(error("step.matches('(a{1000}){1000}')"), ExpressionError::PatternTooLarge);
+        assert_eq!(
+            error("step.matches('a(')"),
+            ExpressionError::InvalidPattern {
+                pattern: "a(".to_owned(),
+                message: "unclosed group".to_owned()
+            }
+        );
+        for text in [
+            format!("['aaaaaaaaaaaaaaaa']{} == []", ".map(x, x + x)".repeat(40)),
+            format!("[[]]{} == []", ".map(x, [[], x, x])".repeat(20)),
         ] {
-            let text = &text.replace("MAPS", &".map(x, x + x)".repeat(40));
-            let text = &text.replace("LISTS", &".map(x, [[], x, x])".repeat(20));
-            let message = check_expression(text).expect_err(text);
-            assert!(message.contains(part), "{text}: {message}");
+            assert_eq!(error(&text), ExpressionError::TooManySteps { limit: 20_000 });
         }
     }
 
@@ -389,9 +379,10 @@ mod tests {
 
     #[test]
     fn what_is_too_large_is_refused_before_it_is_parsed() {
-        assert!(check_expression(&"(".repeat(65)).unwrap_err().contains("brackets"));
-        assert!(check_expression(&"!".repeat(300)).unwrap_err().contains("operators"));
-        assert!(check_expression(&"a".repeat(5000)).unwrap_err().contains("5000 bytes"));
-        assert!(check_expression(&vec!["a"; 300].join(" in ")).unwrap_err().contains("operators"));
+        let error = |text: &str| check_expression(text).unwrap_err();
+        assert!(matches!(error(&"(".repeat(65)), ExpressionError::TooManyBrackets { brackets: 65, .. }));
+        assert!(matches!(error(&"!".repeat(300)), ExpressionError::TooManyOperators { operators: 300, .. }));
+        assert!(matches!(error(&"a".repeat(5000)), ExpressionError::TooLong { bytes: 5000, .. }));
+        assert!(matches!(error(&vec!["a"; 300].join(" in ")), ExpressionError::TooManyOperators { .. }));
     }
 }

@@ -19,6 +19,8 @@ use cel::context::VariableResolver;
 use cel::{Context, Env, ExecutionError, Value};
 use regex::{Regex, RegexBuilder};
 
+use crate::finding::ExpressionError;
+
 /// Steps that an expression may take for one reading.
 pub const MAX_STEPS: u64 = 20_000;
 /// Longest pattern of `matches`.
@@ -58,26 +60,20 @@ pub(super) enum Unevaluated {
     Error(ExecutionError),
 }
 
-impl std::fmt::Display for Unevaluated {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Steps => write!(f, "it takes more than {MAX_STEPS} steps for one reading"),
-            Self::Error(error) => {
-                // The interpreter prints the entries of a map in an order that changes from run to run.
-                let message = error.to_string();
-                match message.split_once("Map(Map {") {
-                    Some((before, _)) => write!(f, "{before}a map"),
-                    None => f.write_str(&message),
-                }
-            }
-        }
+/// The interpreter's message for an error, the same in every run.
+pub(super) fn stable_message(error: &ExecutionError) -> String {
+    // The interpreter prints the entries of a map in an order that changes from run to run.
+    let message = error.to_string();
+    match message.split_once("Map(Map {") {
+        Some((before, _)) => format!("{before}a map"),
+        None => message,
     }
 }
 
 impl Metered {
     /// # Errors
     /// When a pattern is no constant, no regular expression, or too large.
-    pub(super) fn new(expression: &IdedExpr) -> Result<Self, String> {
+    pub(super) fn new(expression: &IdedExpr) -> Result<Self, ExpressionError> {
         let mut metered = Self { expression: expression.clone(), meter: Meter::default() };
         prepare(&mut metered.expression, false, &mut metered.meter.patterns)?;
         Ok(metered)
@@ -199,7 +195,11 @@ fn matches<'b, 'v>(arguments: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, Exe
 }
 
 /// Make everything that is read in a loop cost steps, fix the order of loops, and compile the patterns.
-fn prepare(node: &mut IdedExpr, in_loop: bool, patterns: &mut Vec<(Regex, usize)>) -> Result<(), String> {
+fn prepare(
+    node: &mut IdedExpr,
+    in_loop: bool,
+    patterns: &mut Vec<(Regex, usize)>,
+) -> Result<(), ExpressionError> {
     let is_read = match &mut node.expr {
         Expr::Unspecified => false,
         Expr::Literal(_) => true,
@@ -265,7 +265,7 @@ fn prepare_entry(
     entry: &mut EntryExpr,
     in_loop: bool,
     patterns: &mut Vec<(Regex, usize)>,
-) -> Result<(), String> {
+) -> Result<(), ExpressionError> {
     match entry {
         EntryExpr::StructField(field) => prepare(&mut field.value, in_loop, patterns),
         EntryExpr::MapEntry(pair) => {
@@ -280,29 +280,22 @@ fn expression(expr: Expr) -> IdedExpr {
 }
 
 /// A pattern is compiled once, so it has to be a constant.
-fn pattern(argument: Option<IdedExpr>) -> Result<(Regex, usize), String> {
+fn pattern(argument: Option<IdedExpr>) -> Result<(Regex, usize), ExpressionError> {
     let Some(Expr::Literal(LiteralValue::String(pattern))) = argument.map(|node| node.expr) else {
-        return Err("the pattern of `matches` must be a text in quotes".to_owned());
+        return Err(ExpressionError::PatternNotConstant);
     };
     let pattern: &str = pattern.inner();
     if pattern.len() > MAX_PATTERN_BYTES {
-        return Err(format!(
-            "the pattern of `matches` has {} bytes; at most {MAX_PATTERN_BYTES} are allowed",
-            pattern.len()
-        ));
+        return Err(ExpressionError::PatternTooLong { bytes: pattern.len(), limit: MAX_PATTERN_BYTES });
     }
     let compiled = RegexBuilder::new(pattern).size_limit(MAX_AUTOMATON_BYTES).build();
     let compiled = compiled.map_err(|error| match error {
-        regex::Error::CompiledTooBig(_) => {
-            "the pattern of `matches` is too large when it is compiled; letters of all alphabets (`\\w`, `\\d`) take the \
-             most, so write `[a-z]` and `[0-9]`, and repeat less"
-                .to_owned()
-        }
+        regex::Error::CompiledTooBig(_) => ExpressionError::PatternTooLarge,
         // The library shows the place over several lines. Only the last line says what is wrong.
         error => {
             let message = error.to_string();
             let last = message.lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned();
-            format!("`{pattern}` is no regular expression: {last}")
+            ExpressionError::InvalidPattern { pattern: pattern.to_owned(), message: last }
         }
     })?;
     Ok((compiled, pattern.len()))
@@ -346,9 +339,13 @@ mod tests {
 
     fn evaluate(text: &str) -> Result<Value, String> {
         with_stack(|| {
-            let metered = Metered::new(cel::Program::compile(text).unwrap().expression())?;
-            metered.evaluate(&NoNames).map_err(|error| error.to_string())
-        })?
+            let metered = Metered::new(cel::Program::compile(text).unwrap().expression()).unwrap();
+            metered.evaluate(&NoNames).map_err(|error| match error {
+                Unevaluated::Error(error) => stable_message(&error),
+                Unevaluated::Steps => panic!("{text} takes too many steps"),
+            })
+        })
+        .unwrap()
     }
 
     const MAP: &str = "{'e': 1, 'b': 2, 'g': 3, 'a': 4, 'f': 5, 'd': 6, 'c': 7}";

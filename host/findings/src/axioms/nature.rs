@@ -1,5 +1,7 @@
 //! Values that no reading can have, whatever the manifest says. Devices report such values for a broken sensor.
 
+use crate::finding::Rule;
+
 /// How far a device's clock may be ahead of the host's, in nanoseconds: a day, as some have a wrong time zone.
 const AHEAD: i64 = 86_400_000_000_000;
 
@@ -7,7 +9,7 @@ const AHEAD: i64 = 86_400_000_000_000;
 pub(super) struct Range {
     least: f64,
     greatest: f64,
-    pub(super) words: &'static str,
+    is_percentage: bool,
 }
 
 impl Range {
@@ -21,11 +23,12 @@ impl Range {
             }
             _ => inquisitor_units::possible(unit, is_humidity)?.into_inner(),
         };
-        let words = match unit {
-            "%" => "a relative humidity lies between 0 and 100 %",
-            _ => "a temperature lies above absolute zero",
-        };
-        Some(Self { least, greatest, words })
+        Some(Self { least, greatest, is_percentage: unit == "%" })
+    }
+
+    /// The rule that a value outside of the range violates.
+    pub(super) fn rule(&self) -> Rule {
+        if self.is_percentage { Rule::PossibleHumidity } else { Rule::PossibleTemperature }
     }
 
     pub(super) fn has(&self, value: f64) -> bool {

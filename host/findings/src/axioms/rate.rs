@@ -19,7 +19,8 @@
 //! and the others are excluded. If none is reachable, they wait as one suspect with their mean. The margin of an
 //! excluded reading is the excess over the allowed change from the anchor it was compared with, in the axiom's unit.
 
-use super::{Judged, comparable};
+use super::comparable::comparable;
+use super::judged::Judged;
 use crate::numeric::mean;
 use crate::table::{Row, Table};
 

@@ -8,6 +8,7 @@
 use super::formula::Formula;
 use super::together::Together;
 use crate::coverage::Uncertainty;
+use crate::finding::NoResult;
 use crate::numeric::{self, Squared};
 use crate::over_time::{mean_over_time, timed, weights_over_time, widening};
 use crate::series::{self, TooShort};
@@ -45,7 +46,7 @@ impl OverTime {
         formula: &Formula,
         together: &Together,
         is_record: bool,
-    ) -> Result<Option<Self>, String> {
+    ) -> Result<Option<Self>, NoResult> {
         let Together { times, rows, apart, .. } = together;
         let mut stack = Vec::new();
         let results: Vec<f64> = rows.iter().map(|row| formula.evaluate(row, &mut stack)).collect();
@@ -60,7 +61,7 @@ impl OverTime {
         let scatter = if is_record {
             None
         } else {
-            series::of_mean(&results, true).map_err(|error| error.to_string())?
+            series::of_mean(&results, true).map_err(|TooShort| NoResult::RecordTooShort)?
         };
         let Uncertainty { standard, degrees_of_freedom } = scatter.unwrap_or(Uncertainty::NONE);
         let widening = widening(timed(times, &results), LONGEST_GAP);
@@ -69,7 +70,7 @@ impl OverTime {
             degrees_of_freedom: degrees_of_freedom / widening.squared(),
         };
         if scatter.standard > 0.0 && scatter.degrees_of_freedom < 1.0 {
-            return Err(TooShort.to_string());
+            return Err(NoResult::RecordTooShort);
         }
         Ok(Some(Self {
             shift: mean - formula.evaluate(&means, &mut stack),

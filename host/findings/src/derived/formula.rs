@@ -13,6 +13,7 @@ use cel::Program;
 use cel::common::ast::{Expr, IdedExpr, LiteralValue};
 
 use crate::axioms::language;
+use crate::finding::FormulaError;
 use crate::units::Converter;
 
 /// A compiled formula, in postfix order.
@@ -55,9 +56,9 @@ const ANGLE: usize = 3;
 impl Formula {
     /// # Errors
     /// When it is longer or more nested than allowed, is no arithmetic, or calls an unknown function.
-    pub(crate) fn new(text: &str) -> Result<Self, String> {
+    pub(crate) fn new(text: &str) -> Result<Self, FormulaError> {
         if text.contains('^') || text.contains("**") {
-            return Err("write a power as `pow(x, 2)`".to_owned());
+            return Err(FormulaError::PowerOperator);
         }
         language::measure(text)?;
         language::with_stack(|| {
@@ -65,7 +66,7 @@ impl Formula {
             let mut formula = Self { operations: Vec::new(), names: Vec::new() };
             formula.add(program.expression())?;
             if formula.names.is_empty() {
-                return Err("the formula names no quantity".to_owned());
+                return Err(FormulaError::NoQuantity);
             }
             Ok(formula)
         })?
@@ -85,7 +86,7 @@ impl Formula {
     ///
     /// # Errors
     /// When the whole is longer than allowed.
-    pub(super) fn substitute(&self, parts: &[Self]) -> Result<Self, String> {
+    pub(super) fn substitute(&self, parts: &[Self]) -> Result<Self, FormulaError> {
         let mut whole = Self { operations: Vec::new(), names: Vec::new() };
         for operation in &self.operations {
             let Operation::Name(part) = operation else {
@@ -101,9 +102,7 @@ impl Formula {
                 whole.operations.push(operation);
             }
             if whole.operations.len() > MAX_OPERATIONS {
-                return Err(format!(
-                    "with the derived quantities that it uses, the formula has more than {MAX_OPERATIONS} operations"
-                ));
+                return Err(FormulaError::TooManyOperations { limit: MAX_OPERATIONS });
             }
         }
         Ok(whole)
@@ -128,7 +127,7 @@ impl Formula {
         }))
     }
 
-    fn add(&mut self, node: &IdedExpr) -> Result<(), String> {
+    fn add(&mut self, node: &IdedExpr) -> Result<(), FormulaError> {
         let operation = match &node.expr {
             Expr::Literal(literal) => Operation::Number(number(literal)?),
             Expr::Ident(name) if name == "pi" => Operation::Number(std::f64::consts::PI),
@@ -139,7 +138,7 @@ impl Formula {
                 }
                 operation(&call.func_name, call.args.len())?
             }
-            _ => return Err("a formula is made of quantities, numbers, + - * / and functions".to_owned()),
+            _ => return Err(FormulaError::NotArithmetic),
         };
         self.operations.push(operation);
         Ok(())
@@ -273,17 +272,17 @@ pub(super) fn angle(unit: &str) -> f64 {
     ucum::analyze(unit).ok().filter(is_angle).map_or(1.0, |analysis| analysis.factor)
 }
 
-fn number(literal: &LiteralValue) -> Result<f64, String> {
-    let text = match literal {
-        LiteralValue::Double(number) => return Ok(*number.inner()),
-        LiteralValue::Int(number) => number.inner().to_string(),
-        LiteralValue::UInt(number) => number.inner().to_string(),
-        _ => return Err("a formula has numbers and no other values".to_owned()),
-    };
-    text.parse().map_err(|_| format!("{text} is no number"))
+#[allow(clippy::cast_precision_loss, reason = "a formula calculates with the nearest double")]
+fn number(literal: &LiteralValue) -> Result<f64, FormulaError> {
+    match literal {
+        LiteralValue::Double(number) => Ok(*number.inner()),
+        LiteralValue::Int(number) => Ok(*number.inner() as f64),
+        LiteralValue::UInt(number) => Ok(*number.inner() as f64),
+        _ => Err(FormulaError::NotANumber),
+    }
 }
 
-fn operation(name: &str, arguments: usize) -> Result<Operation, String> {
+fn operation(name: &str, arguments: usize) -> Result<Operation, FormulaError> {
     let (operation, takes) = match name {
         "_+_" => (Operation::Add, 2),
         "_-_" => (Operation::Subtract, 2),
@@ -304,20 +303,18 @@ fn operation(name: &str, arguments: usize) -> Result<Operation, String> {
         "asin" => (Operation::Function(libm::asin), 1),
         "acos" => (Operation::Function(libm::acos), 1),
         "atan" => (Operation::Function(libm::atan), 1),
-        _ => {
-            return Err(format!(
-                "there is no `{}`; there are + - * / and sqrt, exp, ln, log10, sin, cos, tan, asin, acos, atan, abs, \
-                 min, max, pow",
-                name.trim_matches('_')
-            ));
-        }
+        _ => return Err(FormulaError::UnknownFunction { name: name.trim_matches('_').to_owned() }),
     };
-    if arguments == takes { Ok(operation) } else { Err(format!("`{name}` takes {takes}, not {arguments}")) }
+    if arguments != takes {
+        return Err(FormulaError::WrongArguments { function: name.to_owned(), takes, given: arguments });
+    }
+    Ok(operation)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::finding::ExpressionError;
 
     fn result(text: &str, values: &[f64]) -> f64 {
         Formula::new(text).unwrap().evaluate(values, &mut Vec::new())
@@ -335,14 +332,24 @@ mod tests {
     #[test]
     fn what_is_no_formula_is_named() {
         let error = |text: &str| Formula::new(text).unwrap_err();
-        assert!(error("x^2").contains("pow(x, 2)"));
-        assert!(error("sqr(x)").contains("there is no `sqr`"));
-        assert!(error("1 + 2").contains("names no quantity"));
-        assert!(error("x > 2").contains("there is no `>`"));
-        assert!(error("x +").len() > 5);
-        assert!(error("[x]").contains("made of quantities"));
-        assert!(error("pow(x)").contains("takes 2, not 1"));
-        assert!(error(&"(".repeat(100)).contains("brackets"));
+        let unknown = |name: &str| FormulaError::UnknownFunction { name: name.to_owned() };
+        assert_eq!(error("x^2"), FormulaError::PowerOperator);
+        assert_eq!(error("sqr(x)"), unknown("sqr"));
+        assert_eq!(error("1 + 2"), FormulaError::NoQuantity);
+        assert_eq!(error("x > 2"), unknown(">"));
+        assert!(matches!(
+            error("x +"),
+            FormulaError::InvalidExpression { error: ExpressionError::SyntaxAt { .. } }
+        ));
+        assert_eq!(error("[x]"), FormulaError::NotArithmetic);
+        assert_eq!(
+            error("pow(x)"),
+            FormulaError::WrongArguments { function: "pow".to_owned(), takes: 2, given: 1 }
+        );
+        assert!(matches!(
+            error(&"(".repeat(100)),
+            FormulaError::InvalidExpression { error: ExpressionError::TooManyBrackets { .. } }
+        ));
     }
 
     #[test]

@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Derived;
+use inquisitor_values::TimeSpan;
 
 use self::correlation::{Measured, correlations};
 use self::course::{Input, OverTime, Results};
@@ -24,8 +25,10 @@ use self::monte_carlo::Correlated;
 use self::together::Together;
 use crate::coverage::{Uncertainty, factor};
 use crate::estimate::Estimated;
-use crate::finding::{BudgetLine, DerivedFinding, DerivedResult, Estimate, MonteCarlo, Source};
-use crate::format;
+use crate::finding::{
+    BudgetLine, BudgetSource, DerivedFinding, DerivedNote, DerivedResult, Estimate, FormulaError,
+    FormulaTerm, MonteCarlo, NoResult, Source,
+};
 use crate::groups::Group;
 use crate::numeric;
 use crate::table::Table;
@@ -33,11 +36,11 @@ use crate::table::Table;
 /// Part of its uncertainty by which a quantity is moved to find a sensitivity.
 const STEP: f64 = 0.01;
 
-/// The quantities that a formula uses. If the text is no formula, the message says what is wrong.
+/// The quantities that a formula uses.
 ///
 /// # Errors
 /// When the text is no formula.
-pub fn check_formula(text: &str) -> Result<Vec<String>, String> {
+pub fn check_formula(text: &str) -> Result<Vec<String>, FormulaError> {
     Formula::new(text).map(|formula| formula.names)
 }
 
@@ -71,16 +74,20 @@ pub(crate) fn calculate(
         if stop.load(Ordering::Relaxed) {
             break;
         }
-        let result = Formula::new(&derived.expression).and_then(|formula| {
-            let converted = in_measured(derived, &formula, &used(&formula, &known)?)?;
+        let result = in_measured(derived, &known).and_then(|converted| {
             let zero = converted.zero;
             let (formula, result) = calculate_one(converted, &measured, plan, &derived.quantity)?;
             Ok((formula, zero, result))
         });
         let (result, refused) = match result {
             Ok((formula, zero, result)) => {
-                let (name, unit, value) = (&derived.quantity, &derived.unit, result.value);
-                known.push(Known { name, unit, value, zero, formula });
+                known.push(Known {
+                    name: &derived.quantity,
+                    unit: &derived.unit,
+                    value: result.value,
+                    zero,
+                    formula,
+                });
                 (Some(result), None)
             }
             Err(refused) => (None, Some(refused)),
@@ -89,7 +96,8 @@ pub(crate) fn calculate(
             quantity: derived.quantity.clone(),
             unit: derived.unit.clone(),
             expression: derived.expression.clone(),
-            refused,
+            refused: None,
+            refused_detail: refused,
             result,
         });
     }
@@ -101,16 +109,16 @@ pub(crate) fn calculate(
 pub(crate) fn required<'p>(
     plan: &'p Plan,
     measured: &[(&'p str, &'p str, f64)],
-) -> BTreeMap<&'p str, Result<Formula, String>> {
+) -> BTreeMap<&'p str, Result<Formula, NoResult>> {
     let mut known: Vec<Known<'_>> =
         measured.iter().map(|(name, unit, value)| Known::new(name, unit, *value)).collect();
     let mut formulas = BTreeMap::new();
     for derived in &plan.derived {
-        let converted = Formula::new(&derived.expression)
-            .and_then(|formula| in_measured(derived, &formula, &used(&formula, &known)?));
+        let converted = in_measured(derived, &known);
         if let Ok(Converted { formula, zero, .. }) = &converted {
             let values: Vec<f64> = used(formula, &known).into_iter().flatten().map(|one| one.value).collect();
-            let (value, formula) = (formula.evaluate(&values, &mut Vec::new()), formula.clone());
+            let value = formula.evaluate(&values, &mut Vec::new());
+            let formula = formula.clone();
             known.push(Known { name: &derived.quantity, unit: &derived.unit, value, zero: *zero, formula });
         }
         if plan.is_required(&derived.quantity) {
@@ -121,9 +129,12 @@ pub(crate) fn required<'p>(
 }
 
 /// The quantities that a formula names.
-fn used<'k, 'a>(formula: &Formula, known: &'k [Known<'a>]) -> Result<Vec<&'k Known<'a>>, String> {
+fn used<'k, 'a>(formula: &Formula, known: &'k [Known<'a>]) -> Result<Vec<&'k Known<'a>>, NoResult> {
     let find = |name: &String| {
-        known.iter().find(|known| known.name == name).ok_or_else(|| format!("{name} could not be determined"))
+        known
+            .iter()
+            .find(|known| known.name == name)
+            .ok_or_else(|| NoResult::InputUndetermined { quantity: name.clone() })
     };
     formula.names.iter().map(find).collect()
 }
@@ -134,9 +145,8 @@ impl<'a> Known<'a> {
     }
 }
 
-fn without_interval(estimate: &Estimate) -> String {
-    let why = estimate.no_interval.as_deref().unwrap_or("nothing tells how sure it is");
-    format!("{} has no interval: {why}", estimate.quantity)
+fn without_interval(estimate: &Estimate) -> NoResult {
+    NoResult::InputWithoutInterval { quantity: estimate.quantity.clone(), cause: estimate.no_interval_detail }
 }
 
 /// A formula in terms of measured quantities, each in its own unit, with the result in the declared one.
@@ -145,18 +155,17 @@ struct Converted {
     /// Zero point of the result's scale.
     zero: f64,
     /// Remarks for the reader of the finding.
-    notes: Vec<String>,
+    notes: Vec<DerivedNote>,
 }
 
-fn in_measured(derived: &Derived, formula: &Formula, used: &[&Known<'_>]) -> Result<Converted, String> {
+fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoResult> {
+    let formula = Formula::new(&derived.expression)?;
+    let used = used(&formula, known)?;
     let units: Vec<&str> = used.iter().map(|known| known.unit).collect();
     let Some((scales, of_result)) = formula.scales(&units, &derived.unit) else {
-        let each: Vec<String> =
-            used.iter().map(|known| format!("{} in {}", known.name, known.unit)).collect();
-        let note = format!(
-            "the terms of the formula do not fit together, so each is a plain number: {}",
-            each.join(", ")
-        );
+        let term =
+            |known: &&Known<'_>| FormulaTerm { quantity: known.name.to_owned(), unit: known.unit.to_owned() };
+        let note = DerivedNote::PlainNumbers { terms: used.iter().map(term).collect() };
         let parts: Vec<Formula> =
             used.iter().map(|known| known.formula.clone().scaled(formula::angle(known.unit), 0.0)).collect();
         let zero = formula::zero_point(&derived.unit);
@@ -177,16 +186,17 @@ fn in_measured(derived: &Derived, formula: &Formula, used: &[&Known<'_>]) -> Res
         _ => 0.0,
     };
     let mut notes = Vec::new();
-    let (absolute, plain) = ((result(1.0, 0.0) - zero) / of_result, result(0.0, 0.0) / of_result);
+    let absolute = (result(1.0, 0.0) - zero) / of_result;
+    let plain = result(0.0, 0.0) / of_result;
     if (absolute - plain).abs() > 1e-6 * absolute.abs().max(plain.abs()) {
-        notes.push(format!(
-            "{} takes temperatures from absolute zero; with degrees as plain numbers it would be {}",
-            derived.quantity,
-            format::with_unit(&format::significant(plain, 5), &derived.unit)
-        ));
+        notes.push(DerivedNote::AbsoluteTemperatures {
+            quantity: derived.quantity.clone(),
+            plain_value: plain,
+            unit: derived.unit.clone(),
+        });
     }
     if units.contains(&"%") {
-        notes.push(format!("{} takes a percentage as a share: 50 % is 0.5", derived.quantity));
+        notes.push(DerivedNote::PercentAsShare { quantity: derived.quantity.clone() });
     }
     let parts = used.iter().zip(&scales);
     let parts: Vec<Formula> =
@@ -203,13 +213,11 @@ fn calculate_one(
     measured: &[Measured<'_>],
     plan: &Plan,
     quantity: &str,
-) -> Result<(Formula, DerivedResult), String> {
+) -> Result<(Formula, DerivedResult), NoResult> {
     let is_record = plan.is_required(quantity);
     let mut asked = plan.requirements.iter().filter(|asked| asked.quantity == quantity);
     if asked.any(|asked| asked.from.or(asked.until).is_some()) {
-        notes.push(format!(
-            "this value of {quantity} covers the whole record, and not only the requirement's period"
-        ));
+        notes.push(DerivedNote::WholeRecord { quantity: quantity.to_owned() });
     }
     let used: Vec<&Measured<'_>> = formula
         .names
@@ -225,13 +233,13 @@ fn calculate_one(
         let apart = common.as_ref().map_or(0.0, |common| common.apart[i]);
         Ok(Input { value: known.estimate.value + apart, uncertainty })
     };
-    let inputs: Vec<Input> = used.iter().enumerate().map(input).collect::<Result<_, String>>()?;
+    let inputs: Vec<Input> = used.iter().enumerate().map(input).collect::<Result<_, NoResult>>()?;
     if let Some(Together { whole, missed, .. }) = common.filter(|common| common.missed > 0) {
-        notes.push(format!(
-            "{quantity} covers {} of {}: only then were all its quantities read",
-            format::elapsed(whole.saturating_sub(missed)),
-            format::elapsed(whole)
-        ));
+        notes.push(DerivedNote::PartOfRecord {
+            quantity: quantity.to_owned(),
+            covered: TimeSpan::from_nanos(whole.saturating_sub(missed)),
+            whole: TimeSpan::from_nanos(whole),
+        });
     }
     let mut results = Results::new(&formula, course.as_ref(), &inputs);
     let mut values: Vec<f64> = inputs.iter().map(|input| input.value).collect();
@@ -251,7 +259,7 @@ fn calculate_one(
         parts.push((above - below) / (2.0 * STEP));
     }
     if !value.is_finite() || parts.iter().any(|part| !part.is_finite()) {
-        return Err("the formula has no result for these values".to_owned());
+        return Err(NoResult::UndefinedAtEstimates);
     }
     let correlations = correlations(&used, &parts, course.is_some());
     let components = components(&correlations);
@@ -265,14 +273,18 @@ fn calculate_one(
     let together = Correlated { factor: cholesky(&correlations), components };
     let monte_carlo =
         monte_carlo::propagate(&mut results, &inputs, &parts, &together, scatter, seed(plan, quantity))
-            .ok_or("the formula has no result for values that its quantities may have")?;
+            .ok_or(NoResult::UndefinedWithinUncertainty)?;
     let lines = used.iter().zip(&inputs).zip(&parts).map(|((known, input), part)| {
         let evaluation =
             if input.uncertainty.degrees_of_freedom.is_finite() { Source::Readings } else { Source::Other };
         let part = Uncertainty { standard: part.abs(), ..input.uncertainty };
-        BudgetLine::new(known.estimate.quantity.clone(), evaluation, part)
+        BudgetLine::new(
+            BudgetSource::Quantity { quantity: known.estimate.quantity.clone() },
+            evaluation,
+            part,
+        )
     });
-    let in_time = BudgetLine::new("changes over the record".to_owned(), Source::Readings, scatter);
+    let in_time = BudgetLine::new(BudgetSource::ChangesOverRecord, Source::Readings, scatter);
     let lines: Vec<BudgetLine> = lines.chain([in_time]).collect();
     let result = if monte_carlo.agrees {
         DerivedResult {
@@ -282,15 +294,14 @@ fn calculate_one(
             coverage_factor: factor(uncertainty.degrees_of_freedom),
             expanded_uncertainty: uncertainty.expanded(),
             monte_carlo,
-            budget: BudgetLine::combining_to(uncertainty.standard, lines, "correlation of the quantities"),
-            notes,
+            budget: BudgetLine::combining_to(uncertainty.standard, lines, BudgetSource::Correlation),
+            notes: Vec::new(),
+            notes_details: notes,
         }
     } else {
         let drawn = MonteCarloFigures::of(&monte_carlo, value)?;
         if drawn.is_median {
-            notes.push(format!(
-                "a few extreme values would decide the mean of {quantity}, so it is the median"
-            ));
+            notes.push(DerivedNote::Median { quantity: quantity.to_owned() });
         }
         DerivedResult {
             value: drawn.value,
@@ -299,12 +310,9 @@ fn calculate_one(
             coverage_factor: drawn.expanded / drawn.standard,
             expanded_uncertainty: drawn.expanded,
             monte_carlo,
-            budget: BudgetLine::combining_to(
-                drawn.standard,
-                lines,
-                "curvature of the formula, and correlation",
-            ),
-            notes,
+            budget: BudgetLine::combining_to(drawn.standard, lines, BudgetSource::CurvatureAndCorrelation),
+            notes: Vec::new(),
+            notes_details: notes,
         }
     };
     Ok((formula, result))
@@ -323,7 +331,7 @@ impl MonteCarloFigures {
     ///
     /// # Errors
     /// When the results have no mean, and `center` is none of the likely ones.
-    fn of(drawn: &MonteCarlo, center: f64) -> Result<Self, String> {
+    fn of(drawn: &MonteCarlo, center: f64) -> Result<Self, NoResult> {
         let (lower, upper) = drawn.interval;
         let expanded = (upper - lower) / 2.0;
         let standard = drawn.standard_uncertainty;
@@ -332,7 +340,7 @@ impl MonteCarloFigures {
             return Ok(Self { value: drawn.value, standard, expanded, is_median: false });
         }
         if !(lower..=upper).contains(&center) {
-            return Err("its values have no mean: what it is divided by may be zero".to_owned());
+            return Err(NoResult::NoMean);
         }
         let value = drawn.median;
         let expanded = (upper - value).max(value - lower);

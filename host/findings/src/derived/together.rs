@@ -6,7 +6,7 @@
 
 use super::correlation::{Measured, at_the_moments_of};
 use crate::estimate::MIN_COURSE;
-use crate::finding::Moment;
+use crate::finding::{Moment, NoResult};
 use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP};
 
@@ -29,7 +29,7 @@ impl Together {
     ///
     /// # Errors
     /// When the quantities were read at different times, and not within [`LONGEST_GAP`].
-    pub(super) fn of(used: &[&Measured<'_>]) -> Result<Option<Self>, String> {
+    pub(super) fn of(used: &[&Measured<'_>]) -> Result<Option<Self>, NoResult> {
         let courses: Option<Vec<&[Moment]>> = used.iter().map(|one| one.course()).collect();
         let Some(courses) = courses else { return Ok(None) };
         let Some(fewest) = courses.iter().min_by_key(|course| course.len()) else { return Ok(None) };
@@ -48,8 +48,8 @@ impl Together {
             if whole <= LONGEST_GAP {
                 return Ok(None);
             }
-            let names: Vec<&str> = used.iter().map(|one| one.estimate.quantity.as_str()).collect();
-            return Err(format!("{} were not read at the same times", names.join(" and ")));
+            let quantities = used.iter().map(|one| one.estimate.quantity.clone()).collect();
+            return Err(NoResult::NotReadTogether { quantities });
         }
         let apart = |(i, course): (usize, &&[Moment])| {
             let here: Vec<f64> = rows.iter().map(|row| row[i]).collect();

@@ -3,7 +3,7 @@
 use super::estimator::{Errors, Estimator};
 use crate::arbitration::{self, Combined, Input};
 use crate::coverage::Uncertainty;
-use crate::finding::{BudgetLine, Contribution, Source};
+use crate::finding::{BudgetLine, BudgetSource, Contribution, Source};
 use crate::numeric::{self, Squared};
 use crate::trace::Trace;
 
@@ -58,7 +58,7 @@ impl Estimator<'_, '_> {
             let id = self.table.instruments[trace.instrument as usize];
             let stated = errors.stated.unwrap_or(0.0);
             lines.push(BudgetLine::new(
-                format!("{id}: accuracy"),
+                BudgetSource::Accuracy { instrument: id.to_owned() },
                 Source::Other,
                 Uncertainty::known(weight * stated),
             ));
@@ -68,14 +68,15 @@ impl Estimator<'_, '_> {
                 let share = if own.standard > 0.0 { scatter / own.standard } else { 0.0 };
                 let degrees_of_freedom = own.degrees_of_freedom * share.squared().squared();
                 let scatter = Uncertainty { standard: weight * scatter, degrees_of_freedom };
-                lines.push(BudgetLine::new(format!("{id}: scatter"), Source::Readings, scatter));
+                let source = BudgetSource::Scatter { instrument: id.to_owned() };
+                lines.push(BudgetLine::new(source, Source::Readings, scatter));
             }
         }
         if lines.len() > 2 * MAX_BUDGET {
             let others =
                 lines.drain(2 * MAX_BUDGET..).map(|line| Uncertainty::known(line.standard_uncertainty));
             let others = Uncertainty::combined(others);
-            lines.push(BudgetLine::new("the other instruments".to_owned(), Source::Other, others));
+            lines.push(BudgetLine::new(BudgetSource::OtherInstruments, Source::Other, others));
         }
         let of_instruments = lines.len();
         for (reference, name) in (0..).zip(&self.calibrations.references) {
@@ -83,7 +84,8 @@ impl Estimator<'_, '_> {
                 input.shared.filter(|(of, _)| *of == reference).map(|(_, shared)| weight * shared)
             });
             let part = Uncertainty::known(numeric::sum(part));
-            lines.push(BudgetLine::new(format!("the reference {name}"), Source::Other, part));
+            let source = BudgetSource::Reference { name: (*name).to_owned() };
+            lines.push(BudgetLine::new(source, Source::Other, part));
         }
         let unexplained = |lines: &[BudgetLine]| {
             combined.uncertainty.standard.squared()
@@ -96,16 +98,12 @@ impl Estimator<'_, '_> {
         let rest = unexplained(&lines).max(0.0).sqrt();
         if rest > 1e-6 * combined.uncertainty.standard && inputs.len() > 1 {
             let rest = Uncertainty { standard: rest, ..combined.uncertainty };
-            lines.push(BudgetLine::new("differences between instruments".to_owned(), Source::Readings, rest));
+            lines.push(BudgetLine::new(BudgetSource::DifferencesBetweenInstruments, Source::Readings, rest));
         }
         let rounded = with_rounding(combined.uncertainty, rounding).standard;
         if rounded > combined.uncertainty.standard {
             let rest = (rounded.squared() - combined.uncertainty.standard.squared()).sqrt();
-            lines.push(BudgetLine::new(
-                "step of the display".to_owned(),
-                Source::Other,
-                Uncertainty::known(rest),
-            ));
+            lines.push(BudgetLine::new(BudgetSource::DisplayStep, Source::Other, Uncertainty::known(rest)));
         }
         lines
     }

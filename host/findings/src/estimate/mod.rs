@@ -32,10 +32,10 @@ pub(crate) use self::estimator::{Errors, Estimator};
 pub use self::inputs::MIN_COURSE;
 pub(crate) use self::inputs::Meaning;
 use self::inputs::{distances, repeated};
-use crate::arbitration::{self, Combined, Input, Quorum, Refusal};
+use crate::arbitration::{self, Combined, Input, Quorum};
 use crate::course::Course;
 use crate::coverage::{self, Uncertainty};
-use crate::finding::{BudgetLine, Estimate, Moment, Source, Spot};
+use crate::finding::{BudgetLine, BudgetSource, Estimate, Moment, NoInterval, Refusal, Source, Spot};
 use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, Aligned, Trace};
 
@@ -97,30 +97,36 @@ impl Estimator<'_, '_> {
             course = Course::default();
             (repeated(&traces, &errors), Ok(Uncertainty::NONE))
         };
-        let combined = match arbitration::combine(self.arbitration.method, &inputs, quorum) {
-            // The value stands, but without an interval.
-            Err(Refusal::NoUncertainty) if meaning == Meaning::Record => {
-                Ok((Combined::unsure(&inputs), Some("no accuracy is stated".to_owned())))
-            }
-            Err(Refusal::NoUncertainty) => {
-                Ok((Combined::unsure(&inputs), Some(Refusal::NoUncertainty.to_string())))
-            }
-            combined => combined.map(|combined| (combined, None)),
-        };
-        let (mut combined, no_interval) = combined?;
+        let (mut combined, mut no_interval) =
+            match arbitration::combine(self.arbitration.method, &inputs, quorum) {
+                Ok(combined) => (combined, None),
+                // The value stands, but without an interval.
+                Err(Refusal::NoUncertainty) => {
+                    let why = match meaning {
+                        Meaning::Record => NoInterval::NoAccuracy,
+                        Meaning::Constant => NoInterval::NoUncertainty,
+                    };
+                    (Combined::unsure(&inputs), Some(why))
+                }
+                Err(refusal) => return Err(refusal),
+            };
         if meaning == Meaning::Record && is_course && inputs.iter().all(|input| input.states_accuracy) {
             combined.uncertainty = arbitration::as_stated(&inputs, &combined.weights);
         }
         let mut budget = self.budget(&traces, &errors, &inputs, &combined, rounding);
         combined.uncertainty = with_rounding(combined.uncertainty, rounding);
-        let no_interval = no_interval.or_else(|| in_time.err().map(|error| error.to_string()));
+        if no_interval.is_none() && in_time.is_err() {
+            no_interval = Some(NoInterval::RecordTooShort);
+        }
         // Two instruments may agree by chance, so their one degree of freedom must keep the interval wide, however well
         // the course is known. Welch and Satterthwaite's formula alone would let the better known part dominate.
         let with_course = |in_time| combined.uncertainty.and(in_time).wider(combined.uncertainty);
-        let uncertainty = in_time.ok().filter(|_| no_interval.is_none()).map(with_course);
+        let uncertainty = match (in_time, no_interval) {
+            (Ok(in_time), None) => Some(with_course(in_time)),
+            _ => None,
+        };
         if uncertainty != Some(combined.uncertainty) {
-            let changes =
-                |part| BudgetLine::new("changes over the record".to_owned(), Source::Readings, part);
+            let changes = |part| BudgetLine::new(BudgetSource::ChangesOverRecord, Source::Readings, part);
             budget.extend(in_time.map(changes));
         }
         let seen = |of_course: bool| {
@@ -150,7 +156,8 @@ impl Estimator<'_, '_> {
             quantity: self.table.quantities[quantity as usize].to_owned(),
             unit: unit.to_owned(),
             value: combined.value,
-            no_interval,
+            no_interval: None,
+            no_interval_detail: no_interval,
             standard_uncertainty: uncertainty.map(|u| u.standard),
             degrees_of_freedom: uncertainty.map(|u| u.degrees_of_freedom).filter(|dof| dof.is_finite()),
             coverage_factor: uncertainty.map(|u| coverage::factor(u.degrees_of_freedom)),

@@ -1,10 +1,15 @@
 //! The estimate of a quantity, with its uncertainty budget and the contribution of each instrument.
 
+mod budget;
+mod refusal;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::budget::{BudgetLine, BudgetSource, Source};
+pub use self::refusal::{NoEstimate, NoInterval, Refusal, TooFewInstruments};
+use super::detail;
 use crate::coverage::Uncertainty;
-use crate::numeric::{self, Squared};
 
 /// The estimate of one quantity: its mean over the record. If a requirement speaks of the quantity, the estimate covers the
 /// requirement's period, and changes over time add nothing to its uncertainty.
@@ -19,6 +24,9 @@ pub struct Estimate {
     /// Why no interval can be stated; then the uncertainties are `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_interval: Option<String>,
+    /// `no_interval` as a code with fields.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    pub no_interval_detail: Option<NoInterval>,
     /// Standard uncertainty (k = 1).
     pub standard_uncertainty: Option<f64>,
     /// Effective degrees of freedom; `None` if they are infinite, or if there is no uncertainty.
@@ -72,74 +80,6 @@ pub struct Spot {
     pub time: i64,
     /// The value.
     pub value: f64,
-}
-
-/// One line of an uncertainty budget.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct BudgetLine {
-    /// What causes the uncertainty.
-    pub source: String,
-    /// How it was evaluated.
-    pub evaluation: Source,
-    /// Its part of the result's standard uncertainty, in the result's unit.
-    pub standard_uncertainty: f64,
-    /// Degrees of freedom; `None` if they are infinite.
-    pub degrees_of_freedom: Option<f64>,
-    /// Its share of the result's variance. The shares sum to 1. A line with a negative share is subtracted from the variance.
-    pub share: f64,
-}
-
-/// How a component of uncertainty was evaluated (GUM 2.3.2, 2.3.3).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum Source {
-    /// Type A: by the statistics of readings.
-    #[serde(rename = "A")]
-    Readings,
-    /// Type B: by other means, such as a certificate or a data sheet.
-    #[serde(rename = "B")]
-    Other,
-}
-
-impl BudgetLine {
-    pub(crate) fn new(source: String, evaluation: Source, part: Uncertainty) -> Self {
-        Self {
-            source,
-            evaluation,
-            standard_uncertainty: part.standard,
-            degrees_of_freedom: Some(part.degrees_of_freedom).filter(|dof| dof.is_finite()),
-            share: 0.0,
-        }
-    }
-
-    /// The lines above zero with their shares, the largest first.
-    pub(crate) fn with_shares(mut lines: Vec<Self>) -> Vec<Self> {
-        lines.retain(|line| line.standard_uncertainty > 0.0);
-        let largest = lines.iter().map(|line| line.standard_uncertainty).fold(0.0, f64::max);
-        let square = |line: &Self| (line.standard_uncertainty / largest).squared();
-        let total = numeric::sum(lines.iter().map(square));
-        for line in &mut lines {
-            line.share = square(line) / total;
-        }
-        lines.sort_by(|a, b| b.share.total_cmp(&a.share));
-        lines
-    }
-
-    /// As [`Self::with_shares`], with one more line, named `rest`, if the lines do not combine to `total`.
-    pub(crate) fn combining_to(total: f64, mut lines: Vec<Self>, rest: &str) -> Vec<Self> {
-        lines.retain(|line| line.standard_uncertainty > 0.0);
-        if total == 0.0 || !total.is_finite() {
-            return Vec::new();
-        }
-        lines.iter_mut().for_each(|line| line.share = (line.standard_uncertainty / total).squared());
-        let share = 1.0 - numeric::sum(lines.iter().map(|line| line.share));
-        if share.abs() > 1e-6 {
-            let source = if share < 0.0 { format!("{rest} (subtracted)") } else { rest.to_owned() };
-            let part = Uncertainty::known(total * share.abs().sqrt());
-            lines.push(Self { share, ..Self::new(source, Source::Other, part) });
-        }
-        lines.sort_by(|a, b| b.share.total_cmp(&a.share));
-        lines
-    }
 }
 
 /// The estimate at one moment.
@@ -215,8 +155,23 @@ pub struct Heterogeneity {
     /// How `tau_squared` was estimated, and whether the weights use it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tau_squared_by: Option<String>,
+    /// `tau_squared_by` as a code.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    pub tau_squared_by_detail: Option<TauSquaredBy>,
     /// Birge ratio, √(Q / ν).
     pub birge_ratio: f64,
+}
+
+/// How the variance between instruments was estimated.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
+pub enum TauSquaredBy {
+    /// After Paule and Mandel. The weights use it.
+    MandelPaule,
+    /// After DerSimonian and Laird. The weights use it.
+    DersimonianLaird,
+    /// After DerSimonian and Laird. The weights do not use it.
+    DersimonianLairdUnused,
 }
 
 /// A quantity without an estimate.
@@ -226,4 +181,13 @@ pub struct Undetermined {
     pub quantity: String,
     /// Why there is no estimate.
     pub reason: String,
+    /// `reason` as a code with fields.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    pub reason_detail: Option<NoEstimate>,
+}
+
+impl Undetermined {
+    pub(crate) fn new(quantity: &str, why: NoEstimate) -> Self {
+        Self { quantity: quantity.to_owned(), reason: String::new(), reason_detail: Some(why) }
+    }
 }

@@ -1,7 +1,14 @@
 //! The result of a statistical test.
 
+mod conclusion;
+mod refusal;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+pub use self::conclusion::{FittedLine, Regressor, TestConclusion, TestedMean};
+pub use self::refusal::{TestParameterError, TestRefusal, TestedValues};
+use super::detail;
 
 /// Result of a statistical test.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -17,6 +24,12 @@ pub struct TestResult {
     /// Why the test could not be run; then `figures` is empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
+    /// `refused` as a code with fields.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    pub refused_detail: Option<TestRefusal>,
     /// The result in a sentence.
     pub conclusion: String,
+    /// `conclusion` as a code with fields.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    pub conclusion_detail: Option<TestConclusion>,
 }

@@ -4,9 +4,10 @@ use std::ops::Range;
 
 use crate::common::{SECOND, START, of_series, plan, temperatures};
 use inquisitor_findings::conclude;
-use inquisitor_findings::finding::DerivedFinding;
+use inquisitor_findings::finding::{DerivedFinding, DerivedNote, NoResult};
 use inquisitor_findings::reading::Series;
 use inquisitor_manifest::spec::Derived;
+use inquisitor_values::TimeSpan;
 
 const FIVE_MINUTES: i64 = 300 * SECOND;
 
@@ -45,12 +46,14 @@ fn difference(gap: Range<usize>) -> DerivedFinding {
 fn a_gap_in_one_input_does_not_move_a_difference() {
     for gap in [0..0, 80..120, 100..200, 0..150, 20..190] {
         let finding = difference(gap.clone());
-        let result = finding.result.unwrap_or_else(|| panic!("{gap:?}: {:?}", finding.refused));
+        let result = finding.result.unwrap_or_else(|| panic!("{gap:?}: {:?}", finding.refused_detail));
         assert!((result.value - 2.0).abs() < 1e-9, "{gap:?}: {result:?}");
-        assert_eq!(result.notes.is_empty(), gap.is_empty(), "{gap:?}: {result:?}");
+        assert_eq!(result.notes_details.is_empty(), gap.is_empty(), "{gap:?}: {result:?}");
     }
-    let notes = difference(80..120).result.unwrap().notes;
-    assert_eq!(notes, ["result covers 13 h 10 min of 16 h 35 min: only then were all its quantities read"]);
+    let notes = difference(80..120).result.unwrap().notes_details;
+    let covered = TimeSpan::from_mins(13 * 60 + 10);
+    let whole = TimeSpan::from_mins(16 * 60 + 35);
+    assert_eq!(notes, [DerivedNote::PartOfRecord { quantity: "result".to_owned(), covered, whole }]);
 }
 
 #[test]
@@ -68,7 +71,8 @@ fn a_product_is_that_of_the_moments_at_which_both_were_read() {
 fn what_was_read_on_different_days_is_not_combined() {
     let courses = vec![course("voltage", "V", 100..200, |_| 230.0), course("current", "A", 0..100, |_| 1.0)];
     let finding = derive("voltage * current", "W", courses);
-    assert_eq!(finding.refused.as_deref(), Some("voltage and current were not read at the same times"));
+    let quantities = vec!["voltage".to_owned(), "current".to_owned()];
+    assert_eq!(finding.refused_detail, Some(NoResult::NotReadTogether { quantities }));
 }
 
 #[test]
@@ -82,5 +86,5 @@ fn a_quotient_without_a_mean_is_given_by_its_median() {
     assert!((result.value - 5.0).abs() < 0.5 && result.coverage_factor > 1.9, "{result:?}");
     assert!(result.value - result.expanded_uncertainty <= lower, "{result:?}");
     assert!(result.value + result.expanded_uncertainty >= upper, "{result:?}");
-    assert!(result.notes[0].contains("median"), "{result:?}");
+    assert_eq!(result.notes_details[0], DerivedNote::Median { quantity: "result".to_owned() });
 }

@@ -30,7 +30,7 @@ fn with_test(mut plan: Plan, test: TestKind, parameters: Parameters) -> Plan {
 fn run(plan: &Plan, observed: &[Observed]) -> TestResult {
     let finding = conclude(plan, observed, &[]);
     let result = finding.tests.into_iter().next().expect("a result");
-    assert_eq!(result.refused, None);
+    assert_eq!(result.refused_detail, None);
     result
 }
 

@@ -1,0 +1,225 @@
+//! The record of which readings were excluded, and by which rule.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::mem::{Discriminant, discriminant};
+use std::ops::Range;
+
+use crate::finding::{
+    EvaluationError, Exclusion, ExclusionCount, MAX_LISTED_EXCLUSIONS, NotApplied, Rule, RuleCount,
+};
+use crate::table::{Row, Table};
+
+#[derive(Debug)]
+struct AppliedRule {
+    /// Position of the axiom in the manifest; `None` for a rule of the host.
+    axiom: Option<usize>,
+    rule: Rule,
+}
+
+/// What tells one rule from another. A [`Rule`] has floating-point numbers, so it cannot be the key of a map itself.
+#[derive(Debug, PartialEq, Eq, Hash)]
+enum RuleKey {
+    /// The position of an axiom in the manifest.
+    Axiom(usize),
+    /// The kind of a rule of the host, with the quantity and the unit that it names.
+    Host { kind: Discriminant<Rule>, quantity: Option<String>, unit: Option<String> },
+}
+
+impl RuleKey {
+    fn of(axiom: Option<usize>, rule: &Rule) -> Self {
+        if let Some(position) = axiom {
+            return Self::Axiom(position);
+        }
+        let (quantity, unit) = match rule {
+            Rule::ConvertsToQuantityUnit { quantity, unit } => (Some(quantity.clone()), Some(unit.clone())),
+            Rule::HasUnit { unit }
+            | Rule::ConvertsToDeclaredUnit { unit }
+            | Rule::ExpressibleInUnit { unit } => (None, Some(unit.clone())),
+            _ => (None, None),
+        };
+        Self::Host { kind: discriminant(rule), quantity, unit }
+    }
+}
+
+/// An exclusion, small enough to keep for each of millions of readings.
+#[derive(Debug, Clone, Copy)]
+struct Ruling {
+    row: Row,
+    rule: u32,
+    /// NaN if the rule has no distance.
+    margin: f64,
+    /// Position in `errors`, or `NO_ERROR`.
+    error: u32,
+}
+
+const NO_ERROR: u32 = u32::MAX;
+
+/// Distinct errors of evaluation that are kept; further ones become [`EvaluationError::Other`]. A message can name the
+/// reading's value, so there could be as many errors as readings.
+const MAX_ERRORS: usize = 100;
+
+/// Which readings are left, and why the others are not.
+#[derive(Debug)]
+pub(crate) struct Judged {
+    excluded: Vec<bool>,
+    rulings: Vec<Ruling>,
+    rules: Vec<AppliedRule>,
+    /// Rule → position in `rules`. A plugin chooses its quantities and units, so there may be many.
+    rule_numbers: HashMap<RuleKey, u32>,
+    errors: Vec<EvaluationError>,
+    /// Axioms and calibrations that could not be applied as written.
+    pub(crate) notes: Vec<NotApplied>,
+    /// Quantity and instrument of readings that no limit can be applied to: they are no numbers, or their unit does not convert.
+    pub(super) incomparable: BTreeSet<(u32, u32)>,
+}
+
+impl Judged {
+    pub(super) fn new(readings: usize) -> Self {
+        Self {
+            excluded: vec![false; readings],
+            rulings: Vec::new(),
+            rules: Vec::new(),
+            rule_numbers: HashMap::new(),
+            errors: Vec::new(),
+            notes: Vec::new(),
+            incomparable: BTreeSet::new(),
+        }
+    }
+
+    pub(crate) fn survives(&self, row: Row) -> bool {
+        !self.excluded[row as usize]
+    }
+
+    /// How many of these readings are left.
+    pub(crate) fn survivors(&self, rows: Range<Row>) -> usize {
+        self.excluded[rows.start as usize..rows.end as usize]
+            .iter()
+            .filter(|is_excluded| !**is_excluded)
+            .count()
+    }
+
+    /// The instruments with a reading of this quantity that is no number in its unit.
+    pub(crate) fn incomparable<'a>(&self, table: &Table<'a>, quantity: &str) -> Vec<&'a str> {
+        let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
+        let found = self.incomparable.range((quantity, 0)..=(quantity, u32::MAX));
+        found.map(|(_, instrument)| table.instruments[*instrument as usize]).collect()
+    }
+
+    /// The excluded readings, each with the position of the axiom that excluded it; `None` for a rule of the host.
+    pub(crate) fn excluded(&self) -> impl Iterator<Item = (Row, Option<usize>)> {
+        self.rulings.iter().map(|ruling| (ruling.row, self.rules[ruling.rule as usize].axiom))
+    }
+
+    /// The number of a rule, for [`Self::exclude`]. Rules are numbered in the order of their first use.
+    pub(super) fn rule(&mut self, axiom: Option<usize>, rule: Rule) -> u32 {
+        let key = RuleKey::of(axiom, &rule);
+        if let Some(number) = self.rule_numbers.get(&key) {
+            return *number;
+        }
+        let number = u32::try_from(self.rules.len()).unwrap_or(u32::MAX);
+        self.rules.push(AppliedRule { axiom, rule });
+        self.rule_numbers.insert(key, number);
+        number
+    }
+
+    /// Exclude a reading. If several rules exclude it, the first one is kept.
+    pub(super) fn exclude(&mut self, row: Row, rule: u32, margin: Option<f64>) {
+        self.exclude_with(row, rule, margin, NO_ERROR);
+    }
+
+    /// Exclude a reading for which the rule could not be evaluated.
+    pub(super) fn exclude_unevaluated(&mut self, row: Row, rule: u32, error: &EvaluationError) {
+        let at = self.errors.iter().position(|known| known == error).unwrap_or_else(|| {
+            if self.errors.len() < MAX_ERRORS {
+                self.errors.push(error.clone());
+            } else if self.errors.len() == MAX_ERRORS {
+                self.errors.push(EvaluationError::Other);
+            }
+            self.errors.len() - 1
+        });
+        self.exclude_with(row, rule, None, u32::try_from(at).unwrap_or(NO_ERROR));
+    }
+
+    fn exclude_with(&mut self, row: Row, rule: u32, margin: Option<f64>, error: u32) {
+        let excluded = &mut self.excluded[row as usize];
+        if !*excluded {
+            *excluded = true;
+            let margin = margin.filter(|margin| margin.is_finite()).unwrap_or(f64::NAN);
+            self.rulings.push(Ruling { row, rule, margin, error });
+        }
+    }
+
+    /// The exclusions in order of instrument, step and position, at most [`MAX_LISTED_EXCLUSIONS`].
+    pub(crate) fn listed(&mut self, table: &Table<'_>) -> Vec<Exclusion> {
+        // Rows lie in plan order of the steps, so within an instrument the row is the order.
+        self.rulings.sort_unstable_by_key(|ruling| (table.instrument(ruling.row), ruling.row));
+        self.rulings.iter().take(MAX_LISTED_EXCLUSIONS).map(|ruling| self.exclusion(table, ruling)).collect()
+    }
+
+    fn exclusion(&self, table: &Table<'_>, ruling: &Ruling) -> Exclusion {
+        let row = ruling.row as usize;
+        let applied = &self.rules[ruling.rule as usize];
+        let observed = table.observed(ruling.row);
+
+        Exclusion {
+            instrument: observed.instrument.clone(),
+            step: observed.step.clone(),
+            index: table.position(ruling.row),
+            quantity: table.quantities[table.quantity[row] as usize].to_owned(),
+            value: Some(table.raw[row]).filter(|value| value.is_finite()),
+            unit: table.units[table.unit[row] as usize].to_owned(),
+            time: table.time[row],
+            axiom: applied.axiom,
+            rule: String::new(),
+            rule_detail: if applied.axiom.is_none() { Some(applied.rule.clone()) } else { None },
+            error_detail: self.errors.get(ruling.error as usize).cloned(),
+            margin: Some(ruling.margin).filter(|margin| margin.is_finite()),
+        }
+    }
+
+    /// How many readings of each instrument each rule excluded, by instrument, then in the order in which the rules
+    /// were applied.
+    pub(crate) fn counts(&self, table: &Table<'_>) -> Vec<ExclusionCount> {
+        let mut counts: BTreeMap<(u32, u32), usize> = BTreeMap::new();
+        for ruling in &self.rulings {
+            *counts.entry((table.instrument(ruling.row), ruling.rule)).or_default() += 1;
+        }
+        counts
+            .into_iter()
+            .map(|((instrument, rule), readings)| {
+                let applied = &self.rules[rule as usize];
+                ExclusionCount {
+                    instrument: table.instruments[instrument as usize].to_owned(),
+                    axiom: applied.axiom,
+                    rule: String::new(),
+                    rule_detail: Some(applied.rule.clone()),
+                    readings,
+                }
+            })
+            .collect()
+    }
+
+    /// Each rule with the number of readings that it excluded, the largest number first.
+    pub(crate) fn by_rule(&self) -> Vec<RuleCount> {
+        let mut counts = Vec::with_capacity(self.rules.len());
+        for applied in &self.rules {
+            counts.push(RuleCount {
+                axiom: applied.axiom,
+                rule: applied.rule.clone(),
+                readings: 0,
+                error: None,
+            });
+        }
+        for ruling in &self.rulings {
+            let count = &mut counts[ruling.rule as usize];
+            count.readings += 1;
+            if count.error.is_none() {
+                count.error = self.errors.get(ruling.error as usize).cloned();
+            }
+        }
+        counts.retain(|count| count.readings > 0);
+        counts.sort_by_key(|count| Reverse(count.readings));
+        counts
+    }
+}

@@ -1,0 +1,45 @@
+//! Reads the typed details that stand beside the sentences of a finding.
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+/// A detail or a list of details; none if it has a code that this program does not know.
+///
+/// A newer program may have written the finding. Its sentence says the same as the detail, so the finding then shows like one
+/// that was stored without details.
+pub(super) fn if_known<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+where
+    D: Deserializer<'de>,
+    T: DeserializeOwned + Default,
+{
+    let json = Value::deserialize(deserializer)?;
+    Ok(serde_json::from_value(json).unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use crate::finding::{NoEstimate, Undetermined};
+
+    #[test]
+    fn an_unknown_or_missing_code_leaves_the_sentence() {
+        for json in [
+            json!({ "quantity": "t", "reason": "why" }),
+            json!({ "quantity": "t", "reason": "why", "reason_detail": { "code": "new", "field": 1 } }),
+            json!({ "quantity": "t", "reason": "why", "reason_detail": { "code": "not_combined", "refusal": { "code": "new" } } }),
+        ] {
+            let read: Undetermined = serde_json::from_value(json).unwrap();
+            assert_eq!((read.reason.as_str(), read.reason_detail), ("why", None));
+        }
+    }
+
+    #[test]
+    fn a_known_code_may_gain_fields() {
+        let detail = json!({ "code": "all_excluded", "readings": 3, "new": true });
+        let json = json!({ "quantity": "t", "reason": "why", "reason_detail": detail });
+        let read: Undetermined = serde_json::from_value(json).unwrap();
+        assert_eq!(read.reason_detail, Some(NoEstimate::AllExcluded { readings: 3 }));
+    }
+}

@@ -1,0 +1,128 @@
+//! The lines of an uncertainty budget.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::coverage::Uncertainty;
+use crate::finding::detail;
+use crate::numeric::{self, Squared};
+
+/// One line of an uncertainty budget.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct BudgetLine {
+    /// What causes the uncertainty.
+    pub source: String,
+    /// `source` as a code with fields.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    pub source_detail: Option<BudgetSource>,
+    /// How it was evaluated.
+    pub evaluation: Source,
+    /// Its part of the result's standard uncertainty, in the result's unit.
+    pub standard_uncertainty: f64,
+    /// Degrees of freedom; `None` if they are infinite.
+    pub degrees_of_freedom: Option<f64>,
+    /// Its share of the result's variance. The shares sum to 1. A line with a negative share is subtracted from the variance.
+    pub share: f64,
+}
+
+/// What causes a part of an uncertainty.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
+pub enum BudgetSource {
+    /// The accuracy of one of the instruments of an estimate.
+    Accuracy {
+        /// Id of the instrument.
+        instrument: String,
+    },
+    /// The scatter of an instrument's readings.
+    Scatter {
+        /// Id of the instrument.
+        instrument: String,
+    },
+    /// Accuracy and scatter of the instruments that are not listed one by one.
+    OtherInstruments,
+    /// A reference against which instruments were calibrated.
+    Reference {
+        /// Its name in the manifest.
+        name: String,
+    },
+    /// The part of the differences between instruments that their own uncertainties do not explain.
+    DifferencesBetweenInstruments,
+    /// The step of the instruments' displays.
+    DisplayStep,
+    /// The changes of the quantity over the record.
+    ChangesOverRecord,
+    /// A quantity that a formula uses.
+    Quantity {
+        /// Its name.
+        quantity: String,
+    },
+    /// The correlation of the quantities of a formula.
+    Correlation,
+    /// The curvature of a formula, together with the correlation of its quantities.
+    CurvatureAndCorrelation,
+    /// The accuracy that is stated for a single reading.
+    StatedAccuracy,
+    /// The uncertainty of a calibration's correction.
+    Calibration {
+        /// The number of the certificate, if the manifest gives it.
+        certificate: Option<String>,
+    },
+    /// The drift since the calibration.
+    Drift,
+    /// The resolution that the calibration states.
+    Resolution,
+}
+
+/// How a component of uncertainty was evaluated (GUM 2.3.2, 2.3.3).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum Source {
+    /// Type A: by the statistics of readings.
+    #[serde(rename = "A")]
+    Readings,
+    /// Type B: by other means, such as a certificate or a data sheet.
+    #[serde(rename = "B")]
+    Other,
+}
+
+impl BudgetLine {
+    pub(crate) fn new(source: BudgetSource, evaluation: Source, part: Uncertainty) -> Self {
+        Self {
+            source: String::new(),
+            source_detail: Some(source),
+            evaluation,
+            standard_uncertainty: part.standard,
+            degrees_of_freedom: Some(part.degrees_of_freedom).filter(|dof| dof.is_finite()),
+            share: 0.0,
+        }
+    }
+
+    /// The lines above zero with their shares, the largest first.
+    pub(crate) fn with_shares(mut lines: Vec<Self>) -> Vec<Self> {
+        lines.retain(|line| line.standard_uncertainty > 0.0);
+        let largest = lines.iter().map(|line| line.standard_uncertainty).fold(0.0, f64::max);
+        let square = |line: &Self| (line.standard_uncertainty / largest).squared();
+        let total = numeric::sum(lines.iter().map(square));
+        for line in &mut lines {
+            line.share = square(line) / total;
+        }
+        lines.sort_by(|a, b| b.share.total_cmp(&a.share));
+        lines
+    }
+
+    /// As [`Self::with_shares`], with one more line for `rest` if the lines do not combine to `total`.
+    pub(crate) fn combining_to(total: f64, mut lines: Vec<Self>, rest: BudgetSource) -> Vec<Self> {
+        lines.retain(|line| line.standard_uncertainty > 0.0);
+        if total == 0.0 || !total.is_finite() {
+            return Vec::new();
+        }
+        lines.iter_mut().for_each(|line| line.share = (line.standard_uncertainty / total).squared());
+        let share = 1.0 - numeric::sum(lines.iter().map(|line| line.share));
+        if share.abs() > 1e-6 {
+            let part = Uncertainty::known(total * share.abs().sqrt());
+            lines.push(Self { share, ..Self::new(rest, Source::Other, part) });
+        }
+        lines.sort_by(|a, b| b.share.total_cmp(&a.share));
+        lines
+    }
+}

@@ -1,0 +1,52 @@
+//! Remarks on the axioms and calibrations of a manifest.
+
+use inquisitor_values::Timestamp;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::units::UnitError;
+
+/// An axiom or a calibration that could not be applied as written.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
+pub enum NotApplied {
+    /// The quantity of an axiom has no reading.
+    AxiomWithoutReadings {
+        /// Position of the axiom in the manifest, from 0.
+        axiom: usize,
+        /// Name of the quantity.
+        quantity: String,
+    },
+    /// An expression names a quantity that has no reading, so it was applied to nothing.
+    ExpressionWithoutReadings {
+        /// Position of the axiom in the manifest, from 0.
+        axiom: usize,
+        /// Name of the quantity.
+        quantity: String,
+    },
+    /// A calibration names neither a quantity nor a unit, and its instrument measures several quantities.
+    CalibrationWithoutQuantity {
+        /// Id of the instrument.
+        instrument: String,
+        /// The quantity that was not corrected.
+        quantity: String,
+    },
+    /// The unit of a calibration does not convert to that of the quantity.
+    CalibrationInWrongUnit {
+        /// Id of the instrument.
+        instrument: String,
+        /// The quantity that was not corrected.
+        quantity: String,
+        /// Why it does not convert.
+        error: UnitError,
+    },
+}
+
+/// A calibration that was overdue when its instrument last gave a reading.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct OverdueCalibration {
+    /// Id of the instrument.
+    pub instrument: String,
+    /// When the calibration was due.
+    pub due: Timestamp,
+}

@@ -1,0 +1,124 @@
+//! The rules that exclude readings: the axioms of the manifest, and the host's own checks.
+
+use inquisitor_manifest::spec::{Axiom, Center};
+use inquisitor_values::TimeSpan;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A rule that a reading must satisfy. The first five are axioms of the manifest, and the host always applies the others.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
+pub enum Rule {
+    /// The value lies within bounds, both inclusive.
+    Bounds {
+        /// Name of the quantity.
+        quantity: String,
+        /// UCUM code of the bounds; `None` is the reading's own unit.
+        unit: Option<String>,
+        /// Lower bound.
+        min: Option<f64>,
+        /// Upper bound.
+        max: Option<f64>,
+    },
+    /// The readings of one instrument do not change faster than this.
+    Rate {
+        /// Name of the quantity.
+        quantity: String,
+        /// UCUM code of `max_rate`; `None` is the quantity's unit.
+        unit: Option<String>,
+        /// Largest change within `per`.
+        max_rate: f64,
+        /// The time in which this change is allowed.
+        per: TimeSpan,
+    },
+    /// The instruments agree with each other.
+    Agreement {
+        /// Name of the quantity.
+        quantity: String,
+        /// UCUM code of `agree_within`; `None` is the quantity's unit.
+        unit: Option<String>,
+        /// Largest distance from the centre.
+        agree_within: f64,
+        /// What the centre is: `median` or `mean`.
+        #[schemars(with = "String")]
+        of: Center,
+    },
+    /// The value does not stay the same for too long.
+    Frozen {
+        /// Name of the quantity.
+        quantity: String,
+        /// The time within which it must change.
+        longest: TimeSpan,
+    },
+    /// An expression is true.
+    Expression {
+        /// The expression in CEL.
+        expression: String,
+    },
+    /// The value is a finite number that arithmetic can handle.
+    FiniteValue {
+        /// Its greatest magnitude.
+        max_magnitude: f64,
+    },
+    /// The uncertainty is finite and not negative, and the lists of a series have the same length.
+    ValidUncertainty,
+    /// The confidence lies between 0 and 1.
+    ValidConfidence,
+    /// The value is not the number by which instruments report an overload.
+    NoOverload,
+    /// A temperature lies above absolute zero.
+    PossibleTemperature,
+    /// A relative humidity lies between 0 and 100 %.
+    PossibleHumidity,
+    /// The time of the reading does not lie in the future.
+    NotInFuture,
+    /// The reading has a unit, because the manifest names one for its quantity.
+    HasUnit {
+        /// UCUM code of the manifest's unit.
+        unit: String,
+    },
+    /// The reading's unit converts to the one that the manifest names for its quantity.
+    ConvertsToDeclaredUnit {
+        /// UCUM code of the manifest's unit.
+        unit: String,
+    },
+    /// The reading's unit is a UCUM code.
+    ValidUnit,
+    /// The reading's unit converts to the one in which its quantity is estimated.
+    ConvertsToQuantityUnit {
+        /// Name of the quantity.
+        quantity: String,
+        /// UCUM code of the quantity's unit.
+        unit: String,
+    },
+    /// The value has a counterpart in the unit of its quantity.
+    ExpressibleInUnit {
+        /// UCUM code of the quantity's unit.
+        unit: String,
+    },
+    /// The confidence is at least the manifest's `minimum_confidence`.
+    MinimumConfidence {
+        /// That confidence.
+        minimum: f64,
+    },
+    /// The confidence is above 0.
+    SomeConfidence,
+}
+
+impl From<&Axiom> for Rule {
+    fn from(axiom: &Axiom) -> Self {
+        match axiom.clone() {
+            Axiom::Bounds { quantity, unit, min, max } => Self::Bounds { quantity, unit, min, max },
+            Axiom::Rate { quantity, unit, max_rate, per } => {
+                Self::Rate { quantity, unit, max_rate, per: TimeSpan::from_nanos(per) }
+            }
+            Axiom::Agreement { quantity, unit, agree_within, of } => {
+                Self::Agreement { quantity, unit, agree_within, of }
+            }
+            Axiom::Frozen { quantity, longest } => {
+                Self::Frozen { quantity, longest: TimeSpan::from_nanos(longest) }
+            }
+            Axiom::Expression { expression } => Self::Expression { expression },
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! Why a statistical test was not run.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use thiserror::Error;
+
+use super::conclusion::Regressor;
+
+/// Why a statistical test was not run.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
+pub enum TestRefusal {
+    /// A parameter is unknown or has a wrong value.
+    InvalidParameter {
+        /// What is wrong.
+        error: TestParameterError,
+    },
+    /// The quantity that the test names has no usable number.
+    NoNumbers {
+        /// Name of the quantity.
+        quantity: String,
+        /// The quantities that have some.
+        available: Vec<String>,
+    },
+    /// The test names no quantity, and none is the obvious one.
+    QuantityNeeded {
+        /// The quantities that have usable numbers.
+        available: Vec<String>,
+    },
+    /// An instrument has no usable reading of a quantity.
+    NoReadings {
+        /// Id of the instrument.
+        instrument: String,
+        /// Name of the quantity.
+        quantity: String,
+    },
+    /// No group has readings.
+    NoGroups,
+    /// There are more groups than a test compares.
+    TooManyGroups {
+        /// Groups with readings.
+        groups: usize,
+        /// Most groups allowed.
+        limit: usize,
+    },
+    /// A standard error needs at least two values.
+    TooFewValues {
+        /// Which values.
+        of: TestedValues,
+        /// How many there are.
+        values: usize,
+    },
+    /// The values depend on earlier ones for so long that too few are independent.
+    Autocorrelated {
+        /// Which values.
+        of: TestedValues,
+    },
+    /// Readings without times are paired by position, and the two sides differ in length.
+    UnequalCounts {
+        /// Readings of the first side.
+        first: usize,
+        /// Readings of the second side.
+        second: usize,
+    },
+    /// The readings leave no degrees of freedom.
+    NoDegreesOfFreedom,
+    /// A figure of the result is not a finite number.
+    NotFinite,
+    /// A t-test needs two groups, or one if it is not paired.
+    WrongGroupsForTTest {
+        /// Groups with readings.
+        groups: usize,
+    },
+    /// A t-test of one group lacks the parameter `mu`.
+    MuNeeded,
+    /// A paired t-test has the parameter `equal_variance`.
+    EqualVarianceOfPairs,
+    /// A t-test of one group has the parameter `equal_variance`.
+    EqualVarianceOfOneGroup,
+    /// The values of a t-test are all equal.
+    NoScatter,
+    /// An analysis of variance needs at least two groups.
+    TooFewGroupsForAnova {
+        /// Groups with readings.
+        groups: usize,
+    },
+    /// A group has no readings.
+    EmptyGroup {
+        /// Name of the group.
+        group: String,
+    },
+    /// No group of an analysis of variance has more than one reading.
+    NoRepeatedReadings,
+    /// The readings of each group are equal.
+    NoScatterWithinGroups,
+    /// A correlation without the parameter `with` needs two groups.
+    WrongGroupsForCorrelation {
+        /// Groups with readings.
+        groups: usize,
+    },
+    /// The two groups of a correlation have no times, and differ in length.
+    UnequalGroupsForCorrelation {
+        /// Readings of the first group.
+        first: usize,
+        /// Readings of the second group.
+        second: usize,
+    },
+    /// A correlation with the parameter `with` needs exactly one group.
+    WithNeedsOneGroup,
+    /// A correlation needs at least three pairs.
+    TooFewPairs {
+        /// How many there are.
+        pairs: usize,
+    },
+    /// One side of the pairs of a correlation does not vary.
+    ConstantSide,
+    /// A regression needs exactly one group.
+    WrongGroupsForRegression {
+        /// Groups with readings.
+        groups: usize,
+    },
+    /// The parameters of a regression name more than one x.
+    SeveralRegressors,
+    /// The parameter `x` is neither `time` nor `position`.
+    UnknownRegressor {
+        /// Its value.
+        x: String,
+    },
+    /// The parameter `x_instrument` names no instrument.
+    UnknownInstrument {
+        /// Its value.
+        instrument: String,
+    },
+    /// A reading has no number in the attribute that `x_attribute` names.
+    MissingAttribute {
+        /// The step that gave the reading.
+        step: String,
+        /// Name of the attribute.
+        attribute: String,
+    },
+    /// A regression needs at least three points.
+    TooFewPoints {
+        /// How many there are.
+        points: usize,
+    },
+    /// The x of a regression does not vary.
+    ConstantRegressor {
+        /// What x is.
+        x: Regressor,
+    },
+    /// A test of equivalence needs an estimate of the quantity.
+    NoEstimate {
+        /// Name of the quantity.
+        quantity: String,
+    },
+    /// A test of equivalence needs at least two instruments.
+    SingleInstrument,
+    /// The instrument that `reference` names has no usable reading.
+    ReferenceWithoutReadings {
+        /// Id of the instrument.
+        instrument: String,
+    },
+    /// An instrument in a test of equivalence states no accuracy.
+    NoAccuracy {
+        /// Id of the instrument.
+        instrument: String,
+    },
+    /// An instrument's difference in a test of equivalence has no known uncertainty.
+    NoUncertainty {
+        /// Id of the instrument.
+        instrument: String,
+    },
+}
+
+impl From<TestParameterError> for TestRefusal {
+    fn from(error: TestParameterError) -> Self {
+        Self::InvalidParameter { error }
+    }
+}
+
+/// The values whose scatter a test needs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
+pub enum TestedValues {
+    /// The readings of a group.
+    Group {
+        /// Name of the group.
+        group: String,
+    },
+    /// The differences of pairs.
+    Pairs,
+    /// The distances of points from a line.
+    Residuals,
+}
+
+/// What is wrong with a parameter of a statistical test.
+#[derive(Debug, Clone, PartialEq, Error, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "code", rename_all = "snake_case")]
+pub enum TestParameterError {
+    /// The test has no such parameter.
+    #[error("{test} has no parameter `{name}`; it knows {}", .known.join(", "))]
+    Unknown {
+        /// Name of the test.
+        test: String,
+        /// Name of the parameter.
+        name: String,
+        /// The parameters that the test has.
+        known: Vec<String>,
+    },
+    /// It must be a text.
+    #[error("`{name}` must be a text, not {value}")]
+    NotText {
+        /// Name of the parameter.
+        name: String,
+        /// Its value.
+        value: Value,
+    },
+    /// It must be a number.
+    #[error("`{name}` must be a number, not {value}")]
+    NotNumber {
+        /// Name of the parameter.
+        name: String,
+        /// Its value.
+        value: Value,
+    },
+    /// It must be true or false.
+    #[error("`{name}` must be true or false, not {value}")]
+    NotBoolean {
+        /// Name of the parameter.
+        name: String,
+        /// Its value.
+        value: Value,
+    },
+    /// The significance level does not lie between 0 and 1.
+    #[error("`alpha` must lie between 0 and 1, and is {alpha}")]
+    AlphaOutOfRange {
+        /// Its value.
+        alpha: f64,
+    },
+}

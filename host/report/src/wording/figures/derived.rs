@@ -1,0 +1,59 @@
+//! The wording of derived quantities: why there is no result, and notes on one.
+
+use inquisitor_findings::finding::{DerivedNote, NoInterval, NoResult};
+use inquisitor_findings::format::{elapsed, significant, with_unit};
+
+use super::estimate::no_interval;
+use crate::wording::reader::Reader;
+
+/// Why a derived quantity has no result.
+pub fn no_result(why: &NoResult, reader: Reader<'_>) -> String {
+    match why {
+        NoResult::InvalidFormula { error } => error.to_string(),
+        NoResult::InputUndetermined { quantity } => format!("{quantity} could not be determined"),
+        NoResult::InputWithoutInterval { quantity, cause } => {
+            format!("{quantity} has no interval: {}", no_interval(*cause, reader))
+        }
+        NoResult::NotReadTogether { quantities } => {
+            format!("{} were not read at the same times", quantities.join(" and "))
+        }
+        NoResult::RecordTooShort => no_interval(Some(NoInterval::RecordTooShort), reader),
+        NoResult::UndefinedAtEstimates => "the formula has no result for these values".to_owned(),
+        NoResult::UndefinedWithinUncertainty => {
+            "the formula has no result for values that its quantities may have".to_owned()
+        }
+        NoResult::NoMean => "its values have no mean: what it is divided by may be zero".to_owned(),
+    }
+}
+
+/// A remark on how a derived quantity was calculated.
+pub fn derived_note(note: &DerivedNote) -> String {
+    match note {
+        DerivedNote::PlainNumbers { terms } => {
+            let terms: Vec<String> =
+                terms.iter().map(|term| format!("{} in {}", term.quantity, term.unit)).collect();
+            format!(
+                "the terms of the formula do not fit together, so each is a plain number: {}",
+                terms.join(", ")
+            )
+        }
+        DerivedNote::AbsoluteTemperatures { quantity, plain_value, unit } => format!(
+            "{quantity} takes temperatures from absolute zero; with degrees as plain numbers it would be {}",
+            with_unit(&significant(*plain_value, 5), unit)
+        ),
+        DerivedNote::PercentAsShare { quantity } => {
+            format!("{quantity} takes a percentage as a share: 50 % is 0.5")
+        }
+        DerivedNote::WholeRecord { quantity } => {
+            format!("this value of {quantity} covers the whole record, and not only the requirement's period")
+        }
+        DerivedNote::PartOfRecord { quantity, covered, whole } => format!(
+            "{quantity} covers {} of {}: only then were all its quantities read",
+            elapsed(covered.as_nanos()),
+            elapsed(whole.as_nanos())
+        ),
+        DerivedNote::Median { quantity } => {
+            format!("a few extreme values would decide the mean of {quantity}, so it is the median")
+        }
+    }
+}
