@@ -6,7 +6,7 @@ use std::sync::{LazyLock, OnceLock};
 use fontdb::{Database, FaceInfo, ID, Style, Weight};
 use ttf_parser::{Face, Permissions};
 
-use super::font::Font;
+use super::face::Font;
 
 struct Installed {
     database: Database,

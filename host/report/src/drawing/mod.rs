@@ -1,5 +1,6 @@
 //! Lines, areas and texts on a plane. Charts and the pages of a PDF are drawings, so a chart is the same in SVG and in PDF.
 
+mod face;
 pub(crate) mod font;
 mod installed;
 mod svg;

@@ -1,0 +1,71 @@
+//! One font file, and its glyphs.
+
+use rustybuzz::{Direction, Face, UnicodeBuffer};
+use ttf_parser::GlyphId;
+
+pub(crate) struct Font {
+    /// Its PostScript name.
+    pub(crate) name: String,
+    pub(crate) file: &'static [u8],
+    /// Its position in a file with several fonts.
+    pub(crate) index: u32,
+    pub(crate) face: Face<'static>,
+}
+
+/// Lengths are for a font of size 1.
+pub(crate) struct Glyph {
+    pub(crate) id: GlyphId,
+    /// The character that a search or a copy finds.
+    pub(crate) letter: char,
+    pub(crate) advance: f64,
+    /// To the right and upwards, as for an accent.
+    pub(crate) offset: (f64, f64),
+}
+
+impl Font {
+    pub(super) fn new(name: &str, file: &'static [u8], index: u32) -> Option<Self> {
+        Some(Self { name: name.to_owned(), file, index, face: Face::from_slice(file, index)? })
+    }
+
+    /// The width of a glyph at size 1.
+    pub(crate) fn advance(&self, glyph: GlyphId) -> f64 {
+        self.scaled(self.face.glyph_hor_advance(glyph).unwrap_or(0).into())
+    }
+
+    fn scaled(&self, units: i32) -> f64 {
+        f64::from(units) / f64::from(self.face.units_per_em())
+    }
+
+    /// The glyph of a character by itself. A character that the font lacks becomes U+FFFD.
+    pub(super) fn glyph(&self, letter: char) -> Glyph {
+        let drawn = |letter: char| Some((letter, self.face.glyph_index(letter)?));
+        let (letter, id) = drawn(similar(letter))
+            .or_else(|| drawn(char::REPLACEMENT_CHARACTER))
+            .unwrap_or((letter, GlyphId(0)));
+        Glyph { id, letter, advance: self.advance(id), offset: (0.0, 0.0) }
+    }
+
+    /// The glyphs of a text in a script whose letters may join or change places.
+    pub(super) fn shaped(&self, text: &str, is_right_to_left: bool) -> Vec<Glyph> {
+        let mut buffer = UnicodeBuffer::new();
+        buffer.push_str(text);
+        buffer.set_direction(if is_right_to_left { Direction::RightToLeft } else { Direction::LeftToRight });
+        let shaped = rustybuzz::shape(&self.face, &[], buffer);
+        let glyph = |(info, at): (&rustybuzz::GlyphInfo, &rustybuzz::GlyphPosition)| Glyph {
+            id: GlyphId(u16::try_from(info.glyph_id).unwrap_or(0)),
+            letter: text.get(info.cluster as usize..).and_then(|rest| rest.chars().next()).unwrap_or(' '),
+            advance: self.scaled(at.x_advance),
+            offset: (self.scaled(at.x_offset), self.scaled(at.y_offset)),
+        };
+        shaped.glyph_infos().iter().zip(shaped.glyph_positions()).map(glyph).collect()
+    }
+}
+
+/// The character that the built-in font has in place of a mark of the terminal.
+pub(super) fn similar(letter: char) -> char {
+    match letter {
+        '✓' => '√',
+        '✗' => '×',
+        other => other,
+    }
+}
