@@ -57,7 +57,6 @@ pub fn one_way(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRe
         ("r_squared", ss_between / (ss_between + ss_within)),
         ("residual_standard_deviation", ms_within.sqrt()),
     ];
-
     Ok(TestFigures {
         figures: figures.map(|(name, figure)| (name.to_owned(), figure)).to_vec(),
         conclusion: TestConclusion::Anova {
@@ -86,7 +85,6 @@ fn with_memory(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRe
     let f = between / (k - 1.0) / (1.0 + 2.0 * (k - 2.0) / (k * k - 1.0) * lack);
     let df_within = (k * k - 1.0) / (3.0 * lack);
     let p = fisher_tail(f, checked(k - 1.0)?, checked(df_within)?);
-
     Ok(TestFigures {
         figures: [("df_between", k - 1.0), ("df_within", df_within), ("f", f), ("p_value", p)]
             .map(|(name, figure)| (name.to_owned(), figure))

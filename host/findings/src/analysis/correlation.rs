@@ -36,7 +36,6 @@ pub fn pearson(x: &[f64], y: &[f64], in_time: bool, alpha: f64) -> Result<TestFi
     // A perfect line has an infinite t; the largest number stands for it.
     let t = (r * (free / ((1.0 - r) * (1.0 + r))).sqrt() / widened).clamp(-f64::MAX, f64::MAX);
     let p = two_sided_t(t, df)?;
-
     Ok(TestFigures {
         figures: [("r", r), ("n", count(n)), ("t", t), ("df", df), ("p_value", p), ("r_squared", r * r)]
             .map(|(name, figure)| (name.to_owned(), figure))

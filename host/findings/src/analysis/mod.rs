@@ -213,7 +213,6 @@ fn standard_error(values: &[f64], in_time: bool, of: TestedValues) -> Result<Unc
 /// (xᵢ − x̄) eᵢ.
 fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f64, f64)>, TooShort> {
     let n = residuals.len();
-
     let rest = series::long_run(residuals, in_time)?;
     if !in_time || rest.is_none_or(|rest| rest.degrees_of_freedom == numeric::count(n - 1)) {
         return Ok(None);

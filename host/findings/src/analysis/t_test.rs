@@ -104,7 +104,6 @@ fn test(one: &Difference) -> Result<TestFigures, TestRefusal> {
         ("upper", one.estimate + half),
     ]);
     figures.extend(one.extra.iter().copied());
-
     Ok(TestFigures {
         figures: figures.into_iter().map(|(name, figure)| (name.to_owned(), figure)).collect(),
         conclusion: TestConclusion::TTest {
