@@ -92,7 +92,6 @@ fn one(
         }
     }
     let groups = group(table, |row| judged.survives(row));
-
     for (quantity, name) in (0..).zip(&table.quantities) {
         if !compiled.speaks_of_all && !named.iter().any(|(_, one)| *one == quantity) {
             continue;

@@ -36,6 +36,7 @@ impl RuleKey {
             Rule::HasUnit { unit }
             | Rule::ConvertsToDeclaredUnit { unit }
             | Rule::ExpressibleInUnit { unit } => (None, Some(unit.clone())),
+            // The other rules of the host are the same for all readings of a finding.
             _ => (None, None),
         };
         Self::Host { kind: discriminant(rule), quantity, unit }
@@ -161,7 +162,6 @@ impl Judged {
         let row = ruling.row as usize;
         let applied = &self.rules[ruling.rule as usize];
         let observed = table.observed(ruling.row);
-
         Exclusion {
             instrument: observed.instrument.clone(),
             step: observed.step.clone(),
