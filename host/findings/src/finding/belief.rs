@@ -4,8 +4,8 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::doubt::Unjudged;
 use super::estimate::TooFewInstruments;
+use super::unjudged::Unjudged;
 use crate::loss::LostData;
 use crate::units::UnitError;
 

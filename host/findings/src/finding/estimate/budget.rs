@@ -13,7 +13,7 @@ pub struct BudgetLine {
     /// What causes the uncertainty.
     pub source: String,
     /// `source` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub source_detail: Option<BudgetSource>,
     /// How it was evaluated.
     pub evaluation: Source,

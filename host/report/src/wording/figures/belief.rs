@@ -7,7 +7,7 @@ use inquisitor_values::{Parameter, Setting};
 use super::estimate::too_few_instruments;
 use super::parameters::calibration;
 use crate::wording::reader::Reader;
-use crate::wording::{lost, subject};
+use crate::wording::{lost, unjudged};
 
 /// Why the model of a belief cannot be used.
 pub fn invalid_belief(invalid: &InvalidBelief) -> String {
@@ -37,7 +37,7 @@ pub fn withheld(why: &Withheld, reader: Reader<'_>) -> String {
         ),
         Withheld::TooFewInstruments(too_few) => too_few_instruments(too_few, reader),
         Withheld::Silent { instruments } => silent_instruments(instruments, reader),
-        Withheld::Unjudged { cause } => subject::unjudged(cause, reader),
+        Withheld::Unjudged { cause } => unjudged::cause(cause, reader),
         Withheld::Lost { instrument, lost, max_loss } => {
             let fact = format!("{instrument} did not read {}", lost::data(lost, reader));
             let Some(length) = *max_loss else { return fact };
