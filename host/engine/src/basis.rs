@@ -4,8 +4,9 @@
 use std::collections::BTreeSet;
 
 use inquisitor_findings::alarm::Pause;
+use inquisitor_findings::finding::{Remark, detail};
 use inquisitor_findings::loss::Losses;
-use inquisitor_findings::{Carryover, Clock, StepFailure};
+use inquisitor_findings::{Carryover, Clock, StepFailure, legacy};
 use inquisitor_journal::BlobDigest;
 use serde::{Deserialize, Serialize};
 
@@ -42,11 +43,21 @@ pub struct PeriodBasis {
     pub(crate) unread: Summary,
     /// What the host remarked on the bounds of the period.
     pub(crate) remarks: Vec<String>,
+    /// The details of `remarks`. A basis of an earlier release has none.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Vec::is_empty")]
+    pub(crate) remarks_details: Vec<Remark>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pauses: Vec<Pause>,
     /// The edits within the period, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub edits: Vec<Edit>,
+}
+
+impl PeriodBasis {
+    /// The host's remarks on the bounds of the period.
+    pub(crate) fn remarks(&self) -> Vec<Remark> {
+        if self.remarks_details.is_empty() { legacy::findings::remarks(&self.remarks) } else { self.remarks_details.clone() }
+    }
 }
 
 /// A takeover.

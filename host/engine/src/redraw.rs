@@ -12,6 +12,7 @@ use inquisitor_findings::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_report::word;
 
 pub use crate::basis::{EarlierPeriod, Edit, PeriodBasis, RoundsBasis};
 use crate::history::load::{observed, round_of};
@@ -126,7 +127,8 @@ pub fn rounds(
         Some(conclude_unless(&NEVER, plan, &judged, &basis.failures, Some(basis.clock), memory)?.0)
     };
     let memory = Carryover::from(basis.summary);
-    let Some(mut finding) = draw(&memory) else { return Ok(None) };
+    let Some(draft) = draw(&memory) else { return Ok(None) };
+    let mut finding = word(draft);
     mark_pauses(&mut finding, &basis.pauses);
     let needs_summary =
         has_forgotten || draw(&memory.only_unread()).is_none_or(|alone| alone.verdict != finding.verdict);
@@ -147,9 +149,11 @@ pub fn period(
         lead.extend(judge::lead_in_of(&question.plan, &span, period.until, readings));
     }
     let own = readings.filtered(|time| span.contains(&time));
-    let Judged { mut finding, own } =
+    let remarks = basis.remarks();
+    let Judged { mut draft, own } =
         judge::judge(&question, &span, own, readings, lead, &basis.unread.into(), &NEVER)?;
-    finding.remarks.splice(0..0, basis.remarks);
+    draft.prepend_remarks(remarks);
+    let mut finding = word(draft);
     mark_pauses(&mut finding, &basis.pauses);
     Some(Redrawn { finding, plan: question.plan, edits: question.edits, observed: own, needs_summary: false })
 }

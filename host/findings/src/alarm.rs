@@ -9,7 +9,6 @@ use inquisitor_values::default_at_end;
 use serde::{Deserialize, Serialize};
 
 use crate::finding::{Finding, Gap, MAX_STRETCHES};
-use crate::format;
 
 /// Why an alarm opens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -62,24 +61,6 @@ pub struct Incident {
     pub since: i64,
     /// When its delay was over.
     pub raised: i64,
-}
-
-impl Incident {
-    /// A few words such as `temperature 9.4 °C, above 8 °C`.
-    pub fn in_words(&self) -> String {
-        let (quantity, side) = (&self.quantity, self.topic.cause.name());
-        match self.value.zip(self.limit) {
-            Some((value, limit)) => format!("{quantity} {}, {side} {}", self.shown(value), self.shown(limit)),
-            None => format!("no reading of {quantity}"),
-        }
-    }
-
-    /// A value with its unit, and as few digits as tell it from the limit.
-    pub fn shown(&self, value: f64) -> String {
-        let rounded = |digits: usize| format!("{value:.digits$e}").parse().unwrap_or(value);
-        let short = (3..16).map(rounded).find(|rounded| ![Some(*rounded), Some(value)].contains(&self.limit));
-        format::with_unit(&format::plain(short.unwrap_or(value)), &self.unit)
-    }
 }
 
 /// How the excursion of an alarm has gone on, in the unit of its incident.
@@ -172,20 +153,6 @@ impl Alarm {
     pub fn readings(&self) -> Option<Progress> {
         let first = self.incident.limit.and(self.incident.value)?;
         Some(self.progress.unwrap_or(Progress { latest: first, peak: first }))
-    }
-
-    /// The incident in words, with the peak and the present value if they differ from the reading that raised it.
-    pub fn in_words(&self) -> String {
-        let (incident, mut words) = (&self.incident, self.incident.in_words());
-        if let Some(Progress { latest, peak }) = self.progress {
-            let now = if self.closing.is_none() {
-                format!("now {}, ", incident.shown(latest))
-            } else {
-                String::new()
-            };
-            words += &format!("; {now}peak {}", incident.shown(peak));
-        }
-        words
     }
 
     /// Whether it is open or unacknowledged.

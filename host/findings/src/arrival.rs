@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 
-use crate::format::elapsed;
 use crate::reading::Observed;
 
 /// A clock may be ahead by this many nanoseconds and still count as right.
@@ -57,11 +56,4 @@ fn redate(one: &mut Observed, ended: i64, is_read_again: bool) {
     };
     one.observation.readings.iter_mut().flat_map(|reading| &mut reading.time).for_each(moved);
     one.observation.series.iter_mut().flat_map(|series| &mut series.times).for_each(moved);
-}
-
-pub(crate) fn remark(instrument: &str, ahead: u64) -> String {
-    format!(
-        "the clock of {instrument} is {} ahead; its readings count at their arrival for alarms, and at their own times for the verdict",
-        elapsed(ahead)
-    )
 }

@@ -1,13 +1,12 @@
 //! The whole way from observations to a finding.
 
-use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Axiom;
+use inquisitor_values::TimeSpan;
 
 use crate::analysis;
-use crate::arbitration::Refusal;
 use crate::arrival;
 use crate::axioms::{self, Judged};
 use crate::belief;
@@ -16,15 +15,17 @@ use crate::calibration::{self, Calibrations};
 use crate::categorical;
 use crate::course::thin;
 use crate::derived;
+use crate::draft::Draft;
 use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
 use crate::finding::{
-    Decision, Exclusion, Finding, RULES, RequirementFinding, Silence, Undetermined, Verdict, has_times,
+    Decision, Exclusion, Finding, NoEstimate, RULES, Reason, Refusal, Remark, RequirementFinding, Silence, Undetermined, Verdict,
 };
 use crate::groups::group;
 use crate::instruments::{silent, summaries};
 use crate::quantity_units;
 use crate::reading::{Observed, StepFailure};
 use crate::reasons::{self, ReasonInput};
+use crate::remarks;
 use crate::requirements::{self, Carryover, Clock, Evidence};
 use crate::revisions::Combined;
 use crate::table::{MAX_READINGS, Table};
@@ -37,7 +38,7 @@ use crate::witnesses::listed;
 /// observations are taken in the plan's order of steps. Observations of steps whose readings do not count are left out.
 ///
 /// Never fails: what cannot be determined is listed as undetermined, with the reason.
-pub fn conclude(plan: &Plan, observed: &[Observed], failures: &[StepFailure]) -> Finding {
+pub fn conclude(plan: &Plan, observed: &[Observed], failures: &[StepFailure]) -> Draft {
     draw(plan, observed, failures, None, &Carryover::default(), None, &NEVER).0
 }
 
@@ -49,7 +50,7 @@ pub fn conclude_running(
     failures: &[StepFailure],
     clock: Clock,
     carryover: &Carryover,
-) -> (Finding, Carryover) {
+) -> (Draft, Carryover) {
     running(plan, observed, failures, clock, carryover, &NEVER)
 }
 
@@ -62,7 +63,7 @@ pub fn conclude_unless(
     failures: &[StepFailure],
     clock: Option<Clock>,
     carryover: &Carryover,
-) -> Option<(Finding, Carryover)> {
+) -> Option<(Draft, Carryover)> {
     let drawn = match clock {
         Some(clock) => running(plan, observed, failures, clock, carryover, stop),
         None => draw(plan, observed, failures, None, carryover, None, stop),
@@ -81,7 +82,7 @@ pub fn conclude_period(
     own: &[Observed],
     with_lead_in: &[Observed],
     carryover: &Carryover,
-) -> Option<Finding> {
+) -> Option<Draft> {
     let mut carryover = carryover.clone();
     carryover.stints.clone_from(&question.edits.stints);
     let (mut judged, mut relay) = (Vec::new(), carryover.clone());
@@ -129,28 +130,29 @@ fn running(
     clock: Clock,
     carryover: &Carryover,
     stop: &AtomicBool,
-) -> (Finding, Carryover) {
-    let (mut finding, mut next) = draw(plan, observed, failures, Some(clock), carryover, None, stop);
+) -> (Draft, Carryover) {
+    let (mut draft, mut next) = draw(plan, observed, failures, Some(clock), carryover, None, stop);
     let mut earlier = next.at_arrival.take();
     let redated = arrival::redated(plan, observed, clock.now, &mut next.clocks_ahead);
     if clock.has_ended || (redated.is_none() && next.clocks_ahead.is_empty()) {
-        return (finding, next);
+        return (draft, next);
     }
     let earlier = earlier.get_or_insert_with(|| Box::new(carryover.clone()));
     (earlier.watch, earlier.losses) = (carryover.watch.clone(), carryover.losses.clone());
     let mut arrived = advance(stop, plan, redated.as_deref().unwrap_or(observed), Some(clock), earlier);
-    for (own, other) in finding.requirements.iter_mut().zip(arrived.requirements) {
+    for (own, other) in draft.0.requirements.iter_mut().zip(arrived.requirements) {
         for (own, other) in own.subjects.iter_mut().zip(other.subjects) {
             (own.present, own.latest, own.latest_time) = (other.present, other.latest, other.latest_time);
         }
     }
-    for summary in &mut finding.instruments {
+    for summary in &mut draft.0.instruments {
         summary.clock_ahead = next.clocks_ahead.get(&summary.instrument).copied();
     }
-    finding.remarks.splice(0..0, next.clocks_ahead.iter().map(|(id, ahead)| arrival::remark(id, *ahead)));
+    let remark = |(id, ahead): (&String, &u64)| Remark::ClockAhead { instrument: id.clone(), ahead: TimeSpan::from_nanos(*ahead) };
+    draft.prepend_remarks(next.clocks_ahead.iter().map(remark).collect());
     next.transitions = std::mem::take(&mut arrived.next.transitions);
     next.at_arrival = Some(Box::new(arrived.next));
-    (finding, next)
+    (draft, next)
 }
 
 /// Never set: for callers that do not stop a finding.
@@ -165,10 +167,10 @@ fn draw(
     carryover: &Carryover,
     answered: Option<Vec<RequirementFinding>>,
     stop: &AtomicBool,
-) -> (Finding, Carryover) {
+) -> (Draft, Carryover) {
     let total: usize = observed.iter().map(|one| one.observation.len()).sum();
     if total > MAX_READINGS {
-        return (too_many(total), carryover.clone());
+        return (Draft(too_many(total)), carryover.clone());
     }
     with_evidence(plan, observed, failures, clock, carryover, stop, |evidence, exclusions| {
         whole(evidence, exclusions, carryover, answered)
@@ -222,12 +224,12 @@ fn whole(
     exclusions: Vec<Exclusion>,
     carryover: &Carryover,
     answered: Option<Vec<RequirementFinding>>,
-) -> (Finding, Carryover) {
+) -> (Draft, Carryover) {
     let Evidence { plan, table, judged, units, estimator, clock, failures, losses, stop, .. } = *evidence;
     let is_grouped = !plan.analysis.statistical.is_empty() || !plan.derived.is_empty();
     let is_usable = |row| table.numeric[row as usize] && judged.survives(row);
     let groups = if is_grouped { group(table, is_usable) } else { Vec::new() };
-    let (((mut estimated, mut undetermined), instruments), (requirements, remarks, mut next)) = both(
+    let (((mut estimated, mut undetermined), instruments), (requirements, of_requirements, mut next)) = both(
         table.len() >= MANY_READINGS,
         || (estimate_all(plan, estimator, units, judged, Meaning::Record), summaries(table, judged, units)),
         || requirements::judge(evidence, carryover),
@@ -242,7 +244,7 @@ fn whole(
     let whole = whole.as_deref().unwrap_or(&estimated);
     let tests = analysis::run_all(plan, table, units, &groups, whole);
     let derived = derived::calculate(plan, table, &groups, whole, stop);
-    let (mut believed, belief_note) = believe(evidence, whole, carryover, &mut next);
+    let (mut believed, invalid_belief) = believe(evidence, whole, carryover, &mut next);
     if let Some((belief, believed)) = plan.belief.as_ref().zip(believed.as_mut()) {
         let unit = next.unit(&belief.quantity).unwrap_or("1");
         let covered = belief::Covered {
@@ -253,17 +255,19 @@ fn whole(
         next.departures = carryover.departures.recall(believed, covered);
     }
 
+    let mut remarks = remarks::losses(losses, &requirements);
+    remarks.extend(remarks::duplicates(table));
+    remarks.extend(calibration::overdue(plan, table).into_iter().map(Remark::CalibrationOverdue));
+    remarks.extend(of_requirements);
+    remarks.extend(estimated.iter().filter_map(|one| remarks::single_instrument(plan, table, &one.estimate)));
+
     let mut finding = Finding {
         rules: Some(RULES),
         verdict: Verdict::Inconclusive,
         reasons: Vec::new(),
-        remarks: losses
-            .remarks(|id| has_times(&requirements, id))
-            .chain(duplicates(table))
-            .chain(calibration::overdue(plan, table))
-            .chain(remarks)
-            .chain(estimated.iter().filter_map(|one| stands_alone(plan, table, one)))
-            .collect(),
+        reasons_details: Vec::new(),
+        remarks: Vec::new(),
+        remarks_details: remarks,
         exclusions,
         exclusion_counts: judged.counts(table),
         estimates: Vec::new(),
@@ -277,20 +281,20 @@ fn whole(
         instruments,
         observations: categorical::summarize(table, |row| judged.survives(row)),
     };
-    finding.verdict = verdict(&finding, !estimated.is_empty(), belief_note.is_some());
-    finding.reasons = reasons::all(&ReasonInput {
+    finding.verdict = verdict(&finding, !estimated.is_empty(), invalid_belief.is_some());
+    finding.reasons_details = reasons::all(&ReasonInput {
         plan,
         table,
         judged,
         failures,
         estimated: &estimated,
         believed: believed.as_ref(),
-        belief_note: belief_note.as_deref(),
+        invalid_belief: invalid_belief.as_ref(),
         finding: &finding,
         now: clock.map(|clock| clock.now),
     });
     finding.estimates = estimated.into_iter().map(|one| one.estimate).collect();
-    (finding, next)
+    (Draft(finding), next)
 }
 
 /// From this many readings on, a second thread saves more time than it costs.
@@ -371,13 +375,9 @@ fn estimate_all(
     for (quantity, name) in (0..).zip(&table.quantities) {
         let at = quantity as usize;
         let (readings, is_numeric) = given[at];
-        let mut none_left = || {
-            let reason = format!("all its readings ({readings}) were excluded");
-            undetermined.push(Undetermined { quantity: (*name).to_owned(), reason });
-        };
         if !is_numeric {
             if left[at] == 0 {
-                none_left();
+                undetermined.push(Undetermined::new(name, NoEstimate::AllExcluded { readings }));
             }
             continue;
         }
@@ -390,17 +390,16 @@ fn estimate_all(
             traces.iter_mut().for_each(|trace| trace.list.retain(from..=until));
         }
         let unit = units[at].unwrap_or("1");
-        match estimator.estimate(quantity, traces, unit, listed(plan, table, name).len(), meaning) {
-            Err(Refusal::Nothing) if left[at] > 0 => {
-                let reason = "no usable reading lies in the requirement's period".to_owned();
-                undetermined.push(Undetermined { quantity: (*name).to_owned(), reason });
+        let cause = match estimator.estimate(quantity, traces, unit, listed(plan, table, name).len(), meaning) {
+            Ok(one) => {
+                estimated.push(one);
+                continue;
             }
-            Ok(one) => estimated.push(one),
-            Err(Refusal::Nothing) => none_left(),
-            Err(refusal) => {
-                undetermined.push(Undetermined { quantity: (*name).to_owned(), reason: refusal.to_string() });
-            }
-        }
+            Err(Refusal::Nothing) if left[at] > 0 => NoEstimate::NoneInPeriod,
+            Err(Refusal::Nothing) => NoEstimate::AllExcluded { readings },
+            Err(refusal) => NoEstimate::NotCombined { refusal },
+        };
+        undetermined.push(Undetermined::new(name, cause));
     }
     // A finding has to fit into one entry of the log.
     let most = (MAX_MOMENTS / estimated.len().max(1)).min(MAX_COURSE);
@@ -423,44 +422,20 @@ fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Unde
     for quantity in expected {
         let is_known = missing.iter().any(|one| one.quantity == quantity);
         if !is_known && table.quantity_named(quantity).is_none() {
-            let reason = match failures.len() {
-                0 => "no instrument gave a reading of it".to_owned(),
-                1 => "no instrument gave a reading of it, and a measuring step failed".to_owned(),
-                n => format!("no instrument gave a reading of it, and {n} measuring steps failed"),
-            };
-            missing.push(Undetermined { quantity: quantity.to_owned(), reason });
+            missing.push(Undetermined::new(quantity, NoEstimate::NoReading { failed_steps: failures.len() }));
         }
     }
     missing
-}
-
-fn duplicates(table: &Table<'_>) -> impl Iterator<Item = String> {
-    let pairs: BTreeSet<(&str, &str)> =
-        table.duplicates.iter().map(|((_, copy), first)| (*copy, *first)).collect();
-    pairs
-        .into_iter()
-        .map(|(copy, first)| format!("{copy} reads the same data as {first}, so they count as one witness"))
-}
-
-/// A remark about an estimate that `max_faulty` does not protect. Where a question was asked, its answer says so.
-fn stands_alone(plan: &Plan, table: &Table<'_>, one: &Estimated) -> Option<String> {
-    let quantity = &one.estimate.quantity;
-    let is_asked = plan.requirements.iter().any(|asked| asked.quantity == *quantity)
-        || plan.belief.as_ref().is_some_and(|belief| belief.quantity == *quantity);
-    let ids = listed(plan, table, quantity);
-    let only = ids.first().filter(|_| ids.len() == 1 && plan.arbitration.max_faulty > 0 && !is_asked)?;
-    Some(format!("{quantity} was measured by {only} alone, which no other instrument can outvote"))
 }
 
 fn too_many(total: usize) -> Finding {
     Finding {
         rules: Some(RULES),
         verdict: Verdict::Inconclusive,
-        reasons: vec![format!(
-            "there are {total} readings, and a finding takes in at most {MAX_READINGS}; observe for a shorter time or \
-             at a longer interval"
-        )],
+        reasons: Vec::new(),
+        reasons_details: vec![Reason::TooManyReadings { readings: total, max_readings: MAX_READINGS }],
         remarks: Vec::new(),
+        remarks_details: Vec::new(),
         estimates: Vec::new(),
         undetermined: Vec::new(),
         requirements: Vec::new(),

@@ -90,22 +90,6 @@ pub enum Role {
     Unknown,
 }
 
-impl Role {
-    /// In words.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Time => "time",
-            Self::Reading => "reading",
-            Self::Extreme => "extreme",
-            Self::NotChosen => "reading that was not chosen",
-            Self::Label => "label",
-            Self::Limit => "limit",
-            Self::OtherQuantity => "other quantity",
-            Self::Unknown => "unknown",
-        }
-    }
-}
-
 /// One numeric column, counted over the selected rows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ColumnRead {

@@ -1,7 +1,7 @@
 //! From readings to a finding: falsification, arbitration, belief and statistical tests.
 //!
-//! [`conclude`] takes a compiled plan and what its steps observed, and returns a [`finding::Finding`]: the answer, how
-//! sure it is, and why, down to each excluded reading.
+//! [`conclude`] takes a compiled plan and what its steps observed, and returns the [`Draft`] of a [`finding::Finding`]: the
+//! answer, how sure it is, and why, down to each excluded reading. Its reasons are types, which the crate `report` puts into sentences.
 //!
 //! This crate does no I/O, reads no clock and keeps no state between calls. Its only random numbers are seeded by the
 //! manifest. So the same input gives the same finding, bit for bit, in whatever order the steps finished. It does not
@@ -27,7 +27,7 @@
 //! | [`belief`] | the probability of a state over time |
 //! | `derived` | quantities that are calculated from others |
 //! | [`analysis`] | statistical tests |
-//! | [`answer`], `reasons` | put the answer and its reasons into sentences |
+//! | `reasons`, `remarks`, `draft` | collect the reasons and remarks of a finding; a finding without its sentences |
 //! | [`coverage`], [`series`], [`units`], [`mod@format`], [`numeric`] | helpers for the other modules |
 //! | `distributions`, `curves` | tails and quantiles; the scales of logarithmic and trigonometric units |
 //! | `table`, `trace`, `groups` | all readings in columns; those of one instrument over time; those of one moment |
@@ -41,7 +41,6 @@
 
 pub mod alarm;
 pub mod analysis;
-pub mod answer;
 pub mod arbitration;
 mod arrival;
 pub mod axioms;
@@ -58,6 +57,7 @@ mod derived;
 mod display;
 mod dissent;
 mod distributions;
+mod draft;
 mod duplicates;
 pub mod estimate;
 pub mod files;
@@ -74,6 +74,7 @@ mod points;
 mod quantity_units;
 pub mod reading;
 mod reasons;
+mod remarks;
 pub mod requirements;
 pub mod revisions;
 pub mod series;
@@ -87,8 +88,8 @@ pub use axioms::language::check_expression;
 pub use calibration::{Correction, of_quantity as calibration_of};
 pub use conclude::{Advanced, advance, conclude, conclude_period, conclude_running, conclude_unless};
 pub use derived::check_formula;
+pub use draft::Draft;
 pub use reading::StepFailure;
-pub use reasons::only_counts_exclusions;
 pub use requirements::{Carryover, Clock, ERROR_CODES, lead_in};
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use trace::INTERVALS_SEEN;

@@ -1,16 +1,15 @@
-//! The reasons of a finding in sentences, the decisive ones first.
+//! Collects the reasons of a finding, the decisive ones first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Subject;
+use inquisitor_values::TimeSpan;
 
-use crate::answer::{self, MAX_LISTED};
 use crate::axioms::Judged;
 use crate::belief::Believed;
 use crate::estimate::Estimated;
-use crate::finding::{Departure, Estimate, Finding, Verdict};
-use crate::format;
+use crate::finding::{Finding, InvalidBelief, MAX_OF_ONE_KIND, Reason, ShortenedList, Verdict};
 use crate::reading::StepFailure;
 use crate::table::Table;
 
@@ -24,259 +23,130 @@ pub(crate) struct ReasonInput<'t, 'a> {
     pub(crate) failures: &'t [StepFailure],
     pub(crate) estimated: &'t [Estimated],
     pub(crate) believed: Option<&'t Believed>,
-    pub(crate) belief_note: Option<&'t str>,
+    pub(crate) invalid_belief: Option<&'t InvalidBelief>,
     /// The finding as far as it is drawn: without reasons and estimates.
     pub(crate) finding: &'t Finding,
     /// The current time of a running inquiry, nanoseconds since the Unix epoch; otherwise `None`.
     pub(crate) now: Option<i64>,
 }
 
-/// All sentences; at least one.
-pub(crate) fn all(told: &ReasonInput<'_, '_>) -> Vec<String> {
+/// All reasons; at least one.
+pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
+    let finding = input.finding;
     let mut reasons = Vec::new();
-    silence(told, &mut reasons);
-    let had_some =
-        told.finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
+    silence(input, &mut reasons);
+    let had_readings = finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
     // If failed steps are why there is no reading, they come first.
-    let has_only_failed = told.table.len() == 0 && !had_some && !told.failures.is_empty();
+    let has_only_failed = input.table.len() == 0 && !had_readings && !input.failures.is_empty();
     if has_only_failed {
-        failures(told, &mut reasons);
-    } else if told.table.len() == 0 {
-        reasons.push(
-            if had_some { "the kept rounds have no reading" } else { "there is no reading" }.to_owned(),
-        );
+        failures(input, &mut reasons);
+    } else if input.table.len() == 0 {
+        reasons.push(if had_readings { Reason::NoKeptReading } else { Reason::NoReading });
     }
-    reasons.extend(told.finding.requirements.iter().map(answer::sentence));
-    belief(told, &mut reasons);
-    for asked in &told.finding.requirements {
-        reasons.extend(asked.advice.iter().map(|advice| answer::advice(asked, advice)));
+    for requirement in 0..finding.requirements.len() {
+        reasons.push(Reason::Requirement { requirement });
     }
-    undetermined(told, &mut reasons);
-    let given = instruments_by_quantity(told.table);
-    for one in told.estimated.iter().take(MAX_LISTED) {
-        let of = given.get(one.estimate.quantity.as_str()).copied().unwrap_or_default();
-        estimate(told, one, of, &mut reasons);
+    belief(input, &mut reasons);
+    for (requirement, asked) in finding.requirements.iter().enumerate() {
+        for position in 0..asked.advice_details.len() {
+            reasons.push(Reason::Advice { requirement, position });
+        }
     }
-    more(told.estimated.len(), "quantities were determined", &mut reasons);
-    derived(told.finding, &mut reasons);
-    exclusions(told, &mut reasons);
+    for position in 0..finding.undetermined.len().min(MAX_OF_ONE_KIND) {
+        reasons.push(Reason::Undetermined { position });
+    }
+    count_the_rest(finding.undetermined.len(), ShortenedList::Undetermined, &mut reasons);
+    estimates(input, &mut reasons);
+    derived(finding, &mut reasons);
+    exclusions(input, &mut reasons);
     if !has_only_failed {
-        failures(told, &mut reasons);
+        failures(input, &mut reasons);
     }
-    reasons.extend(told.finding.remarks.iter().chain(&told.judged.notes).cloned());
+    for position in 0..finding.remarks_details.len() {
+        reasons.push(Reason::Remark { position });
+    }
+    for cause in &input.judged.notes {
+        reasons.push(Reason::NotApplied { cause: cause.clone() });
+    }
     if reasons.is_empty() {
-        reasons.push(match told.table.len() {
-            1 => "one reading was taken, was not excluded, and is no number to estimate".to_owned(),
-            count => {
-                format!("{count} readings were taken, none was excluded, and none is a number to estimate")
-            }
-        });
+        reasons.push(Reason::NoNumbers { readings: input.table.len() });
     }
     reasons
 }
 
 /// A reader must see at once what a running inquiry no longer knows.
-fn silence(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
-    let Some(now) = told.now else { return };
-    for one in told.finding.silent.iter().take(MAX_LISTED) {
-        reasons.push(match one.since {
-            Some(since) => {
-                format!("no reading of {} for {}", one.instrument, format::elapsed(since.abs_diff(now)))
-            }
-            None => format!("no reading of {} yet", one.instrument),
+fn silence(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
+    let Some(now) = input.now else { return };
+    for one in input.finding.silent.iter().take(MAX_OF_ONE_KIND) {
+        reasons.push(Reason::SilentInstrument {
+            instrument: one.instrument.clone(),
+            silent_for: one.since.map(|since| TimeSpan::from_nanos(since.abs_diff(now))),
         });
     }
-    more(told.finding.silent.len(), "instruments are silent", reasons);
+    count_the_rest(input.finding.silent.len(), ShortenedList::SilentInstruments, reasons);
 }
 
-fn derived(finding: &Finding, reasons: &mut Vec<String>) {
-    for one in finding.derived.iter().take(MAX_LISTED) {
-        let Some(result) = &one.result else {
-            let why = one.refused.as_deref().unwrap_or("there is no result");
-            reasons.push(format!("{} could not be calculated: {why}", one.quantity));
-            continue;
-        };
-        let figures =
-            format::estimate(result.value, result.expanded_uncertainty, result.coverage_factor, &one.unit);
-        reasons.push(format!("{} = {} is {figures}", one.quantity, one.expression));
+fn derived(finding: &Finding, reasons: &mut Vec<Reason>) {
+    for (derived, one) in finding.derived.iter().enumerate().take(MAX_OF_ONE_KIND) {
+        reasons.push(Reason::Derived { derived });
+        let Some(result) = &one.result else { continue };
         if !result.monte_carlo.agrees {
-            let (lower, upper) = result.monte_carlo.interval;
-            let ends = format!("{} to {}", format::significant(lower, 5), format::significant(upper, 5));
-            reasons.push(format!(
-                "the formula of {} is curved there, so its uncertainty is that of Monte Carlo: 95 % lie within {}",
-                one.quantity,
-                format::with_unit(&ends, &one.unit)
-            ));
+            reasons.push(Reason::CurvedFormula { derived });
         }
-        reasons.extend(result.notes.iter().cloned());
+        for position in 0..result.notes_details.len() {
+            reasons.push(Reason::DerivedNote { derived, position });
+        }
     }
 }
 
-fn belief(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
-    let Some(belief) = &told.plan.belief else { return };
-    if let Some(note) = told.belief_note {
-        reasons.push(format!("nothing can be believed of {}: {note}", belief.quantity));
+fn belief(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
+    let Some(belief) = &input.plan.belief else { return };
+    if let Some(cause) = input.invalid_belief {
+        reasons.push(Reason::InvalidBelief { quantity: belief.quantity.clone(), cause: cause.clone() });
     }
-    let Some(Believed { finding, withheld, unlisted_departures }) = told.believed else { return };
-    let quantity = &belief.quantity;
-    let held = format::probability_in_words(finding.held_throughout);
-    let decide_at = format::plain(belief.decide_at);
-    let moments = format::counted(finding.moments, "moment");
-    let estimate = told.estimated.iter().map(|one| &one.estimate).find(|one| one.quantity == *quantity);
-    match &finding.decision {
-        Some(state) if *state == finding.asserted => reasons.push(format!(
-            "{state} held throughout with a probability of {held} (decided from {decide_at}), by {quantity} at {moments}"
-        )),
-        Some(state) => {
-            let unit = estimate.map_or("", |estimate| estimate.unit.as_str());
-            reasons.push(match finding.departures.iter().find(|departure| departure.state == *state) {
-                Some(departure) => format!(
-                    "{} did not hold: {}{}",
-                    finding.asserted,
-                    in_words(departure, quantity, unit),
-                    match finding.departures.len() + unlisted_departures {
-                        1 => String::new(),
-                        n => format!(", the first of {n} departures"),
-                    }
-                ),
-                None => format!("{state} was decided by {quantity} at {moments}"),
-            });
-        }
-        None if finding.moments == 0 => reasons.push(format!(
-            "no state is decided, because there is no estimate of {quantity} to decide it by"
-        )),
-        None if let Some(why) = withheld => reasons.push(format!("no state is decided: {why}")),
-        None => {
-            let last: Vec<String> = finding
-                .final_probabilities
-                .iter()
-                .map(|(state, p)| format!("{state} {}", format::probability_in_words(*p)))
-                .collect();
-            let unseen = match finding.unassessed {
-                0 => String::new(),
-                unseen => format!(", and {} were not seen", format::elapsed(unseen)),
-            };
-            reasons.push(format!(
-                "no state is decided: {} held throughout with a probability of {held}, and {decide_at} is needed{unseen}; \
-                 at the last of {moments}: {}",
-                finding.asserted,
-                last.join(", ")
-            ));
-        }
-    }
+    let Some(Believed { finding, withheld, unlisted_departures }) = input.believed else { return };
+    let quantity = belief.quantity.clone();
+    let decide_at = belief.decide_at;
+    reasons.push(match &finding.decision {
+        Some(state) if *state == finding.asserted => Reason::StateHeld { quantity, decide_at },
+        Some(_) => Reason::StateDidNotHold { quantity, departures: finding.departures.len() + unlisted_departures },
+        None if finding.moments == 0 => Reason::StateWithoutEstimate { quantity },
+        None if let Some(cause) = withheld => Reason::StateWithheld { cause: cause.clone() },
+        None => Reason::StateUndecided { decide_at },
+    });
     if *unlisted_departures > 0 {
-        reasons.push(format!("{unlisted_departures} further departures are not listed"));
+        reasons.push(Reason::More { list: ShortenedList::Departures, count: *unlisted_departures });
     }
 }
 
-fn in_words(departure: &Departure, quantity: &str, unit: &str) -> String {
-    let span = if departure.from == departure.until {
-        format!("at {}", format::time(departure.from))
-    } else {
-        format!("from {} until {}", format::time(departure.from), format::time(departure.until))
-    };
-    format!(
-        "{} {span} with a probability of {}, {quantity} reaching {}",
-        departure.state,
-        format::probability_in_words(departure.probability),
-        format::with_unit(&format::significant(departure.extreme, 6), unit)
-    )
-}
-
-fn undetermined(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
-    for one in told.finding.undetermined.iter().take(MAX_LISTED) {
-        reasons.push(format!("{} could not be determined: {}", one.quantity, one.reason));
+fn estimates(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
+    let instruments_of = instruments_by_quantity(input.table);
+    for (estimate, one) in input.estimated.iter().enumerate().take(MAX_OF_ONE_KIND) {
+        let quantity = one.estimate.quantity.as_str();
+        let instruments = instruments_of.get(quantity).copied().unwrap_or_default();
+        reasons.push(Reason::Estimate { estimate, instruments, has_course: one.moments > 0 });
+        if !one.estimate.accuracy_is_known && one.estimate.expanded_uncertainty.is_some() {
+            reasons.push(Reason::ScatterOnly { estimate });
+        }
+        // Instruments that are judged one by one stand at different places, so they need not agree.
+        let mut requirements = input.plan.requirements.iter();
+        if !requirements.any(|asked| asked.quantity == quantity && asked.of == Some(Subject::EachInstrument)) {
+            if one.estimate.heterogeneity.as_ref().is_some_and(|between| between.p_value < 0.05) {
+                reasons.push(Reason::InstrumentsDiffer { estimate });
+            }
+            let all_agree = one.estimate.contributions.iter().all(|contribution| contribution.agrees);
+            if !all_agree && input.finding.verdict != Verdict::Falsified {
+                reasons.push(Reason::IncompatibleInstruments { estimate });
+            }
+        }
+        if one.moments > one.estimate.course.len() {
+            reasons.push(Reason::CourseThinned { estimate, moments: one.moments });
+        }
+        if one.moments_without > 0 {
+            reasons.push(Reason::MomentsWithoutEstimate { estimate, moments: one.moments_without });
+        }
     }
-    more(told.finding.undetermined.len(), "quantities could not be determined", reasons);
-}
-
-fn estimate(told: &ReasonInput<'_, '_>, one: &Estimated, of: usize, reasons: &mut Vec<String>) {
-    let Estimate { quantity, unit, value, .. } = &one.estimate;
-    let instruments = one.estimate.contributions.len();
-    let by = if instruments == of {
-        format::counted(instruments, "instrument")
-    } else {
-        format!("{instruments} of {}", format::counted(of, "instrument"))
-    };
-    let shown = |value: f64| format::between(value, one.estimate.least.value, one.estimate.greatest.value);
-    let covered = match one.estimate.since {
-        Some(since) => format!("the readings that are kept (since {})", format::time(since)),
-        None => "the record".to_owned(),
-    };
-    let over_time = match (one.moments, one.estimate.since) {
-        (0, None) => String::new(),
-        _ => format!(
-            " over {covered}, from {} to {}",
-            shown(one.estimate.least.value),
-            shown(one.estimate.greatest.value)
-        ),
-    };
-    match (one.estimate.expanded_uncertainty, one.estimate.coverage_factor) {
-        (Some(expanded), Some(k)) => reasons.push(format!(
-            "{quantity} was determined by {by}: {}{over_time}",
-            format::estimate(*value, expanded, k, unit)
-        )),
-        _ => reasons.push(format!(
-            "{quantity} was {}{over_time}, by {by}; no interval can be stated: {}",
-            format::with_unit(&shown(*value), unit),
-            one.estimate.no_interval.as_deref().unwrap_or("nothing tells how sure it is")
-        )),
-    }
-    if !one.estimate.accuracy_is_known && one.estimate.expanded_uncertainty.is_some() {
-        let silent: Vec<&str> = one
-            .estimate
-            .contributions
-            .iter()
-            .filter(|contribution| !contribution.states_accuracy)
-            .map(|contribution| contribution.instrument.as_str())
-            .take(MAX_LISTED)
-            .collect();
-        reasons.push(format!(
-            "no accuracy is stated for {quantity} by {}: the interval holds scatter, and no systematic error",
-            silent.join(", ")
-        ));
-    }
-    let stand_apart = told
-        .plan
-        .requirements
-        .iter()
-        .any(|asked| asked.quantity == *quantity && asked.of == Some(Subject::EachInstrument));
-    if let Some(between) = &one.estimate.heterogeneity
-        && between.p_value < 0.05
-        && !stand_apart
-    {
-        reasons.push(format!(
-            "the instruments differ in {quantity} by more than their uncertainties explain (Q = {} with {} degrees of \
-             freedom, {}){}",
-            format::significant(between.q, 3),
-            between.degrees_of_freedom,
-            format::p_value(between.p_value),
-            if one.estimate.degrees_of_freedom.is_some() { ", which widens the interval" } else { "" }
-        ));
-    }
-    let apart: Vec<&str> = one
-        .estimate
-        .contributions
-        .iter()
-        .filter(|contribution| !contribution.agrees)
-        .map(|contribution| contribution.instrument.as_str())
-        .collect();
-    if !apart.is_empty() && !stand_apart && told.finding.verdict != Verdict::Falsified {
-        reasons.push(format!("not compatible with the estimate of {quantity}: {}", apart.join(", ")));
-    }
-    if one.moments > one.estimate.course.len() {
-        reasons.push(format!(
-            "the course of {quantity} lists the extremes of equal stretches, {} of {} moments",
-            one.estimate.course.len(),
-            one.moments
-        ));
-    }
-    if one.moments_without > 0 {
-        reasons.push(format!(
-            "{} of {quantity} had too few instruments or no uncertainty, and have no place in its course",
-            format::counted(one.moments_without, "moment")
-        ));
-    }
+    count_the_rest(input.estimated.len(), ShortenedList::Estimates, reasons);
 }
 
 /// How many instruments gave readings of each quantity, before falsification.
@@ -290,51 +160,40 @@ fn instruments_by_quantity<'a>(table: &Table<'a>) -> BTreeMap<&'a str, usize> {
     given
 }
 
-const EXCLUDED_BY: &str = " excluded by: ";
-const NOT_EVALUATED: &str = "; it could not be evaluated: ";
-
-/// Whether a reason says no more than a table of the exclusions does.
-pub fn only_counts_exclusions(reason: &str) -> bool {
-    reason.contains(EXCLUDED_BY) && !reason.contains(NOT_EVALUATED)
-}
-
-fn exclusions(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
-    let rules = told.judged.by_rule();
-    let total = told.table.len();
-    for (rule, readings, error) in rules.iter().take(MAX_LISTED) {
-        let axiom = rule.axiom.map_or(String::new(), |at| format!(" (axiom {})", at + 1));
-        let error = error.map_or(String::new(), |why| format!("{NOT_EVALUATED}{why}"));
-        reasons.push(format!(
-            "{} of {total}{EXCLUDED_BY}{}{axiom}{error}",
-            format::counted(*readings, "reading"),
-            rule.words
-        ));
+fn exclusions(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
+    let counts = input.judged.by_rule();
+    let rules = counts.len();
+    for count in counts.into_iter().take(MAX_OF_ONE_KIND) {
+        reasons.push(Reason::Excluded {
+            readings: count.readings,
+            total: input.table.len(),
+            axiom: count.axiom,
+            rule: count.rule,
+            error: count.error,
+        });
     }
-    more(rules.len(), "rules excluded readings", reasons);
+    count_the_rest(rules, ShortenedList::Rules, reasons);
 }
 
-fn failures(told: &ReasonInput<'_, '_>, reasons: &mut Vec<String>) {
+fn failures(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
     // In the plan's order, whatever order the failures came in.
-    let position = |failure: &StepFailure| {
-        told.plan.steps.iter().position(|step| step.name == failure.step).unwrap_or(usize::MAX)
-    };
-    let mut failures: Vec<(usize, &StepFailure)> =
-        told.failures.iter().map(|failure| (position(failure), failure)).collect();
-    failures.sort_by(|a, b| {
-        (a.0, &a.1.step, &a.1.instrument, &a.1.message).cmp(&(b.0, &b.1.step, &b.1.instrument, &b.1.message))
+    let mut failures: Vec<&StepFailure> = input.failures.iter().collect();
+    failures.sort_by_cached_key(|&failure| {
+        let position = input.plan.steps.iter().position(|step| step.name == failure.step);
+        (position.unwrap_or(usize::MAX), &failure.step, &failure.instrument, &failure.message)
     });
-    for (_, failure) in failures.iter().take(MAX_LISTED) {
-        let message: String = failure.message.chars().take(MAX_MESSAGE_CHARS).collect();
-        reasons.push(format!(
-            "step {} of instrument {} brought no readings: {message}",
-            failure.step, failure.instrument
-        ));
+    for failure in failures.iter().take(MAX_OF_ONE_KIND) {
+        reasons.push(Reason::StepFailed {
+            step: failure.step.clone(),
+            instrument: failure.instrument.clone(),
+            message: failure.message.chars().take(MAX_MESSAGE_CHARS).collect(),
+        });
     }
-    more(failures.len(), "steps brought no readings", reasons);
+    count_the_rest(failures.len(), ShortenedList::FailedSteps, reasons);
 }
 
-fn more(total: usize, what: &str, reasons: &mut Vec<String>) {
-    if total > MAX_LISTED {
-        reasons.push(format!("{} more {what}", total - MAX_LISTED));
+fn count_the_rest(total: usize, list: ShortenedList, reasons: &mut Vec<Reason>) {
+    if total > MAX_OF_ONE_KIND {
+        reasons.push(Reason::More { list, count: total - MAX_OF_ONE_KIND });
     }
 }

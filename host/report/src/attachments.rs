@@ -6,7 +6,6 @@ use std::io::{self, BufWriter, Write};
 
 use flate2::Compression;
 use flate2::write::ZlibEncoder;
-use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format;
 use inquisitor_findings::numbers::Numbers;
@@ -16,6 +15,7 @@ use jiff::fmt::StdIoWrite;
 use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::Offset;
 
+use crate::wording::Scale;
 use crate::ReportError;
 use crate::document::Attachment;
 use crate::text::printable;

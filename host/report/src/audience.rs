@@ -1,12 +1,12 @@
 //! Advice in the terms in which the reader asked: lines of a manifest, options of `check`, or fields of the page "Check files".
 
-use inquisitor_findings::answer::Scale;
-use inquisitor_findings::finding::{Advice, Finding, RequirementFinding};
+use inquisitor_findings::finding::{Finding, RequirementFinding};
 use inquisitor_findings::format;
 use inquisitor_values::{Parameter, Setting};
 
 use crate::text::shell_word;
 use crate::times::Times;
+use crate::wording::scale::Scale;
 
 /// How the reader of a finding asked the question.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -157,41 +157,6 @@ impl Audience {
         };
         text.split(' ').map(word).collect::<Vec<_>>().join(" ")
     }
-
-    /// What to write for an advice, and the condition under which that is right.
-    pub(crate) fn settling(
-        self,
-        finding: &Finding,
-        asked: &RequirementFinding,
-        advice: &Advice,
-        times: &Times,
-    ) -> (String, String) {
-        let (value, mut condition) = (advice.value.as_str(), without_place(&advice.condition));
-        let is_beside = finding.requirements.len() > 1 && asked.quantity == "humidity";
-        let accuracy = if is_beside { "--humidity-accuracy" } else { "--accuracy" };
-        let option = match advice.field.as_str() {
-            _ if self == Self::Manifest => None,
-            // `check` refuses an offset for files that have no zone.
-            field @ ("from" | "until") if times.is_as_written() => {
-                Some(format!("--{field} {}", value.trim_end_matches('Z')))
-            }
-            "accuracy" => {
-                Some(format!("{accuracy} {}", in_unit_of_limits(asked, value).as_deref().unwrap_or(value)))
-            }
-            "decision" => Some(format!("leave out {accuracy}")),
-            "on_change" => Some("--on-change".to_owned()),
-            "of" => Some("leave out --consensus".to_owned()),
-            "axioms" => {
-                condition = "if the value that did not change was true";
-                Some("leave out --stuck".to_owned())
-            }
-            _ => option_for(&advice.line()),
-        };
-        match option {
-            Some(option) => (self.named(&option), times.local(condition)),
-            None => (advice.line(), times.local(&advice.condition)),
-        }
-    }
 }
 
 /// The option of `check` that sets any further parameter of a file.
@@ -277,13 +242,6 @@ fn in_unit_of_limits(asked: &RequirementFinding, accuracy: &str) -> Option<Strin
     // Rounded down to two digits, because a wider accuracy may settle nothing.
     let step = 10_f64.powf(exact.log10().floor() - 1.0);
     Some(format::significant((exact / step + 1e-9).floor() * step, 2))
-}
-
-/// A condition without its end that says where in a manifest the line goes.
-fn without_place(condition: &str) -> &str {
-    let is_place =
-        |place: &str| ["in the ", "in each ", "under `"].iter().any(|start| place.starts_with(start));
-    condition.rsplit_once(", ").filter(|(_, place)| is_place(place)).map_or(condition, |(rest, _)| rest)
 }
 
 #[cfg(test)]

@@ -117,7 +117,7 @@ fn roles(reads: &[&FileRead]) -> Option<String> {
         let role = reads.iter().filter_map(|read| Some(read.roles.get(position)?.role)).min();
         by_role.entry(role.unwrap_or(column.role)).or_default().push(quoted(&column.name));
     }
-    let each = by_role.into_iter().map(|(role, names)| format!("{} {}", role.name(), names.join(", ")));
+    let each = by_role.into_iter().map(|(role, names)| format!("{} {}", role_in_words(role), names.join(", ")));
     each.reduce(|a, b| format!("{a}; {b}"))
 }
 
@@ -142,6 +142,19 @@ fn merged_columns(reads: &[&FileRead]) -> Vec<ColumnRead> {
         known.missing_lines.sort_unstable();
     }
     merged
+}
+
+fn role_in_words(role: Role) -> &'static str {
+    match role {
+        Role::Time => "time",
+        Role::Reading => "reading",
+        Role::Extreme => "extreme",
+        Role::NotChosen => "reading that was not chosen",
+        Role::Label => "label",
+        Role::Limit => "limit",
+        Role::OtherQuantity => "other quantity",
+        Role::Unknown => "unknown",
+    }
 }
 
 fn column_in_words(column: &ColumnRead) -> String {

@@ -2,15 +2,16 @@
 
 use inquisitor_findings::finding::{
     ACTIVATION_ENERGY, BeliefFinding, Categorical, DerivedFinding, Estimate, Exclusion, ExclusionCount,
-    InstrumentSummary, RequirementFinding, Silence, TestResult, Undetermined, Verdict,
+    InstrumentSummary, Reason, Remark, RequirementFinding, Silence, TestResult, Undetermined, Verdict, lacks_reasons, lacks_remarks,
 };
 use inquisitor_findings::loss::InstrumentLoss;
-use inquisitor_findings::{answer, format};
+use inquisitor_findings::format;
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, Requirement};
 use serde::Serialize;
 
 use crate::times::Times;
+use crate::wording::{Reader, answer, rule};
 use crate::{AlarmLog, ReportError, ReportInput, SOFTWARE, StepOutcome, kind_name};
 
 /// What every report begins with, and the parts that its kind adds.
@@ -20,8 +21,12 @@ struct Report<'a> {
     title: &'a str,
     verdict: Verdict,
     reasons: &'a [String],
+    #[serde(skip_serializing_if = "lacks_reasons")]
+    reasons_details: &'a [Reason],
     remarks: &'a [String],
-    answers: Vec<Answer<'a>>,
+    #[serde(skip_serializing_if = "lacks_remarks")]
+    remarks_details: &'a [Remark],
+    answers: Vec<RequirementAnswer<'a>>,
     /// Of every mean kinetic temperature.
     activation_energy_kj_per_mol: f64,
     requirements: &'a [RequirementFinding],
@@ -46,7 +51,7 @@ struct Report<'a> {
 
 /// The answer to a requirement in words.
 #[derive(Serialize)]
-struct Answer<'a> {
+struct RequirementAnswer<'a> {
     requirement: &'a str,
     short: String,
     rule: Vec<String>,
@@ -128,14 +133,16 @@ pub(crate) fn write(
         title,
         verdict: finding.verdict,
         reasons: &finding.reasons,
+        reasons_details: &finding.reasons_details,
         remarks: &finding.remarks,
+        remarks_details: &finding.remarks_details,
         answers: finding
             .requirements
             .iter()
-            .map(|asked| Answer {
+            .map(|asked| RequirementAnswer {
                 requirement: &asked.id,
-                short: answer::short(asked),
-                rule: answer::rule(asked),
+                short: answer::short(asked, Reader::STORED),
+                rule: rule::steps(asked),
             })
             .collect(),
         activation_energy_kj_per_mol: ACTIVATION_ENERGY,

@@ -4,10 +4,10 @@
 
 use std::cmp::Reverse;
 
-use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::{ACTIVATION_ENERGY, RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
 
+use crate::wording::Scale;
 use crate::times::Times;
 
 /// Whether the readings have times. If not, there are no dates and no durations to show.

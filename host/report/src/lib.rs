@@ -11,7 +11,8 @@
 //! | module | does |
 //! |---|---|
 //! | `reports`, `json`, `console`, `overview` | say what each report, the terminal and a page contain |
-//! | `verdict`, `key_figures`, `files`, `times`, `text` | the wording that all of them share |
+//! | [`wording`] | puts the reasons, remarks and advice of a finding into sentences |
+//! | `verdict`, `key_figures`, `files`, `times`, `text` | the other wording that all of them share |
 //! | `changes` | lists what changed, made or left out a value |
 //! | `appendix` | attaches a bundle to a finished PDF |
 //! | `audience` | puts advice into the reader's terms |
@@ -33,13 +34,13 @@ mod losses;
 mod overview;
 mod parameters;
 mod reports;
+mod step_outcome;
 mod text;
 mod times;
 mod verdict;
 pub mod wording;
 
 use inquisitor_findings::alarm::{Alarm, Pause};
-use inquisitor_findings::files::FileRead;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::revisions::Edits;
@@ -56,8 +57,10 @@ use crate::document::Properties;
 pub use crate::files::about_file;
 pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview, reading_in_words};
 use crate::reports::Report;
+pub use crate::step_outcome::{StepOutcome, StepStatus};
 pub use crate::text::{printable, shell_word};
 pub use crate::times::Times;
+pub use crate::wording::word;
 
 /// The software and its version, as reports name it.
 pub const SOFTWARE: &str = concat!("Inquisitor ", env!("CARGO_PKG_VERSION"));
@@ -74,40 +77,6 @@ pub enum ReportError {
     /// The report cannot be written as PDF.
     #[error("the report cannot be written as PDF: {0}")]
     Pdf(String),
-}
-
-/// How a step of the inquiry ended.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
-pub struct StepOutcome {
-    /// Name of the step.
-    pub step: String,
-    /// The phase it belongs to.
-    pub phase: String,
-    /// Id of its instrument, if it has one.
-    pub instrument: Option<String>,
-    /// Attempts made.
-    pub attempts: u32,
-    /// `completed`, `skipped`, `not run`, or the name of the failure, such as `memory-limit`.
-    pub outcome: String,
-    /// What went wrong, if anything.
-    pub message: Option<String>,
-    /// Number of its readings.
-    pub readings: usize,
-    /// How it read each file of its source.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub files: Vec<FileRead>,
-}
-
-impl StepOutcome {
-    /// Whether the step completed.
-    pub fn is_completed(&self) -> bool {
-        self.outcome == "completed"
-    }
-
-    /// Whether the step has ended without success, as far as anybody knows.
-    pub fn has_failed(&self) -> bool {
-        !matches!(self.outcome.as_str(), "completed" | "running" | "waiting" | "removed")
-    }
 }
 
 /// What a report is made of.

@@ -1,6 +1,5 @@
 //! A finding in the parts that a page lays out. The texts are plain, so the page has to escape them.
 
-use inquisitor_findings::answer::{self, Scale};
 use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
 use inquisitor_findings::format;
 
@@ -8,6 +7,7 @@ use crate::console::plain_summary;
 use crate::key_figures::{self, KeyFigures};
 use crate::text::{capitalized, estimated, reading_of, sentence};
 use crate::times::Times;
+use crate::wording::{self, Reader, Scale, answer};
 use crate::{Audience, Summary, files, verdict};
 
 /// The columns of [`Overview::text`].
@@ -84,17 +84,16 @@ impl Overview {
     /// The overview of a finding, with all times written by `times`.
     pub fn of(input: &Summary<'_>, audience: Audience, times: &Times) -> Self {
         let finding = input.finding;
-        let local = |text: &String| sentence(&times.local(text));
-        let mut headlines: Vec<String> =
-            verdict::headlines(finding).iter().map(|(_, text)| audience.words(&times.local(text))).collect();
-        let mut remarks: Vec<String> = verdict::other_answers(finding).into_iter().map(local).collect();
+        let reader = Reader::new(audience, times);
+        let mut headlines: Vec<String> = verdict::headlines(finding, reader).into_iter().map(|(_, text)| text).collect();
+        let mut remarks: Vec<String> = verdict::other_answers(finding, reader).iter().map(|answer| sentence(answer)).collect();
         if headlines.is_empty() {
             headlines = if remarks.is_empty() { measured(finding) } else { std::mem::take(&mut remarks) };
         }
         if headlines.is_empty() {
-            headlines.extend(finding.reasons.first().map(local));
+            headlines.extend(wording::reasons(finding, reader).first().map(|reason| sentence(reason)));
         }
-        remarks.extend(finding.remarks.iter().map(|remark| local(&audience.words(remark))));
+        remarks.extend(wording::remarks(finding, reader).iter().map(|remark| sentence(remark)));
         let requirements = verdict::worst_first(finding);
         let advice = requirements.iter().flat_map(|asked| {
             let named = if requirements.len() > 1 && audience == Audience::Manifest {
@@ -102,7 +101,7 @@ impl Overview {
             } else {
                 String::new()
             };
-            let lines = asked.advice.iter().map(|one| audience.settling(finding, asked, one, times));
+            let lines = wording::advice(finding, asked, reader).into_iter();
             lines.map(move |(line, condition)| (line, format!("{named}{condition}")))
         });
         let file = |files::Account { path, summary, facts, notes, .. }| FileOverview {
@@ -148,7 +147,7 @@ fn requirement(asked: &RequirementFinding, audience: Audience, times: &Times) ->
         kinetic_temperature: figures.kinetic_temperature().map(with_unit),
         out_of_range: figures.out_of_range(),
         unseen: figures.unseen(),
-        reasons: figures.subject.reasons.iter().map(|reason| audience.words(&times.local(reason))).collect(),
+        reasons: wording::subject::reasons(figures.subject, &scale, Reader::new(audience, times)),
     };
     let id = if asked.id == asked.quantity { String::new() } else { format!(" ({})", asked.id) };
     let method = key_figures::period(asked, times).into_iter().chain([answer::rule_in_words(asked)]);

@@ -7,7 +7,8 @@ use inquisitor_manifest::spec::time_zone_named;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 
-use crate::{ReportInput, StepOutcome};
+use crate::ReportInput;
+use crate::step_outcome::StepOutcome;
 
 const MILLISECOND: i64 = 1_000_000;
 const SECOND: i64 = 1000 * MILLISECOND;
@@ -125,22 +126,6 @@ impl Times {
         format!("{} {first}{own_zone} to {own_day}{last}{}", day(&begin), self.suffix(&end))
     }
 
-    /// A sentence of a finding with its RFC 3339 times made readable. Lines to copy, which stand in backticks, stay as they are.
-    pub fn local(&self, sentence: &str) -> String {
-        let mut is_quoted = false;
-        let word = |word: &str| {
-            let is_line = is_quoted || word.contains('`');
-            is_quoted ^= word.matches('`').count() % 2 == 1;
-            let (time, rest) = word.split_at(word.trim_end_matches([',', ';', ':', '.', ')']).len());
-            let time = (!is_line && time.ends_with('Z')).then(|| time.parse::<Timestamp>().ok()).flatten();
-            match time.and_then(|time| i64::try_from(time.as_nanosecond()).ok()) {
-                Some(time) => self.at(time) + rest,
-                None => word.to_owned(),
-            }
-        };
-        sentence.split(' ').map(word).collect::<Vec<_>>().join(" ")
-    }
-
     fn to_step(&self, time: i64, step: i64) -> String {
         let zoned = self.zoned(time);
         format!("{} {}{}", day(&zoned), clock(&zoned, step), self.suffix(&zoned))
@@ -189,6 +174,8 @@ fn step_between(from: i64, until: i64) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Audience;
+    use crate::wording::Reader;
 
     /// 2026-03-29T00:00:00Z, an hour before the clocks of Berlin go forward.
     const START: i64 = 1_774_742_400 * SECOND;
@@ -221,10 +208,9 @@ mod tests {
     }
 
     #[test]
-    fn times_in_sentences_become_local_and_lines_to_copy_stay() {
+    fn times_in_stored_sentences_become_local_and_lines_to_copy_stay() {
         assert_eq!(
-            in_zone("Europe/Berlin")
-                .local("at 2026-03-29T01:00:00Z; write `from: 2026-03-29T01:00:00Z` in XYZ"),
+            Reader::new(Audience::Manifest, &in_zone("Europe/Berlin")).stored_sentence("at 2026-03-29T01:00:00Z; write `from: 2026-03-29T01:00:00Z` in XYZ"),
             "at 29 Mar 2026 03:00 CEST; write `from: 2026-03-29T01:00:00Z` in XYZ"
         );
     }

@@ -1,9 +1,11 @@
-//! Sorts the sentences of a finding: the short verdicts, the other answers, and the reasons that nothing else shows.
+//! Sorts what a finding says: the short verdicts, the other answers, and the reasons that nothing else shows.
 
 use std::cmp::Reverse;
 
-use inquisitor_findings::answer;
-use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, Verdict};
+use inquisitor_findings::finding::{Decision, Finding, Reason, ReasonKind, RequirementFinding, ShortenedList, Verdict};
+
+use crate::text::is_required;
+use crate::wording::{self, Reader, answer};
 
 /// The requirements, the worst answers first.
 pub(crate) fn worst_first(finding: &Finding) -> Vec<&RequirementFinding> {
@@ -13,9 +15,9 @@ pub(crate) fn worst_first(finding: &Finding) -> Vec<&RequirementFinding> {
 }
 
 /// The short verdict of each requirement, the worst first. Of several, each begins with its id.
-pub(crate) fn headlines(finding: &Finding) -> Vec<(Decision, String)> {
+pub(crate) fn headlines(finding: &Finding, reader: Reader<'_>) -> Vec<(Decision, String)> {
     let headline =
-        |asked: &RequirementFinding| (asked.decision, prefix(finding, asked) + &answer::short(asked));
+        |asked: &RequirementFinding| (asked.decision, prefix(finding, asked) + &answer::short(asked, reader));
     worst_first(finding).into_iter().map(headline).collect()
 }
 
@@ -24,31 +26,64 @@ pub(crate) fn prefix(finding: &Finding, asked: &RequirementFinding) -> String {
     if finding.requirements.len() > 1 { format!("{}: ", asked.id) } else { String::new() }
 }
 
-/// The answers that are not those of requirements: silent instruments, missing readings and the belief.
-pub(crate) fn other_answers(finding: &Finding) -> Vec<&String> {
-    let answers = match answer::answers(finding) {
-        // Nothing was asked and nothing was measured, so the reasons are the answer.
-        [] if finding.verdict != Verdict::Measured => return finding.reasons.iter().collect(),
-        answers => answers,
-    };
-    let (asked, believed) =
-        answers.split_at(answers.len().saturating_sub(usize::from(finding.belief.is_some())));
-    asked[..asked.len().saturating_sub(finding.requirements.len())].iter().chain(believed).collect()
+/// The leading reasons: silent instruments, then the answers to what was asked. The other reasons say what the answers rest on.
+pub(crate) fn answers(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
+    let mut reasons = wording::reasons(finding, reader);
+    reasons.truncate(count_answers(finding));
+    reasons
 }
 
-/// The reasons that are neither answers, advice nor remarks. The estimate of a quantity with a requirement is left out too,
-/// because the requirement has figures of its own.
-pub(crate) fn other_reasons(finding: &Finding) -> Vec<&String> {
-    let asked = || finding.requirements.iter();
-    let advice: Vec<String> =
-        asked().flat_map(|asked| asked.advice.iter().map(|one| answer::advice(asked, one))).collect();
-    let of_estimates: Vec<String> = asked()
-        .flat_map(|asked| [format!("{} was ", asked.quantity), format!("the course of {} ", asked.quantity)])
-        .collect();
-    let is_shown = |reason: &String| {
-        advice.contains(reason)
-            || finding.remarks.contains(reason)
-            || of_estimates.iter().any(|beginning| reason.starts_with(beginning))
+/// The answers that are not those of requirements: silent instruments, missing readings and the belief.
+pub(crate) fn other_answers(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
+    if reasons_are_the_answer(finding) {
+        return wording::reasons(finding, reader);
+    }
+    let answers = answers(finding, reader).into_iter().zip(kinds(finding));
+    answers.filter(|(_, kind)| *kind != ReasonKind::Requirement).map(|(answer, _)| answer).collect()
+}
+
+/// The reasons that are neither answers, advice nor remarks. The estimate of a quantity with a requirement is left out too, because the
+/// requirement has figures of its own. `has_exclusions` says that the reader also gets a table of the excluded readings.
+pub(crate) fn other_reasons(finding: &Finding, has_exclusions: bool, reader: Reader<'_>) -> Vec<String> {
+    if reasons_are_the_answer(finding) {
+        return Vec::new();
+    }
+    let is_shown_elsewhere = |kind: ReasonKind| match kind {
+        ReasonKind::Advice | ReasonKind::Remark | ReasonKind::RequiredEstimate => true,
+        ReasonKind::ExclusionCount => has_exclusions,
+        ReasonKind::Silence | ReasonKind::Requirement | ReasonKind::Other => false,
     };
-    finding.reasons[answer::answers(finding).len()..].iter().filter(|reason| !is_shown(reason)).collect()
+    let rest = wording::reasons(finding, reader).into_iter().zip(kinds(finding)).skip(count_answers(finding));
+    rest.filter(|(_, kind)| !is_shown_elsewhere(*kind)).map(|(reason, _)| reason).collect()
+}
+
+/// Whether nothing was asked and nothing was measured.
+fn reasons_are_the_answer(finding: &Finding) -> bool {
+    count_answers(finding) == 0 && finding.verdict != Verdict::Measured
+}
+
+fn count_answers(finding: &Finding) -> usize {
+    let before_the_questions = match kinds(finding).position(|kind| kind == ReasonKind::Requirement) {
+        Some(first) => first,
+        None => kinds(finding).take_while(|kind| *kind == ReasonKind::Silence).count(),
+    };
+    before_the_questions + finding.requirements.len() + usize::from(finding.belief.is_some())
+}
+
+/// The kind of each reason.
+fn kinds(finding: &Finding) -> impl Iterator<Item = ReasonKind> {
+    let has_requirement =
+        |estimate: usize| finding.estimates.get(estimate).is_some_and(|estimate| is_required(finding, &estimate.quantity));
+    finding.reasons_details.iter().map(move |reason| match *reason {
+        Reason::SilentInstrument { .. } | Reason::More { list: ShortenedList::SilentInstruments, .. } => ReasonKind::Silence,
+        Reason::Requirement { .. } => ReasonKind::Requirement,
+        Reason::Advice { .. } => ReasonKind::Advice,
+        Reason::Remark { .. } => ReasonKind::Remark,
+        Reason::Estimate { estimate, .. } | Reason::CourseThinned { estimate, .. } if has_requirement(estimate) => {
+            ReasonKind::RequiredEstimate
+        }
+        Reason::Excluded { error: None, .. } => ReasonKind::ExclusionCount,
+        Reason::Sentence { kind, .. } => kind,
+        _ => ReasonKind::Other,
+    })
 }

@@ -2,7 +2,7 @@
 
 use inquisitor_findings::files::FileRead;
 use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
-use inquisitor_report::StepOutcome;
+use inquisitor_report::{StepOutcome, StepStatus};
 
 /// How each step ended, for reports and for whoever shows the inquiry. Of a step that was observed again and again, the
 /// outcome is that of its last round, the attempts are those of all rounds, and the readings those of the rounds that are
@@ -12,13 +12,13 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
     steps
         .map(|(position, step)| {
             let state = inquiry.steps.get(&position);
-            let (outcome, message, readings) = state.map_or(("not run", None, 0), outcome);
+            let (outcome, message, readings) = state.map_or((StepStatus::NotRun, None, 0), outcome);
             StepOutcome {
                 step: step.name.clone(),
                 phase: step.phase.clone(),
                 instrument: step.action.instrument().map(str::to_owned),
                 attempts: state.map_or(0, |state| state.token.attempt),
-                outcome: outcome.to_owned(),
+                outcome,
                 message,
                 readings,
                 files: state.map(files_read).unwrap_or_default(),
@@ -27,15 +27,15 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
         .collect()
 }
 
-fn outcome(state: &StepState) -> (&'static str, Option<String>, usize) {
+fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
     let rounds: Vec<&StepRecord> =
         state.history.iter().map(|(_, record)| record).chain(&state.record).collect();
-    let Some(last) = rounds.last() else { return ("not run", None, 0) };
+    let Some(last) = rounds.last() else { return (StepStatus::NotRun, None, 0) };
     let readings = rounds.iter().map(|record| record.result.readings()).sum();
     let (outcome, message) = match &last.result {
-        StepResult::Inline(_) | StepResult::Blob { .. } => ("completed", None),
-        StepResult::Failed(failure) => (failure.name(), Some(failure.to_string())),
-        StepResult::Skipped { reason } => ("skipped", Some(reason.clone())),
+        StepResult::Inline(_) | StepResult::Blob { .. } => (StepStatus::Completed, None),
+        StepResult::Failed(failure) => (StepStatus::Failed(failure.name().to_owned()), Some(failure.to_string())),
+        StepResult::Skipped { reason } => (StepStatus::Skipped, Some(reason.clone())),
     };
     if state.round == 0 && state.missed == 0 {
         return (outcome, message, readings);

@@ -7,6 +7,7 @@ use inquisitor_findings::alarm::{Pause, Watch, mark_pauses};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::{Carryover, Clock, conclude_running, conclude_unless};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_report::word;
 
 use super::History;
 use super::lookout::Lookout;
@@ -41,8 +42,9 @@ impl History {
         self.memory.recoverable = self.recoverable();
         self.memory.watch = watch;
         let clock = self.since.map(|since| Clock { since, now, has_ended });
-        let (mut finding, next) =
+        let (draft, next) =
             conclude_unless(stop, plan, self.observed.make_contiguous(), &failures, clock, &self.memory)?;
+        let mut finding = word(draft);
         mark_pauses(&mut finding, &pauses);
         self.basis = clock.filter(|_| has_ended).map(|clock| {
             let judged = self.rounds.iter().zip(&self.observed);

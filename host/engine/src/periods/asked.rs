@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use inquisitor_findings::finding::Remark;
+use inquisitor_values::Timestamp;
 use inquisitor_findings::format::time;
 use inquisitor_findings::{CLOCK_TOLERANCE, lead_in};
 use inquisitor_journal::Status;
@@ -54,7 +56,7 @@ pub(crate) async fn running_period(
     };
     let reader = SeriesReader::open(journal, &span.revisions, Chunks::Open, None).await?;
     let times = span.from..now.max(span.from + 1);
-    let remark = Some("this period has not ended, so the finding covers only the time until now".to_owned());
+    let remark = Some(Remark::PeriodOpen);
     let drawing = Drawing {
         span: span.ending_at(times.end),
         reader,
@@ -87,9 +89,11 @@ pub(crate) async fn range(
         });
     }
     let is_cut = ![i64::MIN, from].contains(&times.start) || ![i64::MAX, until].contains(&times.end);
-    let remark = is_cut.then(|| {
-        format!("the record covers only a part of this range, from {} to {}", time(from), time(until))
-    });
+    let remark = if is_cut {
+        Some(Remark::RangePartlyCovered { from: Timestamp::from_nanos(from), until: Timestamp::from_nanos(until) })
+    } else {
+        None
+    };
     let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(0);
     let reaches_now = revisions.newest.status == Status::Running && until > ended - CLOCK_TOLERANCE;
     let wanted =

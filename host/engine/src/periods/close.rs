@@ -1,5 +1,6 @@
 //! Closes one period, and delivers the reports of closed periods.
 
+use inquisitor_findings::finding::Remark;
 use inquisitor_journal::lineage::{
     Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, StoredReadings,
 };
@@ -19,7 +20,7 @@ pub(super) async fn close(
     id: &str,
     span: Span,
     horizon: i64,
-    remark: Option<String>,
+    remark: Option<Remark>,
 ) -> Result<(), EngineError> {
     let journal = concluder.journal.as_ref();
     let StoredReadings { lineage, chunks, .. } = journal.lineages()?.chunks(id, Chunks::Open).await?;

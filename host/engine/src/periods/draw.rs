@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_findings::alarm::mark_pauses;
-use inquisitor_findings::finding::Finding;
+use inquisitor_findings::finding::{Finding, Remark};
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::reading::Observed;
@@ -14,7 +14,7 @@ use inquisitor_findings::{CLOCK_TOLERANCE, Carryover};
 use inquisitor_journal::BASIS;
 use inquisitor_journal::lineage::Period;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_report::{AlarmLog, ReportInput, StepOutcome};
+use inquisitor_report::{AlarmLog, ReportInput, StepOutcome, StepStatus, word};
 use inquisitor_values::Failure;
 use tokio::sync::mpsc;
 
@@ -51,7 +51,7 @@ pub(super) struct Drawing {
     /// Whether the span ends at the present. Readings from the future then belong to it, but cannot be judged.
     pub(super) reaches_now: bool,
     /// A remark for the finding, if the span is not what its name says.
-    pub(super) remark: Option<String>,
+    pub(super) remark: Option<Remark>,
 }
 
 /// Which readings the reader of a drawing has.
@@ -139,15 +139,16 @@ pub(super) async fn draw(
                 unread.clocks_ahead.insert(entry.shape.instrument.clone(), entry.time.abs_diff(now));
             }
         }
-        let Judged { mut finding, own } = judge(&question, &times, own, &readings, lead, &unread, stop)
+        let Judged { mut draft, own } = judge(&question, &times, own, &readings, lead, &unread, stop)
             .ok_or_else(|| problem("its finding takes too long"))?;
         let own_remarks = [
             remark,
-            remarks::carried(&finding, &span),
+            remarks::carried(&draft, &span),
             open.and_then(|open| remarks::strays(&readings, &open)),
         ];
-        let remarks: Vec<String> = own_remarks.into_iter().flatten().chain(edits).collect();
-        finding.remarks.splice(0..0, remarks.clone());
+        let remarks: Vec<Remark> = own_remarks.into_iter().flatten().chain(edits).collect();
+        draft.prepend_remarks(remarks.clone());
+        let mut finding = word(draft);
         mark_pauses(&mut finding, &log.pauses);
         let plan = question.plan;
         let input = ReportInput {
@@ -175,7 +176,8 @@ pub(super) async fn draw(
                 until: span.until,
                 earlier,
                 unread: unread.into(),
-                remarks,
+                remarks: finding.remarks[..remarks.len()].to_vec(),
+                remarks_details: remarks,
                 edits,
                 pauses: log.pauses.clone(),
             };
@@ -261,7 +263,11 @@ fn steps_of(steps: Vec<StepOutcome>, own: &Archive) -> Vec<StepOutcome> {
         .collect();
     let in_period = |step: StepOutcome| {
         let (readings, message) = (readings.get(step.step.as_str()), failures.get(step.step.as_str()));
-        let outcome = readings.map(|_| "completed").or(message.map(|_| "failed"))?.to_owned();
+        let outcome = match (readings, message) {
+            (Some(_), _) => StepStatus::Completed,
+            (None, Some(_)) => StepStatus::Failed("failed".to_owned()),
+            (None, None) => return None,
+        };
         Some(StepOutcome {
             outcome,
             message: message.cloned(),

@@ -4,16 +4,15 @@ use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::revisions::{Combined, Replaced};
-use inquisitor_findings::{Carryover, conclude_period, lead_in};
+use inquisitor_findings::{Carryover, Draft, conclude_period, lead_in};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
 
 pub(crate) struct Judged {
     /// Without the host's remarks on the bounds of the period.
-    pub(crate) finding: Finding,
+    pub(crate) draft: Draft,
     /// The readings of the span.
     pub(crate) own: Vec<Observed>,
 }
@@ -57,7 +56,7 @@ pub(crate) fn judge(
 ) -> Option<Judged> {
     lead.extend(lead_in_of(&question.plan, span, span.end, readings));
     let (own, longer) = (observed(own, question), observed(lead.filtered(|_| true), question));
-    Some(Judged { finding: conclude_period(stop, question, &own, &longer, unread)?, own })
+    Some(Judged { draft: conclude_period(stop, question, &own, &longer, unread)?, own })
 }
 
 /// The readings under the ids that the question has for their instruments. Late readings of other instruments are left out.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use inquisitor_findings::finding::Remark;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_journal::{Inquiry, Status};
 
@@ -69,9 +70,7 @@ impl Keeper<'_> {
             && (span.from.saturating_add_unsigned(settling)..span.until).contains(&settled)
         {
             span = span.ending_at(settled);
-            remark = Some(format!(
-                "this period was closed early, because it has more than {most} readings; its totals begin anew in its next part"
-            ));
+            remark = Some(Remark::PeriodFull { max_readings: most });
         }
         let due = span.until.saturating_add_unsigned(settling).max(earliest);
         if now < due {
@@ -126,7 +125,7 @@ impl Keeper<'_> {
                     tokio::time::sleep(PREDECESSOR).await;
                 }
             }
-            let remark = (end < span.until).then(|| "the inquiry ended before this period did".to_owned());
+            let remark = if end < span.until { Some(Remark::InquiryEnded) } else { None };
             match close(self.concluder, id, span.ending_at(end), end, remark).await {
                 // Another attempt would end in the same way, and the inquiry must be able to end.
                 Err(error @ (EngineError::Period { .. } | EngineError::Report { .. })) => {

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::format::{counted, time, whole_second};
+use inquisitor_findings::finding::{Editor, Finding, Remark};
 use inquisitor_journal::LineageStore;
 use inquisitor_journal::lineage::Takeover;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::error::EngineError;
 use crate::series::spans::Span;
@@ -19,8 +19,9 @@ pub(super) async fn edits(
     store: &dyn LineageStore,
     span: &Span,
     judged: &Plan,
-) -> Result<Vec<String>, EngineError> {
-    let (mut remarks, own) = (Vec::new(), Vec::from_iter(entries(judged)));
+) -> Result<Vec<Remark>, EngineError> {
+    let mut remarks = Vec::new();
+    let own = Vec::from_iter(entries(judged));
     let all = BTreeSet::from_iter(span.revisions.iter().flat_map(|one| entries(&one.plan)));
     let names = |entry: &String, change: &str| {
         change.strip_prefix(entry).is_some_and(|rest| rest.starts_with(['.', ':']))
@@ -34,23 +35,21 @@ pub(super) async fn edits(
             link.takeover.filter(|_| inquiry.submitted >= span.from)
             && (number == 0 || changes.is_empty() || changes.iter().any(concerns))
         {
-            let changes = if changes.is_empty() { "no change".to_owned() } else { changes.join("; ") };
-            let who = match &inquiry.origin {
-                Origin::Key { key } => store
-                    .key_name(key)
-                    .map_or_else(|| format!("the key {key}"), |name| format!("{name} (key {key})")),
-                Origin::Declared { file } => format!("a change of the file {file}"),
-                Origin::Local => "a user of the host".to_owned(),
+            let editor = match &inquiry.origin {
+                Origin::Key { key } => Editor::Key { key: key.clone(), name: store.key_name(key) },
+                Origin::Declared { file } => Editor::File { file: file.clone() },
+                Origin::Local => Editor::LocalUser,
             };
+            let at = Timestamp::from_nanos(inquiry.submitted).round_down(TimeSpan::SECOND);
             remarks.push(match number {
-                0 => format!("this period begins where the manifest of inquiry {predecessor} was replaced by {who} ({changes}); totals begin anew here"),
-                _ => format!("edit {number}, at {} by {who}: {changes}", time(whole_second(inquiry.submitted))),
+                0 => Remark::PeriodBeginsWithEdit { predecessor, editor, changes },
+                _ => Remark::Edit { number, at, editor, changes },
             });
         }
         if let Some(successor) = link.successor.filter(|_| number == span.revisions.earlier.len())
             && store.definition(&successor).await?.is_some_and(|next| next.submitted == span.until)
         {
-            remarks.push(format!("this period ends early, because inquiry {successor} took over"));
+            remarks.push(Remark::TakenOver { successor });
         }
     }
     Ok(remarks)
@@ -63,25 +62,15 @@ fn entries(plan: &Plan) -> impl Iterator<Item = String> {
 }
 
 /// Explains an excursion that begins before the period.
-pub(super) fn carried(finding: &Finding, span: &Span) -> Option<String> {
+pub(super) fn carried(finding: &Finding, span: &Span) -> Option<Remark> {
     let subjects = finding.requirements.iter().flat_map(|requirement| &requirement.subjects);
-    subjects.flat_map(|subject| &subject.excursions).any(|excursion| excursion.from < span.from).then(|| {
-        "an excursion began before this period; its duration counts from its start, and the time out of range counts from the \
-         last reading before the period"
-            .to_owned()
-    })
+    let began_earlier = subjects.flat_map(|subject| &subject.excursions).any(|excursion| excursion.from < span.from);
+    if began_earlier { Some(Remark::ExcursionCarriedOver) } else { None }
 }
 
 /// Counts the readings that belong to no open period.
-pub(super) fn strays(readings: &Archive, open: &Range<i64>) -> Option<String> {
+pub(super) fn strays(readings: &Archive, open: &Range<i64>) -> Option<Remark> {
     let strays = readings.filtered(|time| !open.contains(&time));
-    let times = || strays.entries().map(|entry| entry.time);
-    let (first, last) = times().min().zip(times().max())?;
-    Some(format!(
-        "{} from {} to {} could not be judged, because the time lies in a closed period, before the inquiry or in the future; \
-         `inquisitor period readings` lists them with this period",
-        counted(strays.readings() as u64, "reading"),
-        time(first),
-        time(last)
-    ))
+    let times = || strays.entries().map(|entry| Timestamp::from_nanos(entry.time));
+    Some(Remark::StrayReadings { readings: strays.readings(), from: times().min()?, until: times().max()? })
 }

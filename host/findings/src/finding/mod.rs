@@ -1,39 +1,62 @@
 //! The finding: the answer to an inquiry, with how sure it is and why.
+//!
+//! Each field with sentences has a typed sibling whose name ends in `_detail` or `_details`. This crate fills only the siblings, and the
+//! crate `report` words them. The `code` of a detail is a stable interface.
 
+mod advice;
 mod belief;
 mod derived;
+pub mod detail;
 mod estimate;
 mod exclusion;
+mod reason;
+mod remark;
 mod requirement;
 mod state;
 mod statistics;
+mod subject_reason;
+mod unjudged;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::loss::InstrumentLoss;
 
+pub use self::advice::*;
 pub use self::belief::*;
 pub use self::derived::*;
 pub use self::estimate::*;
 pub use self::exclusion::*;
+pub use self::reason::*;
+pub use self::remark::*;
 pub use self::requirement::{
-    ACTIVATION_ENERGY, Advice, AllowanceUse, Combination, Decision, Excursion, Extreme, Gap, MAX_STRETCHES,
+    ACTIVATION_ENERGY, AllowanceUse, Combination, Decision, Excursion, Extreme, Gap, MAX_STRETCHES,
     Mean, Permitted, RecordFinding, RequirementFinding, SubjectFinding,
 };
 pub use self::state::{Present, State, SubjectState};
 pub use self::statistics::*;
+pub use self::subject_reason::*;
+pub use self::unjudged::*;
 
 /// The answer to an inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+// `legacy::findings` implements the traits of serde with the derived functions, so that every finding that is read has details.
+#[serde(remote = "Self")]
+#[schemars(rename = "Finding")]
 pub struct Finding {
     /// The answer in a word.
     pub verdict: Verdict,
     /// Why, in sentences; the most important first. Never empty.
     pub reasons: Vec<String>,
+    /// The code and the fields of each item of `reasons`. Findings of earlier releases have none.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_reasons")]
+    pub reasons_details: Vec<Reason>,
     /// What needs attention in any case: losses, overdue calibrations, and instruments that read the same data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
+    /// The code and the fields of each item of `remarks`. Findings of earlier releases have none.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_remarks")]
+    pub remarks_details: Vec<Remark>,
     /// One for each quantity that could be estimated, in the order of first appearance.
     pub estimates: Vec<Estimate>,
     /// Quantities that have readings but no estimate, with the reason.
@@ -67,9 +90,23 @@ pub struct Finding {
     pub rules: Option<u32>,
 }
 
+/// Whether a list of reasons has no details that could be written.
+pub fn lacks_reasons(reasons: &[Reason]) -> bool {
+    reasons.iter().all(|reason| matches!(reason, Reason::Sentence { .. }))
+}
+
+/// Whether a list of remarks has no details that could be written. A period of an earlier release that is drawn again has remarks of both
+/// kinds.
+pub fn lacks_remarks(remarks: &[Remark]) -> bool {
+    remarks.is_empty() || remarks.iter().any(|remark| matches!(remark, Remark::Sentence { .. }))
+}
+
 /// The version of the rules of this program. Raise it with every change after which the same manifest and the same files give another
-/// plan, other rows or another figure or decision. The wording of a sentence does not count.
-pub const RULES: u32 = 4;
+/// plan, other rows or another figure, detail or decision. The wording of a sentence does not count.
+pub const RULES: u32 = 5;
+
+/// The oldest version of the rules that gives the same plans, rows, figures and decisions as [`RULES`]. Version 5 only added the details.
+pub const SAME_FIGURES_SINCE: u32 = 4;
 
 impl Finding {
     /// The present state of each requirement and subject. Empty unless the inquiry is running.
@@ -99,18 +136,6 @@ pub enum Verdict {
     Inconclusive,
     /// Something that was asked was decided against.
     Falsified,
-}
-
-impl Verdict {
-    /// The words with which reports, pages and the terminal lead. To a pharmacist, "falsified" means counterfeit.
-    pub fn in_words(self) -> &'static str {
-        match self {
-            Self::Verified => "Within limits",
-            Self::Measured => "Measured",
-            Self::Inconclusive => "Cannot be decided",
-            Self::Falsified => "Out of limits",
-        }
-    }
 }
 
 /// The same word as in JSON, such as `VERIFIED`. The ledger stores it, so it must not change.

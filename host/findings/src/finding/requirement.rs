@@ -3,8 +3,11 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::advice::{Advice, Remedy};
+use super::detail;
+use super::estimate::{BudgetLine, Spot};
 use super::state::{Present, State, SubjectState};
-use super::{BudgetLine, Spot};
+use super::subject_reason::SubjectReason;
 
 /// The activation energy of every mean kinetic temperature, in kJ/mol. USP <1079.2> takes it for all drug products.
 pub const ACTIVATION_ENERGY: f64 = 83.144;
@@ -59,6 +62,13 @@ pub struct RequirementFinding {
     /// Lines of the manifest that would settle an undecided requirement.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
+    /// The code and the fields of each item of `advice`. Findings of earlier releases have none.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_remedies")]
+    pub advice_details: Vec<Remedy>,
+}
+
+fn lacks_remedies(remedies: &[Remedy]) -> bool {
+    remedies.iter().all(|remedy| matches!(remedy, Remedy::Sentence { .. }))
 }
 
 impl RequirementFinding {
@@ -136,24 +146,6 @@ pub struct Combination {
     pub max_faulty: usize,
 }
 
-/// A line of the manifest that would settle an undecided requirement.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Advice {
-    /// Name of the field, such as `max_gap`.
-    pub field: String,
-    /// Its value in YAML, such as `2h`.
-    pub value: String,
-    /// When it is right to write the line. The text begins with "if".
-    pub condition: String,
-}
-
-impl Advice {
-    /// The line, such as `max_gap: 2h`.
-    pub fn line(&self) -> String {
-        format!("{}: {}", self.field, self.value)
-    }
-}
-
 /// An answer to a requirement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, JsonSchema)]
 pub enum Decision {
@@ -170,7 +162,7 @@ pub enum Decision {
 }
 
 impl Decision {
-    /// In words.
+    /// The name that the API uses.
     pub fn name(self) -> &'static str {
         match self {
             Self::Conforms => "conforms",
@@ -192,6 +184,9 @@ pub struct SubjectFinding {
     pub present: Option<Present>,
     /// Reasons for the answer. May be empty if the requirement was met.
     pub reasons: Vec<String>,
+    /// The code and the fields of each item of `reasons`. Findings of earlier releases have none.
+    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_reasons")]
+    pub reasons_details: Vec<SubjectReason>,
     /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<i64>,
@@ -260,6 +255,10 @@ pub struct SubjectFinding {
     /// The course of a derived quantity for charts: the extremes of equal stretches of time.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub course: Vec<Spot>,
+}
+
+fn lacks_reasons(reasons: &[SubjectReason]) -> bool {
+    reasons.iter().all(|reason| matches!(reason, SubjectReason::Sentence { .. }))
 }
 
 /// The means of a record. Each value counts for the time around it.

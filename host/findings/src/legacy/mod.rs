@@ -3,5 +3,6 @@
 //! Earlier releases stored reasons and causes only as sentences, and read some of those sentences back. This is the only module
 //! that writes or parses them. Its texts are a part of the stored data, so never reword one: `report` words what users read.
 
+pub mod advice;
 pub mod findings;
 pub mod losses;

@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::one::{Loss, MAX_LOSSES, Part};
-use crate::format::{counted_as, elapsed, time};
 
-/// The most losses that a finding lists, and the most instruments whose losses its remarks describe.
+/// The most losses that a finding lists.
 const MAX_LISTED: usize = 100;
-const MAX_REMARKS: usize = 10;
 /// So many of an instrument's first unreadable rows always keep their own entries, because their text shows how the trouble began.
 const FIRST_ROWS: usize = 3;
 /// A row that may be from a longer time than this, back to 1970, has no known time.
-const YEAR: u64 = 365 * 86_400 * 1_000_000_000;
+const YEAR: TimeSpan = TimeSpan::from_days(365);
 
 /// A loss as a finding lists it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -24,6 +23,47 @@ pub struct InstrumentLoss {
     /// The loss.
     #[serde(flatten)]
     pub loss: Loss,
+}
+
+/// What a loss covers, without its cause.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LostData {
+    /// What was not read.
+    pub what: Part,
+    /// The earliest time that the data may be from, in nanoseconds since the Unix epoch.
+    pub from: Timestamp,
+    /// The latest such time.
+    pub until: Timestamp,
+    /// If the entry sums up several rows or messages, their number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
+    /// If the entry sums up several losses, the length of the longest in nanoseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub longest: Option<TimeSpan>,
+}
+
+impl From<&Loss> for LostData {
+    fn from(loss: &Loss) -> Self {
+        Self {
+            what: loss.what,
+            from: Timestamp::from_nanos(loss.from),
+            until: Timestamp::from_nanos(loss.until),
+            count: loss.count,
+            longest: loss.longest.map(TimeSpan::from_nanos),
+        }
+    }
+}
+
+impl LostData {
+    /// The length of the loss, or of the longest one that the entry sums up.
+    pub fn length(&self) -> TimeSpan {
+        self.longest.unwrap_or(self.from.abs_diff(self.until))
+    }
+
+    /// Whether the data may be from any time before `until`. No `max_loss` is meant to cover that.
+    pub fn is_open(&self) -> bool {
+        self.from <= Timestamp::EPOCH && (self.what != Part::Message || self.length() > YEAR)
+    }
 }
 
 /// The losses of each instrument in time order. Losses that touch each other are one, except those of different rows.
@@ -52,38 +92,13 @@ impl Span {
         self.longest.unwrap_or(self.loss.length())
     }
 
-    /// Whether the data may be from any time before the end of the span. No `max_loss` is meant to cover that.
-    pub(crate) fn is_open(&self) -> bool {
-        self.loss.from <= 0 && (!self.loss.is_of_rows() || self.longest() > YEAR)
+    pub(crate) fn lost_data(&self) -> LostData {
+        LostData { longest: self.longest.map(TimeSpan::from_nanos), ..LostData::from(&self.loss) }
     }
 
-    /// What was lost and when, such as `the messages of 3 s from 2 Mar 2026 08:00 UTC`.
-    pub(crate) fn in_words(&self) -> String {
-        let (length, from) = (elapsed(self.longest()), time(self.loss.from));
-        match (self.loss.what, self.longest()) {
-            (Part::Message, _) if self.longest.is_none() || self.loss.count.is_some() => {
-                rows_in_words(self.loss.number()) + &self.when()
-            }
-            _ if self.longest.is_some() => {
-                format!("data of up to {length} at a time between {from} and {}", time(self.loss.until))
-            }
-            (Part::Page, _) if self.is_open() => {
-                format!("the rest of an answer at {}", time(self.loss.until))
-            }
-            (Part::Page, _) => format!("some rows of the {length} from {from}"),
-            (Part::Window | Part::Message, _) => format!("the messages of {length} from {from}"),
-            (Part::Round, _) => format!("the rows of {length} from {from}"),
-        }
-    }
-
-    /// The place in time, with a space before it.
-    fn when(&self) -> String {
-        let (from, until) = (time(self.loss.from), time(self.loss.until));
-        match self.loss.length() {
-            0 => format!(" at {from}"),
-            _ if self.is_open() => format!(" before {until}"),
-            _ => format!(" between {from} and {until}"),
-        }
+    /// The loss as a finding lists it.
+    pub(crate) fn to_loss(&self) -> Loss {
+        Loss { longest: self.longest, ..self.loss.clone() }
     }
 
     /// Takes in a loss that overlaps this one, or is the same.
@@ -107,27 +122,12 @@ impl Span {
     }
 }
 
-fn rows_in_words(number: u64) -> String {
-    match number {
-        1 => "a row or message".to_owned(),
-        _ => counted_as(number, "row or message", "rows or messages"),
-    }
-}
-
-/// The number of unreadable rows among these losses in words, and the time of the first. `None` if there is none.
-pub(crate) fn unreadable<'l>(
-    spans: impl IntoIterator<Item = &'l Span>,
-    has_times: bool,
-) -> Option<(String, &'l Loss)> {
+/// The number of unreadable rows among these losses, and the first of them. `None` if there is none.
+pub(crate) fn unreadable<'l>(spans: impl IntoIterator<Item = &'l Span>) -> Option<(u64, &'l Span)> {
     let rows: Vec<&Span> = spans.into_iter().filter(|span| span.loss.is_of_rows()).collect();
     let first = rows.iter().min_by_key(|span| span.loss.from)?;
     let number = rows.iter().fold(0_u64, |sum, span| sum.saturating_add(span.loss.number()));
-    let when = match number {
-        _ if !has_times => String::new(),
-        1 => first.when(),
-        _ => format!(", the first{}", first.when()),
-    };
-    Some((format!("could not read {}{when}", rows_in_words(number)), &first.loss))
+    Some((number, first))
 }
 
 impl Losses {
@@ -208,24 +208,14 @@ impl Losses {
         all.sort_by_key(|(is_first, id, span)| (span.loss.from, *id, !is_first));
         let listed = |(_, id, span): (bool, &String, &Span)| InstrumentLoss {
             instrument: id.clone(),
-            loss: Loss { longest: span.longest, ..span.loss.clone() },
+            loss: span.to_loss(),
         };
         all.into_iter().map(listed).collect()
     }
 
-    /// For each instrument, a sentence about its unreadable rows, and one about the latest of its other losses.
-    pub(crate) fn remarks(&self, has_times: impl Fn(&str) -> bool) -> impl Iterator<Item = String> {
-        self.0.iter().take(MAX_REMARKS).flat_map(move |(id, spans)| {
-            let rows = unreadable(spans, has_times(id))
-                .map(|(fact, first)| format!("the instrument {id} {fact}: {}", first.why));
-            let mut others = spans.iter().filter(|span| !span.loss.is_of_rows());
-            let other = others.next_back().map(|latest| {
-                let verb = if latest.loss.is_recoverable { "has not read" } else { "lost" };
-                let more = if others.next().is_none() { "" } else { ", after earlier losses" };
-                format!("the instrument {id} {verb} {}{more}: {}", latest.in_words(), latest.loss.why)
-            });
-            other.into_iter().chain(rows)
-        })
+    /// The id of each instrument with its losses.
+    pub(crate) fn by_instrument(&self) -> impl Iterator<Item = (&str, &[Span])> {
+        self.0.iter().map(|(id, spans)| (id.as_str(), spans.as_slice()))
     }
 }
 

@@ -3,6 +3,6 @@
 mod all;
 mod one;
 
-pub use self::all::{InstrumentLoss, Losses};
+pub use self::all::{InstrumentLoss, Losses, LostData};
 pub(crate) use self::all::{Span, unreadable};
 pub use self::one::{Loss, MAX_LOSSES, MAX_WHY, Part};

@@ -1,60 +1,65 @@
-//! The lines of a manifest that would settle an undecided requirement.
+//! The changes that would settle an undecided requirement.
 
 use std::collections::BTreeSet;
+use std::mem::discriminant;
 
-use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Axiom;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::decision::{Cause, decide};
 use super::evidence::Evidence;
 use super::limits::Limits;
+use super::reasons::side_of;
 use super::record::Record;
 use super::subject::Judged;
-use crate::finding::{Advice, Decision};
-use crate::format::{elapsed, significant, time};
+use crate::finding::{Decision, Remedy};
 use crate::loss::Span;
 
 const SECOND: u64 = 1_000_000_000;
-pub(super) const HOUR: u64 = 3600 * SECOND;
+const HOUR: u64 = 3600 * SECOND;
 /// More different texts in unreadable cells than this are hardly a logger's codes for a missing reading.
 const MAX_PLACEHOLDERS: usize = 5;
 
-/// The lines for all undecided subjects together. Of several values for one field, the one that serves all is given.
+/// The remedies for all undecided subjects together. Of several values for one setting, the one that serves all is given.
 pub(super) fn of(
     evidence: &Evidence<'_, '_>,
     limits: &Limits,
     subjects: &[Judged<'_, '_, '_>],
-) -> Vec<Advice> {
-    let mut lines = Lines { evidence, limits, all: Vec::new() };
+) -> Vec<Remedy> {
+    let mut remedies = Remedies { evidence, limits, all: Vec::new() };
     let undecided = || subjects.iter().filter(|judged| decide(&judged.causes) == Decision::Undecided);
-    // No line tells how far beyond its range an instrument was.
+    // No setting tells how far beyond its range an instrument was.
     if undecided().any(|judged| judged.tally.has_overload) {
         return Vec::new();
     }
-    lines.placeholders(
+    remedies.placeholders(
         undecided().filter(|judged| judged.tally.samples > 0).flat_map(|judged| &judged.lost).copied(),
     );
     for judged in undecided() {
-        judged.causes.iter().for_each(|cause| lines.add_for(judged, cause, subjects));
+        judged.causes.iter().for_each(|cause| remedies.add_for(judged, cause, subjects));
     }
-    lines.all.into_iter().map(|(_, advice)| advice).collect()
+    remedies.all.into_iter().map(|(_, remedy)| remedy).collect()
 }
 
-struct Lines<'r, 't, 'a> {
+struct Remedies<'r, 't, 'a> {
     evidence: &'r Evidence<'t, 'a>,
     limits: &'r Limits,
-    /// Each line with its strength. A stronger line replaces a weaker one of the same field.
-    all: Vec<(f64, Advice)>,
+    /// Each remedy with its strength. A stronger remedy replaces a weaker one that changes the same setting.
+    all: Vec<(f64, Remedy)>,
 }
 
 #[allow(clippy::cast_precision_loss)]
-impl Lines<'_, '_, '_> {
-    fn add(&mut self, field: &str, value: impl Into<String>, condition: impl Into<String>, strength: f64) {
-        let advice = Advice { field: field.to_owned(), value: value.into(), condition: condition.into() };
-        match self.all.iter_mut().find(|(_, known)| known.field == field) {
-            Some(known) if known.0 < strength => *known = (strength, advice),
+impl Remedies<'_, '_, '_> {
+    /// Adds a remedy, unless there is one for the same setting.
+    fn add(&mut self, remedy: Remedy) {
+        self.add_if_stronger(remedy, 0.0);
+    }
+
+    fn add_if_stronger(&mut self, remedy: Remedy, strength: f64) {
+        match self.all.iter_mut().find(|(_, known)| change_same_setting(known, &remedy)) {
+            Some(known) if known.0 < strength => *known = (strength, remedy),
             Some(_) => {}
-            None => self.all.push((strength, advice)),
+            None => self.all.push((strength, remedy)),
         }
     }
 
@@ -69,56 +74,31 @@ impl Lines<'_, '_, '_> {
                 self.simple_acceptance();
             }
             Cause::TwoMeanings { permitted, .. } => {
-                let value = show_duration(permitted);
-                self.add(
-                    "per_excursion",
-                    &value,
-                    "if each excursion may last that long, in place of `for`",
-                    0.0,
-                );
-                self.add(
-                    "in_total",
-                    value,
-                    "if all excursions together may last that long, in place of `for`",
-                    0.0,
-                );
+                let duration = TimeSpan::from_nanos(permitted);
+                self.add(Remedy::AllowPerExcursion { duration });
+                self.add(Remedy::AllowInTotal { duration });
             }
             Cause::Lost(ref span) if judged.tally.samples > 0 || !span.loss.is_of_rows() => {
                 if let Some(longest) = max_loss_for(span) {
-                    let accepted = match span.longest() {
-                        0 if span.loss.is_of_rows() => "unreadable rows or messages".to_owned(),
-                        _ => format!("a loss of {}", elapsed(longest)),
+                    let max_loss = TimeSpan::from_nanos(longest);
+                    let remedy = match span.longest() {
+                        0 if span.loss.is_of_rows() => Remedy::AcceptUnreadableRows { max_loss },
+                        _ => Remedy::AcceptLoss { max_loss },
                     };
-                    let condition = format!("if your procedure accepts {accepted}");
-                    self.add(
-                        "max_loss",
-                        show_duration(longest),
-                        condition,
-                        longest as f64 + span.longest() as f64,
-                    );
+                    self.add_if_stronger(remedy, longest as f64 + span.longest() as f64);
                 }
             }
             Cause::Unseen => self.gaps(judged),
             Cause::NoReading => self.no_reading(judged, subjects),
             Cause::Excluded => self.bounds(judged),
             Cause::Contradicted if !judged.members.is_empty() => {
-                self.add("of", "each_instrument", "if the instruments stand at different places", 0.0);
+                self.add(Remedy::JudgeEachInstrument);
                 self.max_faulty(judged);
             }
             Cause::Ambiguous(_) => {
-                self.time_zone();
-                self.add(
-                    "time",
-                    "false",
-                    "if the rows are separate things, in the parameters of `table`",
-                    0.0,
-                );
-                self.add(
-                    "where",
-                    "{ COLUMN: LABEL }",
-                    "if the file holds several loggers, in the instrument's parameters",
-                    0.0,
-                );
+                self.add(Remedy::StateTimeZone);
+                self.add(Remedy::IgnoreTimes);
+                self.add(Remedy::SelectRows);
             }
             _ => {}
         }
@@ -129,30 +109,13 @@ impl Lines<'_, '_, '_> {
         let texts: Option<BTreeSet<String>> =
             lost.filter(|span| span.loss.is_of_rows()).map(|span| span.loss.placeholder()).collect();
         if let Some(texts) = texts.filter(|texts| (1..=MAX_PLACEHOLDERS).contains(&texts.len())) {
-            let subject = if texts.len() == 1 { "this text" } else { "each of these texts" };
-            let condition = format!("if {subject} stands for a missing reading, in the source's parameters");
-            self.add("null_values", serde_json::json!(texts).to_string(), condition, 0.0);
+            self.add(Remedy::DeclareNullValues { values: texts.into_iter().collect() });
         }
-    }
-
-    /// A clock that follows summer time skips an hour in spring, and repeats one in autumn.
-    fn time_zone(&mut self) {
-        self.add(
-            "time_zone",
-            "AREA/CITY",
-            "if the logger's clock follows summer time, in the source's parameters",
-            0.0,
-        );
     }
 
     fn simple_acceptance(&mut self) {
         if self.limits.risk.is_some() {
-            self.add(
-                "decision",
-                "{ rule: simple_acceptance }",
-                "if your procedure takes the readings as shown",
-                0.0,
-            );
+            self.add(Remedy::SimpleAcceptance);
         }
     }
 
@@ -170,16 +133,9 @@ impl Lines<'_, '_, '_> {
         let is_measured = judged.course.is_empty();
         if margin > 1e-9 * magnitude && margin.is_finite() && is_measured {
             let accuracy = rounded_down(margin * 3.0_f64.sqrt() / self.limits.guard);
-            let condition =
-                "if the data sheet states that or better (write its value), in the instrument's parameters";
-            self.add("accuracy", significant(accuracy, 2), condition, -accuracy);
+            self.add_if_stronger(Remedy::StateAccuracy { widest: Some(to_digits(accuracy, 2)) }, -accuracy);
         } else if !judged.tally.accuracy_is_known {
-            self.add(
-                "accuracy",
-                "VALUE",
-                "if the data sheet states one, in each instrument's parameters",
-                f64::MIN,
-            );
+            self.add_if_stronger(Remedy::StateAccuracy { widest: None }, f64::MIN);
         }
     }
 
@@ -187,29 +143,17 @@ impl Lines<'_, '_, '_> {
         let Judged { tally, period, records, .. } = judged;
         let has_ended = self.evidence.clock.is_none();
         if has_ended && records.iter().all(|record| record.shows_only_changes()) {
-            let condition =
-                "if the sensor writes a row only when its value changes, in the parameters of `table`";
-            self.add("on_change", "true", condition, 0.0);
+            self.add(Remedy::OnChange);
         }
         for gap in tally.gaps.listed() {
             if has_ended && Some(gap.until) == tally.sums.since {
-                self.add(
-                    "from",
-                    time(gap.until),
-                    "if the period may begin when all records have begun",
-                    gap.until as f64,
-                );
+                self.add_if_stronger(Remedy::BeginLater { from: Timestamp::from_nanos(gap.until) }, gap.until as f64);
             } else if has_ended
                 && gap.until == period.until
                 && tally.last.is_none_or(|last| last.time < gap.until)
             {
                 let last = tally.last.map_or(gap.from, |last| last.time);
-                self.add(
-                    "until",
-                    time(last),
-                    "if the period may end with the first record that ends",
-                    -last as f64,
-                );
+                self.add_if_stronger(Remedy::EndEarlier { until: Timestamp::from_nanos(last) }, -last as f64);
             } else {
                 // The gaps of a consensus are shorter than those of its instruments.
                 let pairs = records.iter().flat_map(|record| record.within(*period).pairs());
@@ -219,15 +163,17 @@ impl Lines<'_, '_, '_> {
                     0 | 1 => own,
                     _ => around.map(|pair| pair[0].time.abs_diff(pair[1].time)).fold(own, u64::max),
                 };
+                // A clock that follows summer time skips an hour in spring.
                 if has_ended
                     && records
                         .iter()
                         .any(|record| record.interval.is_some_and(|usual| usual.saturating_add(HOUR) == own))
                 {
-                    self.time_zone();
+                    self.add(Remedy::StateTimeZone);
                 }
-                let condition = format!("if your procedure accepts {} without a reading", elapsed(longest));
-                self.add("max_gap", show_duration(rounded_up(longest)), condition, longest as f64);
+                let gap = TimeSpan::from_nanos(longest);
+                let max_gap = TimeSpan::from_nanos(rounded_up(longest));
+                self.add_if_stronger(Remedy::AcceptGap { gap, max_gap }, longest as f64);
             }
         }
         self.frozen(judged);
@@ -238,25 +184,18 @@ impl Lines<'_, '_, '_> {
         let spans =
             judged.records.iter().filter(|record| !record.points().is_empty()).map(|record| record.span);
         let span = spans.reduce(|a, b| (a.0.max(b.0), a.1.min(b.1))).filter(|(first, last)| first < last);
-        if let Some((first, last)) =
-            span.filter(|_| judged.silent.is_empty() && self.evidence.clock.is_none())
-        {
-            self.add("from", time(first), "if you meant the time that was recorded", first as f64);
-            self.add("until", time(last), "if you meant the time that was recorded", -last as f64);
+        if let Some((first, last)) = span && judged.silent.is_empty() && self.evidence.clock.is_none() {
+            self.add_if_stronger(Remedy::BeginWithRecord { from: Timestamp::from_nanos(first) }, first as f64);
+            self.add_if_stronger(Remedy::EndWithRecord { until: Timestamp::from_nanos(last) }, -last as f64);
         }
         self.frozen(judged);
         self.max_faulty(judged);
-        let with_readings =
-            subjects.iter().filter(|other| other.tally.samples > 0).map(|other| other.name.as_str());
-        let members = judged.members.iter().map(|(id, _)| id).filter(|id| !judged.silent.contains(id));
-        let others: Vec<&str> = with_readings.chain(members.map(String::as_str)).collect();
-        if !others.is_empty() && (judged.members.is_empty() || !judged.silent.is_empty()) {
-            self.add(
-                "instruments",
-                format!("{others:?}"),
-                "if the requirement is meant for these alone",
-                0.0,
-            );
+        let with_readings = subjects.iter().filter(|other| other.tally.samples > 0).map(|other| &other.name);
+        let is_silent = |id: &String| judged.silent.iter().any(|silent| silent.instrument == *id);
+        let members = judged.members.iter().map(|(id, _)| id).filter(|id| !is_silent(id));
+        let instruments: Vec<String> = with_readings.chain(members).cloned().collect();
+        if !instruments.is_empty() && (judged.members.is_empty() || !judged.silent.is_empty()) {
+            self.add(Remedy::ListInstruments { instruments });
         }
     }
 
@@ -268,14 +207,9 @@ impl Lines<'_, '_, '_> {
         };
         let has_frozen = |record: &&Record<'_, '_>| record.exclusions(self.evidence).any(is_frozen);
         let longest = judged.tally.gaps.listed().map(|gap| gap.from.abs_diff(gap.until)).max();
-        if let Some(longest) = longest.filter(|_| judged.records.iter().any(has_frozen)) {
-            let value = show_duration(rounded_up(longest.saturating_add(1)));
-            self.add(
-                "frozen",
-                value,
-                "if a sound sensor can show one value for that long, in the axiom",
-                longest as f64,
-            );
+        if let Some(longest) = longest && judged.records.iter().any(has_frozen) {
+            let frozen = TimeSpan::from_nanos(rounded_up(longest.saturating_add(1)));
+            self.add_if_stronger(Remedy::LengthenFrozen { frozen }, longest as f64);
         }
     }
 
@@ -286,19 +220,12 @@ impl Lines<'_, '_, '_> {
             return;
         };
         let quantity = judged.records[0].table.quantity[one.row as usize] as usize;
-        let (name, unit) =
-            (self.evidence.table.quantities[quantity], self.evidence.units[quantity].unwrap_or("1"));
-        let bound = significant(side.turned(side.limit).midpoint(one.value), 6);
-        let value = format!(
-            "[{{ quantity: {name:?}, unit: {unit:?}, {}: {bound} }}]",
-            if side.is_upper { "max" } else { "min" }
-        );
-        self.add(
-            "axioms",
-            value,
-            "if such a value is impossible; if it is possible, remove the axiom that excluded it",
-            0.0,
-        );
+        self.add(Remedy::AddBounds {
+            quantity: self.evidence.table.quantities[quantity].to_owned(),
+            unit: self.evidence.units[quantity].unwrap_or("1").to_owned(),
+            side: side_of(side),
+            bound: to_digits(side.turned(side.limit).midpoint(one.value), 6),
+        });
     }
 
     fn max_faulty(&mut self, judged: &Judged<'_, '_, '_>) {
@@ -306,20 +233,33 @@ impl Lines<'_, '_, '_> {
         let method = self.evidence.plan.arbitration.method;
         let needed = method.instruments_needed(u32::try_from(others).unwrap_or(u32::MAX));
         if others > 0 && needed <= judged.members.len() as u64 {
-            self.add(
-                "max_faulty",
-                others.to_string(),
-                "if so many instruments may be wrong, under `arbitration`",
-                0.0,
-            );
+            self.add(Remedy::TolerateFaulty { max_faulty: others });
         }
     }
 }
 
+fn change_same_setting(one: &Remedy, other: &Remedy) -> bool {
+    let sets_from = |remedy: &Remedy| matches!(remedy, Remedy::BeginLater { .. } | Remedy::BeginWithRecord { .. });
+    let sets_until = |remedy: &Remedy| matches!(remedy, Remedy::EndEarlier { .. } | Remedy::EndWithRecord { .. });
+    let sets_max_loss = |remedy: &Remedy| matches!(remedy, Remedy::AcceptLoss { .. } | Remedy::AcceptUnreadableRows { .. });
+    discriminant(one) == discriminant(other)
+        || (sets_from(one) && sets_from(other))
+        || (sets_until(one) && sets_until(other))
+        || (sets_max_loss(one) && sets_max_loss(other))
+}
+
+/// The nearest number with so many significant digits.
+fn to_digits(value: f64, digits: usize) -> f64 {
+    format!("{value:.*e}", digits - 1).parse().unwrap_or(value)
+}
+
 /// A round `max_loss` that tolerates the loss; `None` if the data may still come, or may be from any time.
 pub(crate) fn max_loss_for(span: &Span) -> Option<u64> {
+    if span.loss.is_recoverable || span.lost_data().is_open() {
+        return None;
+    }
     let seconds = span.longest().div_ceil(SECOND).max(1);
-    (!span.loss.is_recoverable && !span.is_open()).then(|| rounded_up(seconds.saturating_mul(SECOND)))
+    Some(rounded_up(seconds.saturating_mul(SECOND)))
 }
 
 /// The next smaller number with two significant digits.

@@ -11,7 +11,7 @@ use crate::alarm::{Transition, Watch};
 use crate::axioms::Judged;
 use crate::belief::Departures;
 use crate::dissent::Dissenters;
-use crate::finding::RequirementFinding;
+use crate::finding::{RequirementFinding, Unjudged};
 use crate::loss::Losses;
 use crate::revisions::{Stints, Terms, id_of, is_calibrated_alike, reads_alike};
 use crate::table::Table;
@@ -233,17 +233,15 @@ impl Carryover {
         self.witnesses.get(quantity).into_iter().flatten().map(String::as_str)
     }
 
-    /// A sentence about data of an instrument that were not judged. They might refute whatever the others confirm.
-    pub(crate) fn unjudged(&self, instrument: &str) -> Option<String> {
+    /// Why data of an instrument were not judged. They might refute whatever the others confirm.
+    pub(crate) fn unjudged(&self, instrument: &str) -> Option<Unjudged> {
         if self.lost.contains(instrument) {
-            return Some(format!(
-                "data for {instrument} were dropped before they were judged: a round failed on them, or they came faster than \
-                 a history can hold them"
-            ));
+            Some(Unjudged::Dropped { instrument: instrument.to_owned() })
+        } else if self.behind.contains(instrument) {
+            Some(Unjudged::RowsWaiting { instrument: instrument.to_owned() })
+        } else {
+            None
         }
-        self.behind
-            .contains(instrument)
-            .then(|| format!("{instrument} could not read all rows that came for it"))
     }
 
     /// The unit in which a quantity is remembered.

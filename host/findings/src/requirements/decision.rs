@@ -1,9 +1,11 @@
 //! The decision rule. It lists what speaks against conformity, and the worst of these causes is the decision.
 
+use inquisitor_values::Timestamp;
+
 use super::limits::Limits;
 use super::sample::{BETTER, Sample, WORSE};
 use super::tally::Tally;
-use crate::finding::{AllowanceUse, Decision};
+use crate::finding::{AllowanceUse, Decision, Unjudged};
 use crate::loss::Span;
 
 /// One thing that speaks against conformity. Sides, allowances and bounds are positions in [`Limits`].
@@ -50,8 +52,8 @@ pub(super) enum Cause {
     Contradicted,
     /// An input of a formula has two different rows for this moment.
     Ambiguous(i64),
-    /// Data exist or existed that were not judged. The text says which.
-    Unjudged(String),
+    /// Data exist or existed that were not judged.
+    Unjudged(Unjudged),
     /// A loss that is not tolerated.
     Lost(Span),
     /// So many instruments of a consensus fail alone.
@@ -110,18 +112,21 @@ pub(super) fn causes(limits: &Limits, tally: &Tally) -> Vec<Cause> {
 }
 
 /// The faults of a record's times.
-pub(super) fn faults(tally: &Tally) -> impl Iterator<Item = Cause> + use<> {
-    let time = crate::format::time;
-    let doubtful = "reading near or beyond the limits";
-    let late = (tally.late > 0)
-        .then(|| format!("a {doubtful} came after that time had been judged ({})", tally.late));
-    let ahead =
-        tally.ahead.map(|at| format!("a {doubtful} came before its time, {}: is a clock ahead?", time(at)));
-    let backdated = tally.backdated.map(|at| {
-        format!("a new {doubtful} is dated before the inquiry, {}: was a clock set back?", time(at))
-    });
-    let untimely = [late, ahead, backdated].into_iter().flatten().map(Cause::Unjudged);
-    tally.ambiguous.map(Cause::Ambiguous).into_iter().chain(untimely)
+pub(super) fn faults(tally: &Tally) -> Vec<Cause> {
+    let mut causes = Vec::new();
+    if let Some(at) = tally.ambiguous {
+        causes.push(Cause::Ambiguous(at));
+    }
+    if tally.late > 0 {
+        causes.push(Cause::Unjudged(Unjudged::LateReadings { moments: tally.late }));
+    }
+    if let Some(at) = tally.ahead {
+        causes.push(Cause::Unjudged(Unjudged::EarlyReading { at: Timestamp::from_nanos(at) }));
+    }
+    if let Some(at) = tally.backdated {
+        causes.push(Cause::Unjudged(Unjudged::BackdatedReading { at: Timestamp::from_nanos(at) }));
+    }
+    causes
 }
 
 /// The instrument's error moves all readings together, so the guard band of their mean applies. Unseen time may have been cold.

@@ -9,6 +9,7 @@ use super::carryover::{Carryover, Clock};
 use crate::axioms;
 use crate::derived::formula::Formula;
 use crate::estimate::Estimator;
+use crate::finding::{NoResult, Unjudged};
 use crate::loss::Losses;
 use crate::reading::StepFailure;
 use crate::table::Table;
@@ -21,7 +22,7 @@ pub(crate) struct Evidence<'t, 'a> {
     pub(crate) units: &'t [Option<&'a str>],
     pub(crate) estimator: &'t Estimator<'t, 'a>,
     /// Derived quantity → its formula in measured quantities, or why there is none.
-    pub(crate) formulas: &'t BTreeMap<&'t str, Result<Formula, String>>,
+    pub(crate) formulas: &'t BTreeMap<&'t str, Result<Formula, NoResult>>,
     pub(crate) clock: Option<Clock>,
     pub(crate) failures: &'t [StepFailure],
     /// All losses, also those that may still be recovered.
@@ -30,7 +31,7 @@ pub(crate) struct Evidence<'t, 'a> {
 }
 
 impl Evidence<'_, '_> {
-    /// A sentence about a value that nobody knows, if more than `tolerated` of these instruments have one: a step failed, or a
+    /// Why a value is unknown, if more than `tolerated` of these instruments have one: a step failed, or a
     /// reading is no number in the quantity's unit. In a running inquiry, a failed step is a gap instead.
     pub(crate) fn unknown_value(
         &self,
@@ -38,7 +39,7 @@ impl Evidence<'_, '_> {
         quantity: &str,
         is_witness: impl Fn(&str) -> bool,
         tolerated: usize,
-    ) -> Option<String> {
+    ) -> Option<Unjudged> {
         let failed =
             || self.failures.iter().filter(|one| self.clock.is_none() && is_witness(&one.instrument));
         let remembered = carryover.incomparable.get(quantity).into_iter().flatten().map(String::as_str);
@@ -46,12 +47,12 @@ impl Evidence<'_, '_> {
             remembered.chain(self.judged.incomparable(self.table, quantity)).filter(|id| is_witness(id));
         let instruments: BTreeSet<&str> =
             failed().map(|one| one.instrument.as_str()).chain(incomparable).collect();
-        let first = instruments.first().filter(|_| instruments.len() > tolerated)?;
+        if instruments.len() <= tolerated {
+            return None;
+        }
         Some(match failed().map(|one| &one.step).min() {
-            Some(step) => format!("the step {step} failed, so nobody knows what it would have read"),
-            None => format!(
-                "{first} gave a reading of {quantity} that is no number, or whose unit does not convert"
-            ),
+            Some(step) => Unjudged::StepFailed { step: step.clone() },
+            None => Unjudged::IncomparableReading { instrument: (*instruments.first()?).to_owned(), quantity: quantity.to_owned() },
         })
     }
 

@@ -9,7 +9,7 @@ use super::tally::Period;
 use crate::coverage;
 use crate::finding::{BudgetLine, Extreme, Mean, SubjectFinding};
 
-/// The finding of a subject without its sentences. `whole` is the requirement's period.
+/// The finding of a subject without its reasons. `whole` is the requirement's period.
 pub(super) fn of(
     evidence: &Evidence<'_, '_>,
     judged: &Judged<'_, '_, '_>,
@@ -49,6 +49,7 @@ pub(super) fn of(
         present: tally.present,
         paused: Vec::new(),
         reasons: Vec::new(),
+        reasons_details: Vec::new(),
         summary: None,
         from: Some(period.from).filter(|own| *own > whole.from.saturating_add_unsigned(max_gap)),
         until: Some(period.until).filter(|own| own.abs_diff(whole.until) > max_gap),

@@ -1,7 +1,7 @@
 //! Requirements: did a quantity stay within its limits, all the time?
 //!
 //! A decision depends only on the readings and on numbers that the finding states. Nothing is estimated from the shape of a
-//! record. `docs/reference/decision-rule.md` has the rule, and [`crate::answer::rule`] prints it with a requirement's numbers.
+//! record. `docs/reference/decision-rule.md` has the rule, and reports print it with a requirement's numbers.
 //!
 //! | module | does |
 //! |---|---|
@@ -11,7 +11,7 @@
 //! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
 //! | `alarms`, `episode` | which alarms open and close |
-//! | `figures`, `sentences`, `advice`, `remarks` | put the result into the finding |
+//! | `figures`, `reasons`, `advice`, `remarks` | put the result into the finding |
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
 //! # Running inquiries
@@ -30,10 +30,10 @@ mod kinetic;
 mod limits;
 mod lost;
 mod quiet;
+mod reasons;
 mod record;
 mod remarks;
 mod sample;
-mod sentences;
 mod side;
 mod subject;
 mod sums;
@@ -50,17 +50,16 @@ pub use self::carryover::{Carryover, Clock};
 pub(crate) use self::evidence::Evidence;
 use self::limits::Limits;
 pub use self::limits::lead_in;
+use self::reasons::SubjectReasons;
 use self::record::{Kind, Record};
 pub use self::remarks::ERROR_CODES;
-use self::sentences::Telling;
 use self::subject::{Judge, Judged};
 use self::tally::{Period, Recent, Tally};
 use crate::alarm::Transition;
-use crate::answer::Scale;
 use crate::arbitration;
 use crate::derived::formula::Formula;
 use crate::finding::{
-    Combination, Decision, Present, RecordFinding, RequirementFinding, State, SubjectFinding,
+    Combination, Decision, Present, RecordFinding, Remark, RequirementFinding, State, SubjectFinding, SubjectReason,
 };
 use crate::witnesses::measuring;
 
@@ -73,13 +72,14 @@ const STRETCHES: usize = 1000;
 pub(crate) fn judge(
     evidence: &Evidence<'_, '_>,
     carryover: &Carryover,
-) -> (Vec<RequirementFinding>, Vec<String>, Carryover) {
+) -> (Vec<RequirementFinding>, Vec<Remark>, Carryover) {
     let mut next = evidence.remember(carryover);
-    let (mut findings, mut remarks) = (Vec::new(), Vec::new());
-    for asked in &evidence.plan.requirements {
+    let mut findings = Vec::new();
+    let mut remarks = Vec::new();
+    for (position, asked) in evidence.plan.requirements.iter().enumerate() {
         let courses = next.courses.entry(asked.id.clone()).or_default();
-        let (mut finding, own) =
-            evidence.requirement(asked, carryover, next.settled, courses, &mut next.transitions);
+        let (mut finding, mut own_remarks) =
+            evidence.requirement(position, carryover, next.settled, courses, &mut next.transitions);
         let is_running = evidence.clock.is_some_and(|clock| !clock.has_ended);
         let never_read = Present { state: State::NoData, since: finding.from };
         for subject in &mut finding.subjects {
@@ -88,8 +88,8 @@ pub(crate) fn judge(
         if let Some(watch) = &carryover.watch {
             alarms::hold_states(asked, &mut finding, watch);
         }
-        let new: Vec<String> = own.into_iter().filter(|remark| !remarks.contains(remark)).collect();
-        remarks.extend(new);
+        own_remarks.retain(|own| !remarks.iter().any(|known| remarks::is_same(known, own)));
+        remarks.extend(own_remarks);
         findings.push(finding);
     }
     if let Some((watch, clock)) = carryover.watch.as_ref().zip(evidence.clock) {
@@ -114,15 +114,16 @@ impl<'t, 'a> Input<'t, 'a> {
 }
 
 impl<'t, 'a: 't> Evidence<'t, 'a> {
-    /// The finding of a requirement, and remarks on its records. Its alarms are added to `transitions`.
+    /// The finding of the requirement at `position` in the plan, and remarks on its records. Its alarms are added to `transitions`.
     fn requirement(
         &self,
-        asked: &'t Requirement,
+        position: usize,
         carryover: &'t Carryover,
         settled: Option<i64>,
         courses: &mut BTreeMap<String, Tally>,
         transitions: &mut Vec<Transition>,
-    ) -> (RequirementFinding, Vec<String>) {
+    ) -> (RequirementFinding, Vec<Remark>) {
+        let asked = &self.plan.requirements[position];
         let derived = self.plan.derived.iter().find(|derived| derived.quantity == asked.quantity);
         let formula = self.formulas.get(asked.quantity.as_str());
         let mut inputs: Vec<Input<'_, '_>> = match formula {
@@ -164,12 +165,13 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             records: Vec::new(),
             combination: None,
             advice: Vec::new(),
+            advice_details: Vec::new(),
         };
         let limits = match Limits::new(asked, unit, derived.is_some()) {
             Ok(limits) => limits,
-            Err(error) => {
+            Err(cause) => {
                 finding.unit = finding.written_unit.take().unwrap_or(finding.unit);
-                finding.subjects.push(unanswered(CONSENSUS, error.to_string()));
+                finding.subjects.push(unanswered(CONSENSUS, SubjectReason::WrongUnit { cause }));
                 transitions.extend(self.alarms(asked, carryover, &finding, &[], None));
                 return (finding, Vec::new());
             }
@@ -191,23 +193,17 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let (subjects, refused) = match formula {
             None => measured_subjects(&mut judge, &inputs[0]),
             Some(Ok(formula)) => derived_subjects(&mut judge, formula, &inputs),
-            Some(Err(why)) => (Vec::new(), vec![unanswered(&asked.quantity, why.clone())]),
+            Some(Err(cause)) => {
+ let reason = SubjectReason::InvalidFormula { cause: cause.clone() };
+ (Vec::new(), vec![unanswered(&asked.quantity, reason)])
+}
         };
 
         finding.subjects =
             subjects.iter().map(|judged| figures::of(self, judged, &limits, unit, period)).collect();
-        let scale = Scale::of(&finding);
         for (subject, judged) in finding.subjects.iter_mut().zip(&subjects) {
-            let telling = Telling {
-                evidence: self,
-                judged,
-                limits: &limits,
-                scale: &scale,
-                unit,
-                is_derived: derived.is_some(),
-            };
-            let (summary, reasons) = telling.all();
-            (subject.summary, subject.reasons) = (Some(summary), reasons);
+            let is_derived = derived.is_some();
+            subject.reasons_details = SubjectReasons { evidence: self, judged, limits: &limits, unit, is_derived }.all();
             finding.records.extend(judged.records.iter().map(|record| RecordFinding {
                 instrument: record.id.to_owned(),
                 quantity: self.table.quantities[record.of.1 as usize].to_owned(),
@@ -220,11 +216,11 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         finding.subjects.extend(refused);
         finding.decision = finding.subjects.iter().map(|subject| subject.decision).max().unwrap_or_default();
         if finding.decision == Decision::Undecided {
-            finding.advice = advice::of(self, &limits, &subjects);
+            finding.advice_details = advice::of(self, &limits, &subjects);
         }
         let records: Vec<&Record<'_, '_>> =
             subjects.iter().flat_map(|judged| judged.records.iter().copied()).collect();
-        let remarks = remarks::of(self, asked, &finding, &records, period);
+        let remarks = remarks::of(self, position, &finding, &records, period);
         transitions.extend(self.alarms(asked, carryover, &finding, &subjects, Some(&limits)));
         (finding, remarks)
     }
@@ -292,7 +288,7 @@ fn measured_subjects<'r, 't, 'a>(
     let (Evidence { plan, table, .. }, asked) = (*judge.evidence, judge.asked);
     if asked.of == Some(Subject::Consensus) {
         return match arbitration::too_few(&plan.arbitration, &asked.quantity, input.ids.len()) {
-            Some(why) => (Vec::new(), vec![unanswered(CONSENSUS, why)]),
+            Some(too_few) => (Vec::new(), vec![unanswered(CONSENSUS, SubjectReason::TooFewInstruments(too_few))]),
             None => (vec![judge.consensus(CONSENSUS, &input.ids, &input.of(&input.ids))], Vec::new()),
         };
     }
@@ -302,10 +298,7 @@ fn measured_subjects<'r, 't, 'a>(
         .duplicates
         .iter()
         .filter(|((quantity, id), first)| *quantity == asked.quantity && is_asked(id) && is_asked(first));
-    let copies = copies.map(|((_, id), first)| {
-        let why = format!("it reads the same data as {first}, so nothing is known of a place of its own; change its parameters");
-        unanswered(id, why)
-    });
+    let copies = copies.map(|((_, id), first)| unanswered(id, SubjectReason::SameData { original: (*first).to_owned() }));
     (judge.each(&input.ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies.collect())
 }
 
@@ -325,21 +318,15 @@ fn derived_subjects<'r, 't, 'a>(
     }
     // An instrument that may measure anything and gave no reading at all is listed for every quantity.
     let several = formula.names.iter().zip(inputs).find(|(_, input)| input.of(&input.ids).len() > 1);
-    if let Some((name, _)) = several.filter(|_| asked.of.is_none()) {
-        let why =
-            format!("several instruments measure {name}; write `of: each_instrument` or `of: consensus`");
-        return (Vec::new(), vec![unanswered(&asked.quantity, why)]);
+    if asked.of.is_none() && let Some((name, _)) = several {
+        let reason = SubjectReason::AmbiguousInput { quantity: name.clone() };
+        return (Vec::new(), vec![unanswered(&asked.quantity, reason)]);
     }
     let all: Vec<_> = inputs.iter().map(|input| (input.ids.clone(), input.of(&input.ids))).collect();
     (vec![judge.derived(&asked.quantity, formula, &all, STRETCHES)], Vec::new())
 }
 
 /// The finding of a subject that could not be judged.
-fn unanswered(name: &str, why: String) -> SubjectFinding {
-    SubjectFinding {
-        subject: name.to_owned(),
-        summary: Some(why.clone()),
-        reasons: vec![why],
-        ..SubjectFinding::default()
-    }
+fn unanswered(name: &str, reason: SubjectReason) -> SubjectFinding {
+    SubjectFinding { subject: name.to_owned(), reasons_details: vec![reason], ..SubjectFinding::default() }
 }

@@ -1,15 +1,12 @@
 //! Suspicions about a record. They stand beside the verdict, and never change it.
 
-use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Requirement;
+use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::advice::HOUR;
 use super::evidence::Evidence;
 use super::record::{Kind, Record};
 use super::tally::Period;
-use crate::answer::{MAX_LISTED, Scale};
-use crate::finding::RequirementFinding;
-use crate::format::{counted, counted_as, elapsed, time};
+use crate::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
 use crate::points::Point;
 use crate::units::Converter;
 
@@ -18,45 +15,57 @@ const MIN_EQUAL: usize = 20;
 /// Numbers that many loggers write for a broken or missing probe. -196.6 °F is -127 °C.
 pub const ERROR_CODES: [f64; 6] = [-99.9, -127.0, -196.6, -999.0, -999.9, -9999.0];
 
-/// Remarks on a requirement and its records.
+/// Remarks on the requirement at `position` in the plan, and on its records.
 pub(super) fn of(
     evidence: &Evidence<'_, '_>,
-    asked: &Requirement,
+    position: usize,
     finding: &RequirementFinding,
     records: &[&Record<'_, '_>],
     period: Period,
-) -> Vec<String> {
+) -> Vec<Remark> {
+    let asked = &evidence.plan.requirements[position];
+    let mut remarks = Vec::new();
+    let is_finished = evidence.clock.is_none() && evidence.plan.calendar().is_none();
+    if is_finished && finding.expression.is_none() {
+        remarks.extend(outside(position, asked, records));
+    }
+    remarks.extend(differences(asked, finding));
+    remarks.extend(error_code(finding));
+    remarks.extend(uncovered(finding));
+    remarks.extend(short_records(finding).take(MAX_OF_ONE_KIND));
     let unchanged = records.iter().filter_map(|record| unchanged(record, period));
     let repeated = records.iter().filter_map(|record| repeated(record, period));
-    let of_records =
-        unchanged.chain(repeated).chain(copies(records)).chain(missed(records, period)).take(MAX_LISTED);
-    let is_finished = evidence.clock.is_none() && evidence.plan.calendar().is_none();
-    (is_finished.then(|| outside(asked, finding, records)).flatten())
-        .into_iter()
-        .chain(differences(asked, finding))
-        .chain(error_code(finding))
-        .chain(short_records(finding))
-        .chain(of_records)
-        .collect()
+    remarks.extend(unchanged.chain(repeated).chain(copies(records)).chain(missed(records, period)).take(MAX_OF_ONE_KIND));
+    remarks
 }
 
-/// A sentence about the readings that `from` and `until` leave out, so that no reader overlooks them.
-fn outside(asked: &Requirement, finding: &RequirementFinding, records: &[&Record<'_, '_>]) -> Option<String> {
-    asked.from.or(asked.until).filter(|_| finding.expression.is_none())?;
+/// Whether two requirements made the same remark.
+pub(super) fn is_same(one: &Remark, other: &Remark) -> bool {
+    let figures = |remark: &Remark| match *remark {
+        Remark::OutsidePeriod { readings, least, greatest, .. } => Some((readings, least, greatest)),
+        _ => None,
+    };
+    one == other || (figures(one).is_some() && figures(one) == figures(other))
+}
+
+/// The readings that `from` and `until` leave out, so that no reader overlooks them.
+fn outside(requirement: usize, asked: &Requirement, records: &[&Record<'_, '_>]) -> Option<Remark> {
+    if asked.from.is_none() && asked.until.is_none() {
+        return None;
+    }
     let period = asked.from.unwrap_or(i64::MIN)..=asked.until.unwrap_or(i64::MAX);
     let points = records.iter().flat_map(|record| record.points().iter());
     let values = points.filter(|point| !period.contains(&point.time)).map(|point| point.value);
-    let (least, greatest) = (values.clone().reduce(f64::min)?, values.clone().reduce(f64::max)?);
-    Some(format!(
-        "{} outside the period and {} not judged: {}",
-        counted_as(values.clone().count(), "reading lies", "readings lie"),
-        if values.count() == 1 { "is" } else { "are" },
-        Scale::of(finding).range(least, greatest)
-    ))
+    Some(Remark::OutsidePeriod {
+        requirement,
+        least: values.clone().reduce(f64::min)?,
+        greatest: values.clone().reduce(f64::max)?,
+        readings: values.count(),
+    })
 }
 
-/// A sentence about moments for which one column has different readings. The extremes of an interval are in columns of their own.
-fn repeated(record: &Record<'_, '_>, period: Period) -> Option<String> {
+/// The moments for which one column has different readings. The extremes of an interval are in columns of their own.
+fn repeated(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     if record.points().is_strict() {
         return None;
     }
@@ -65,67 +74,59 @@ fn repeated(record: &Record<'_, '_>, period: Period) -> Option<String> {
     let mut moments = record
         .moments(record.within(period))
         .filter(|moment| record.kind == Kind::Rows && moment.pairs().any(differ));
-    let first = moments.next()?.at(0).time;
-    Some(format!(
-        "{} has different readings for {}, first at {}; all of them are judged",
-        record.id,
-        counted(1 + moments.count(), "moment"),
-        time(first)
-    ))
+    let first = Timestamp::from_nanos(moments.next()?.at(0).time);
+    Some(Remark::RepeatedMoments { instrument: record.id.to_owned(), moments: 1 + moments.count(), first })
 }
 
-/// A sentence about a least reading that is a common code for a broken or missing probe.
-fn error_code(finding: &RequirementFinding) -> Option<String> {
+/// A least reading that is a common code for a broken or missing probe.
+fn error_code(finding: &RequirementFinding) -> Option<Remark> {
     finding.subjects.iter().find_map(|subject| {
-        let code = subject.least.map(|least| least.value).filter(|least| ERROR_CODES.contains(least))?;
-        Some(format!(
-            "{} read {code}, which many loggers write for a missing probe; if this one does, write `null_values: [{code}]`",
-            subject.subject
-        ))
+        let value = subject.least.map(|least| least.value).filter(|least| ERROR_CODES.contains(least))?;
+        Some(Remark::ErrorCode { subject: subject.subject.clone(), value })
     })
 }
 
-/// A sentence about a value that does not change for a tenth of the record or longer.
-fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<String> {
+/// A value that does not change for a tenth of the record or longer.
+fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
     let points = record.within(period);
     let run = points.chunk_by(|a, b| a.value == b.value).max_by_key(|run| run.len())?;
-    let (from, until) = (run.first()?.time, run.last()?.time);
-    let is_long = record.kind == Kind::Rows && run.len() >= MIN_EQUAL.max(points.len() / 10) && from < until;
-    // The axiom must exclude this run, even if that is short.
-    let longest = from.abs_diff(until).min(HOUR);
-    is_long.then(|| {
-        format!(
-            "{} showed one value for {} from {}; if only a broken sensor does that, write `falsification: {{ axioms: [{{ quantity: {}, \
-             frozen: {} }}] }}`",
-            record.id,
-            elapsed(from.abs_diff(until)),
-            time(from),
-            record.table.quantities[record.of.1 as usize],
-            show_duration(longest)
-        )
+    let from = run.first()?.time;
+    let duration = TimeSpan::from_nanos(from.abs_diff(run.last()?.time));
+    if record.kind != Kind::Rows || run.len() < MIN_EQUAL.max(points.len() / 10) || duration.is_zero() {
+        return None;
+    }
+    Some(Remark::UnchangedValue {
+        instrument: record.id.to_owned(),
+        quantity: record.table.quantities[record.of.1 as usize].to_owned(),
+        from: Timestamp::from_nanos(from),
+        duration,
+        // The axiom must exclude this run, even if that is short.
+        frozen: duration.min(TimeSpan::HOUR),
     })
 }
 
-/// A sentence about the longest time without a reading, if `max_gap` accepts it although readings are missing.
-fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<String> {
-    let longest =
-        records.iter().filter(|record| record.kind == Kind::Rows && !record.holds).filter_map(|record| {
-            let pauses =
-                record.within(period).pairs().map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
-            let ((length, from), usual) = (pauses.max()?, record.interval?);
-            // Twice the usual interval, by a clock that is not exact.
-            (length / 19 >= usual / 10 && length > usual && length <= record.max_gap)
-                .then_some((length, from, usual, record.id))
-        });
-    let (length, from, usual, id) = longest.max()?;
-    let (length, from, usual) = (elapsed(length), time(from), elapsed(usual));
-    Some(format!(
-        "{id} has no reading for {length} from {from}, which `max_gap` accepts; its usual interval is {usual}"
-    ))
+/// The longest time without a reading, if `max_gap` accepts it although readings are missing.
+fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<Remark> {
+    let mut gaps = Vec::new();
+    for record in records.iter().filter(|record| record.kind == Kind::Rows && !record.holds) {
+        let pauses = record.within(period).pairs().map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
+        let Some(((length, from), usual)) = pauses.max().zip(record.interval) else { continue };
+        // Twice the usual interval, by a clock that is not exact.
+        if length / 19 >= usual / 10 && length > usual && length <= record.max_gap {
+            gaps.push((length, from, usual, record.id));
+        }
+    }
+    let (length, from, usual, id) = gaps.into_iter().max()?;
+    Some(Remark::AcceptedGap {
+        instrument: id.to_owned(),
+        from: Timestamp::from_nanos(from),
+        duration: TimeSpan::from_nanos(length),
+        interval: TimeSpan::from_nanos(usual),
+    })
 }
 
-/// Sentences about records that are equal to an earlier one, although their values change.
-fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = String> {
+/// The records that are equal to an earlier one, although their values change.
+fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = Remark> {
     let readings =
         |record: &Record<'_, '_>, at: usize| (record.points().at(at).time, record.points().at(at).value);
     records.iter().enumerate().filter_map(move |(position, record)| {
@@ -136,61 +137,52 @@ fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = String> {
                 && (0..record.points().len()).all(|at| readings(record, at) == readings(other, at))
         };
         let first = records[..position].iter().find(is_equal)?;
-        Some(format!(
-            "{} has the same readings as {}; if they are one logger, name only one of them",
-            record.id, first.id
-        ))
+        Some(Remark::SameReadings { instrument: record.id.to_owned(), original: first.id.to_owned() })
     })
 }
 
-/// A sentence about limits in °C or °F for readings in kelvin that are too cold to be temperatures, or the other way round.
-fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<String> {
+/// Limits in °C or °F for readings in kelvin that are too cold to be temperatures, or the other way round.
+fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Remark> {
     const DEEP_COLD: f64 = 273.15 / 2.0;
     let written = asked.unit.as_deref()?;
     let kelvin = Converter::between(&finding.unit, "K").ok()?;
     let reading = kelvin.value(finding.subjects.iter().find_map(|subject| subject.latest)?);
     let limit = kelvin.value(finding.max.or(finding.min)?);
     let has_other_zero = Converter::between(written, &finding.unit).ok()?.value(0.0) != 0.0;
-    (has_other_zero && reading.min(limit) < DEEP_COLD && (reading - limit).abs() > DEEP_COLD).then(|| {
-        format!(
-            "if {} is a difference of temperatures, write its limits with `unit: {}`",
-            asked.quantity, finding.unit
-        )
+    if has_other_zero && reading.min(limit) < DEEP_COLD && (reading - limit).abs() > DEEP_COLD {
+        return Some(Remark::MayBeDifference { quantity: asked.quantity.clone(), unit: finding.unit.clone() });
+    }
+    None
+}
+
+/// The subjects whose records start late or end early.
+fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
+    let record_end = |own: i64, of_period: i64| RecordEnd {
+        at: Timestamp::from_nanos(own),
+        missing: TimeSpan::from_nanos(own.abs_diff(of_period)),
+    };
+    let short = asked.subjects.iter().filter(|subject| subject.from.is_some() || subject.until.is_some());
+    short.map(move |subject| Remark::ShortRecord {
+        subject: subject.subject.clone(),
+        start: subject.from.map(|own| record_end(own, asked.from)),
+        end: subject.until.map(|own| record_end(own, asked.until)),
     })
 }
 
-/// A sentence for each subject whose record starts late or ends early.
-fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = String> {
-    let short = asked.subjects.iter().filter_map(|subject| {
-        let late = subject
-            .from
-            .map(|own| format!("starts {} late, at {}", elapsed(own.abs_diff(asked.from)), time(own)));
-        let early = subject
-            .until
-            .map(|own| format!("ends {} early, at {}", elapsed(own.abs_diff(asked.until)), time(own)));
-        let ends = late.into_iter().chain(early).reduce(|a, b| format!("{a}, and {b}"))?;
-        Some(format!("the record of {} {ends}", subject.subject))
-    });
-    uncovered(asked).into_iter().chain(short.take(MAX_LISTED))
-}
-
-/// A sentence about the longest time between the records that none of them covers.
-fn uncovered(asked: &RequirementFinding) -> Option<String> {
+/// The longest time between the records that none of them covers.
+fn uncovered(asked: &RequirementFinding) -> Option<Remark> {
     let own =
         asked.subjects.iter().map(|one| (one.from.unwrap_or(asked.from), one.until.unwrap_or(asked.until)));
     let mut periods: Vec<(i64, i64)> = own.collect();
     periods.sort_unstable();
     let mut covered = periods.first()?.1;
-    let between = periods.into_iter().filter_map(|(from, until)| {
-        let before = covered;
+    let mut gaps = Vec::new();
+    for (from, until) in periods {
+        if from > covered.saturating_add(1) {
+            gaps.push((covered, from));
+        }
         covered = covered.max(until);
-        (from > before.saturating_add(1)).then_some((before, from))
-    });
-    let (from, until) = between.max_by_key(|(from, until)| from.abs_diff(*until))?;
-    Some(format!(
-        "no record covers the {} from {} to {}",
-        elapsed(from.abs_diff(until)),
-        time(from),
-        time(until)
-    ))
+    }
+    let (from, until) = gaps.into_iter().max_by_key(|(from, until)| from.abs_diff(*until))?;
+    Some(Remark::Uncovered { from: Timestamp::from_nanos(from), until: Timestamp::from_nanos(until) })
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Extent, Requirement};
+use inquisitor_values::TimeSpan;
 
 use super::carryover::Carryover;
 use super::combined::{self, Group};
@@ -19,8 +20,7 @@ use crate::arrival::CLOCK_TOLERANCE;
 use crate::course::Thinning;
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
-use crate::finding::{Combination, Decision, Spot};
-use crate::format::elapsed;
+use crate::finding::{Combination, Decision, SilentInput, Spot, Unjudged};
 use crate::loss::Span;
 use crate::reading::is_overload;
 use crate::revisions::id_of;
@@ -48,7 +48,7 @@ pub(super) struct Judged<'r, 't, 'a> {
     /// The first excluded reading beyond the limits, or the first of those that may be true.
     pub(super) excluded: Option<Excluded>,
     /// Instruments that should have contributed, and gave no usable reading.
-    pub(super) silent: Vec<String>,
+    pub(super) silent: Vec<SilentInput>,
     /// The instruments of a consensus, each with its answer alone.
     pub(super) members: Vec<(String, Decision)>,
     pub(super) course: Vec<Spot>,
@@ -114,7 +114,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             self.note_faults(record, Some(self.limits), &excluded, &mut tallies);
         }
         let mut judged = self.end(id, tallies, records, &excluded);
-        judged.causes.extend(self.unjudged(id, &self.asked.quantity, record));
+        judged.causes.extend(self.unjudged(id, &self.asked.quantity, record).map(Cause::Unjudged));
         judged.add_losses(self.lost(id));
         judged
     }
@@ -152,14 +152,15 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             let max_gap = record.map_or(0, |record| record.max_gap);
             members.push(Member { id, lost: judge.lost(id), gaps: alone.tally.gaps, max_gap });
             if alone.tally.samples == 0 {
-                judged.silent.push((*id).to_owned());
+                judged.silent.push(SilentInput { instrument: (*id).to_owned(), quantity: None });
             }
             for fault in alone.causes.into_iter().filter(|one| matches!(one, Cause::Unjudged(_))) {
                 faulty.insert(*id);
                 faults.push(fault);
             }
         }
-        faulty.extend(judged.silent.iter().chain(judged.tally.dissenters.keys()).map(String::as_str));
+        faulty.extend(judged.silent.iter().map(|silent| silent.instrument.as_str()));
+        faulty.extend(judged.tally.dissenters.keys().map(String::as_str));
         if faulty.len() > self.combination.max_faulty {
             judged.causes.extend(faults);
         }
@@ -192,16 +193,15 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             groups.push(Group { records: records.clone(), needed: (ids.len() - spare).max(1) });
             for id in ids {
                 let record = records.iter().copied().find(|record| record.id == *id);
-                causes.extend(self.unjudged(id, quantity, record));
+                causes.extend(self.unjudged(id, quantity, record).map(Cause::Unjudged));
                 if record.is_none_or(|record| record.points().is_empty()) {
-                    silent.push(format!("{id} ({quantity})"));
+                    silent.push(SilentInput { instrument: (*id).to_owned(), quantity: Some(quantity.clone()) });
                 }
             }
         }
         let mut course = Thinning::over(tallies.period.from, tallies.period.until, stretches);
         if records.iter().any(|record| record.kind == Kind::Untimed && record.points().len() > 1) {
-            let why = "its rows have no times, so nothing tells which values belong together; add a column of times";
-            causes.push(Cause::Unjudged(why.to_owned()));
+            causes.push(Cause::Unjudged(Unjudged::NoTimesForFormula));
         } else {
             let each = |sample: &Sample| course.add(Spot { time: sample.time, value: sample.value });
             combined::follow(
@@ -327,23 +327,26 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     }
 
     /// Why data of an instrument could not be judged.
-    fn unjudged(&self, id: &str, quantity: &str, record: Option<&Record<'_, '_>>) -> Option<Cause> {
-        let lacks_times = || {
-            let has_rows =
-                record.is_some_and(|record| record.kind == Kind::Untimed && record.points().len() > 1);
-            (has_rows && self.asked.max_gap.is_some())
-                .then(|| "its rows have no times, so `max_gap` cannot be checked; leave it out".to_owned())
-        };
-        let unknown = || self.evidence.unknown_value(self.carryover, quantity, |other| other == id, 0);
+    fn unjudged(&self, id: &str, quantity: &str, record: Option<&Record<'_, '_>>) -> Option<Unjudged> {
+        if let Some(cause) = self.carryover.unjudged(id) {
+            return Some(cause);
+        }
         // A running inquiry looks at the values of such readings instead.
-        let ahead = self.carryover.clocks_ahead.get(id).filter(|_| self.evidence.clock.is_none());
-        let ahead = ahead.map(|ahead| {
-            format!(
-                "the clock of {id} is {} ahead, more than the {} that are tolerated, so its latest readings are not judged yet",
-                elapsed(*ahead), elapsed(CLOCK_TOLERANCE.unsigned_abs())
-            )
-        });
-        self.carryover.unjudged(id).or(ahead).or_else(unknown).or_else(lacks_times).map(Cause::Unjudged)
+        if self.evidence.clock.is_none() && let Some(ahead) = self.carryover.clocks_ahead.get(id) {
+            return Some(Unjudged::ClockAhead {
+                instrument: id.to_owned(),
+                ahead: TimeSpan::from_nanos(*ahead),
+                tolerance: TimeSpan::from_nanos(CLOCK_TOLERANCE.unsigned_abs()),
+            });
+        }
+        if let Some(cause) = self.evidence.unknown_value(self.carryover, quantity, |other| other == id, 0) {
+            return Some(cause);
+        }
+        let has_untimed_rows = record.is_some_and(|record| record.kind == Kind::Untimed && record.points().len() > 1);
+        if has_untimed_rows && self.asked.max_gap.is_some() {
+            return Some(Unjudged::NoTimesForGaps);
+        }
+        None
     }
 
     fn end(

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_engine::redraw::Redrawn;
-use inquisitor_findings::answer::{self, Scale};
 use inquisitor_findings::finding::RequirementFinding;
 use inquisitor_findings::format::{elapsed, time, whole_second};
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::revisions::Replaced;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Subject;
+use inquisitor_report::wording::{Scale, answer, rule};
 use inquisitor_report::changes::{changes, joined, parameters_in_words, plugin_in_words, ranges};
 use inquisitor_report::{StepOutcome, Times};
 
@@ -88,7 +88,7 @@ fn requirement(plan: &Plan, asked: &RequirementFinding, times: &Times) -> String
         .map(|_| format!(", {}", times.span(asked.from, asked.until)));
     let scope: String = place.into_iter().chain(time).collect();
     let mut sentences = vec![format!("Was {}{formula} {}{scope}?", asked.quantity, answer::limits(asked))];
-    sentences.extend(asked.allowances.iter().map(|one| answer::allowance(one, &Scale::of(asked))));
+    sentences.extend(asked.allowances.iter().map(|one| rule::allowance(one, &Scale::of(asked))));
     sentences.extend(
         written
             .into_iter()

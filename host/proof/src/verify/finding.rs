@@ -1,38 +1,21 @@
 //! Draws the finding again, and compares it with the recorded one.
 
 use inquisitor_engine::redraw::{self, RedrawError, RoundsBasis};
-use inquisitor_findings::answer;
-use inquisitor_findings::finding::{Decision, Finding, RULES, Verdict};
+use inquisitor_findings::finding::{Decision, Finding, RULES, SAME_FIGURES_SINCE, Verdict};
 use inquisitor_journal::BASIS;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_report::Times;
+use inquisitor_report::wording::{self, Reader, answer};
+use inquisitor_report::{Audience, Times};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::audit::{Audit, Result, compute, parse, unreadable};
 use super::compare::first_difference;
+use super::figures::{figures, has_details, without_details};
 use super::ledger::Entries;
 use super::steps::Steps;
 use super::{describe, period, rounds};
 use crate::layout::{self, FINDING};
-
-/// The fields of a finding that explain its figures to people. Any release may word them otherwise.
-const WORDING: [&str; 14] = [
-    "advice",
-    "conclusion",
-    "method",
-    "no_interval",
-    "notes",
-    "reason",
-    "reasons",
-    "refused",
-    "remarks",
-    "rule",
-    "source",
-    "summary",
-    "tau_squared_by",
-    "why",
-];
 
 /// The recorded finding. It stays JSON, because other rules may give it other fields.
 pub(super) struct Recorded {
@@ -65,7 +48,7 @@ impl Recorded {
     }
 
     pub(super) fn has_same_rules(&self) -> bool {
-        self.head.rules == Some(RULES)
+        self.head.rules.is_some_and(|rules| (SAME_FIGURES_SINCE..=RULES).contains(&rules))
     }
 
     /// Says under which rules the finding was drawn.
@@ -144,34 +127,22 @@ fn why_not(audit: &mut Audit) -> impl FnOnce(RedrawError) -> String {
 }
 
 /// The reason about the first requirement that failed, or else the first reason.
-fn reason(finding: &Finding) -> Option<String> {
-    let mut failed = finding
-        .requirements
-        .iter()
-        .filter(|one| one.decision == Decision::DoesNotConform)
-        .map(answer::sentence);
-    failed.find(|reason| finding.reasons.contains(reason)).or_else(|| finding.reasons.first().cloned())
-}
-
-/// A finding without its [`WORDING`].
-fn figures(json: Value) -> Value {
-    match json {
-        Value::Array(items) => items.into_iter().map(figures).collect(),
-        Value::Object(fields) => fields
-            .into_iter()
-            .filter(|(name, _)| !WORDING.contains(&name.as_str()))
-            .map(|(name, field)| (name, figures(field)))
-            .collect(),
-        other => other,
+fn reason(finding: &Finding, reader: Reader<'_>) -> Option<String> {
+    match finding.requirements.iter().find(|asked| asked.decision == Decision::DoesNotConform) {
+        Some(failed) => Some(answer::sentence(failed, reader)),
+        None => wording::reasons(finding, reader).into_iter().next(),
     }
 }
 
 fn compare(audit: &mut Audit, recorded: &Recorded, drawn: Finding, times: &Times) {
     if let Some(subject) = &mut audit.found.subject {
-        (subject.verdict_now, subject.reason) =
-            (Some(drawn.verdict), reason(&drawn).map(|reason| times.local(&reason)));
+        subject.verdict_now = Some(drawn.verdict);
+        subject.reason = reason(&drawn, Reader::new(Audience::Manifest, times));
     }
-    let drawn = figures(json!(Finding { rules: recorded.head.rules, ..drawn }));
+    let mut drawn = figures(json!(Finding { rules: recorded.head.rules, ..drawn }));
+    if !has_details(&recorded.figures) {
+        drawn = without_details(drawn);
+    }
     match first_difference(&recorded.figures, &drawn, "drawing it again") {
         None => audit.found.proved.push(
             "The finding follows from the readings: it was drawn again, with the same figures.".to_owned(),

@@ -8,6 +8,7 @@ mod auditor;
 mod commitments;
 mod compare;
 mod describe;
+mod figures;
 mod finding;
 mod inputs;
 mod ledger;

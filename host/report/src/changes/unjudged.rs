@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::{Finding, has_times};
 use inquisitor_findings::format::counted;
 use inquisitor_findings::numbers::Numbers;
@@ -11,6 +10,7 @@ use inquisitor_findings::revisions::{Stints, id_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
 
+use crate::wording::Scale;
 use super::runs::{Extremes, runs};
 use crate::Times;
 

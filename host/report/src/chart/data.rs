@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::{Decision, Estimate, Finding, RequirementFinding};
 use inquisitor_findings::numbers::{Number, Numbers};
 use inquisitor_findings::units::Converter;
 
+use crate::wording::Scale;
 use super::MAX_SERIES;
 use super::axis::range;
 use super::reduced::{Reading, Reduced};

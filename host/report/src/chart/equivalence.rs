@@ -1,11 +1,11 @@
 //! Degrees of equivalence, drawn as in reports of key comparisons: each instrument's difference from the consensus
 //! above or below a line at zero, with the expanded uncertainty of the difference.
 
-use inquisitor_findings::answer::difference_unit;
-use inquisitor_findings::arbitration::EQUIVALENCE;
 use inquisitor_findings::finding::Contribution;
 use inquisitor_findings::format::counted;
 
+use crate::wording::figures::EQUIVALENCE;
+use crate::wording::difference_unit;
 use super::axis::{padded, range};
 use super::data::Selection;
 use super::frame::{Frame, Key, LABEL, nothing, with_unit};

@@ -1,8 +1,8 @@
 //! What a requirement adds to a chart over time: limits, guard bands, excursions, unseen time and the extremes.
 
-use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding, SubjectFinding};
 
+use crate::wording::Scale;
 use super::axis::TimeAxis;
 use super::data::{Records, Selection};
 use super::frame::{Frame, Key, LABEL};

@@ -3,16 +3,14 @@
 use inquisitor_findings::finding::Finding;
 
 use super::page::{BOLD, INDENT, MAX_LINES, Page, name, plain};
-use crate::Audience;
 use crate::text::printable;
-use crate::times::Times;
+use crate::wording::{self, Reader};
 
-pub(super) fn all(page: &mut Page, finding: &Finding, audience: Audience, times: &Times) {
-    for asked in finding.requirements.iter().filter(|asked| !asked.advice.is_empty()).take(MAX_LINES) {
+pub(super) fn all(page: &mut Page, finding: &Finding, reader: Reader<'_>) {
+    for asked in finding.requirements.iter().filter(|asked| !asked.advice_details.is_empty()).take(MAX_LINES) {
         let it = if finding.requirements.len() > 1 { name(&asked.id) } else { "it".to_owned() };
         page.section(&format!("To settle {it}"), "");
-        for advice in &asked.advice {
-            let (line, condition) = audience.settling(finding, asked, advice, times);
+        for (line, condition) in wording::advice(finding, asked, reader) {
             // The line stays whole, so that it can be copied.
             page.unbroken_line(&[plain(" ".repeat(INDENT)), (BOLD, printable(&line).into_owned())]);
             page.line(2 * INDENT, 2 * INDENT, &[plain(printable(&condition))]);

@@ -1,9 +1,9 @@
 //! The results: estimates, derived quantities, tests, and readings that are not numbers.
 
-use inquisitor_findings::answer::difference_unit;
 use inquisitor_findings::finding::{Categorical, Contribution, DerivedFinding, Estimate, Finding};
 use inquisitor_findings::format;
 
+use crate::wording::difference_unit;
 use super::page::{BOLD, DIM, DOUBTFUL, INDENT, MAX_LINES, PLAIN, Page, Piece, name, plain};
 use crate::text::{self, printable};
 use crate::times::Times;
@@ -72,7 +72,7 @@ fn remarks(estimate: &Estimate, times: &Times) -> String {
     remarks.join("; ")
 }
 
-pub(super) fn derived(page: &mut Page, finding: &Finding, times: &Times) {
+pub(super) fn derived(page: &mut Page, finding: &Finding) {
     if finding.derived.is_empty() {
         return;
     }
@@ -83,7 +83,7 @@ pub(super) fn derived(page: &mut Page, finding: &Finding, times: &Times) {
             Some(result) => {
                 let value = format::plus_minus(result.value, Some(result.expanded_uncertainty), &one.unit);
                 let notes: String =
-                    result.notes.iter().map(|note| format!("; {}", printable(&times.local(note)))).collect();
+                    result.notes.iter().map(|note| format!("; {}", printable(note))).collect();
                 let formula = format!("= {}{notes}", printable(&one.expression));
                 vec![quantity, (BOLD, printable(&value).into_owned()), (DIM, formula)]
             }

@@ -15,6 +15,7 @@ use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, PLAIN, Page,
 use crate::files::{self, Account};
 use crate::text::printable;
 use crate::times::Times;
+use crate::wording::{self, Reader};
 use crate::{Audience, Summary, verdict};
 
 /// Narrower than this nothing can be aligned.
@@ -39,8 +40,9 @@ pub(crate) fn plain_summary(input: &Summary<'_>, audience: Audience, width: usiz
 fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times) -> String {
     let finding = input.finding;
     let accounts = files::accounts(input.steps, times);
-    head(&mut page, input, audience, times);
-    advice::all(&mut page, finding, audience, times);
+    let reader = Reader::new(audience, times);
+    head(&mut page, input, reader);
+    advice::all(&mut page, finding, reader);
     // A user of `check` has yet to see how the files were understood.
     if audience != Audience::Manifest {
         files_read(&mut page, &accounts, audience);
@@ -48,7 +50,7 @@ fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times)
     requirements::all(&mut page, finding, audience, times);
     belief::belief(&mut page, input, times);
     figures::estimates(&mut page, finding, times);
-    figures::derived(&mut page, finding, times);
+    figures::derived(&mut page, finding);
     figures::tests(&mut page, finding);
     figures::observations(&mut page, finding);
     troubles::unreadable(&mut page, finding, audience, times);
@@ -78,7 +80,7 @@ fn files_read(page: &mut Page, accounts: &[Account<'_>], audience: Audience) {
     }
 }
 
-fn head(page: &mut Page, input: &Summary<'_>, audience: Audience, times: &Times) {
+fn head(page: &mut Page, input: &Summary<'_>, reader: Reader<'_>) {
     let finding = input.finding;
     let (style, mark) = match finding.verdict {
         Verdict::Verified => (GOOD, "✓"),
@@ -88,20 +90,19 @@ fn head(page: &mut Page, input: &Summary<'_>, audience: Audience, times: &Times)
     };
     let verdict = match finding.verdict {
         Verdict::Measured => format!("{mark} {}", finding.verdict),
-        code => format!("{mark} {} ({code})", code.in_words()),
+        code => format!("{mark} {} ({code})", wording::verdict(code)),
     };
     let indent = (verdict.width() + 2).min(MIN_WIDTH / 2);
     let title = printable(input.name).into_owned();
     page.line(0, indent, &[(style.bold(), verdict), (BOLD, format!("  {title}"))]);
-    let headlines =
-        verdict::headlines(finding).into_iter().map(|(_, headline)| audience.words(&headline)).collect();
-    let answers = verdict::other_answers(finding).into_iter().cloned().collect();
-    let remarks = finding.remarks.iter().map(|remark| format!("! {}", audience.words(remark))).collect();
+    let headlines = verdict::headlines(finding, reader).into_iter().map(|(_, headline)| headline).collect();
+    let answers = verdict::other_answers(finding, reader);
+    let remarks = wording::remarks(finding, reader).iter().map(|remark| format!("! {remark}")).collect();
     let kinds: [(_, _, Vec<String>); 3] =
         [(BOLD, MAX_LINES, headlines), (PLAIN, MAX_ANSWERS, answers), (DOUBTFUL, MAX_ANSWERS, remarks)];
     for (style, most, sentences) in kinds {
         for sentence in sentences.iter().take(most) {
-            page.line(INDENT, 2 * INDENT, &[(style, printable(&times.local(sentence)).into_owned())]);
+            page.line(INDENT, 2 * INDENT, &[(style, printable(sentence).into_owned())]);
         }
         if sentences.len() > most {
             page.line(INDENT, INDENT, &[(DIM, format!("and {} more", sentences.len() - most))]);

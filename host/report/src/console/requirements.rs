@@ -1,6 +1,5 @@
 //! The figures of each requirement.
 
-use inquisitor_findings::answer::{self, Scale};
 use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
 use inquisitor_findings::format;
 
@@ -10,6 +9,7 @@ use crate::key_figures::{self, KeyFigures};
 use crate::text::printable;
 use crate::times::Times;
 use crate::verdict::worst_first;
+use crate::wording::{self, Reader, Scale, answer};
 
 /// Reasons that are shown for one requirement. The reports have them all.
 const MAX_REASONS: usize = 5;
@@ -39,17 +39,23 @@ fn one(page: &mut Page, asked: &RequirementFinding, audience: Audience, times: &
         "instruments",
     );
 
-    let headline = answer::short(asked);
-    let reasons = figures
-        .iter()
-        .flat_map(|one| one.subject.reasons.iter().map(|reason| (&one.subject.subject, reason)));
-    let reasons: Vec<_> = reasons.filter(|(_, reason)| !headline.ends_with(reason.as_str())).collect();
+    let reader = Reader::new(audience, times);
+    let headline = answer::short(asked, reader);
+    let mut reasons = Vec::new();
+    for one in &figures {
+        for reason in wording::subject::reasons(one.subject, &scale, reader) {
+            // The headline stands a few lines above, so its words are not repeated.
+            if !headline.ends_with(&reason) {
+                reasons.push((&one.subject.subject, reason));
+            }
+        }
+    }
     for (subject, reason) in reasons.iter().take(MAX_REASONS) {
         let subject = if figures.len() > 1 { format!("{}: ", name(subject)) } else { String::new() };
         page.line(
             INDENT,
             2 * INDENT,
-            &[plain(format!("- {subject}{}", printable(&audience.words(&times.local(reason)))))],
+            &[plain(format!("- {subject}{}", printable(reason)))],
         );
     }
     if reasons.len() > MAX_REASONS {

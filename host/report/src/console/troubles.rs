@@ -51,7 +51,7 @@ pub(super) fn exclusions(page: &mut Page, finding: &Finding) {
 pub(super) fn missing_rounds(page: &mut Page, steps: &[StepOutcome]) {
     let row =
         |step: &StepOutcome| Some(vec![plain(name(&step.step)), plain(printable(step.message.as_ref()?))]);
-    let rows: Vec<_> = steps.iter().filter(|step| step.outcome == "completed").filter_map(row).collect();
+    let rows: Vec<_> = steps.iter().filter(|step| step.is_completed()).filter_map(row).collect();
     if !rows.is_empty() {
         page.section("Missing rounds", &counted(rows.len(), "step"));
         page.columns(&rows, "step", "steps");
@@ -77,7 +77,7 @@ pub(super) fn failures(page: &mut Page, steps: &[StepOutcome]) {
             2 * INDENT,
             &[
                 (BAD, format!("✗ {}", name(&step.step))),
-                plain(format!("  {}", printable(&step.outcome))),
+                plain(format!("  {}", printable(step.outcome.name()))),
                 (DIM, format!("{attempts}{message}")),
             ],
         );

@@ -5,6 +5,7 @@ use std::fmt::{self, Write as _};
 use inquisitor_findings::finding::Decision;
 
 use super::{Block, Document, SIGNED, Table, tone};
+use crate::wording;
 use crate::text::escape_html;
 
 /// Readable on paper, in a browser's dark mode, and on a telephone.
@@ -41,7 +42,7 @@ fn write(block: &Block, page: &mut String) -> fmt::Result {
                 page,
                 "<div{}>\n<strong>{}</strong>",
                 class("answer", tone(*verdict)),
-                verdict.in_words()
+                wording::verdict(*verdict)
             )?;
             for one in headlines {
                 writeln!(page, "<p><b{}>{}</b></p>", class("", one.tone), inline(&one.text))?;

@@ -3,6 +3,7 @@
 use std::fmt::{self, Write as _};
 
 use super::{Block, Document, Table};
+use crate::wording;
 use crate::text::printable;
 
 impl Document {
@@ -25,7 +26,7 @@ fn write(block: &Block, text: &mut String) -> fmt::Result {
         }
         Block::Paragraph(paragraph) | Block::Note(paragraph) => writeln!(text, "{}", escape(paragraph)),
         Block::Answer { verdict, headlines, sentences } => {
-            writeln!(text, "**{}**", verdict.in_words())?;
+            writeln!(text, "**{}**", wording::verdict(*verdict))?;
             headlines.iter().try_for_each(|one| writeln!(text, "\n**{}**", escape(&one.text)))?;
             sentences.iter().try_for_each(|one| writeln!(text, "\n{}", escape(one)))
         }

@@ -6,6 +6,7 @@ use inquisitor_findings::format::{counted, counted_as, whole_second};
 use super::Report;
 use crate::document::Block;
 use crate::text::sentence;
+use crate::wording;
 
 /// The most alarms that are listed. The others are counted.
 const MAX_ALARMS: usize = 500;
@@ -58,7 +59,7 @@ impl Report<'_, '_> {
             },
         );
         let subject = incident.topic.subject.clone();
-        vec![alarm.id.to_string(), subject, alarm.in_words(), self.second(incident.since), until]
+        vec![alarm.id.to_string(), subject, wording::alarm::summary(alarm), self.second(incident.since), until]
     }
 
     fn pause(&self, pause: &Pause) -> String {

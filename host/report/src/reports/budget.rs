@@ -1,9 +1,9 @@
 //! What the uncertainties consist of: those of the readings that requirements rest on, of estimates, and of derived quantities.
 
-use inquisitor_findings::answer::{Scale, difference_unit};
 use inquisitor_findings::finding::{BudgetLine, Finding, Source};
 use inquisitor_findings::format;
 
+use crate::wording::{Scale, difference_unit};
 use super::Report;
 use crate::text;
 

@@ -19,7 +19,7 @@ impl Report<'_, '_> {
                 step.step.clone(),
                 step.phase.clone(),
                 step.instrument.clone().unwrap_or_default(),
-                step.outcome.clone(),
+                step.outcome.to_string(),
                 step.attempts.to_string(),
                 step.readings.to_string(),
                 step.message.clone().unwrap_or_default(),

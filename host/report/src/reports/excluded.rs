@@ -1,11 +1,11 @@
 //! The axioms, and the readings that they excluded.
 
-use inquisitor_findings::answer::{Scale, difference_unit};
 use inquisitor_findings::finding::Exclusion;
 use inquisitor_findings::format::{counted, counted_as};
 use inquisitor_findings::{axioms, format, units};
 use inquisitor_manifest::spec::Axiom;
 
+use crate::wording::{Scale, difference_unit};
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
@@ -56,7 +56,7 @@ impl Report<'_, '_> {
             finding.exclusion_counts.iter().all(|one| one.axiom != Some(*position))
         };
         let kept = axioms.iter().enumerate().filter(is_kept).map(|(position, axiom)| {
-            (Some(position), [axioms::in_words(axiom), String::new(), "0".to_owned(), String::new()])
+            (Some(position), [crate::wording::figures::axiom(axiom), String::new(), "0".to_owned(), String::new()])
         });
         let mut rows: Vec<_> = violated.chain(kept).collect();
         rows.sort_by_key(|(axiom, _)| *axiom);

@@ -1,10 +1,10 @@
 //! The results that no requirement speaks of: estimates, derived quantities, charts, tests.
 
-use inquisitor_findings::answer::difference_unit;
-use inquisitor_findings::arbitration::EQUIVALENCE;
 use inquisitor_findings::finding::{DerivedFinding, Estimate, Finding};
 use inquisitor_findings::format;
 
+use crate::wording::figures::EQUIVALENCE;
+use crate::wording::difference_unit;
 use super::Report;
 use crate::document::Block;
 use crate::{ReportError, chart, text};

@@ -1,13 +1,12 @@
 //! The beginning and the end of a report: the verdict, what would settle it, and the statement that people sign.
 
 use inquisitor_findings::finding::Verdict;
-use inquisitor_findings::format::counted_as;
-use inquisitor_findings::{answer, format, only_counts_exclusions};
+use inquisitor_findings::format::{self, counted_as};
 
 use super::Report;
 use crate::changes::changes;
 use crate::document::{Block, Cell};
-use crate::{text, verdict};
+use crate::{text, verdict, wording};
 
 /// Short verdicts, results or other sentences in the answer. The sections below it have the rest.
 const MAX_ANSWERS: usize = 5;
@@ -15,15 +14,15 @@ const MAX_ANSWERS: usize = 5;
 impl Report<'_, '_> {
     pub(super) fn head(&mut self) {
         let finding = self.finding;
-        let headlines = verdict::headlines(finding);
+        let reader = self.reader();
+        let headlines = verdict::headlines(finding, reader);
         let more = headlines.len().saturating_sub(MAX_ANSWERS);
         let headline =
-            |(decision, text): (_, String)| Cell { text: self.own_words(&text), tone: Some(decision) };
+            |(decision, text): (_, String)| Cell { text, tone: Some(decision) };
         let mut headlines: Vec<Cell> = headlines.into_iter().take(MAX_ANSWERS).map(headline).collect();
-        let mut sentences: Vec<String> = verdict::other_answers(finding)
-            .into_iter()
+        let mut sentences: Vec<String> = verdict::other_answers(finding, reader).iter()
             .take(MAX_ANSWERS)
-            .map(|one| self.sentence(one))
+            .map(|one| text::sentence(one))
             .collect();
         if more > 0 {
             sentences.push(format!(
@@ -38,7 +37,7 @@ impl Report<'_, '_> {
         self.blocks.push(Block::Answer { verdict: finding.verdict, headlines, sentences });
         // A remark may devalue the answer, so it stands beside it.
         let remarks: Vec<String> =
-            finding.remarks.iter().take(MAX_ANSWERS).map(|one| self.sentence(one)).collect();
+            wording::remarks(finding, reader).iter().take(MAX_ANSWERS).map(|one| text::sentence(one)).collect();
         if !remarks.is_empty() {
             self.blocks.push(Block::List(remarks));
         }
@@ -48,14 +47,10 @@ impl Report<'_, '_> {
             self.blocks
                 .extend([Block::Heading(3, "Changed, made or left out".to_owned()), Block::List(changes)]);
         }
-        for asked in finding.requirements.iter().filter(|asked| !asked.advice.is_empty()) {
+        for asked in finding.requirements.iter().filter(|asked| !asked.advice_details.is_empty()) {
             let it = if finding.requirements.len() > 1 { asked.id.as_str() } else { "it" };
             self.blocks.push(Block::Heading(3, format!("What would settle {it}")));
-            let lines = asked
-                .advice
-                .iter()
-                .map(|one| self.options.audience.settling(finding, asked, one, self.times));
-            self.blocks.push(Block::Advice(lines.collect()));
+            self.blocks.push(Block::Advice(wording::advice(finding, asked, reader)));
         }
     }
 
@@ -72,36 +67,26 @@ impl Report<'_, '_> {
         derived.chain(estimates).map(|(quantity, value)| text::capitalized(&format!("{quantity} is {value}")))
     }
 
-    /// A sentence of the finding as a report prints it.
-    pub(super) fn sentence(&self, sentence: &str) -> String {
-        text::sentence(&self.own_words(sentence))
-    }
-
-    /// A text of the finding with the report's times and the reader's terms.
-    pub(super) fn own_words(&self, text: &str) -> String {
-        self.options.audience.words(&self.times.local(text))
-    }
-
     /// The sentences of the finding that no other section shows. `has_exclusions` says that the report has a table of
     /// the excluded readings.
     pub(super) fn other_reasons(&mut self, has_exclusions: bool) {
         let finding = self.finding;
-        let answers = verdict::other_answers(finding);
-        let reasons = verdict::other_reasons(finding).into_iter().filter(|reason| !answers.contains(reason));
-        let reasons = reasons.filter(|reason| !(has_exclusions && only_counts_exclusions(reason)));
-        let rest = answers.iter().copied().skip(MAX_ANSWERS).chain(finding.remarks.iter().skip(MAX_ANSWERS));
-        let reasons: Vec<String> = rest.chain(reasons).map(|reason| self.sentence(reason)).collect();
+        let reader = self.reader();
+        let mut reasons = Vec::new();
+        reasons.extend(verdict::other_answers(finding, reader).into_iter().skip(MAX_ANSWERS));
+        reasons.extend(wording::remarks(finding, reader).into_iter().skip(MAX_ANSWERS));
+        reasons.extend(verdict::other_reasons(finding, has_exclusions, reader));
         if !reasons.is_empty() {
             self.heading("What the answer rests on");
-            self.blocks.push(Block::List(reasons));
+            self.blocks.push(Block::List(reasons.iter().map(|reason| text::sentence(reason)).collect()));
         }
     }
 
     /// The answers in full, as they can be quoted, and the lines to sign on.
     pub(super) fn statement(&mut self) {
         self.heading("Statement and signatures");
-        for answer in answer::answers(self.finding) {
-            self.blocks.push(Block::Paragraph(self.sentence(answer)));
+        for answer in verdict::answers(self.finding, self.reader()) {
+            self.blocks.push(Block::Paragraph(text::sentence(&answer)));
         }
         self.blocks.push(Block::Signatures(&["Prepared by", "Approved by"]));
     }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::answer::difference_unit;
 use inquisitor_findings::finding::Decision;
 use inquisitor_findings::format;
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::spec::Calibration;
 
+use crate::wording::difference_unit;
 use super::Report;
 use crate::document::{Block, Cell};
 use crate::times::{self, Times};

@@ -20,6 +20,7 @@ use inquisitor_manifest::spec::ArtifactKind;
 use crate::document::{Block, Cell, Document, Table};
 use crate::parameters::ArtifactOptions;
 use crate::times::Times;
+use crate::wording::Reader;
 use crate::{ReportError, ReportInput, console};
 
 /// Columns of the summary if it is part of a report.
@@ -145,6 +146,10 @@ impl<'a, 'n> Report<'a, 'n> {
         self.sources();
         self.provenance();
         self.statement();
+    }
+
+    fn reader(&self) -> Reader<'a> {
+        Reader::new(self.options.audience, self.times)
     }
 
     fn heading(&mut self, text: &str) {

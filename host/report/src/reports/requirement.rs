@@ -1,9 +1,9 @@
 //! A requirement: what it asks, its chart, its key figures, and its rule.
 
-use inquisitor_findings::answer::{self, Scale};
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding};
 use inquisitor_findings::format;
 
+use crate::wording::{Scale, answer, rule};
 use super::{Report, fact};
 use crate::chart;
 use crate::document::{Block, Cell, Figure};
@@ -175,7 +175,7 @@ impl Report<'_, '_> {
     pub(super) fn rules(&mut self) {
         for asked in worst_first(self.finding) {
             self.heading(&self.titled("Decision rule", asked));
-            self.blocks.push(Block::Steps(answer::rule(asked)));
+            self.blocks.push(Block::Steps(rule::steps(asked)));
         }
     }
 

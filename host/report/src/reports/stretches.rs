@@ -1,13 +1,14 @@
 //! Why a requirement has its answer: excursions, the use of allowances, gaps, and the reasons of each instrument.
 
-use inquisitor_findings::answer::Scale;
 use inquisitor_findings::finding::{RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
 
+use crate::wording::Scale;
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
 use crate::verdict::worst_first;
+use crate::{text, wording};
 
 /// Excursions, gaps or reasons of a requirement that are listed. The others are counted.
 const MAX_ROWS: usize = 500;
@@ -27,23 +28,25 @@ impl Report<'_, '_> {
     pub(super) fn explanations(&mut self) {
         for asked in worst_first(self.finding) {
             let scale = Scale::of(asked);
-            self.reasons(asked);
+            self.reasons(asked, &scale);
             self.excursions(asked, &scale);
             self.allowances(asked, &scale);
             self.gaps(asked);
         }
     }
 
-    fn reasons(&mut self, asked: &RequirementFinding) {
+    fn reasons(&mut self, asked: &RequirementFinding, scale: &Scale) {
         let mut subjects: Vec<&SubjectFinding> = asked.subjects.iter().collect();
         subjects.sort_by_key(|subject| std::cmp::Reverse(subject.decision));
-        let reasons =
-            subjects.iter().flat_map(|subject| subject.reasons.iter().map(move |reason| (subject, reason)));
-        let told = |(subject, reason): (&&SubjectFinding, &String)| match subjects.len() {
-            1 => self.sentence(reason),
-            _ => format!("{}: {}.", subject.subject, self.own_words(reason)),
-        };
-        let mut reasons: Vec<String> = reasons.map(told).collect();
+        let mut reasons = Vec::new();
+        for subject in &subjects {
+            for reason in wording::subject::reasons(subject, scale, self.reader()) {
+                reasons.push(match subjects.len() {
+                    1 => text::sentence(&reason),
+                    _ => format!("{}: {reason}.", subject.subject),
+                });
+            }
+        }
         let more = reasons.len().saturating_sub(MAX_ROWS);
         reasons.truncate(MAX_ROWS);
         if !reasons.is_empty() {

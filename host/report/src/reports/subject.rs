@@ -1,11 +1,11 @@
 //! What an inspector looks for first: who checked what, and with which loggers.
 
-use inquisitor_findings::answer::Scale;
 use inquisitor_findings::files::Logger;
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Calibration;
 
+use crate::wording::Scale;
 use super::instruments::{day, unit};
 use super::{Report, fact};
 use crate::document::Block;

@@ -1,3 +1,65 @@
-//! The sentences of a finding, worded from its types.
+//! The sentences of a finding, worded from its types for the [`Reader`] at hand.
+//!
+//! [`word`] writes the sentences that a finding stores. Reports, the terminal and pages call [`reasons`], [`remarks`] and [`advice`] with
+//! their own reader. No program reads these sentences back, so rewording one changes nothing but the text.
+//!
+//! | module | words |
+//! |---|---|
+//! | `reason`, `belief`, `remark`, `remedy` | the reasons, remarks and advice of a finding |
+//! | [`answer`], `subject`, [`rule`] | the answer to a requirement, its reasons at one subject, and its decision rule |
+//! | `lost`, `unjudged` | data that were not read, or not judged |
+//! | [`figures`] | estimates, derived quantities, exclusions and statistical tests |
+//! | [`alarm`] | alarms |
+//! | `reader`, `scale` | times and settings in the reader's terms; values in the unit of a requirement |
 
+pub mod alarm;
+pub mod answer;
+mod belief;
 pub mod figures;
+pub(crate) mod lost;
+mod reader;
+mod reason;
+mod remark;
+mod remedy;
+pub mod rule;
+pub(crate) mod scale;
+pub(crate) mod subject;
+#[cfg(test)]
+mod tests;
+pub(crate) mod unjudged;
+
+use inquisitor_findings::Draft;
+use inquisitor_findings::finding::{Finding, Verdict};
+
+pub use self::reader::Reader;
+pub use self::reason::reasons;
+pub use self::remark::remarks;
+pub use self::remedy::advice;
+pub use self::scale::{Scale, difference_unit};
+
+/// Completes a finding with its sentences, worded for the author of a manifest.
+pub fn word(draft: Draft) -> Finding {
+    draft.finish(|finding| {
+        figures::fill(finding);
+        for asked in &mut finding.requirements {
+            let scale = Scale::of(asked);
+            for subject in &mut asked.subjects {
+                subject.reasons = subject::reasons(subject, &scale, Reader::STORED);
+                subject.summary = Some(subject::summary(subject, &scale, Reader::STORED));
+            }
+            asked.advice = asked.advice_details.iter().map(remedy::for_manifest).collect();
+        }
+        finding.remarks = remarks(finding, Reader::STORED);
+        finding.reasons = reasons(finding, Reader::STORED);
+    })
+}
+
+/// The words with which reports, pages and the terminal lead. To a pharmacist, "falsified" means counterfeit.
+pub fn verdict(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Verified => "Within limits",
+        Verdict::Measured => "Measured",
+        Verdict::Inconclusive => "Cannot be decided",
+        Verdict::Falsified => "Out of limits",
+    }
+}

@@ -1,35 +1,20 @@
-//! The answer to a requirement in words: a short verdict, a sentence that can be quoted, and the rule with its numbers.
+//! The answer to a requirement in words: a short verdict, and a sentence that can be quoted.
 
-mod rule;
-mod scale;
+use inquisitor_findings::finding::{Decision, Excursion, RequirementFinding, SubjectFinding};
+use inquisitor_findings::format::{counted, elapsed, significant, with_unit};
+use inquisitor_values::Timestamp;
 
-pub use self::rule::{allowance, rule};
-pub use self::scale::Scale;
-use crate::finding::{Advice, Decision, Excursion, Finding, RequirementFinding, SubjectFinding};
-use crate::format::{elapsed, significant, time, with_unit};
-
-/// Sentences of one kind that are given one by one; the rest are counted.
-pub(crate) const MAX_LISTED: usize = 20;
+use super::reader::Reader;
+use super::scale::Scale;
+use super::subject;
 
 /// Subjects that a sentence names; the others are counted.
 const MAX_NAMED: usize = 5;
 /// Subjects for which a sentence gives the reason.
 const MAX_TOLD: usize = 3;
 
-/// The leading reasons of a finding: silent instruments, then the answers to what was asked. The other reasons say what
-/// the answer rests on.
-pub fn answers(finding: &Finding) -> &[String] {
-    let reasons = &finding.reasons;
-    let first = finding.requirements.first().map(sentence);
-    let first = first.and_then(|first| reasons.iter().position(|reason| *reason == first));
-    // Silent instruments beyond the listed ones share one sentence.
-    let before = first.unwrap_or_else(|| finding.silent.len().min(MAX_LISTED + 1));
-    let asked = finding.requirements.len() + usize::from(finding.belief.is_some());
-    &reasons[..(before + asked).min(reasons.len())]
-}
-
 /// The answer in a few words, such as `Does not conform: 6 h 17 min above 8 °C, peak 13.0 °C`.
-pub fn short(finding: &RequirementFinding) -> String {
+pub fn short(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     let deciding = of(finding, finding.decision);
     let scale = Scale::of(finding);
     let word = match finding.decision {
@@ -46,7 +31,7 @@ pub fn short(finding: &RequirementFinding) -> String {
         let excursions = match deciding.iter().map(|one| one.excursion_count as u64).sum() {
             _ if finding.allowances.is_empty() => String::new(),
             0 => String::new(),
-            count => format!(", with {}", crate::format::counted(count, "permitted excursion")),
+            count => format!(", with {}", counted(count, "permitted excursion")),
         };
         return format!("{word} to {}{}{excursions}", limits(finding), range.unwrap_or_default());
     }
@@ -63,9 +48,9 @@ pub fn short(finding: &RequirementFinding) -> String {
     let Some((_, worst)) = ranked.max_by(|(a, _), (b, _)| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1))) else {
         return format!("{word}: no instrument measured {}", finding.quantity);
     };
-    let fact = worst.summary.as_ref().or(worst.reasons.first()).map_or("", String::as_str);
+    let fact = subject::summary(worst, &scale, reader);
     let fact = match outside_pauses(finding, worst) {
-        None => fact.to_owned(),
+        None => fact,
         Some(None) => format!("{fact}, during a pause"),
         Some(Some(Excursion { from, until, extreme })) => {
             format!(
@@ -105,59 +90,32 @@ fn outside_pauses(finding: &RequirementFinding, subject: &SubjectFinding) -> Opt
     })
 }
 
-/// A line that would settle a requirement, as a sentence.
-pub fn advice(finding: &RequirementFinding, advice: &Advice) -> String {
-    format!("to settle {}, write `{}` {}", finding.id, advice.line(), advice.condition)
-}
-
 /// The answer in one sentence.
-pub fn sentence(finding: &RequirementFinding) -> String {
-    let limits = limits(finding);
+pub fn sentence(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     let quantity = &finding.quantity;
-    let period = period(finding);
+    let deciding = of(finding, finding.decision);
+    let scope = format!("{} {}{}", limits(finding), named(finding, &deciding), period(finding, reader));
+    let reasons = reasons(&deciding, &Scale::of(finding), reader);
+    let why = match finding.decision {
+        _ if reasons.is_empty() => String::new(),
+        Decision::Conforms => format!(", although {}", reasons.join("; ")),
+        Decision::DoesNotConform | Decision::Undecided => format!(": {}", reasons.join("; ")),
+    };
+    let rule = rule_in_words(finding);
     match finding.decision {
-        Decision::Conforms => {
-            let all: Vec<&SubjectFinding> = finding.subjects.iter().collect();
-            let although = why(&all).replacen(": ", ", although ", 1);
-            format!(
-                "{quantity} conforms to {limits} {}{period}{although}{}",
-                named(finding, &all),
-                in_brackets(finding)
-            )
-        }
-        Decision::DoesNotConform => {
-            let against = of(finding, Decision::DoesNotConform);
-            format!(
-                "{quantity} does not conform to {limits} {}{period}{}{}",
-                named(finding, &against),
-                why(&against),
-                in_brackets(finding)
-            )
-        }
-        Decision::Undecided => {
-            let open = of(finding, Decision::Undecided);
-            format!(
-                "it is undecided whether {quantity} conformed to {limits} {}{period}{}{}",
-                named(finding, &open),
-                why(&open),
-                in_brackets(finding)
-            )
-        }
+        Decision::Conforms => format!("{quantity} conforms to {scope}{why} ({rule})"),
+        Decision::DoesNotConform => format!("{quantity} does not conform to {scope}{why} ({rule})"),
+        Decision::Undecided => format!("it is undecided whether {quantity} conformed to {scope}{why} ({rule})"),
     }
 }
 
 /// All reasons of a single subject, or the first reason of each of several.
-fn why(subjects: &[&SubjectFinding]) -> String {
-    let reasons = match subjects {
-        [only] => only.reasons.clone(),
-        several => {
-            let first = |subject: &&SubjectFinding| {
-                Some(format!("{}: {}", subject.subject, subject.reasons.first()?))
-            };
-            several.iter().filter_map(first).take(MAX_TOLD).collect()
-        }
-    };
-    if reasons.is_empty() { String::new() } else { format!(": {}", reasons.join("; ")) }
+fn reasons(subjects: &[&SubjectFinding], scale: &Scale, reader: Reader<'_>) -> Vec<String> {
+    if let [only] = subjects {
+        return subject::reasons(only, scale, reader);
+    }
+    let first_reason = |one: &&SubjectFinding| Some(format!("{}: {}", one.subject, subject::reasons(one, scale, reader).first()?));
+    subjects.iter().filter_map(first_reason).take(MAX_TOLD).collect()
 }
 
 /// `2 to 8 °C`, `at least 2 °C`.
@@ -172,11 +130,6 @@ pub fn limits(finding: &RequirementFinding) -> String {
         (None, None) => return kinetic.unwrap_or_else(|| "any value".to_owned()),
     };
     with_unit(&range, scale.unit()) + &kinetic.map(|kinetic| format!(" with {kinetic}")).unwrap_or_default()
-}
-
-/// The unit of differences: kelvin for degrees Celsius.
-pub fn difference_unit(code: &str) -> &str {
-    if code == "Cel" { "K" } else { code }
 }
 
 /// `guard band 0.28 K; risk of a false statement at most 5 % for each instrument`.
@@ -203,17 +156,14 @@ pub fn rule_in_words(finding: &RequirementFinding) -> String {
     )
 }
 
-fn in_brackets(finding: &RequirementFinding) -> String {
-    format!(" ({})", rule_in_words(finding))
-}
-
-fn period(finding: &RequirementFinding) -> String {
+fn period(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     let is_untimed =
         !finding.records.is_empty() && finding.records.iter().all(|record| record.max_gap.is_none());
     if finding.until == 0 || is_untimed {
         // Without readings, or without their times, there is no period.
         return String::new();
     }
+    let time = |time: i64| reader.time(Timestamp::from_nanos(time));
     if finding.from == finding.until {
         return format!(" at {}", time(finding.from));
     }
@@ -247,7 +197,7 @@ fn named(finding: &RequirementFinding, subjects: &[&SubjectFinding]) -> String {
 }
 
 /// The first names of a list; the others are counted.
-fn names<'a>(all: impl ExactSizeIterator<Item = &'a str>, most: usize) -> String {
+pub(super) fn names<'a>(all: impl ExactSizeIterator<Item = &'a str>, most: usize) -> String {
     let more = all.len().saturating_sub(most);
     let named: Vec<&str> = all.take(most).collect();
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };

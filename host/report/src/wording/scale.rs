@@ -1,8 +1,8 @@
 //! The figures of a requirement as people read them: in the unit in which its limits were written, with the digits that matter.
 
-use crate::finding::{Extreme, RequirementFinding};
-use crate::format::{significant, with_uncertainty, with_unit};
-use crate::units::Converter;
+use inquisitor_findings::finding::{Extreme, RequirementFinding};
+use inquisitor_findings::format::{significant, with_uncertainty, with_unit};
+use inquisitor_findings::units::Converter;
 
 /// Digits that show a limit as it was written. More would come from converting the unit.
 const LIMIT_DIGITS: u8 = 12;
@@ -110,9 +110,14 @@ impl Scale {
     pub fn difference(&self, at: f64, difference: f64) -> String {
         with_unit(
             &significant(self.convert_difference(at, difference), 2),
-            super::difference_unit(&self.unit),
+            difference_unit(&self.unit),
         )
     }
+}
+
+/// The unit of differences: kelvin for degrees Celsius.
+pub fn difference_unit(code: &str) -> &str {
+    if code == "Cel" { "K" } else { code }
 }
 
 /// The decimal places of a reading. A calculated value gets those of its uncertainty, and those that tell it from the limits.

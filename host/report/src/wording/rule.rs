@@ -3,13 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use super::{Scale, difference_unit, limits, names};
-use crate::coverage;
-use crate::finding::{ACTIVATION_ENERGY, Combination, Permitted, RequirementFinding};
-use crate::format::{elapsed_in_full, plain, significant, with_unit};
+use inquisitor_findings::coverage;
+use inquisitor_findings::finding::{ACTIVATION_ENERGY, Combination, Permitted, RequirementFinding};
+use inquisitor_findings::format::{elapsed_in_full, plain, significant, with_unit};
+
+use super::answer::{limits, names};
+use super::scale::{Scale, difference_unit};
 
 /// The rule, one step in each item.
-pub fn rule(finding: &RequirementFinding) -> Vec<String> {
+pub fn steps(finding: &RequirementFinding) -> Vec<String> {
     let scale = Scale::of(finding);
     let mut steps = vec![format!(
         "The limits are {}. Readings of the period count, corrected by their calibration. A reading that an axiom excluded is missing.",

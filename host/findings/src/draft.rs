@@ -1,0 +1,36 @@
+//! A finding before its sentences are written.
+
+use std::ops::Deref;
+
+use crate::finding::{Finding, Reason, Remark};
+
+/// A finding with all its figures and details, and with empty sentences. It cannot be stored or sent. `inquisitor_report::word`
+/// turns it into a [`Finding`].
+#[derive(Debug, Clone, PartialEq)]
+pub struct Draft(pub(crate) Finding);
+
+impl Draft {
+    /// Puts remarks before those that the finding has.
+    pub fn prepend_remarks(&mut self, remarks: Vec<Remark>) {
+        for reason in &mut self.0.reasons_details {
+            if let Reason::Remark { position } = reason {
+                *position += remarks.len();
+            }
+        }
+        self.0.remarks_details.splice(0..0, remarks);
+    }
+
+    /// Completes the finding with a function that writes its sentences.
+    pub fn finish(mut self, write_sentences: impl FnOnce(&mut Finding)) -> Finding {
+        write_sentences(&mut self.0);
+        self.0
+    }
+}
+
+impl Deref for Draft {
+    type Target = Finding;
+
+    fn deref(&self) -> &Finding {
+        &self.0
+    }
+}

@@ -1,0 +1,57 @@
+//! The remarks of a finding that belong to no requirement.
+
+use std::collections::BTreeSet;
+
+use inquisitor_manifest::plan::Plan;
+
+use crate::finding::{Estimate, Remark, RequirementFinding, has_times};
+use crate::loss::{Losses, unreadable};
+use crate::table::Table;
+use crate::witnesses::listed;
+
+/// The most instruments whose losses get remarks.
+const MAX_INSTRUMENTS: usize = 10;
+
+/// For each instrument, a remark on its latest loss, and one on its unreadable rows.
+pub(crate) fn losses(losses: &Losses, requirements: &[RequirementFinding]) -> Vec<Remark> {
+    let mut remarks = Vec::new();
+    for (id, spans) in losses.by_instrument().take(MAX_INSTRUMENTS) {
+        let mut others = spans.iter().filter(|span| !span.loss.is_of_rows());
+        if let Some(latest) = others.next_back() {
+            remarks.push(Remark::DataLost {
+                instrument: id.to_owned(),
+                latest: latest.to_loss(),
+                has_earlier: others.next().is_some(),
+            });
+        }
+        if let Some((rows, first)) = unreadable(spans) {
+            remarks.push(Remark::UnreadableRows {
+                instrument: id.to_owned(),
+                rows,
+                first: first.to_loss(),
+                has_times: has_times(requirements, id),
+            });
+        }
+    }
+    remarks
+}
+
+/// A remark on each instrument that reads the same data as another one.
+pub(crate) fn duplicates(table: &Table<'_>) -> Vec<Remark> {
+    let pairs: BTreeSet<(&str, &str)> =
+        table.duplicates.iter().map(|((_, copy), first)| (*copy, *first)).collect();
+    let remark = |(copy, first): (&str, &str)| Remark::SameData { instrument: copy.to_owned(), original: first.to_owned() };
+    pairs.into_iter().map(remark).collect()
+}
+
+/// A remark on an estimate that `max_faulty` does not protect. Where a question was asked, its answer says so.
+pub(crate) fn single_instrument(plan: &Plan, table: &Table<'_>, estimate: &Estimate) -> Option<Remark> {
+    let quantity = &estimate.quantity;
+    let is_asked = plan.requirements.iter().any(|asked| asked.quantity == *quantity)
+        || plan.belief.as_ref().is_some_and(|belief| belief.quantity == *quantity);
+    let ids = listed(plan, table, quantity);
+    if is_asked || plan.arbitration.max_faulty == 0 || ids.len() > 1 {
+        return None;
+    }
+    Some(Remark::SingleInstrument { quantity: quantity.clone(), instrument: (*ids.first()?).to_owned() })
+}

@@ -1,0 +1,32 @@
+//! Alarms in a few words.
+
+use inquisitor_findings::alarm::{Alarm, Incident, Progress};
+use inquisitor_findings::format;
+
+/// The incident of an alarm, such as `temperature 9.4 °C, above 8 °C`. The peak and the present value follow if they differ from the
+/// reading that raised the alarm.
+pub fn summary(alarm: &Alarm) -> String {
+    let raised = incident(&alarm.incident);
+    let Some(Progress { latest, peak }) = alarm.progress else { return raised };
+    let peak = value(&alarm.incident, peak);
+    match alarm.closing {
+        None => format!("{raised}; now {}, peak {peak}", value(&alarm.incident, latest)),
+        Some(_) => format!("{raised}; peak {peak}"),
+    }
+}
+
+fn incident(incident: &Incident) -> String {
+    let quantity = &incident.quantity;
+    let side = incident.topic.cause.name();
+    match incident.value.zip(incident.limit) {
+        Some((reading, limit)) => format!("{quantity} {}, {side} {}", value(incident, reading), value(incident, limit)),
+        None => format!("no reading of {quantity}"),
+    }
+}
+
+/// A value with the unit of an incident, and as few digits as tell it from the limit.
+pub fn value(incident: &Incident, value: f64) -> String {
+    let rounded = |digits: usize| format!("{value:.digits$e}").parse().unwrap_or(value);
+    let short = (3..16).map(rounded).find(|rounded| ![Some(*rounded), Some(value)].contains(&incident.limit));
+    format::with_unit(&format::plain(short.unwrap_or(value)), &incident.unit)
+}

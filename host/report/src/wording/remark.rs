@@ -1,0 +1,141 @@
+//! The remarks of a finding.
+
+use inquisitor_findings::finding::{Editor, Finding, RecordEnd, Remark};
+use inquisitor_findings::format::{counted, counted_as, elapsed, plain};
+use inquisitor_findings::loss::LostData;
+use inquisitor_values::{Parameter, Setting};
+
+use super::reader::Reader;
+use super::scale::Scale;
+use super::{figures, lost};
+
+/// The remarks of a finding, worded for a reader.
+pub fn remarks(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
+    finding.remarks_details.iter().map(|remark| sentence(finding, remark, reader)).collect()
+}
+
+pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -> String {
+    match remark {
+        Remark::ClockAhead { instrument, ahead } => format!(
+            "the clock of {instrument} is {} ahead; its readings count at their arrival for alarms, and at their own times for the verdict",
+            elapsed(ahead.as_nanos())
+        ),
+        Remark::DataLost { instrument, latest, has_earlier } => {
+            let verb = if latest.is_recoverable { "has not read" } else { "lost" };
+            let data = lost::data(&LostData::from(latest), reader);
+            let earlier = if *has_earlier { ", after earlier losses" } else { "" };
+            format!("the instrument {instrument} {verb} {data}{earlier}: {}", lost::cause(latest, reader))
+        }
+        Remark::UnreadableRows { instrument, rows, first, has_times } => {
+            let when = if *has_times { Some(LostData::from(first)) } else { None };
+            let rows = lost::unreadable_rows(*rows, when.as_ref(), reader);
+            format!("the instrument {instrument} could not read {rows}: {}", lost::cause(first, reader))
+        }
+        Remark::SameData { instrument, original } => {
+            format!("{instrument} reads the same data as {original}, so they count as one witness")
+        }
+        Remark::CalibrationOverdue(overdue) => figures::overdue_calibration(overdue),
+        Remark::OutsidePeriod { requirement, readings, least, greatest } => {
+            let range = match finding.requirements.get(*requirement) {
+                Some(asked) => Scale::of(asked).range(*least, *greatest),
+                None => format!("{} to {}", plain(*least), plain(*greatest)),
+            };
+            let lie = counted_as(*readings, "reading lies", "readings lie");
+            let are = if *readings == 1 { "is" } else { "are" };
+            format!("{lie} outside the period and {are} not judged: {range}")
+        }
+        Remark::MayBeDifference { quantity, unit } => format!(
+            "if {quantity} is a difference of temperatures, write its limits with {}",
+            reader.setting(&Setting::Unit { unit: unit.clone() })
+        ),
+        Remark::ErrorCode { subject, value } => format!(
+            "{subject} read {value}, which many loggers write for a missing probe; if this one does, write {}",
+            reader.setting(&Setting::NullNumber { number: *value })
+        ),
+        Remark::Uncovered { from, until } => format!(
+            "no record covers the {} from {} to {}",
+            elapsed(from.abs_diff(*until).as_nanos()),
+            reader.time(*from),
+            reader.time(*until)
+        ),
+        Remark::ShortRecord { subject, start, end } => short_record(subject, *start, *end, reader),
+        Remark::UnchangedValue { instrument, quantity, from, duration, frozen } => format!(
+            "{instrument} showed one value for {} from {}; if only a broken sensor does that, write {}",
+            elapsed(duration.as_nanos()),
+            reader.time(*from),
+            reader.setting(&Setting::FrozenAxiom { quantity: quantity.clone(), length: *frozen })
+        ),
+        Remark::RepeatedMoments { instrument, moments, first } => format!(
+            "{instrument} has different readings for {}, first at {}; all of them are judged",
+            counted(*moments, "moment"),
+            reader.time(*first)
+        ),
+        Remark::SameReadings { instrument, original } => {
+            format!("{instrument} has the same readings as {original}; if they are one logger, name only one of them")
+        }
+        Remark::AcceptedGap { instrument, from, duration, interval } => format!(
+            "{instrument} has no reading for {} from {}, which {} accepts; its usual interval is {}",
+            elapsed(duration.as_nanos()),
+            reader.time(*from),
+            reader.parameter(Parameter::MaxGap),
+            elapsed(interval.as_nanos())
+        ),
+        Remark::SingleInstrument { quantity, instrument } => {
+            format!("{quantity} was measured by {instrument} alone, which no other instrument can outvote")
+        }
+        Remark::PeriodOpen => "this period has not ended, so the finding covers only the time until now".to_owned(),
+        Remark::PeriodFull { max_readings } => format!(
+            "this period was closed early, because it has more than {max_readings} readings; its totals begin anew in its next part"
+        ),
+        Remark::InquiryEnded => "the inquiry ended before this period did".to_owned(),
+        Remark::RangePartlyCovered { from, until } => {
+            format!("the record covers only a part of this range, from {} to {}", reader.time(*from), reader.time(*until))
+        }
+        Remark::ExcursionCarriedOver => {
+            "an excursion began before this period; its duration counts from its start, and the time out of range counts from the last \
+             reading before the period"
+                .to_owned()
+        }
+        Remark::StrayReadings { readings, from, until } => format!(
+            "{} from {} to {} could not be judged, because the time lies in a closed period, before the inquiry or in the future; \
+             `inquisitor period readings` lists them with this period",
+            counted(*readings, "reading"),
+            reader.time(*from),
+            reader.time(*until)
+        ),
+        Remark::PeriodBeginsWithEdit { predecessor, editor, changes } => format!(
+            "this period begins where the manifest of inquiry {predecessor} was replaced by {} ({}); totals begin anew here",
+            name_of(editor),
+            list_of(changes)
+        ),
+        Remark::Edit { number, at, editor, changes } => {
+            format!("edit {number}, at {} by {}: {}", reader.time(*at), name_of(editor), list_of(changes))
+        }
+        Remark::TakenOver { successor } => format!("this period ends early, because inquiry {successor} took over"),
+        Remark::Sentence { text } => reader.stored_sentence(text),
+    }
+}
+
+fn short_record(subject: &str, start: Option<RecordEnd>, end: Option<RecordEnd>, reader: Reader<'_>) -> String {
+    let mut ends = Vec::new();
+    if let Some(RecordEnd { at, missing }) = start {
+        ends.push(format!("starts {} late, at {}", elapsed(missing.as_nanos()), reader.time(at)));
+    }
+    if let Some(RecordEnd { at, missing }) = end {
+        ends.push(format!("ends {} early, at {}", elapsed(missing.as_nanos()), reader.time(at)));
+    }
+    format!("the record of {subject} {}", ends.join(", and "))
+}
+
+fn name_of(editor: &Editor) -> String {
+    match editor {
+        Editor::Key { key, name: Some(name) } => format!("{name} (key {key})"),
+        Editor::Key { key, name: None } => format!("the key {key}"),
+        Editor::File { file } => format!("a change of the file {file}"),
+        Editor::LocalUser => "a user of the host".to_owned(),
+    }
+}
+
+fn list_of(changes: &[String]) -> String {
+    if changes.is_empty() { "no change".to_owned() } else { changes.join("; ") }
+}

@@ -1,0 +1,122 @@
+//! Advice: the setting that would settle an undecided requirement, and the condition under which it is right.
+
+use inquisitor_findings::finding::{Advice, Finding, Remedy, RequirementFinding, Side};
+use inquisitor_findings::format::elapsed;
+use inquisitor_values::Setting;
+
+use super::reader::Reader;
+
+/// For each piece of advice on a requirement, what the reader should write, and the condition under which that is right.
+pub fn advice(finding: &Finding, asked: &RequirementFinding, reader: Reader<'_>) -> Vec<(String, String)> {
+    let line_and_condition = |remedy: &Remedy| {
+        for_check(finding, asked, remedy, reader).unwrap_or_else(|| {
+            let Advice { field, value, condition } = for_manifest(remedy);
+            (format!("{field}: {value}"), condition)
+        })
+    };
+    asked.advice_details.iter().map(line_and_condition).collect()
+}
+
+/// A piece of advice as one of a finding's reasons.
+pub(super) fn sentence(finding: &Finding, asked: &RequirementFinding, remedy: &Remedy, reader: Reader<'_>) -> String {
+    if let Some((option, condition)) = for_check(finding, asked, remedy, reader) {
+        return format!("to settle {}: {option} {condition}", asked.id);
+    }
+    let Advice { field, value, condition } = for_manifest(remedy);
+    format!("to settle {}, write `{field}: {value}` {condition}", asked.id)
+}
+
+/// The line of a manifest. Its condition also says where the line goes.
+pub(super) fn for_manifest(remedy: &Remedy) -> Advice {
+    if let Remedy::Sentence { advice, .. } = remedy {
+        return advice.clone();
+    }
+    let (field, value) = setting(remedy).map(|setting| (setting.field().to_owned(), setting.value())).unwrap_or_default();
+    let condition = match place(remedy) {
+        Some(place) => format!("{}, {place}", condition(remedy)),
+        None => condition(remedy),
+    };
+    Advice { field, value, condition }
+}
+
+/// The option of `check` or the field of its form, with the condition. `None` if the reader gets the manifest's line.
+fn for_check(finding: &Finding, asked: &RequirementFinding, remedy: &Remedy, reader: Reader<'_>) -> Option<(String, String)> {
+    let setting = setting(remedy)?;
+    let option = reader.audience.remedy(&setting, finding, asked, reader.times?)?;
+    let condition = match setting {
+        // Only `--stuck` lets `check` exclude a reading that may be true, so its user is told to leave that option out.
+        Setting::BoundAxiom { .. } => "if the value that did not change was true".to_owned(),
+        _ => condition(remedy),
+    };
+    Some((option, condition))
+}
+
+/// `None` for stored advice whose line this program does not understand.
+fn setting(remedy: &Remedy) -> Option<Setting> {
+    Some(match remedy.clone() {
+        Remedy::StateAccuracy { widest } => Setting::Accuracy { value: widest },
+        Remedy::SimpleAcceptance => Setting::SimpleAcceptance,
+        Remedy::AllowPerExcursion { duration } => Setting::PerExcursion { length: duration },
+        Remedy::AllowInTotal { duration } => Setting::InTotal { length: duration },
+        Remedy::AcceptLoss { max_loss } | Remedy::AcceptUnreadableRows { max_loss } => Setting::MaxLoss { length: max_loss },
+        Remedy::DeclareNullValues { values } => Setting::NullValues { texts: values },
+        Remedy::AcceptGap { max_gap, .. } => Setting::MaxGap { length: max_gap },
+        Remedy::OnChange => Setting::OnChange,
+        Remedy::StateTimeZone => Setting::TimeZone { zone: None },
+        Remedy::BeginLater { from } | Remedy::BeginWithRecord { from } => Setting::From { time: from },
+        Remedy::EndEarlier { until } | Remedy::EndWithRecord { until } => Setting::Until { time: until },
+        Remedy::ListInstruments { instruments } => Setting::Instruments { ids: instruments },
+        Remedy::JudgeEachInstrument => Setting::OfEachInstrument,
+        Remedy::TolerateFaulty { max_faulty } => Setting::MaxFaulty { count: max_faulty as u64 },
+        Remedy::IgnoreTimes => Setting::NoTime,
+        Remedy::SelectRows => Setting::Where,
+        Remedy::LengthenFrozen { frozen } => Setting::Frozen { length: frozen },
+        Remedy::AddBounds { quantity, unit, side, bound } => {
+            Setting::BoundAxiom { quantity, unit, bound, is_upper: side == Side::Upper }
+        }
+        Remedy::Sentence { setting, .. } => setting?,
+    })
+}
+
+fn condition(remedy: &Remedy) -> String {
+    let condition = match remedy {
+        Remedy::StateAccuracy { widest: Some(_) } => "if the data sheet states that or better (write its value)",
+        Remedy::StateAccuracy { widest: None } => "if the data sheet states one",
+        Remedy::SimpleAcceptance => "if your procedure takes the readings as shown",
+        Remedy::AllowPerExcursion { .. } => "if each excursion may last that long",
+        Remedy::AllowInTotal { .. } => "if all excursions together may last that long",
+        Remedy::AcceptLoss { max_loss } => &format!("if your procedure accepts a loss of {}", elapsed(max_loss.as_nanos())),
+        Remedy::AcceptUnreadableRows { .. } => "if your procedure accepts unreadable rows or messages",
+        Remedy::DeclareNullValues { values } if values.len() == 1 => "if this text stands for a missing reading",
+        Remedy::DeclareNullValues { .. } => "if each of these texts stands for a missing reading",
+        Remedy::AcceptGap { gap, .. } => &format!("if your procedure accepts {} without a reading", elapsed(gap.as_nanos())),
+        Remedy::OnChange => "if the sensor writes a row only when its value changes",
+        Remedy::StateTimeZone => "if the logger's clock follows summer time",
+        Remedy::BeginLater { .. } => "if the period may begin when all records have begun",
+        Remedy::EndEarlier { .. } => "if the period may end with the first record that ends",
+        Remedy::BeginWithRecord { .. } | Remedy::EndWithRecord { .. } => "if you meant the time that was recorded",
+        Remedy::ListInstruments { .. } => "if the requirement is meant for these alone",
+        Remedy::JudgeEachInstrument => "if the instruments stand at different places",
+        Remedy::TolerateFaulty { .. } => "if so many instruments may be wrong",
+        Remedy::IgnoreTimes => "if the rows are separate things",
+        Remedy::SelectRows => "if the file holds several loggers",
+        Remedy::LengthenFrozen { .. } => "if a sound sensor can show one value for that long",
+        Remedy::AddBounds { .. } => "if such a value is impossible; if it is possible, remove the axiom that excluded it",
+        Remedy::Sentence { condition, .. } => condition,
+    };
+    condition.to_owned()
+}
+
+/// Where the line goes in a manifest, if that needs saying.
+fn place(remedy: &Remedy) -> Option<&'static str> {
+    match remedy {
+        Remedy::StateAccuracy { widest: Some(_) } | Remedy::SelectRows => Some("in the instrument's parameters"),
+        Remedy::StateAccuracy { widest: None } => Some("in each instrument's parameters"),
+        Remedy::AllowPerExcursion { .. } | Remedy::AllowInTotal { .. } => Some("in place of `for`"),
+        Remedy::DeclareNullValues { .. } | Remedy::StateTimeZone => Some("in the source's parameters"),
+        Remedy::OnChange | Remedy::IgnoreTimes => Some("in the parameters of `table`"),
+        Remedy::TolerateFaulty { .. } => Some("under `arbitration`"),
+        Remedy::LengthenFrozen { .. } => Some("in the axiom"),
+        _ => None,
+    }
+}
