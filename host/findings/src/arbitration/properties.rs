@@ -116,7 +116,10 @@ proptest! {
                     prop_assert!(combined.uncertainty.standard >= 0.0);
                     prop_assert!(combined.weights.iter().all(|weight| weight.is_finite()));
                 }
-                Err(refusal) => prop_assert!(!refusal.to_string().is_empty()),
+                Err(refusal) => {
+                    let stored = serde_json::to_string(&refusal).unwrap();
+                    prop_assert_eq!(serde_json::from_str::<Refusal>(&stored).unwrap(), refusal);
+                }
             }
         }
     }

@@ -26,10 +26,7 @@ fn faults_of_any_kind_count() {
         );
     }
     let error = combine(Method::Median, &[a, b], Quorum { listed: 2, max_faulty: 1 }).unwrap_err();
-    assert_eq!(
-        error.to_string(),
-        "median with max_faulty = 1 needs at least 3 instruments, and 2 measure it"
-    );
+    assert_eq!(error, Refusal::TooFew { method: Method::Median, instruments: 2, max_faulty: 1, needed: 3 });
 }
 
 #[test]
