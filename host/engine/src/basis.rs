@@ -44,7 +44,7 @@ pub struct PeriodBasis {
     /// What the host remarked on the bounds of the period.
     pub(crate) remarks: Vec<String>,
     /// The details of `remarks`. A basis of an earlier release has none.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Vec::is_empty")]
     pub(crate) remarks_details: Vec<Remark>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pauses: Vec<Pause>,

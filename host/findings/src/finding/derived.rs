@@ -23,7 +23,7 @@ pub struct DerivedFinding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
     /// `refused` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub refused_detail: Option<NoResult>,
     /// The result.
     pub result: Option<DerivedResult>,
@@ -50,7 +50,7 @@ pub struct DerivedResult {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
     /// Each of `notes` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Vec::is_empty")]
     pub notes_details: Vec<DerivedNote>,
 }
 

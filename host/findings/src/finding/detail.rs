@@ -8,7 +8,10 @@ use serde_json::Value;
 ///
 /// A newer program may have written the finding. Its sentence says the same as the detail, so the finding then shows like one
 /// that was stored without details.
-pub(super) fn or_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+///
+/// # Errors
+/// If the input is not well-formed.
+pub fn or_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
     T: DeserializeOwned + Default,

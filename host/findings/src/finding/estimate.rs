@@ -25,7 +25,7 @@ pub struct Estimate {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_interval: Option<String>,
     /// `no_interval` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub no_interval_detail: Option<NoInterval>,
     /// Standard uncertainty (k = 1).
     pub standard_uncertainty: Option<f64>,
@@ -156,7 +156,7 @@ pub struct Heterogeneity {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tau_squared_by: Option<String>,
     /// `tau_squared_by` as a code.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub tau_squared_by_detail: Option<TauSquaredBy>,
     /// Birge ratio, √(Q / ν).
     pub birge_ratio: f64,
@@ -182,7 +182,7 @@ pub struct Undetermined {
     /// Why there is no estimate.
     pub reason: String,
     /// `reason` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub reason_detail: Option<NoEstimate>,
 }
 

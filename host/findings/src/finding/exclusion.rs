@@ -36,10 +36,10 @@ pub struct Exclusion {
     pub rule: String,
     /// A rule of the host as a code with fields. An axiom may be long, so it stands only in the [`ExclusionCount`] with the
     /// same `axiom`.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub rule_detail: Option<Rule>,
     /// Why the rule could not be evaluated for this reading; `None` if the reading violated it.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub error_detail: Option<EvaluationError>,
     /// How far beyond the rule the reading lies, in the axiom's unit; `None` if the rule has no distance.
     pub margin: Option<f64>,
@@ -55,7 +55,7 @@ pub struct ExclusionCount {
     /// The rule in words.
     pub rule: String,
     /// `rule` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub rule_detail: Option<Rule>,
     /// Readings excluded.
     pub readings: usize,

@@ -49,13 +49,13 @@ pub struct Finding {
     /// Why, in sentences; the most important first. Never empty.
     pub reasons: Vec<String>,
     /// The code and the fields of each item of `reasons`. Findings of earlier releases have none.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_reasons")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_reasons")]
     pub reasons_details: Vec<Reason>,
     /// What needs attention in any case: losses, overdue calibrations, and instruments that read the same data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
     /// The code and the fields of each item of `remarks`. Findings of earlier releases have none.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_remarks")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_remarks")]
     pub remarks_details: Vec<Remark>,
     /// One for each quantity that could be estimated, in the order of first appearance.
     pub estimates: Vec<Estimate>,

@@ -4,7 +4,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::estimate::OverdueCalibration;
+use super::exclusion::OverdueCalibration;
 use crate::loss::Loss;
 
 /// One remark. Times are nanoseconds since the Unix epoch, and durations are nanoseconds.

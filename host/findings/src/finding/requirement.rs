@@ -63,7 +63,7 @@ pub struct RequirementFinding {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<Advice>,
     /// The code and the fields of each item of `advice`. Findings of earlier releases have none.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_remedies")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_remedies")]
     pub advice_details: Vec<Remedy>,
 }
 
@@ -185,7 +185,7 @@ pub struct SubjectFinding {
     /// Reasons for the answer. May be empty if the requirement was met.
     pub reasons: Vec<String>,
     /// The code and the fields of each item of `reasons`. Findings of earlier releases have none.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "lacks_reasons")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "lacks_reasons")]
     pub reasons_details: Vec<SubjectReason>,
     /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -25,11 +25,11 @@ pub struct TestResult {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
     /// `refused` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub refused_detail: Option<TestRefusal>,
     /// The result in a sentence.
     pub conclusion: String,
     /// `conclusion` as a code with fields.
-    #[serde(default, deserialize_with = "detail::if_known", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "detail::or_default", skip_serializing_if = "Option::is_none")]
     pub conclusion_detail: Option<TestConclusion>,
 }

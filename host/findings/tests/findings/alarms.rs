@@ -1,11 +1,12 @@
 //! When alarms open and close.
 
+use inquisitor_values::TimeSpan;
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
-use inquisitor_findings::alarm::{Pause, Progress, Signature, Standing, Topic, Transition, Watch};
-use inquisitor_findings::finding::{Finding, State, Verdict};
+use inquisitor_findings::alarm::{Incident, Pause, Progress, Signature, Standing, Topic, Transition, Watch};
+use inquisitor_findings::finding::{Remark, SubjectReason, State, Verdict};
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Carryover, Clock, conclude_running};
+use inquisitor_findings::{Draft, Carryover, Clock, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement};
 
@@ -21,9 +22,9 @@ struct Fridge {
     watch: Watch,
     /// Cause, the minute at which the alarm was raised, and the minute at which it closed.
     alarms: Vec<(AlarmCause, i64, Option<i64>)>,
-    summaries: Vec<String>,
+    incidents: Vec<Incident>,
     since: i64,
-    finding: Option<Finding>,
+    finding: Option<Draft>,
 }
 
 impl Fridge {
@@ -37,7 +38,7 @@ impl Fridge {
             kept: Vec::new(),
             watch: Watch::default(),
             alarms: Vec::new(),
-            summaries: Vec::new(),
+            incidents: Vec::new(),
             since: START,
             finding: None,
         }
@@ -75,7 +76,7 @@ impl Fridge {
                     .standings
                     .insert(incident.topic.clone(), Standing { is_open: true, at: incident.raised });
                 self.alarms.push((incident.topic.cause, (incident.raised - START) / MINUTE, None));
-                self.summaries.push(incident.in_words());
+                self.incidents.push(incident.clone());
             }
             Transition::GoOn(topic, seen, _) => {
                 let known = self.watch.progress.entry(topic.clone()).or_insert(*seen);
@@ -131,8 +132,8 @@ fn pause(from: i64, until: i64, subjects: &[&str]) -> Pause {
 fn each_excursion_opens_one_alarm_and_the_return_closes_it() {
     let fridge = Fridge::new(fridge()).reads(&record(200, &[(10, 5, 9.0), (60, 70, -2.0), (130, 1, 8.0004)]));
     assert_eq!(fridge.alarms, [(Above, 10, Some(15)), (Below, 60, Some(130)), (Above, 130, Some(131))]);
-    assert_eq!(fridge.summaries[0], "temperature 9 °C, above 8 °C");
-    assert_eq!(fridge.summaries[2], "temperature 8.0004 °C, above 8 °C");
+    assert_eq!((fridge.incidents[0].value, fridge.incidents[0].limit), (Some(9.0), Some(8.0)));
+    assert_eq!((fridge.incidents[2].value, fridge.incidents[2].limit), (Some(8.0004), Some(8.0)));
 }
 
 #[test]
@@ -182,10 +183,8 @@ fn a_silence_opens_its_own_alarm_and_closes_no_other() {
     );
     let never =
         Fridge::new(Requirement { instruments: vec!["a".into()], ..delayed(10) }).reads(&[f64::NAN; 30]);
-    assert_eq!(
-        (never.alarms, never.summaries),
-        (vec![(NoData, 10, None)], vec!["no reading of temperature".to_owned()])
-    );
+    assert_eq!(never.alarms, [(NoData, 10, None)]);
+    assert_eq!((never.incidents[0].value, never.incidents[0].limit), (None, None));
 }
 
 #[test]
@@ -278,9 +277,9 @@ fn a_reading_from_the_future_counts_at_its_arrival() {
             [(State::Alarm, Some(15.0))]
         );
         assert!(
-            finding.remarks[0].starts_with("the clock of a is") && finding.verdict != Verdict::Verified,
+            matches!(&finding.remarks_details[0], Remark::ClockAhead { instrument, .. } if instrument == "a") && finding.verdict != Verdict::Verified,
             "{:?}",
-            finding.remarks
+            finding.remarks_details
         );
         (50..90).for_each(|minute| fridge.round(minute, &[(minute, 5.0)]));
         assert_eq!(fridge.alarms, [(Above, 40, Some(50))], "{ahead}");
@@ -317,26 +316,6 @@ fn an_edit_renews_no_allowance() {
 }
 
 #[test]
-fn the_headline_names_the_worst_excursion_outside_pauses() {
-    let headline = |a: &[f64], b: &[f64]| {
-        let mut finding = crate::common::checked(
-            &[crate::common::logger("a", 1, a), crate::common::logger("b", 1, b)],
-            |_| (),
-        );
-        inquisitor_findings::alarm::mark_pauses(&mut finding, &[pause(10, 13, &["a"])]);
-        inquisitor_findings::answer::short(&finding.requirements[0])
-    };
-    let (cleaning, real) = ((10, 3, 21.0), (30, 10, 11.0));
-    assert!(
-        headline(&record(60, &[cleaning]), &record(60, &[real]))
-            .starts_with("Does not conform at b and 1 more")
-    );
-    assert!(headline(&record(60, &[cleaning]), &record(60, &[])).ends_with("during a pause"));
-    let both = headline(&record(60, &[cleaning, real]), &record(60, &[]));
-    assert!(both.contains("°C outside pauses; in all") && both.contains(" to 11"), "{both}");
-}
-
-#[test]
 fn a_gap_in_an_excursion_neither_calms_its_state_nor_limits_its_length() {
     let door =
         Allowance { up_to: Some(15.0), per_excursion: Some(10 * MINUTE as u64), ..Allowance::default() };
@@ -344,5 +323,6 @@ fn a_gap_in_an_excursion_neither_calms_its_state_nor_limits_its_length() {
     let finding = Fridge::new(Requirement { allow: vec![door], ..fridge() }).reads(&values).finding.unwrap();
     let subject = &finding.requirements[0].subjects[0];
     assert_eq!(subject.present.unwrap().state, State::Alarm);
-    assert!(subject.reasons[0].contains("lasted at least 19 min"), "{:?}", subject.reasons);
+    let SubjectReason::TooLong { lasted, is_exact: false, .. } = subject.reasons_details[0] else { panic!("{subject:?}") };
+    assert_eq!(lasted, TimeSpan::from_mins(19));
 }

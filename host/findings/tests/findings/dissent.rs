@@ -1,8 +1,9 @@
 //! A consensus hides nothing: an instrument that read something else is named.
 
-use crate::common::{SECOND, START, cold_chain, noise, of_series, plan, storage, temperatures};
-use inquisitor_findings::conclude;
-use inquisitor_findings::finding::{Finding, Verdict};
+use crate::common::{subject_reasons, why, SECOND, START, cold_chain, noise, of_series, plan, storage, temperatures};
+use inquisitor_values::Timestamp;
+use inquisitor_findings::{Draft, conclude};
+use inquisitor_findings::finding::{InstrumentReading, JudgedReading, Reason, SubjectReason, Withheld, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Derived, Method, Requirement, Subject};
@@ -17,7 +18,7 @@ fn logger(id: &str, first: i64, interval: i64, course: impl Fn(i64) -> f64) -> O
     of_series(id, series)
 }
 
-fn consensus(observed: &[Observed], max_faulty: u32, change: impl Fn(&mut Plan)) -> Finding {
+fn consensus(observed: &[Observed], max_faulty: u32, change: impl Fn(&mut Plan)) -> Draft {
     let ids: Vec<&str> = observed.iter().map(|one| one.instrument.as_str()).collect();
     let mut plan = plan(&ids);
     plan.arbitration.max_faulty = max_faulty;
@@ -40,11 +41,9 @@ fn one_of_three_is_outvoted_and_named() {
     let observed = [logger("a", 0, 5, steady), logger("b", 0, 5, steady), logger("c", 0, 5, warmed)];
     let finding = consensus(&observed, 1, |_| {});
     assert_eq!(finding.verdict, Verdict::Verified);
-    assert!(
-        finding.reasons[0].contains("although c read 15 °C at 2026-01-01T06:00:00Z, and was outvoted"),
-        "{}",
-        finding.reasons[0]
-    );
+    let reading = JudgedReading { value: 15.0, at: Some(Timestamp::from_nanos(START + 360 * MINUTE)) };
+    let readings = vec![InstrumentReading { instrument: "c".into(), reading }];
+    assert_eq!(subject_reasons(&finding), [SubjectReason::Outvoted { readings }]);
 }
 
 #[test]
@@ -54,7 +53,7 @@ fn no_method_outvotes_where_none_may_be_faulty() {
     observed.extend(["d", "e"].map(|id| logger(id, 0, 5, hot)));
     for method in [Method::Median, Method::Huber, Method::WeightedMean, Method::MandelPaule] {
         let finding = consensus(&observed, 0, |plan| plan.arbitration.method = method);
-        assert_eq!(finding.verdict, Verdict::Inconclusive, "{method:?}: {:?}", finding.reasons);
+        assert_eq!(finding.verdict, Verdict::Inconclusive, "{method:?}: {}", why(&finding));
     }
 }
 
@@ -64,13 +63,14 @@ fn readings_of_one_moment_do_not_average_an_excursion_away() {
     let mut without_times = logger("a", 0, 5, whole);
     without_times.observation.series[0].times.clear();
     let finding = consensus(std::slice::from_ref(&without_times), 0, |_| {});
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
     let believed = consensus(&[without_times], 0, |plan| {
         plan.requirements.clear();
         plan.belief = Some(cold_chain());
     });
-    assert_eq!(believed.verdict, Verdict::Inconclusive, "{:?}", believed.reasons);
-    assert!(believed.reasons[0].contains("no state is decided: a read 15 °C"), "{}", believed.reasons[0]);
+    assert_eq!(believed.verdict, Verdict::Inconclusive, "{}", why(&believed));
+    let Reason::StateWithheld { cause: Withheld::Dissent { readings, .. } } = &believed.reasons_details[0] else { panic!("{}", why(&believed)) };
+    assert_eq!((readings[0].instrument.as_str(), readings[0].value), ("a", 15.0));
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn things_that_were_read_at_one_moment_conform_one_by_one() {
     for of in [Subject::EachInstrument, Subject::Consensus] {
         let finding =
             consensus(&[of_series("probe", vials.clone())], 0, |plan| plan.requirements[0].of = Some(of));
-        assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
+        assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
     }
 }
 
@@ -112,7 +112,7 @@ fn places_that_were_read_once_each_conform_at_that_moment() {
         .collect();
     for of in [Subject::EachInstrument, Subject::Consensus] {
         let finding = consensus(&observed, 0, |plan| plan.requirements[0].of = Some(of));
-        assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+        assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
     }
 }
 

@@ -1,18 +1,19 @@
 //! Records that say less than they seem to: too few witnesses, forgotten readings, coarse displays, no confidence.
 
-use crate::common::{
+use crate::common::{subject_reasons, why, 
     SECOND, START, cold_chain, normal, of_series, plan, reading, strict_consensus, temperatures,
 };
-use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_findings::finding::{Reason, Rule, Side, SubjectReason, TooFewInstruments, Unjudged, Withheld, Verdict};
 use inquisitor_findings::reading::{Observed, Series, Value};
-use inquisitor_findings::{Carryover, Clock, StepFailure, conclude, conclude_running};
+use inquisitor_findings::{Draft, Carryover, Clock, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
 const MINUTE: i64 = 60 * SECOND;
 
 /// The finding about a temperature between 2 and 8 °C; by belief, or by a requirement.
-fn decide(ids: &[&str], observed: &[Observed], by_belief: bool, max_faulty: u32) -> Finding {
+fn decide(ids: &[&str], observed: &[Observed], by_belief: bool, max_faulty: u32) -> Draft {
     let mut plan = plan(ids);
     plan.arbitration.max_faulty = max_faulty;
     for instrument in plan.instruments.values_mut() {
@@ -39,20 +40,20 @@ fn a_consensus_that_cannot_outvote_anybody_proves_nothing() {
             let observed = [of_series("a", steady(value))];
             assert_eq!(decide(&["a"], &observed, by_belief, 0).verdict, trusted);
             let finding = decide(&["a"], &observed, by_belief, 1);
-            assert_eq!(finding.verdict, Verdict::Inconclusive, "{by_belief} {:?}", finding.reasons);
-            let why = "with `max_faulty` = 1, a consensus needs 3 instruments, and 1 measures temperature: add more, or \
-                       set `max_faulty` to 0 if this one is trusted";
-            assert!(finding.reasons[0].contains(why), "{:?}", finding.reasons);
+            assert_eq!(finding.verdict, Verdict::Inconclusive, "{by_belief} {}", why(&finding));
+            let too_few = TooFewInstruments { quantity: "temperature".into(), instruments: 1, max_faulty: 1, needed: 3 };
+            if by_belief {
+                assert_eq!(finding.reasons_details[0], Reason::StateWithheld { cause: Withheld::TooFewInstruments(too_few) });
+            } else {
+                assert_eq!(subject_reasons(&finding), [SubjectReason::TooFewInstruments(too_few)]);
+            }
             assert_eq!(finding.estimates.len(), 1);
         }
     }
     let two = [of_series("a", steady(5.0)), of_series("b", steady(5.01))];
     let finding = decide(&["a", "b"], &two, false, 1);
-    assert!(
-        finding.reasons[0].contains("needs 3 instruments, and 2 measure temperature"),
-        "{:?}",
-        finding.reasons
-    );
+    let too_few = TooFewInstruments { quantity: "temperature".into(), instruments: 2, max_faulty: 1, needed: 3 };
+    assert_eq!(subject_reasons(&finding), [SubjectReason::TooFewInstruments(too_few)]);
 }
 
 #[test]
@@ -61,7 +62,7 @@ fn a_single_instrument_that_answers_for_its_place_needs_no_second_one() {
     plan.arbitration.max_faulty = 1;
     plan.requirements = vec![Requirement { of: Some(Subject::EachInstrument), ..strict_consensus() }];
     let finding = conclude(&plan, &[of_series("a", steady(5.0))], &[]);
-    assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
 }
 
 #[test]
@@ -74,7 +75,7 @@ fn belief_needs_the_instruments_that_may_not_fail() {
     assert_eq!(decide(&["a", "b"], &both, true, 0).verdict, Verdict::Verified);
     for observed in [&both[..1], &one_stops] {
         let finding = decide(&["a", "b"], observed, true, 0);
-        assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
+        assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
     }
     let third = of_series("c", steady(4.99));
     let of_three = [both[0].clone(), both[1].clone(), third];
@@ -82,7 +83,7 @@ fn belief_needs_the_instruments_that_may_not_fail() {
 }
 
 /// The findings of a running inquiry after each of these readings, of which the latest `history` are at hand.
-fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec<Finding> {
+fn run(plan: &mut Plan, values: &[f64], uncertainty: f64, history: usize) -> Vec<Draft> {
     plan.instruments.get_mut("a").unwrap().probe_interval = Some(MINUTE.unsigned_abs());
     let mut memory = Carryover::default();
     let mut findings = Vec::new();
@@ -160,8 +161,8 @@ fn a_belief_knows_a_coarse_display_to_its_step() {
 fn a_reading_without_any_confidence_counts_for_nothing() {
     let doubted = Series { confidence: 0.0, ..steady(5.0) };
     let finding = decide(&["a"], &[of_series("a", doubted)], false, 0);
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
-    assert_eq!(finding.exclusion_counts[0].rule, "confidence above 0");
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
+    assert_eq!(finding.exclusion_counts[0].rule_detail, Some(Rule::SomeConfidence));
 }
 
 /// How many of 20 records of 864 readings, which scatter around a steady value, are said to violate 2 to 8 °C. The sensor measures at
@@ -184,7 +185,7 @@ fn falsified((around, scatter, accuracy): (f64, f64, f64), step: f64, held: usiz
 fn a_load_that_is_switched_on_again_and_again_has_no_noise() {
     let values: Vec<f64> = (0..160).map(|i| if i / 10 % 2 == 0 { 5.0 } else { 12.0 }).collect();
     let finding = decide(&["a"], &[of_series("a", temperatures(&values, 0.1))], false, 0);
-    assert_eq!(finding.verdict, Verdict::Falsified, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Falsified, "{}", why(&finding));
 }
 
 #[test]
@@ -201,7 +202,8 @@ fn an_overload_confirms_nothing_unless_others_saw_that_all_was_well() {
     let observed = [of_series("a", overloaded), of_series("b", steady(5.01)), of_series("c", steady(5.02))];
     let alone = decide(&["a"], &observed[..1], false, 0);
     assert_eq!(alone.verdict, Verdict::Inconclusive);
-    assert!(alone.reasons[0].contains("over its range for 1 min"), "{:?}", alone.reasons);
+    let SubjectReason::Overloaded { overload: Some(overload), .. } = subject_reasons(&alone)[0] else { panic!("{}", why(&alone)) };
+    assert_eq!((overload.side, overload.duration), (Side::Upper, Some(TimeSpan::MINUTE)));
     assert!((alone.estimates[0].value - 5.0).abs() < 0.1);
     assert_eq!(decide(&["a", "b", "c"], &observed, false, 1).verdict, Verdict::Verified);
 }
@@ -216,14 +218,16 @@ fn a_doubtful_reading_that_comes_after_its_time_or_before_it_confirms_nothing() 
     let clock = Clock { since: START, now: steady(5.0).times[90], has_ended: false };
     // Most of the time was judged while nothing had come.
     let (_, memory) = conclude_running(&plan, &[], &[], clock, &Carryover::default());
-    for (at, why) in [(10, "came after that time"), (95, "came before its time")] {
+    let early = Unjudged::EarlyReading { at: Timestamp::from_nanos(steady(5.0).times[95]) };
+    for (at, cause) in [(10, Unjudged::LateReadings { moments: 1 }), (95, early)] {
+        let reason = SubjectReason::Unjudged { cause };
         for (value, is_doubtful) in [(5.1, false), (7.99, true), (20.0, true)] {
             let mut series = steady(5.0);
             series.values[at] = value;
             let observed = [Observed { time: clock.now, ..of_series("a", series) }];
             let (finding, _) = conclude_running(&plan, &observed, &[], clock, &memory);
-            let told = (finding.verdict == Verdict::Inconclusive, finding.reasons[0].contains(why));
-            assert_eq!(told, (is_doubtful, is_doubtful), "{value} at {at}: {:?}", finding.reasons);
+            let told = (finding.verdict == Verdict::Inconclusive, subject_reasons(&finding).contains(&reason));
+            assert_eq!(told, (is_doubtful, is_doubtful), "{value} at {at}: {}", why(&finding));
         }
     }
 }
@@ -233,7 +237,7 @@ fn hours_at_one_value_are_no_noise_of_a_slow_sensor() {
     let cycling = (0..144).flat_map(|i| [5.0 + 1.5 * (f64::from(i) * 2.1).sin(); 10]);
     let values: Vec<f64> = cycling.chain([9.5; 600]).collect();
     let finding = decide(&["a"], &[of_series("a", temperatures(&values, 0.1))], false, 0);
-    assert_eq!(finding.verdict, Verdict::Falsified, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Falsified, "{}", why(&finding));
 }
 
 #[test]

@@ -1,8 +1,8 @@
-//! The figures of a finding are true: their digits, their period, their unit and their uncertainty.
+//! The figures of a finding are true: their period and their uncertainty.
 
-use inquisitor_findings::finding::{BudgetLine, Finding, Mean};
+use inquisitor_findings::finding::{NoInterval, BudgetLine, Finding, Mean};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{answer, conclude};
+use inquisitor_findings::conclude;
 use inquisitor_manifest::spec::{Derived, Method};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -11,31 +11,6 @@ use crate::common::{checked, logger, normal, of_series, plan, record, temperatur
 
 fn mean(finding: &Finding) -> Mean {
     finding.requirements[0].subjects[0].mean.unwrap()
-}
-
-#[test]
-fn a_peak_keeps_the_digits_that_it_was_read_with() {
-    let mut balance = logger("a", 1, &[100.0001, 100.0102, 100.0003]);
-    let series = &mut balance.observation.series[0];
-    (series.unit, series.uncertainties) = ("g".to_owned(), vec![0.0002]);
-    let finding = checked(&[balance], |plan| {
-        let asked = &mut plan.requirements[0];
-        (asked.unit, asked.min, asked.max) = (None, None, Some(100.002));
-    });
-    let short = answer::short(&finding.requirements[0]);
-    assert!(short.ends_with("above 100.002 g, peak 100.0102 g"), "{short}");
-}
-
-#[test]
-fn limits_and_readings_appear_in_the_unit_of_the_limits() {
-    let finding = checked(&[logger("a", 10, &record(20, &[(5, 3, 10.0)]))], |plan| {
-        let asked = &mut plan.requirements[0];
-        (asked.unit, asked.min, asked.max) = (Some("[degF]".to_owned()), Some(0.0), Some(46.4));
-    });
-    let asked = &finding.requirements[0];
-    assert_eq!(answer::limits(asked), "0 to 46.4 °F");
-    assert_eq!(answer::short(asked), "Does not conform: 28 min above 46.4 °F, peak 50 °F");
-    assert!(answer::rule_in_words(asked).starts_with("guard band 0.85 °F"));
 }
 
 #[test]
@@ -56,7 +31,7 @@ fn the_mean_of_a_record_is_weighted_by_time_and_has_the_uncertainty_of_the_instr
         assert!((expanded.unwrap() - 1.959_964 * 0.5 / 3.0_f64.sqrt()).abs() < 1e-6);
     }
     let constant = conclude(&plan(&["a"]), &[logger("a", 5, &drifting)], &[]);
-    assert!(constant.estimates[0].no_interval.as_ref().unwrap().contains("too short"));
+    assert_eq!(constant.estimates[0].no_interval_detail, Some(NoInterval::RecordTooShort));
 
     // The readings count for 10, 15 and 20 minutes.
     let uneven = checked(&[logger("a", 10, &[3.0, 6.0, f64::NAN, 7.5])], |_| ());

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::common::{
+use crate::common::{why, 
     SECOND, START, agreement, bounds, cold_chain, expression, noise, of_readings, of_series, plan, rate,
     reading, storage, temperatures,
 };
-use inquisitor_findings::finding::{Finding, MAX_LISTED_EXCLUSIONS, Verdict};
+use inquisitor_findings::finding::{EvaluationError, NoEstimate, NoInterval, NotApplied, Reason, Refusal, Remark, Rule, TestParameterError, TestRefusal, Withheld, Finding, MAX_LISTED_EXCLUSIONS, Verdict};
 use inquisitor_findings::reading::{Observed, Value};
 use inquisitor_findings::{StepFailure, conclude};
 use inquisitor_manifest::plan::Plan;
@@ -27,8 +27,9 @@ fn excluded(finding: &Finding) -> Vec<(&str, usize, Option<usize>)> {
     finding.exclusions.iter().map(|one| (one.instrument.as_str(), one.index, one.axiom)).collect()
 }
 
-fn says(finding: &Finding, part: &str) -> bool {
-    finding.reasons.iter().any(|reason| reason.contains(part))
+#[track_caller]
+fn assert_has_reason(finding: &Finding, reason: &Reason) {
+    assert!(finding.reasons_details.contains(reason), "{}", why(finding));
 }
 
 #[test]
@@ -47,12 +48,12 @@ fn instruments_that_read_the_same_data_are_one_witness() {
     let cold = |id| of_series(id, temperatures(&record, 0.1));
     let observed = [cold("a"), cold("b"), of_series("c", temperatures(&[12.0; 60], 0.1))];
     let separate = conclude(&plan, &observed, &[]);
-    assert_eq!(separate.verdict, Verdict::Verified, "{:?}", separate.reasons);
+    assert_eq!(separate.verdict, Verdict::Verified, "{}", why(&separate));
 
     plan.substrate = Some(Substrate::File { path: "rows.csv".to_owned(), parameters: Parameters::new() });
     let finding = conclude(&plan, &observed, &[]);
-    assert_ne!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
-    assert!(says(&finding, "b reads the same data as a"), "{:?}", finding.reasons);
+    assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
+    assert!(finding.remarks_details.contains(&Remark::SameData { instrument: "b".into(), original: "a".into() }), "{}", why(&finding));
     let witnesses: Vec<&str> = finding.instruments.iter().map(|one| one.instrument.as_str()).collect();
     assert_eq!(witnesses, ["a", "c"]);
 }
@@ -138,10 +139,7 @@ fn an_excursion_falsifies() {
     assert_eq!(belief.decision.as_deref(), Some("excursion"));
     let departure = &belief.departures[0];
     assert_eq!((departure.from, departure.until), (START + 1800 * SECOND, START + 2040 * SECOND));
-    assert!(says(
-        &finding,
-        "compliant did not hold: excursion from 2026-01-01T00:30:00Z until 2026-01-01T00:34:00Z"
-    ));
+    assert_has_reason(&finding, &Reason::StateDidNotHold { quantity: "temperature".into(), departures: 1 });
 }
 
 #[test]
@@ -153,12 +151,13 @@ fn a_liar_among_three_is_excluded_and_named() {
     observed[1].observation.series[0].values = vec![20.0; 60];
     let finding = conclude(&plan, &observed, &[]);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert!(says(&finding, "no state is decided: b gave no usable reading"));
+    assert_has_reason(&finding, &Reason::StateWithheld { cause: Withheld::Silent { instruments: vec!["b".into()] } });
     assert_eq!(finding.exclusion_counts.len(), 1);
     let count = &finding.exclusion_counts[0];
     assert_eq!((count.instrument.as_str(), count.axiom, count.readings), ("b", Some(0), 60));
     assert!(finding.exclusions.iter().all(|one| one.margin.unwrap() > 13.0));
-    assert!(says(&finding, "determined by 2 of 3 instruments"));
+    assert_eq!(finding.estimates[0].contributions.len(), 2);
+    assert_has_reason(&finding, &Reason::Estimate { estimate: 0, instruments: 3, has_course: true });
     // With `max_faulty` = 1, this one may be faulty, but a second one may not.
     plan.arbitration.max_faulty = 1;
     assert_eq!(conclude(&plan, &observed, &[]).verdict, Verdict::Verified);
@@ -166,7 +165,8 @@ fn a_liar_among_three_is_excluded_and_named() {
     plan.falsification.axioms.push(bounds("temperature", "Cel", -50.0, 15.0));
     let finding = conclude(&plan, &observed, &[]);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert!(finding.undetermined[0].reason.contains("2 of 3 instruments are silent or excluded"));
+    let refusal = Refusal::LostQuorum { instruments: 3, missing: 2, max_faulty: 1 };
+    assert_eq!(finding.undetermined[0].reason_detail, Some(NoEstimate::NotCombined { refusal }));
 }
 
 #[test]
@@ -176,13 +176,13 @@ fn nothing_left_is_inconclusive_and_never_a_number() {
     let finding = conclude(&plan, &observed, &[]);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
     assert!(finding.estimates.is_empty());
-    assert_eq!(finding.undetermined[0].reason, "all its readings (180) were excluded");
+    assert_eq!(finding.undetermined[0].reason_detail, Some(NoEstimate::AllExcluded { readings: 180 }));
     assert_eq!(finding.instruments[0].excluded, 60);
 
     let finding = conclude(&plan, &[], &[]);
     assert_eq!(
-        (finding.verdict, finding.reasons[0].as_str()),
-        (Verdict::Inconclusive, "there is no reading")
+        (finding.verdict, &finding.reasons_details[0]),
+        (Verdict::Inconclusive, &Reason::NoReading)
     );
 }
 
@@ -196,7 +196,7 @@ fn failed_steps_are_named() {
     };
     let finding = conclude(&plan, &observed[..2], std::slice::from_ref(&failure));
     assert_eq!(finding.verdict, Verdict::Measured);
-    assert!(says(&finding, "step observe-c of instrument c brought no readings: trapped: unreachable"));
+    assert_has_reason(&finding, &Reason::StepFailed { step: "observe-c".into(), instrument: "c".into(), message: "trapped: unreachable".into() });
     plan.falsification.axioms = vec![bounds("humidity", "%", 0.0, 100.0)];
     let finding = conclude(&plan, &observed[..2], &[failure]);
     assert_eq!(finding.undetermined[0].quantity, "humidity");
@@ -209,14 +209,12 @@ fn one_reading_without_uncertainty_is_a_value_without_an_interval() {
     let finding = conclude(&plan, &[of_readings("a", vec![one.clone()])], &[]);
     assert_eq!((finding.verdict, finding.estimates[0].value), (Verdict::Measured, 5.0));
     assert_eq!(finding.estimates[0].expanded_uncertainty, None);
-    assert!(says(&finding, "no interval can be stated: nothing tells how sure it is"));
+    assert_eq!(finding.estimates[0].no_interval_detail, Some(NoInterval::NoAccuracy));
     one.uncertainty = Some(0.2);
     let finding = conclude(&plan, &[of_readings("a", vec![one])], &[]);
     assert_eq!((finding.verdict, finding.estimates[0].standard_uncertainty), (Verdict::Measured, Some(0.2)));
-    assert_eq!(
-        finding.reasons[0],
-        "temperature was determined by 1 instrument: 5.00 ± 0.39 °C (95 %, k = 1.96)"
-    );
+    assert!((finding.estimates[0].expanded_uncertainty.unwrap() - 0.392).abs() < 0.001);
+    assert_eq!(finding.reasons_details[0], Reason::Estimate { estimate: 0, instruments: 1, has_course: false });
 }
 
 #[test]
@@ -240,7 +238,7 @@ fn units_are_converted_and_foreign_ones_excluded() {
     assert_eq!((estimate.unit.as_str(), estimate.contributions.len()), ("Cel", 2));
     assert!((estimate.value - 5.0).abs() < 1e-9);
     assert_eq!(excluded(&finding), [("c", 0, None)]);
-    assert_eq!(finding.exclusions[0].rule, "temperature has a unit that converts to Cel");
+    assert_eq!(finding.exclusions[0].rule_detail, Some(Rule::ConvertsToQuantityUnit { quantity: "temperature".into(), unit: "Cel".into() }));
     assert_eq!((finding.exclusions[0].value, finding.exclusions[0].unit.as_str()), (Some(5.0), "m"));
 }
 
@@ -295,9 +293,9 @@ fn what_is_no_number_never_gets_in() {
         ]
     );
     assert_eq!(finding.estimates[0].readings, 2);
-    let json = serde_json::to_string(&finding).unwrap();
+    let json = serde_json::to_string(&*finding).unwrap();
     let back: Finding = serde_json::from_str(&json).unwrap();
-    assert_eq!(back, finding, "JSON has no NaN, so none may come out");
+    assert_eq!(back, *finding, "JSON has no NaN, so none may come out");
 }
 
 #[test]
@@ -310,7 +308,7 @@ fn confidence_below_the_minimum_does_not_count() {
     other.confidence = 0.3;
     let finding = conclude(&plan, &[of_readings("a", vec![one, other])], &[]);
     assert_eq!(excluded(&finding), [("a", 1, None)]);
-    assert_eq!(finding.exclusions[0].rule, "confidence at least 0.5");
+    assert_eq!(finding.exclusions[0].rule_detail, Some(Rule::MinimumConfidence { minimum: 0.5 }));
     assert!((finding.exclusions[0].margin.unwrap() - 0.2).abs() < 1e-12);
 }
 
@@ -350,13 +348,14 @@ fn expressions_see_the_reading_and_its_neighbours() {
     // A name that nothing measures applies to nothing, and says so.
     let finding = run("humidty <= 100");
     assert!(finding.exclusions.is_empty());
-    assert!(says(&finding, "axiom 1 names humidty, of which there is no reading"));
+    assert_has_reason(&finding, &Reason::NotApplied { cause: NotApplied::ExpressionWithoutReadings { axiom: 0, quantity: "humidty".into() } });
 
     // An error excludes the reading, and is reported.
     let finding = run("attributes.channel == 1");
     assert_eq!(finding.instruments[0].excluded, 8);
-    assert!(finding.exclusions[0].rule.contains("could not be evaluated: No such key: channel"));
-    assert!(says(&finding, "could not be evaluated: No such key: channel"));
+    let error = Some(EvaluationError::Interpreter { message: "No such key: channel".into() });
+    assert_eq!(finding.exclusions[0].error_detail, error);
+    assert!(finding.reasons_details.iter().any(|reason| matches!(reason, Reason::Excluded { error: own, .. } if *own == error)));
     plan.falsification.axioms = vec![expression("value >")];
     assert_eq!(conclude(&plan, &observed, &[]).verdict, Verdict::Inconclusive);
 }
@@ -369,7 +368,8 @@ fn axioms_apply_in_a_fixed_order() {
         vec![rate("temperature", 2.0, 60 * SECOND), bounds("temperature", "Cel", 0.0, 100.0)];
     let finding = conclude(&plan, &[of_series("a", temperatures(&[5.0, 500.0, 5.0, 20.0, 5.0], 0.1))], &[]);
     assert_eq!(excluded(&finding), [("a", 1, Some(1)), ("a", 3, Some(0))]);
-    assert_eq!(finding.exclusions[1].rule, "temperature changes by at most 2 in 1 min");
+    let by_rate = finding.exclusion_counts.iter().find(|count| count.axiom == Some(0)).unwrap();
+    assert_eq!(by_rate.rule_detail, Some(Rule::from(&plan.falsification.axioms[0])));
 }
 
 #[test]
@@ -388,7 +388,7 @@ fn categorical_readings_are_counted() {
     let finding = conclude(&plan(&["rfid"]), &[of_readings("rfid", vec![tag("x"), tag("y"), tag("x")])], &[]);
     assert_eq!(finding.verdict, Verdict::Measured);
     assert_eq!(finding.observations[0].values, [("x".to_owned(), 2), ("y".to_owned(), 1)]);
-    assert!(!finding.reasons.is_empty());
+    assert!(!finding.reasons_details.is_empty());
 }
 
 #[test]
@@ -410,10 +410,11 @@ fn tests_that_cannot_run_say_why() {
         test(TestKind::TTest, &["a"], &[("mu", 4.0.into())]),
     ];
     let finding = conclude(&plan, &observed, &[]);
-    let refused: Vec<Option<&str>> = finding.tests.iter().map(|test| test.refused.as_deref()).collect();
-    assert_eq!(refused[0], Some("anova has no parameter `alhpa`; it knows quantity, alpha"));
-    assert!(refused[1].unwrap().contains("and 3 have readings"));
-    assert_eq!(refused[2], Some("instrument z has no reading of temperature that is left"));
+    let refused: Vec<Option<&TestRefusal>> = finding.tests.iter().map(|test| test.refused_detail.as_ref()).collect();
+    let error = TestParameterError::Unknown { test: "anova".into(), name: "alhpa".into(), known: vec!["quantity".into(), "alpha".into()] };
+    assert_eq!(refused[0], Some(&TestRefusal::InvalidParameter { error }));
+    assert_eq!(refused[1], Some(&TestRefusal::WrongGroupsForTTest { groups: 3 }));
+    assert_eq!(refused[2], Some(&TestRefusal::NoReadings { instrument: "z".into(), quantity: "temperature".into() }));
     assert_eq!(refused[3..], [None; 5]);
     assert_eq!(finding.verdict, Verdict::Measured, "tests are an extra");
     let figure = |at: usize, name: &str| {
@@ -479,7 +480,7 @@ fn a_million_readings_of_every_axiom() {
     assert_eq!(finding.verdict, Verdict::Verified);
     assert_eq!(finding.estimates[0].course.len(), 10_000);
     assert_eq!(finding.estimates[0].readings, n - 2);
-    assert!(says(&finding, "10000 of 999998 moments"));
+    assert_has_reason(&finding, &Reason::CourseThinned { estimate: 0, moments: 999_998 });
 }
 
 mod properties {
@@ -553,10 +554,10 @@ mod properties {
                 .collect();
             let finding = conclude(&plan, &observed, &[]);
             // NaN and infinities become null in JSON, and null does not read back as a number.
-            let json = serde_json::to_string(&finding).unwrap();
+            let json = serde_json::to_string(&*finding).unwrap();
             let back: Finding = serde_json::from_str(&json).unwrap();
-            prop_assert_eq!(&back, &finding);
-            prop_assert!(!finding.reasons.is_empty());
+            prop_assert_eq!(&back, &*finding);
+            prop_assert!(!finding.reasons_details.is_empty());
             let given: usize = records.iter().map(Vec::len).sum();
             let counted: usize = finding.instruments.iter().map(|one| one.readings).sum();
             prop_assert_eq!(given, counted);

@@ -1,12 +1,12 @@
 //! A running inquiry forgets its rounds. That must never turn doubt or a violation into a confirmation.
 
-use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::finding::{SubjectReason, Unjudged, Finding, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Carryover, Clock, conclude_running};
+use inquisitor_findings::{Draft, Carryover, Clock, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
-use crate::common::{SECOND, START, bounds, cold_chain, of_series, plan, strict_consensus, temperatures};
+use crate::common::{why, SECOND, START, bounds, cold_chain, of_series, plan, strict_consensus, temperatures};
 
 const HISTORY: usize = 20;
 const ROUNDS: i64 = 80;
@@ -34,7 +34,7 @@ fn reading(second: i64, value: f64) -> Series {
 }
 
 /// The last finding. All is well, except in the rounds for which `of_b` has a reading.
-fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Finding {
+fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Draft {
     let (mut memory, mut kept, mut last) = (Carryover::default(), Vec::new(), None);
     for round in 0..=ROUNDS {
         let now = START + round * SECOND;
@@ -51,15 +51,16 @@ fn run(plan: &Plan, of_b: impl Fn(i64) -> Option<Series>) -> Finding {
 }
 
 #[track_caller]
-fn is_withheld(finding: &Finding, why: &str) {
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
-    assert!(finding.reasons.iter().any(|reason| reason.contains(why)), "{:?}", finding.reasons);
+fn assert_undecided(finding: &Finding, is_the_cause: impl Fn(&SubjectReason) -> bool) {
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(finding));
+    let mut reasons = finding.requirements[0].subjects.iter().flat_map(|subject| &subject.reasons_details);
+    assert!(reasons.any(is_the_cause), "{}", why(finding));
 }
 
 #[test]
 fn a_good_record_is_confirmed_whatever_was_before_the_inquiry() {
     let finding = run(&two_places(), |round| (round == 0).then(|| reading(-50, 20.0)));
-    assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
 }
 
 #[test]
@@ -67,44 +68,44 @@ fn a_violation_stays_when_its_instrument_goes_on_with_another_quantity() {
     let other = |round| Series { quantity: "dew_point".to_owned(), ..reading(round, 1.0) };
     let finding =
         run(&two_places(), |round| Some(if round < 15 { reading(round, 20.0) } else { other(round) }));
-    assert_eq!(finding.verdict, Verdict::Falsified, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Falsified, "{}", why(&finding));
 }
 
 #[test]
 fn a_reading_that_is_forgotten_before_its_time_comes_withholds_the_confirmation() {
-    is_withheld(&run(&two_places(), |round| (round == 3).then(|| reading(33, 20.0))), "before its time");
+    assert_undecided(&run(&two_places(), |round| (round == 3).then(|| reading(33, 20.0))), |reason| matches!(reason, SubjectReason::Unjudged { cause: Unjudged::EarlyReading { .. } }));
 }
 
 #[test]
 fn a_clock_that_is_set_back_hides_no_violation() {
-    is_withheld(&run(&two_places(), |round| (round == 30).then(|| reading(-1000, 20.0))), "clock set back");
+    assert_undecided(&run(&two_places(), |round| (round == 30).then(|| reading(-1000, 20.0))), |reason| matches!(reason, SubjectReason::Unjudged { cause: Unjudged::BackdatedReading { .. } }));
 }
 
 #[test]
 fn a_late_reading_that_an_axiom_excludes_may_still_be_true() {
     let mut plan = two_places();
     plan.falsification.axioms = vec![bounds("temperature", "Cel", 2.0, 8.0)];
-    is_withheld(&run(&plan, |round| (round == 30).then(|| reading(3, 11.0))), "came after that time");
+    assert_undecided(&run(&plan, |round| (round == 30).then(|| reading(3, 11.0))), |reason| matches!(reason, SubjectReason::Unjudged { cause: Unjudged::LateReadings { .. } }));
 }
 
 #[test]
 fn an_inquiry_that_ends_before_the_period_does_not_confirm_it() {
     let mut plan = two_places();
     plan.requirements[0].until = Some(START + 86_400 * SECOND);
-    is_withheld(&run(&plan, |_| None), "were not seen");
+    assert_undecided(&run(&plan, |_| None), |reason| matches!(reason, SubjectReason::Unseen { .. }));
 }
 
 #[test]
 fn readings_may_be_rarer_than_the_history_is_long() {
     let finding = run(&two_places(), |round| (round % 45 != 0).then(|| temperatures(&[], 0.1)));
-    assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
 }
 
 #[test]
 fn a_belief_outlasts_the_history_and_so_does_every_doubt() {
     let plan = Plan { requirements: Vec::new(), belief: Some(cold_chain()), ..two_places() };
     let finding = run(&plan, |_| None);
-    assert_eq!(finding.verdict, Verdict::Verified, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
     for second in [3, 30, 60] {
         assert_ne!(
             run(&plan, |round| (round == 30).then(|| reading(second, 20.0))).verdict,

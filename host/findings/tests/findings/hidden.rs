@@ -1,11 +1,11 @@
 //! Records that could hide a violation of the limits. None of them may be called good.
 
-use crate::common::{
+use crate::common::{subject_reasons, why, 
     SECOND, START, bounds, cold_chain, noise, of_series, over_a_file, plan, storage, strict_consensus,
     temperatures,
 };
 use inquisitor_findings::conclude;
-use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::finding::{Remark, SubjectReason, Verdict};
 use inquisitor_findings::reading::{Observed, Value};
 use inquisitor_manifest::spec::{Calibration, CalibrationPoint, Requirement, Subject};
 
@@ -22,10 +22,6 @@ fn logger(id: &str, readings: &[(f64, f64)], uncertainty: f64) -> Observed {
 /// Every ten minutes for twelve hours, about a level.
 fn steady(level: f64, seed: u64) -> Vec<(f64, f64)> {
     (0..72).map(|i| f64::from(i) * 10.0).zip(noise(seed).map(|unit| level + 0.1 * (unit - 0.5))).collect()
-}
-
-fn told(finding: &Finding) -> String {
-    finding.reasons.join("\n")
 }
 
 fn certificate(correction: f64) -> Calibration {
@@ -49,8 +45,8 @@ fn in_a_belief_a_copied_column_outvotes_nobody_whatever_else_differs() {
     let observed =
         [logger("a", &copied, 0.1), logger("b", &copied, 0.12), logger("c", &steady(15.0, 2), 0.1)];
     let finding = conclude(&plan, &observed, &[]);
-    assert_ne!(finding.verdict, Verdict::Verified, "{}", told(&finding));
-    assert!(told(&finding).contains("a reads the same data as b"), "{}", told(&finding));
+    assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
+    assert!(finding.remarks_details.contains(&Remark::SameData { instrument: "a".into(), original: "b".into() }), "{}", why(&finding));
 }
 
 #[test]
@@ -64,7 +60,7 @@ fn of_two_names_for_one_sensor_the_calibrated_one_counts() {
     }];
     let warm = steady(7.7, 3);
     let finding = conclude(&plan, &[logger("a", &warm, 0.05), logger("b", &warm, 0.05)], &[]);
-    assert_eq!(finding.verdict, Verdict::Falsified, "{}", told(&finding));
+    assert_eq!(finding.verdict, Verdict::Falsified, "{}", why(&finding));
 }
 
 #[test]
@@ -99,7 +95,7 @@ fn several_rows_of_one_time_do_not_average_each_other() {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![strict_consensus()];
     let finding = conclude(&plan, &[logger("a", &rows, 0.1)], &[]);
-    assert_ne!(finding.verdict, Verdict::Verified, "{}", told(&finding));
+    assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
 }
 
 #[test]
@@ -119,7 +115,7 @@ fn an_alarm_shortly_after_a_regular_reading_is_seen() {
     plan.requirements = vec![strict_consensus()];
     let observed = [("a", 7), ("b", 8), ("c", 9)].map(|(id, seed)| logger(id, &with_alarms(seed), 0.1));
     let finding = conclude(&plan, &observed, &[]);
-    assert_ne!(finding.verdict, Verdict::Verified, "{}", told(&finding));
+    assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
 }
 
 #[test]
@@ -133,7 +129,7 @@ fn belief_holds_of_no_time_whose_readings_were_excluded() {
         .map(|(number, (minute, value))| (minute, if number % 3 == 0 { value } else { 12.0 }))
         .collect();
     let finding = conclude(&plan, &[logger("a", &rows, 0.1)], &[]);
-    assert_ne!(finding.verdict, Verdict::Verified, "{}", told(&finding));
+    assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
 }
 
 #[test]
@@ -144,15 +140,6 @@ fn a_logger_that_reads_more_often_while_it_is_warm_does_not_warm_the_mean() {
     let finding = conclude(&plan(&["a"]), &[logger("a", &rows, 0.1)], &[]);
     let mean = finding.estimates[0].value;
     assert!((mean - 6.0).abs() < 0.1, "{mean}");
-}
-
-#[test]
-fn a_limit_is_told_as_it_was_written() {
-    let mut plan = plan(&["a"]);
-    let asked = strict_consensus();
-    plan.requirements = vec![Requirement { min: Some(1.999_999_7), max: Some(8.000_000_3), ..asked }];
-    let finding = conclude(&plan, &[logger("a", &steady(5.0, 11), 0.1)], &[]);
-    assert!(finding.reasons[0].contains("1.9999997 to 8.0000003 °C"), "{}", finding.reasons[0]);
 }
 
 /// Between 2 and 8 °C at each of these places, without excursions.
@@ -168,8 +155,9 @@ fn a_place_whose_line_was_copied_was_not_seen() {
     plan.requirements = vec![at_each(&["back", "door"])];
     let same = steady(5.0, 4);
     let finding = conclude(&plan, &[logger("back", &same, 0.1), logger("door", &same, 0.1)], &[]);
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", told(&finding));
-    assert!(told(&finding).contains("nothing is known of a place of its own"), "{}", told(&finding));
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
+    let copy = finding.requirements[0].subjects.last().unwrap();
+    assert!(matches!(copy.reasons_details[..], [SubjectReason::SameData { .. }]), "{}", why(&finding));
 }
 
 #[test]
@@ -184,7 +172,7 @@ fn a_copy_is_known_by_its_parameters_where_its_values_hardly_change() {
     let coarse: Vec<(f64, f64)> = steady(5.0, 1).into_iter().map(|(minute, _)| (minute, 5.0)).collect();
     let observed = [logger("a", &coarse, 0.1), logger("b", &coarse, 0.2), logger("c", &steady(12.0, 2), 0.1)];
     let finding = conclude(&plan, &observed, &[]);
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", told(&finding));
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
 }
 
 #[test]
@@ -195,7 +183,7 @@ fn of_two_accuracies_for_one_sensor_the_worse_counts() {
         plan.requirements = vec![at_each(&["b"])];
         let warm = steady(7.6, 3);
         let finding = conclude(&plan, &[logger("a", &warm, a), logger("b", &warm, b)], &[]);
-        assert_eq!(finding.verdict, Verdict::Inconclusive, "{a} {b}: {}", told(&finding));
+        assert_eq!(finding.verdict, Verdict::Inconclusive, "{a} {b}: {}", why(&finding));
     }
 }
 
@@ -209,7 +197,7 @@ fn a_belief_does_not_bridge_an_excursion_that_an_axiom_takes_away() {
     for (excluded, verdict) in [(12.0, Verdict::Inconclusive), (85.0, Verdict::Verified)] {
         record[30].1 = excluded;
         let finding = conclude(&plan, &[logger("a", &record, 0.1)], &[]);
-        assert_eq!(finding.verdict, verdict, "{}", told(&finding));
+        assert_eq!(finding.verdict, verdict, "{}", why(&finding));
     }
 }
 
@@ -220,7 +208,7 @@ fn a_course_that_goes_to_and_fro_is_no_noise() {
     let swings: Vec<(f64, f64)> =
         (0..72).map(|i| (f64::from(i) * 10.0, [3.0, 4.0, 9.0][i as usize % 3])).collect();
     let finding = conclude(&plan, &[logger("a", &swings, 0.1)], &[]);
-    assert_ne!(finding.verdict, Verdict::Verified, "{}", told(&finding));
+    assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
 }
 
 #[test]
@@ -234,7 +222,7 @@ fn a_logger_that_wrote_down_its_silence_was_silent_at_the_end() {
     series.attributes.insert("record_from".to_owned(), Value::Integer(START));
     series.attributes.insert("record_until".to_owned(), Value::Integer(last));
     let finding = conclude(&plan, &[observed], &[]);
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", told(&finding));
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
 }
 
 #[test]
@@ -259,7 +247,7 @@ fn single_readings_state_the_span_of_their_record_too() {
         .attributes
         .extend(span.map(|(name, at)| (name.to_owned(), Value::Integer(at))));
     let finding = conclude(&plan, &[observed], &[]);
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", told(&finding));
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
 }
 
 #[test]
@@ -294,8 +282,9 @@ fn instruments_that_read_several_times_in_a_call_are_compared_and_outvoted() {
     };
     let healthy = [meter("a", 0.0, 5.0), meter("b", 0.4, 5.1), meter("c", 0.9, 4.9)];
     let finding = conclude(&plan, &healthy, &[]);
-    assert_eq!(finding.verdict, Verdict::Verified, "{}", told(&finding));
+    assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
     let finding = conclude(&plan, &[healthy[0].clone(), healthy[1].clone(), meter("c", 0.9, 20.0)], &[]);
-    assert_eq!(finding.verdict, Verdict::Verified, "{}", told(&finding));
-    assert!(told(&finding).contains("c read 20"), "{}", told(&finding));
+    assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
+    let [SubjectReason::Outvoted { readings }] = subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    assert_eq!((readings[0].instrument.as_str(), readings[0].reading.value.trunc()), ("c", 20.0));
 }

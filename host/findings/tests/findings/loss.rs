@@ -2,13 +2,14 @@
 
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::finding::{Advice, Finding, Verdict};
-use inquisitor_findings::loss::{Loss, Part};
-use inquisitor_findings::{Carryover, Clock, conclude_running, conclude_unless};
+use inquisitor_values::TimeSpan;
+use inquisitor_findings::finding::{Reason, Remark, Remedy, SubjectReason, Withheld, Verdict};
+use inquisitor_findings::loss::{Loss, LostData, Part};
+use inquisitor_findings::{Draft, Carryover, Clock, conclude_running, conclude_unless};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, Belief, Requirement};
 
-use crate::common::{MINUTE, SECOND, START, cold_chain, fridge, logger, plan, strict_consensus};
+use crate::common::{subject_reasons, why, MINUTE, SECOND, START, cold_chain, fridge, logger, plan, strict_consensus};
 
 /// A loss of 10 s that begins 5 s after a reading. Readings are a minute apart.
 fn after(minute: i64) -> Loss {
@@ -24,7 +25,7 @@ fn asking(ids: &[&str], asked: Requirement) -> Plan {
 }
 
 /// The finding over ten readings of each instrument, of which the last is near `last`.
-fn find(plan: &Plan, last: f64, losses: &[(&str, Loss)]) -> Finding {
+fn find(plan: &Plan, last: f64, losses: &[(&str, Loss)]) -> Draft {
     let observed = plan.instruments.keys().zip(0..).map(|(id, own)| {
         let value = |minute: i32| if minute == 9 { last } else { 5.0 } + 0.01 * f64::from((minute + own) % 4);
         logger(id, 1, &Vec::from_iter((0..10).map(value)))
@@ -43,12 +44,9 @@ fn a_loss_is_unseen_time_that_the_finding_names_with_the_line_that_tolerates_it(
     assert_eq!(finding.losses[0].loss, after(3));
     let asked = &finding.requirements[0];
     assert_eq!(asked.subjects[0].unassessed, MINUTE.unsigned_abs());
-    assert_eq!(asked.subjects[0].reasons, ["nobody read the messages of 10 s from 2026-01-01T00:03:05Z"]);
-    assert_eq!(
-        Vec::from_iter(asked.advice.iter().map(|line| (&*line.field, &*line.value))),
-        [("max_loss", "10s")]
-    );
-    assert!(finding.remarks[0].ends_with(": the broker closed the connection"), "{:?}", finding.remarks);
+    assert_eq!(subject_reasons(&finding), [SubjectReason::DataLost { lost: LostData::from(&after(3)) }]);
+    assert_eq!(asked.advice_details, [Remedy::AcceptLoss { max_loss: TimeSpan::from_secs(10) }]);
+    assert_eq!(finding.remarks_details[0], Remark::DataLost { instrument: "a".into(), latest: after(3), has_earlier: false });
 }
 
 #[test]
@@ -81,7 +79,7 @@ fn a_consensus_outvotes_one_loss_at_a_time() {
     let plan = asking(&["a", "b", "c"], strict_consensus());
     for (of_b, verdict) in [(6, Verdict::Verified), (3, Verdict::Inconclusive)] {
         let finding = find(&plan, 5.0, &[("a", after(3)), ("b", after(of_b))]);
-        assert_eq!(finding.verdict, verdict, "{:?}", finding.reasons);
+        assert_eq!(finding.verdict, verdict, "{}", why(&finding));
     }
 }
 
@@ -92,7 +90,7 @@ fn a_belief_is_withheld_after_a_loss_that_it_does_not_tolerate() {
     {
         let plan = Plan { belief: Some(Belief { max_loss, ..cold_chain() }), ..plan(&["a"]) };
         let finding = find(&plan, 5.0, &[("a", after(3))]);
-        assert_eq!(finding.verdict, verdict, "{:?}", finding.reasons);
+        assert_eq!(finding.verdict, verdict, "{}", why(&finding));
     }
 }
 
@@ -120,22 +118,18 @@ fn cell(minute: i64, text: &str) -> Loss {
     Loss::new(Part::Message, at, at, why)
 }
 
-fn advice(finding: &Finding) -> Vec<String> {
-    finding.requirements[0].advice.iter().map(Advice::line).collect()
-}
-
 #[test]
 fn an_unreadable_row_prevents_verified_wherever_it_is_until_it_is_accepted() {
     for minute in [-5, 0, 4, 9, 500] {
         let lost = [("a", cell(minute, "E04"))];
         let finding = find(&asking(&["a"], fridge()), 5.0, &lost);
         assert_eq!(finding.verdict, Verdict::Inconclusive);
-        assert_eq!(advice(&finding), [r#"null_values: ["E04"]"#, "max_loss: 1s"]);
+        assert_eq!(finding.requirements[0].advice_details, [Remedy::DeclareNullValues { values: vec!["E04".into()] }, Remedy::AcceptUnreadableRows { max_loss: TimeSpan::SECOND }]);
         let accepting = Requirement { max_loss: Some(SECOND.unsigned_abs()), ..fridge() };
         assert_eq!(find(&asking(&["a"], accepting), 5.0, &lost).verdict, Verdict::Verified);
         let failed = find(&asking(&["a"], fridge()), 20.0, &lost);
         assert_eq!(failed.verdict, Verdict::Falsified);
-        assert!(failed.remarks[0].contains(&lost[0].1.why), "{:?}", failed.remarks);
+        assert_eq!(failed.remarks_details[0], Remark::UnreadableRows { instrument: "a".into(), rows: 1, first: cell(minute, "E04"), has_times: true });
     }
 }
 
@@ -143,11 +137,9 @@ fn an_unreadable_row_prevents_verified_wherever_it_is_until_it_is_accepted() {
 fn placeholders_are_proposed_only_if_they_explain_every_unreadable_row() {
     let torn = Loss::new(Part::Message, START + 6 * MINUTE, START + 8 * MINUTE, "line 7 is torn");
     let finding = find(&asking(&["a"], fridge()), 5.0, &[("a", cell(2, "E04")), ("a", torn)]);
-    assert_eq!(advice(&finding), ["max_loss: 2min"]);
-    assert_eq!(
-        finding.requirements[0].subjects[0].reasons,
-        ["the host could not read 2 rows or messages, the first at 2026-01-01T00:02:30Z"]
-    );
+    assert_eq!(finding.requirements[0].advice_details, [Remedy::AcceptLoss { max_loss: TimeSpan::from_mins(2) }]);
+    let first = Some(LostData::from(&cell(2, "E04")));
+    assert_eq!(subject_reasons(&finding), [SubjectReason::UnreadableRows { rows: 2, first }]);
 }
 
 #[test]
@@ -163,7 +155,7 @@ fn an_unreadable_row_does_not_cut_an_excursion_in_two() {
         memory.losses.add("a", loss);
         let (finding, _) =
             conclude_unless(&AtomicBool::new(false), &plan, &observed, &[], None, &memory).unwrap();
-        assert_eq!(finding.verdict, verdict, "{:?}", finding.reasons);
+        assert_eq!(finding.verdict, verdict, "{}", why(&finding));
     }
 }
 
@@ -172,7 +164,7 @@ fn a_consensus_does_not_outvote_unreadable_rows_of_nearly_one_moment() {
     let plan = asking(&["a", "b", "c"], strict_consensus());
     for (of_b, verdict) in [(8, Verdict::Verified), (2, Verdict::Inconclusive)] {
         let finding = find(&plan, 5.0, &[("a", cell(1, "E04")), ("b", cell(of_b, "E04"))]);
-        assert_eq!(finding.verdict, verdict, "{:?}", finding.reasons);
+        assert_eq!(finding.verdict, verdict, "{}", why(&finding));
     }
 }
 
@@ -181,6 +173,7 @@ fn an_unreadable_row_withholds_only_the_asserted_state_of_a_belief() {
     let plan = Plan { belief: Some(cold_chain()), ..plan(&["a"]) };
     let finding = find(&plan, 5.0, &[("a", cell(3, "E04"))]);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert!(finding.reasons[0].ends_with("write `max_loss: 1s` in the belief"), "{:?}", finding.reasons);
+    let Reason::StateWithheld { cause: Withheld::Lost { max_loss, .. } } = finding.reasons_details[0] else { panic!("{}", why(&finding)) };
+    assert_eq!(max_loss, Some(TimeSpan::SECOND));
     assert_eq!(find(&plan, 40.0, &[("a", cell(3, "E04"))]).verdict, find(&plan, 40.0, &[]).verdict);
 }

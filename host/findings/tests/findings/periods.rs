@@ -1,6 +1,7 @@
 //! What is measured across the start of a period, and what begins anew.
 
-use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::Draft;
+use inquisitor_findings::finding::{Verdict};
 use inquisitor_manifest::spec::{Allowance, Calendar, KineticBound, Monitoring, PeriodLength, Subject};
 
 use crate::common::{MINUTE, START, checked, logger, record};
@@ -8,7 +9,7 @@ use crate::common::{MINUTE, START, checked, logger, record};
 const DAY: i64 = 1440 * MINUTE;
 
 /// The findings of the two days of a record with one reading a minute.
-fn days(allowance: &Allowance, of: Subject, values: &[f64]) -> [Finding; 2] {
+fn days(allowance: &Allowance, of: Subject, values: &[f64]) -> [Draft; 2] {
     let other: Vec<f64> = values.iter().map(|value| value + 0.01).collect();
     [0, 1].map(|day| {
         checked(&[logger("a", 1, values), logger("b", 1, &other)], |plan| {

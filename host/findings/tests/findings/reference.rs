@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_findings::conclude;
+use inquisitor_findings::{Draft, conclude};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_manifest::{Catalogue, PluginInfo, PluginReference, Quantity, ResolveError, validate};
@@ -78,7 +78,7 @@ fn series(one: &Value) -> Series {
 }
 
 /// The finding of a case.
-fn find(case: &Value) -> Finding {
+fn find(case: &Value) -> Draft {
     let instruments = list(&case["instruments"]);
     let given = |one: &Value| -> Vec<String> {
         list(&one["series"]).iter().map(|series| text(&series["quantity"]).to_owned()).collect()

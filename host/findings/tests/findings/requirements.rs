@@ -1,9 +1,10 @@
 //! Requirements: rules that hold for every record, and what a running inquiry remembers.
 
-use crate::common::{SECOND, START, of_series, plan, storage, temperatures};
-use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, Verdict};
+use crate::common::{why, SECOND, START, of_series, plan, storage, temperatures};
+use inquisitor_values::TimeSpan;
+use inquisitor_findings::finding::{Reason, SubjectReason, Decision, Finding, RequirementFinding, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Carryover, Clock, conclude, conclude_running};
+use inquisitor_findings::{Draft, Carryover, Clock, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 use proptest::prelude::*;
@@ -28,7 +29,7 @@ fn at(minutes: &[f64], values: &[f64]) -> Series {
     series
 }
 
-fn decide(asked: Requirement, observed: &[Observed]) -> Finding {
+fn decide(asked: Requirement, observed: &[Observed]) -> Draft {
     let ids: Vec<&str> = observed.iter().map(|one| one.instrument.as_str()).collect();
     let mut plan = plan(&ids);
     plan.requirements = vec![asked];
@@ -44,11 +45,10 @@ fn a_good_record_conforms_and_says_by_which_rule() {
     let observed = ["a", "b"].map(|id| of_series(id, temperatures(&[5.0; 73], 0.17)));
     let finding = decide(Requirement { allow: Vec::new(), ..storage(Subject::EachInstrument) }, &observed);
     assert_eq!(finding.verdict, Verdict::Verified);
-    assert_eq!(
-        finding.reasons[0],
-        "temperature conforms to 2 to 8 °C at a, b from 2026-01-01T00:00:00Z to 2026-01-01T01:12:00Z (guard \
-         band 0.28 K; risk of a false statement at most 5 % for each instrument)"
-    );
+    assert_eq!(finding.reasons_details[0], Reason::Requirement { requirement: 0 });
+    let asked = only(&finding);
+    assert_eq!((asked.from, asked.until, asked.risk), (START, START + 72 * MINUTE, Some(0.05)));
+    assert!((asked.subjects[0].guard_band.unwrap() - 0.28).abs() < 0.005);
 }
 
 #[test]
@@ -67,7 +67,8 @@ fn an_excursion_is_told_with_its_length_and_extreme() {
     assert_eq!((excursion.from - START) / SECOND, 29 * 60 + 25);
     assert_eq!((excursion.until - START) / SECOND, 40 * 60 + 34);
     assert_eq!(excursion.extreme, 12.0);
-    assert!(finding.reasons[0].contains("11 min 8 s above 8 °C, peak 12 °C"), "{}", finding.reasons[0]);
+    let [SubjectReason::BeyondLimit { exceedance, .. }] = place.reasons_details[..] else { panic!("{place:?}") };
+    assert_eq!((exceedance.duration.as_secs(), exceedance.limit, exceedance.extreme.value), (11 * 60 + 8, 8.0, 12.0));
 }
 
 #[test]
@@ -140,7 +141,7 @@ fn the_answer_does_not_change_while_a_round_is_under_way() {
         ];
         let clock = Clock { since: START, now: START + 5 * MINUTE + 2 * SECOND, has_ended: false };
         let (finding, _) = conclude_running(&plan, &observed, &[], clock, &Carryover::default());
-        assert_eq!(finding.verdict, Verdict::Verified, "{asked}: {:?}", finding.reasons);
+        assert_eq!(finding.verdict, Verdict::Verified, "{asked}: {}", why(&finding));
     }
 }
 
@@ -157,7 +158,7 @@ fn silence_is_news_and_leaves_a_running_requirement_undecided() {
     assert_eq!(at_second(70).verdict, Verdict::Verified);
     let finding = at_second(100);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert_eq!(finding.reasons[0], "no reading of supply for 40 s");
+    assert_eq!(finding.reasons_details[0], Reason::SilentInstrument { instrument: "supply".into(), silent_for: Some(TimeSpan::from_secs(40)) });
 }
 
 /// Thirty days at a reading each ten seconds from four loggers.
@@ -208,7 +209,7 @@ fn an_excursion_on_the_second_day_stands_in_the_finding_on_the_last() {
 fn a_record_shorter_than_the_window_of_a_mean_kinetic_temperature_violates_none() {
     let warm = temperatures(&[10.0; 120], 0.1);
     let finding = decide(storage(Subject::EachInstrument), &[of_series("a", warm)]);
-    assert_eq!(finding.verdict, Verdict::Inconclusive, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, Verdict::Inconclusive, "{}", why(&finding));
 }
 
 #[test]
@@ -451,40 +452,6 @@ fn with_excursions(minutes: u64) -> Requirement {
     asked.allow[0].longest = Some(minutes * MINUTE.unsigned_abs());
     asked.allow[0].kinetic = None;
     asked
-}
-
-#[test]
-fn figures_never_contradict_the_verdict() {
-    let limited = |max: f64, value: f64, uncertainty: f64| {
-        let asked = Requirement { min: None, max: Some(max), ..strict(Subject::EachInstrument, 1) };
-        decide(asked, &[of_series("a", temperatures(&[value; 61], uncertainty))]).reasons.remove(0)
-    };
-    let reason = limited(10_000_000.1, 10_000_000.5, 0.01);
-    assert!(reason.contains("above 10000000.1 °C, peak 10000000.5 °C"), "{reason}");
-    let reason = limited(1_000.000_45, 1_000.000_447, 0.000_05);
-    assert!(reason.contains("1000.000447 °C is within 0.000082 K of the 1000.00045 °C limit"), "{reason}");
-    // A record at 12 °C for two hours and eight seconds, where two hours are permitted.
-    let minutes: Vec<f64> = (0..=120).map(f64::from).chain([120.0 + 8.0 / 60.0]).collect();
-    let values = [12.0; 122];
-    let finding = decide(with_excursions(120), &[of_series("a", at(&minutes, &values))]);
-    assert_eq!(finding.verdict, Verdict::Falsified);
-    let reason = &finding.reasons[0];
-    assert!(reason.contains("an excursion lasted 2 h 8 s, and 2 h is permitted"), "{reason}");
-}
-
-#[test]
-fn a_consensus_names_the_instruments_that_were_listed() {
-    let of = |ids: [&str; 2]| Requirement {
-        id: ids.join("-"),
-        instruments: ids.map(str::to_owned).to_vec(),
-        ..strict(Subject::Consensus, 1)
-    };
-    let mut plan = plan(&["a", "b", "c", "d"]);
-    plan.requirements = vec![of(["a", "b"]), of(["c", "d"])];
-    let observed = ["a", "b", "c", "d"].map(|id| of_series(id, temperatures(&[5.0; 61], 0.17)));
-    let finding = conclude(&plan, &observed, &[]);
-    assert!(finding.reasons[0].contains("by consensus of a, b from"), "{}", finding.reasons[0]);
-    assert!(finding.reasons[1].contains("by consensus of c, d from"), "{}", finding.reasons[1]);
 }
 
 #[test]

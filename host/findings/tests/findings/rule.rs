@@ -1,12 +1,13 @@
 //! The decision rule, clause by clause. Loggers state ± 0.5 K, so the guard band is 0.475 K.
 
-use inquisitor_findings::answer;
-use inquisitor_findings::finding::{Advice, Finding, Verdict};
+use inquisitor_findings::Draft;
+use inquisitor_values::TimeSpan;
+use inquisitor_findings::finding::{Finding, Remark, Remedy, Side, SubjectReason, Verdict};
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, Axiom, Calibration, DecisionRule, Derived, Subject};
 
-use crate::common::{MINUTE, START, bounds, checked, expression, logger, rate, record};
+use crate::common::{subject_reasons, why, MINUTE, START, bounds, checked, expression, logger, rate, record};
 use Verdict::{Falsified, Inconclusive, Verified};
 
 const MISSING: f64 = f64::NAN;
@@ -15,13 +16,17 @@ fn minutes(minutes: u64) -> Option<u64> {
     Some(minutes * MINUTE.unsigned_abs())
 }
 
-fn short(finding: &Finding) -> String {
-    answer::short(&finding.requirements[0])
+/// Asserts that the only subject conforms, with this least and greatest reading.
+#[track_caller]
+fn assert_conforms(finding: &Finding, least: f64, greatest: f64) {
+    assert_verdict(finding, Verified);
+    let subject = &finding.requirements[0].subjects[0];
+    assert_eq!((subject.least.unwrap().value, subject.greatest.unwrap().value), (least, greatest));
 }
 
 #[track_caller]
 fn assert_verdict(finding: &Finding, verdict: Verdict) {
-    assert_eq!(finding.verdict, verdict, "{:?}", finding.reasons);
+    assert_eq!(finding.verdict, verdict, "{}", why(&finding));
 }
 
 fn as_shown(plan: &mut Plan) {
@@ -48,14 +53,13 @@ fn the_cycle_of_a_compressor_excuses_nothing() {
     let mut values: Vec<f64> = (0..300)
         .map(|i| (45.0 + 15.0 * (f64::from(i) * 30.0 / 97.0 * std::f64::consts::TAU).sin()).round() / 10.0)
         .collect();
-    assert_eq!(
-        short(&checked(&[logger("a", 30, &values)], |_| ())),
-        "Conforms to 2 to 8 °C: readings 3 to 6 °C"
-    );
+    assert_conforms(&checked(&[logger("a", 30, &values)], |_| ()), 3.0, 6.0);
     values[100..104].fill(-2.0);
     let finding = checked(&[logger("a", 30, &values)], |_| ());
-    assert!(short(&finding).starts_with("Does not conform: 2 h "), "{}", short(&finding));
-    assert!(short(&finding).ends_with("below 2 °C, low -2 °C"), "{}", short(&finding));
+    assert_verdict(&finding, Falsified);
+    let [SubjectReason::BeyondLimit { exceedance, .. }] = subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    assert_eq!((exceedance.side, exceedance.limit, exceedance.extreme.value), (Side::Lower, 2.0, -2.0));
+    assert_eq!(exceedance.duration.round_down(TimeSpan::HOUR), TimeSpan::from_hours(2));
 }
 
 #[test]
@@ -69,7 +73,10 @@ fn only_a_stated_resolution_widens_the_guard_band() {
         let calibration = Calibration { resolution: Some(1.0), ..Calibration::default() };
         plan.instruments.get_mut("a").unwrap().calibrations = vec![calibration];
     });
-    assert_eq!(short(&finding), "Undecided: the peak of 7 °C is within 0.67 K of the 7.5 °C limit");
+    assert_verdict(&finding, Inconclusive);
+    let [SubjectReason::NearLimit { side, limit, reading, guard_band }] = *subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    assert_eq!((side, limit, reading.value), (Side::Upper, 7.5, 7.0));
+    assert!((guard_band - 0.67).abs() < 0.005, "{guard_band}");
 }
 
 #[test]
@@ -77,14 +84,13 @@ fn simple_acceptance_needs_no_accuracy_and_the_guard_band_does() {
     for (peak, verdict) in [(8.0, Verified), (8.1, Falsified)] {
         let stated = logger("a", 5, &record(50, &[(20, 1, peak)]));
         let unstated = without_accuracy(stated.clone());
-        assert_eq!(
-            short(&checked(std::slice::from_ref(&unstated), |_| ())),
-            "Undecided: no accuracy is stated"
-        );
+        let guarded = checked(std::slice::from_ref(&unstated), |_| ());
+        assert_verdict(&guarded, Inconclusive);
+        assert_eq!(subject_reasons(&guarded)[0], SubjectReason::NoAccuracy);
         assert_verdict(&checked(&[stated], as_shown), verdict);
         let finding = checked(&[unstated], as_shown);
         assert_verdict(&finding, verdict);
-        assert!(finding.reasons[0].contains("no accuracy is stated"), "{}", finding.reasons[0]);
+        assert_eq!(finding.requirements[0].subjects[0].greatest.unwrap().expanded_uncertainty, None);
     }
 }
 
@@ -107,7 +113,7 @@ fn readings_outside_the_period_do_not_count() {
     let finding = checked(&[logger("a", 10, &record(50, &[(0, 6, 22.0)]))], |plan| {
         plan.requirements[0].from = Some(START + 52 * MINUTE);
     });
-    assert_eq!(short(&finding), "Conforms to 2 to 8 °C: readings 5 °C");
+    assert_conforms(&finding, 5.0, 5.0);
     assert_eq!((finding.estimates[0].value, finding.estimates[0].greatest.value), (5.0, 5.0));
 }
 
@@ -120,7 +126,11 @@ fn rows_without_times_are_judged_one_by_one() {
     };
     assert_verdict(&checked(&rows(&[3.0, 7.0, 5.0]), |_| ()), Verified);
     let warm = rows(&[3.0, 9.5, 5.0]);
-    assert_eq!(short(&checked(&warm, |_| ())), "Does not conform: 1 of 3 readings above 8 °C, peak 9.5 °C");
+    let finding = checked(&warm, |_| ());
+    assert_verdict(&finding, Falsified);
+    let [SubjectReason::BeyondLimit { exceedance, .. }] = subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    assert_eq!((exceedance.duration, exceedance.readings), (TimeSpan::ZERO, 1));
+    assert_eq!((exceedance.extreme.value, exceedance.extreme.at), (9.5, None));
     let delay = Allowance { per_excursion: minutes(30), ..Allowance::default() };
     assert_verdict(&checked(&warm, |plan| plan.requirements[0].allow = vec![delay]), Inconclusive);
 }
@@ -135,7 +145,7 @@ fn two_different_rows_for_one_moment_are_both_judged() {
 }
 
 /// Three excursions to 12 °C. Each lasts 60 min beyond 8.475 °C, and 63 min beyond 7.525 °C.
-fn with_allowance(allowance: Allowance) -> Finding {
+fn with_allowance(allowance: Allowance) -> Draft {
     let values = record(200, &[(20, 6, 12.0), (80, 6, 12.0), (140, 6, 12.0)]);
     checked(&[logger("a", 10, &values)], |plan| plan.requirements[0].allow = vec![allowance])
 }
@@ -163,8 +173,8 @@ fn a_bare_for_decides_where_both_meanings_agree() {
     };
     assert_verdict(&lasting(30), Falsified);
     assert_verdict(&lasting(240), Verified);
-    let lines: Vec<String> = lasting(120).requirements[0].advice.iter().map(Advice::line).collect();
-    assert_eq!(lines, ["per_excursion: 2h", "in_total: 2h"]);
+    let duration = TimeSpan::from_hours(2);
+    assert_eq!(lasting(120).requirements[0].advice_details, [Remedy::AllowPerExcursion { duration }, Remedy::AllowInTotal { duration }]);
 }
 
 #[test]
@@ -192,7 +202,7 @@ fn an_excluded_reading_beyond_a_limit_blocks_unless_an_axiom_refutes_it() {
     assert_verdict(&excluding(&expression("value < 30.0"), 1), Inconclusive);
 }
 
-fn consensus(records: &[Vec<f64>], max_faulty: u32) -> Finding {
+fn consensus(records: &[Vec<f64>], max_faulty: u32) -> Draft {
     let observed: Vec<Observed> =
         ["a", "b", "c"].iter().zip(records).map(|(id, values)| logger(id, 10, values)).collect();
     checked(&observed, |plan| {
@@ -211,7 +221,8 @@ fn a_consensus_follows_its_instruments_if_they_give_one_answer() {
     );
     // The clocks of the loggers are three hours apart.
     let finding = consensus(&[record(50, &[(10, 6, 12.0)]), record(50, &[(28, 6, 12.0)])], 0);
-    assert_eq!(short(&finding), "Does not conform: 2 of 2 instruments fail alone");
+    assert_verdict(&finding, Falsified);
+    assert_eq!(subject_reasons(&finding)[0], SubjectReason::InstrumentsFailAlone { failing: 2, instruments: 2 });
 }
 
 #[test]
@@ -220,10 +231,9 @@ fn otherwise_the_combined_value_decides() {
     for (a, b, verdict) in [(7.7, 7.6, Verified), (7.7, 7.7, Inconclusive), (8.4, 8.3, Falsified)] {
         assert_verdict(&consensus(&[vec![a; 10], vec![b; 10]], 0), verdict);
     }
-    assert_eq!(
-        short(&consensus(&[vec![9.0; 10], vec![4.0; 10]], 0)),
-        "Undecided: the instruments contradict each other"
-    );
+    let contradicted = consensus(&[vec![9.0; 10], vec![4.0; 10]], 0);
+    assert_verdict(&contradicted, Inconclusive);
+    assert!(matches!(subject_reasons(&contradicted)[0], SubjectReason::Contradicted { .. }), "{}", why(&contradicted));
 }
 
 #[test]
@@ -251,7 +261,7 @@ fn a_derived_quantity_is_judged_at_each_moment() {
     };
     let mut outlet = [8.0; 50];
     let finding = rise(&outlet);
-    assert_eq!(short(&finding), "Conforms to 2 to 4 K: readings 3 K");
+    assert_conforms(&finding, 3.0, 3.0);
     let band = finding.requirements[0].subjects[0].guard_band.unwrap();
     assert!((band - 1.644_854 * 0.5 * (2.0_f64 / 3.0).sqrt()).abs() < 1e-6, "{band}");
     outlet[20..25].fill(MISSING);
@@ -266,26 +276,22 @@ fn suspicions_are_remarks_and_change_no_verdict() {
     let finding =
         checked(&[logger("a", 5, &cycle), logger("b", 5, &cycle), logger("c", 5, &[5.0; 100])], |_| ());
     assert_verdict(&finding, Verified);
-    assert!(finding.remarks[0].starts_with("c showed one value for 8 h 15 min"), "{:?}", finding.remarks);
-    assert!(finding.remarks[1].starts_with("b has the same readings as a"), "{:?}", finding.remarks);
+    let Remark::UnchangedValue { instrument, duration, .. } = &finding.remarks_details[0] else { panic!("{:?}", finding.remarks_details) };
+    assert_eq!((instrument.as_str(), *duration), ("c", TimeSpan::from_mins(8 * 60 + 15)));
+    assert_eq!(finding.remarks_details[1], Remark::SameReadings { instrument: "b".into(), original: "a".into() });
 
     let finding = checked(&[logger("a", 60, &record(12, &[(5, 1, MISSING)]))], |_| ());
     assert_verdict(&finding, Verified);
-    assert!(finding.remarks[0].starts_with("a has no reading for 2 h"), "{:?}", finding.remarks);
+    let Remark::AcceptedGap { instrument, duration, .. } = &finding.remarks_details[0] else { panic!("{:?}", finding.remarks_details) };
+    assert_eq!((instrument.as_str(), *duration), ("a", TimeSpan::from_hours(2)));
 
     let finding = checked(&[logger("a", 5, &record(12, &[(5, 1, -127.0)]))], |_| ());
     assert_verdict(&finding, Falsified);
-    assert!(finding.remarks[0].contains("null_values: [-127]"), "{:?}", finding.remarks);
+    assert_eq!(finding.remarks_details[0], Remark::ErrorCode { subject: "a".into(), value: -127.0 });
 
     let mut difference = logger("a", 5, &[30.0; 10]);
     "K".clone_into(&mut difference.observation.series[0].unit);
     let finding = checked(&[difference], |_| ());
-    assert!(finding.remarks[0].contains("write its limits with `unit: K`"), "{:?}", finding.remarks);
+    assert_eq!(finding.remarks_details[0], Remark::MayBeDifference { quantity: "temperature".into(), unit: "K".into() });
 }
 
-#[test]
-fn the_rule_is_printed_with_its_numbers() {
-    let finding =
-        with_allowance(Allowance { up_to: Some(15.0), in_total: minutes(240), ..Allowance::default() });
-    insta::assert_snapshot!(answer::rule(&finding.requirements[0]).join("\n"));
-}

@@ -1,8 +1,8 @@
 //! The present state follows the latest reading, whatever the verdict is.
 
-use inquisitor_findings::finding::{Finding, State, Verdict};
+use inquisitor_findings::finding::{State, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Carryover, Clock, conclude_running};
+use inquisitor_findings::{Draft, Carryover, Clock, conclude_running};
 use inquisitor_manifest::spec::{Allowance, Requirement, WarningLimits};
 
 use crate::common::{MINUTE, START, checked, fridge, logger, of_series, plan, record, temperatures};
@@ -10,7 +10,7 @@ use crate::common::{MINUTE, START, checked, fridge, logger, of_series, plan, rec
 const HISTORY: usize = 20;
 
 /// The finding after each minute of a logger whose old rounds are forgotten. NaN is a missing reading.
-fn watch(asked: Requirement, values: &[f64]) -> Vec<Finding> {
+fn watch(asked: Requirement, values: &[f64]) -> Vec<Draft> {
     let mut plan = plan(&["a"]);
     plan.requirements = vec![asked];
     plan.execution.history = HISTORY as u32;
@@ -32,7 +32,7 @@ fn watch(asked: Requirement, values: &[f64]) -> Vec<Finding> {
 }
 
 /// Each state in turn, with the minute at which it began.
-fn states(findings: &[Finding]) -> Vec<(State, i64)> {
+fn states(findings: &[Draft]) -> Vec<(State, i64)> {
     let present = findings.iter().map(|finding| finding.requirements[0].subjects[0].present.unwrap());
     let mut states: Vec<_> =
         present.map(|present| (present.state, (present.since - START) / MINUTE)).collect();

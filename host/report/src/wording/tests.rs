@@ -1,1 +1,104 @@
-//! Tests.
+//! Snapshots of the sentences. `cases.json` has at least one case for each code, as a finding stores it.
+
+use std::collections::BTreeSet;
+use std::fmt::{Debug, Write as _};
+
+use inquisitor_findings::finding::{Finding, Reason, Remark, Remedy, SubjectFinding, SubjectReason};
+use inquisitor_findings::loss::LostData;
+use inquisitor_manifest::spec::time_zone_named;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use super::{Reader, Scale, lost, reason, remark, remedy, subject, unjudged};
+use crate::audience::Audience;
+use crate::times::Times;
+
+fn cases(name: &str) -> Value {
+    serde_json::from_str::<Value>(include_str!("cases.json")).unwrap()[name].take()
+}
+
+/// The finding that the cases refer to.
+fn finding() -> Finding {
+    serde_json::from_value(cases("Finding")).unwrap()
+}
+
+/// The stored sentence of each case of a type. If the user of the form reads other words or other times, those follow.
+fn sentences<T>(word: impl Fn(&T, Reader<'_>) -> String) -> String
+where
+    T: Serialize + DeserializeOwned + JsonSchema + PartialEq + Debug,
+{
+    let times = Times::of(&[], time_zone_named("Europe/Berlin"));
+    let mut codes = BTreeSet::new();
+    let mut text = String::new();
+    for case in cases(&T::schema_name()).as_array().unwrap() {
+        let detail: T = serde_json::from_value(case.clone()).unwrap_or_else(|error| panic!("{case}: {error}"));
+        assert_eq!(serde_json::from_str::<T>(&serde_json::to_string(&detail).unwrap()).unwrap(), detail);
+
+        let code = case["code"].as_str().unwrap();
+        codes.insert(code.to_owned());
+        let stored = word(&detail, Reader::STORED);
+        writeln!(text, "{code}: {stored}").unwrap();
+        let for_form = word(&detail, Reader::new(Audience::Form, &times));
+        if for_form != stored {
+            writeln!(text, "  form: {for_form}").unwrap();
+        }
+    }
+    assert_eq!(codes, codes_of::<T>(), "cases.json needs a case for each code");
+    text
+}
+
+fn codes_of<T: JsonSchema>() -> BTreeSet<String> {
+    let schema = schemars::schema_for!(T).to_value();
+    let variants = schema["oneOf"].as_array().unwrap();
+    variants.iter().map(|variant| variant["properties"]["code"]["const"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn reasons() {
+    let finding = finding();
+    insta::assert_snapshot!(sentences(|one: &Reason, reader| reason::sentence(&finding, one, reader).unwrap()));
+}
+
+#[test]
+fn reasons_of_a_subject() {
+    let asked = finding().requirements.remove(0);
+    insta::assert_snapshot!(sentences(|one: &SubjectReason, reader| {
+        let alone = SubjectFinding { reasons_details: vec![one.clone()], ..asked.subjects[0].clone() };
+        subject::reasons(&alone, &Scale::of(&asked), reader).remove(0)
+    }));
+}
+
+#[test]
+fn remarks() {
+    let finding = finding();
+    insta::assert_snapshot!(sentences(|one: &Remark, reader| remark::sentence(&finding, one, reader)));
+}
+
+#[test]
+fn advice() {
+    let finding = finding();
+    let asked = &finding.requirements[0];
+    insta::assert_snapshot!(sentences(|one: &Remedy, reader| remedy::sentence(&finding, asked, one, reader)));
+}
+
+#[test]
+fn unjudged_data() {
+    insta::assert_snapshot!(sentences(unjudged::cause));
+}
+
+#[test]
+fn lost_data() {
+    let all: Vec<LostData> = serde_json::from_value(cases("LostData")).unwrap();
+    let sentences: Vec<String> = all.iter().map(|one| lost::data(one, Reader::STORED)).collect();
+    insta::assert_snapshot!(sentences.join("\n"));
+}
+
+#[test]
+fn a_reason_about_a_missing_part_shows_its_stored_sentence() {
+    let mut finding = finding();
+    finding.reasons = vec!["as it was stored".to_owned()];
+    finding.reasons_details = vec![Reason::Requirement { requirement: 7 }];
+    assert_eq!(super::reasons(&finding, Reader::STORED), finding.reasons);
+}

@@ -1,8 +1,8 @@
 //! Alarms, acknowledgements and pauses in the reports.
 
-use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, Pause, Signature, Topic};
+use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, Pause, Progress, Signature, Topic};
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
-use inquisitor_report::{AlarmLog, ReportInput, render};
+use inquisitor_report::{AlarmLog, ReportInput, render, wording};
 
 use crate::common::fridge;
 
@@ -61,4 +61,21 @@ fn every_format_has_the_alarms_and_a_reason_stays_text() {
     let json: serde_json::Value = serde_json::from_slice(&report(ArtifactFormat::Json)).unwrap();
     assert_eq!([&json["period"], &json["alarms"][0]["acknowledgement"]["name"]], ["2026-03-29", "Ada"]);
     assert!(report(ArtifactFormat::Pdf).starts_with(b"%PDF"));
+}
+
+#[test]
+fn an_alarm_has_the_digits_that_tell_its_reading_from_the_limit() {
+    let summary = |cause, value: Option<f64>, progress| {
+        let topic = Topic { requirement: "storage".into(), subject: "shelf".into(), cause };
+        let limit = value.and(Some(8.0));
+        let incident = Incident { topic, quantity: "temperature".into(), unit: "Cel".into(), limit, value, since: 0, raised: 0 };
+        wording::alarm::summary(&Alarm { id: 1, inquiry: "q".into(), opened: 0, incident, closing: None, acknowledgement: None, progress })
+    };
+    assert_eq!(summary(AlarmCause::Above, Some(9.0), None), "temperature 9 °C, above 8 °C");
+    assert_eq!(summary(AlarmCause::Above, Some(8.0004), None), "temperature 8.0004 °C, above 8 °C");
+    assert_eq!(
+        summary(AlarmCause::Above, Some(9.0), Some(Progress { latest: 10.0, peak: 12.5 })),
+        "temperature 9 °C, above 8 °C; now 10 °C, peak 12.5 °C"
+    );
+    assert_eq!(summary(AlarmCause::NoData, None, None), "no reading of temperature");
 }

@@ -4,7 +4,7 @@ use inquisitor_findings::conclude;
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::{ArtifactFormat, ArtifactKind, Axiom, ChartKind, Parameters};
-use inquisitor_report::{ReportError, chart, check_chart};
+use inquisitor_report::{word, ReportError, chart, check_chart};
 
 use crate::common::{
     Case, MINUTE, START, fridge, good, interrupted, measured, reading, undecided, violated, visualization,
@@ -75,7 +75,7 @@ fn of_many_instruments_those_that_need_attention_are_named() {
         case.plan.steps.push(PlannedStep { name: one.step.clone(), action, ..case.plan.steps[0].clone() });
         case.observed.push(one);
     }
-    case.finding = conclude(&case.plan, &case.observed, &[]);
+    case.finding = word(conclude(&case.plan, &case.observed, &[]));
     let svg = in_report(&case);
     for text in [
         "shelf-29 (does not conform)",

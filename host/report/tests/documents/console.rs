@@ -1,6 +1,6 @@
 //! What a person sees after `inquisitor run`.
 
-use crate::common::{
+use crate::common::{without_details, 
     Case, HOSTILE, believed, fridge, good, hello_world, hostile, interrupted, measured, silent, undecided,
     violated,
 };
@@ -43,7 +43,7 @@ fn advice_is_a_line_of_the_manifest_or_a_flag() {
 #[test]
 fn a_finding_of_an_older_version_is_shown() {
     let mut case = violated();
-    let mut stored = serde_json::to_value(&case.finding).unwrap();
+    let mut stored = without_details(serde_json::to_value(&case.finding).unwrap());
     let asked = stored["requirements"][0].as_object_mut().unwrap();
     asked.retain(|field, _| !["records", "allowances", "advice"].contains(&field.as_str()));
     for subject in asked["subjects"].as_array_mut().unwrap() {

@@ -8,9 +8,11 @@
 )]
 
 mod alarms;
+mod answers;
 mod charts;
 mod common;
 mod console;
 mod pages;
 mod pdf;
+mod readers;
 mod reports;

@@ -2,7 +2,7 @@
 
 use inquisitor_findings::conclude;
 use inquisitor_findings::files::Zone;
-use inquisitor_report::{Audience, Overview, Plot, Times};
+use inquisitor_report::{word, Audience, Overview, Plot, Times};
 
 use crate::common::{Case, MINUTE, START, fridge, interrupted, logger, measured};
 
@@ -54,6 +54,6 @@ fn a_long_record_keeps_its_spike_and_a_zoom_has_every_reading() {
 fn rows_without_times_are_numbered_also_without_a_requirement() {
     let mut case = logger(&[4.0, 5.0, 6.0], Zone::NoTimes, |plan| plan.requirements.clear());
     case.observed[0].observation.series[0].times.clear();
-    case.finding = conclude(&case.plan, &case.observed, &[]);
+    case.finding = word(conclude(&case.plan, &case.observed, &[]));
     assert_eq!(plot(&case).lines[0].points, [(1.0, Some(4.0)), (2.0, Some(5.0)), (3.0, Some(6.0))]);
 }

@@ -5,6 +5,8 @@ pub mod manual;
 
 use std::collections::BTreeMap;
 
+use inquisitor_findings::Draft;
+use inquisitor_findings::finding::{Finding, SubjectReason};
 use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
@@ -247,12 +249,23 @@ pub fn fridge() -> Requirement {
 pub fn checked(
     observed: &[Observed],
     change: impl FnOnce(&mut Plan),
-) -> inquisitor_findings::finding::Finding {
+) -> Draft {
     let ids: Vec<&str> = observed.iter().map(|one| one.instrument.as_str()).collect();
     let mut plan = over_a_file(&ids);
     plan.requirements = vec![fridge()];
     change(&mut plan);
     inquisitor_findings::conclude(&plan, observed, &[])
+}
+
+/// The reasons of the first subject of the first requirement.
+pub fn subject_reasons(finding: &Finding) -> &[SubjectReason] {
+    &finding.requirements[0].subjects[0].reasons_details
+}
+
+/// All reasons of a finding and of its subjects, for the message of an assertion.
+pub fn why(finding: &Finding) -> String {
+    let subjects = finding.requirements.iter().flat_map(|asked| &asked.subjects);
+    format!("{:?} {:?}", finding.reasons_details, Vec::from_iter(subjects.map(|one| &one.reasons_details)))
 }
 
 /// 5 °C, except for these runs of readings: first position, length and value.

@@ -18,7 +18,7 @@ use inquisitor_manifest::spec::{
     TestKind, Visualization,
 };
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
-use inquisitor_report::{ReportInput, SOFTWARE, StepOutcome, render};
+use inquisitor_report::{ReportInput, SOFTWARE, StepOutcome, StepStatus, render, word};
 
 pub(crate) const MINUTE: i64 = 60_000_000_000;
 pub(crate) const DAY: i64 = 24 * 60 * MINUTE;
@@ -55,14 +55,14 @@ impl Case {
                 phase: step.phase.clone(),
                 instrument: Some(instrument),
                 attempts: 1,
-                outcome: if readings.is_some() { "completed" } else { "memory-limit" }.into(),
+                outcome: if readings.is_some() { StepStatus::Completed } else { StepStatus::Failed("memory-limit".into()) },
                 message: readings.is_none().then(|| MESSAGE.into()),
                 readings: readings.unwrap_or(0),
                 files: Vec::new(),
             }
         });
         let steps = steps.collect();
-        let finding = conclude(&plan, &observed, &failures);
+        let finding = word(conclude(&plan, &observed, &failures));
         Self { plan, finding, steps, observed }
     }
 
@@ -358,6 +358,40 @@ pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> 
     case
 }
 
+/// Loggers that read every `interval` minutes with this standard uncertainty, and limits of 2 to 8 °C. `change` edits the requirement and
+/// the series of each logger.
+pub(crate) fn loggers(
+    records: &[(&str, &[f64])],
+    interval: i64,
+    uncertainty: f64,
+    change: impl Fn(&mut Requirement, &mut Series),
+) -> Case {
+    let mut plan = plan("Loggers", &Vec::from_iter(records.iter().map(|(id, _)| *id)));
+    plan.requirements = shipment_plan().requirements;
+    plan.requirements[0].max_gap = None;
+    let mut all = Vec::new();
+    for (id, values) in records {
+        let times = (0..).take(values.len()).map(|row| START + row * interval * MINUTE).collect();
+        let mut series = Series { uncertainties: vec![uncertainty], ..in_celsius(times, values.to_vec()) };
+        change(&mut plan.requirements[0], &mut series);
+        all.push(observed(id, Vec::new(), vec![series]));
+    }
+    Case::new(plan, all)
+}
+
+/// The JSON of a finding as an earlier release stored it: with sentences, and without their details.
+pub(crate) fn without_details(json: serde_json::Value) -> serde_json::Value {
+    use serde_json::Value as Json;
+    match json {
+        Json::Array(items) => items.into_iter().map(without_details).collect(),
+        Json::Object(mut fields) => {
+            fields.retain(|name, _| !name.ends_with("_detail") && !name.ends_with("_details"));
+            fields.into_iter().map(|(name, field)| (name, without_details(field))).collect()
+        }
+        other => other,
+    }
+}
+
 /// A fridge in Berlin that was too warm for 30 minutes.
 pub(crate) fn fridge() -> Case {
     logger(&[4.0, 4.5, 6.0, 10.0, 13.0, 10.0, 6.0, 5.0], Zone::Given("Europe/Berlin".into()), |_| {})
@@ -440,7 +474,7 @@ pub(crate) fn silent() -> Case {
     let clock = Clock { since: START, now: START + 60 * INTERVAL, has_ended: false };
     case.observed.truncate(2);
     case.steps.truncate(2);
-    case.finding = conclude_running(&case.plan, &case.observed, &[], clock, &Carryover::default()).0;
+    case.finding = word(conclude_running(&case.plan, &case.observed, &[], clock, &Carryover::default()).0);
     case
 }
 
@@ -475,7 +509,7 @@ pub(crate) fn hostile(case: &Case) -> Case {
         phase: HOSTILE.into(),
         instrument: Some(HOSTILE.into()),
         message: Some(HOSTILE.into()),
-        outcome: HOSTILE.into(),
+        outcome: StepStatus::Failed(HOSTILE.into()),
         ..step.clone()
     };
     let steps = case.steps.iter().map(poison).collect();
@@ -502,12 +536,17 @@ fn poisoned(value: serde_json::Value) -> serde_json::Value {
         "A",
         "B",
     ];
+    const NAMES_OF_VARIANTS: [&str; 5] = ["code", "counted", "list", "side", "what"];
     match value {
         Json::String(text) if WORDS.contains(&text.as_str()) => Json::String(text),
         Json::String(_) => Json::String(HOSTILE.into()),
         Json::Array(items) => Json::Array(items.into_iter().map(poisoned).collect()),
         Json::Object(object) => {
-            Json::Object(object.into_iter().map(|(name, value)| (name, poisoned(value))).collect())
+            let field = |(name, value): (String, Json)| {
+                let value = if NAMES_OF_VARIANTS.contains(&name.as_str()) { value } else { poisoned(value) };
+                (name, value)
+            };
+            Json::Object(object.into_iter().map(field).collect())
         }
         other => other,
     }
