@@ -2,6 +2,7 @@
 
 use inquisitor_findings::alarm::{self, AlarmCause};
 use inquisitor_journal::lineage::{Notice, StoredAlarm};
+use inquisitor_report::wording;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -105,7 +106,9 @@ impl From<alarm::Signature> for Signature {
 
 impl From<StoredAlarm> for Alarm {
     fn from(StoredAlarm { tenant, manifest_id, alarm, .. }: StoredAlarm) -> Self {
-        let (summary, readings, incident) = (alarm.in_words(), alarm.readings(), alarm.incident);
+        let summary = wording::alarm::summary(&alarm);
+        let readings = alarm.readings();
+        let incident = alarm.incident;
         Self {
             id: alarm.id,
             tenant,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use inquisitor_findings::finding::{Finding, State, SubjectState, Verdict};
 use inquisitor_journal::lineage::Takeover;
 use inquisitor_manifest::Diagnostic;
-use inquisitor_report::StepOutcome;
+use inquisitor_report::{StepOutcome, StepStatus};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::{IntoParams, ToSchema};
@@ -300,7 +300,7 @@ impl InquiryDetails {
             phase: step.step.phase.clone(),
             instrument: step.step.instrument.clone(),
             attempts: step.attempts,
-            outcome: step.outcome.clone(),
+            outcome: StepStatus::from_name(&step.outcome),
             message: step.message.clone(),
             readings: step.readings,
             files: step.files.clone(),

@@ -56,7 +56,11 @@ pub struct PeriodBasis {
 impl PeriodBasis {
     /// The host's remarks on the bounds of the period.
     pub(crate) fn remarks(&self) -> Vec<Remark> {
-        if self.remarks_details.is_empty() { legacy::findings::remarks(&self.remarks) } else { self.remarks_details.clone() }
+        if self.remarks_details.is_empty() {
+            legacy::findings::remarks(&self.remarks)
+        } else {
+            self.remarks_details.clone()
+        }
     }
 }
 

@@ -18,7 +18,8 @@ use crate::derived;
 use crate::draft::Draft;
 use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
 use crate::finding::{
-    Decision, Exclusion, Finding, NoEstimate, RULES, Reason, Refusal, Remark, RequirementFinding, Silence, Undetermined, Verdict,
+    Decision, Exclusion, Finding, NoEstimate, RULES, Reason, Refusal, Remark, RequirementFinding, Silence,
+    Undetermined, Verdict,
 };
 use crate::groups::group;
 use crate::instruments::{silent, summaries};
@@ -148,7 +149,10 @@ fn running(
     for summary in &mut draft.0.instruments {
         summary.clock_ahead = next.clocks_ahead.get(&summary.instrument).copied();
     }
-    let remark = |(id, ahead): (&String, &u64)| Remark::ClockAhead { instrument: id.clone(), ahead: TimeSpan::from_nanos(*ahead) };
+    let remark = |(id, ahead): (&String, &u64)| Remark::ClockAhead {
+        instrument: id.clone(),
+        ahead: TimeSpan::from_nanos(*ahead),
+    };
     draft.prepend_remarks(next.clocks_ahead.iter().map(remark).collect());
     next.transitions = std::mem::take(&mut arrived.next.transitions);
     next.at_arrival = Some(Box::new(arrived.next));
@@ -390,7 +394,8 @@ fn estimate_all(
             traces.iter_mut().for_each(|trace| trace.list.retain(from..=until));
         }
         let unit = units[at].unwrap_or("1");
-        let cause = match estimator.estimate(quantity, traces, unit, listed(plan, table, name).len(), meaning) {
+        let cause = match estimator.estimate(quantity, traces, unit, listed(plan, table, name).len(), meaning)
+        {
             Ok(one) => {
                 estimated.push(one);
                 continue;

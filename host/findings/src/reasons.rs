@@ -35,7 +35,8 @@ pub(crate) fn all(input: &ReasonInput<'_, '_>) -> Vec<Reason> {
     let finding = input.finding;
     let mut reasons = Vec::new();
     silence(input, &mut reasons);
-    let had_readings = finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
+    let had_readings =
+        finding.requirements.iter().flat_map(|one| &one.subjects).any(|one| one.latest.is_some());
     // If failed steps are why there is no reading, they come first.
     let has_only_failed = input.table.len() == 0 && !had_readings && !input.failures.is_empty();
     if has_only_failed {
@@ -109,7 +110,9 @@ fn belief(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
     let decide_at = belief.decide_at;
     reasons.push(match &finding.decision {
         Some(state) if *state == finding.asserted => Reason::StateHeld { quantity, decide_at },
-        Some(_) => Reason::StateDidNotHold { quantity, departures: finding.departures.len() + unlisted_departures },
+        Some(_) => {
+            Reason::StateDidNotHold { quantity, departures: finding.departures.len() + unlisted_departures }
+        }
         None if finding.moments == 0 => Reason::StateWithoutEstimate { quantity },
         None if let Some(cause) = withheld => Reason::StateWithheld { cause: cause.clone() },
         None => Reason::StateUndecided { decide_at },
@@ -130,7 +133,8 @@ fn estimates(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
         }
         // Instruments that are judged one by one stand at different places, so they need not agree.
         let mut requirements = input.plan.requirements.iter();
-        if !requirements.any(|asked| asked.quantity == quantity && asked.of == Some(Subject::EachInstrument)) {
+        if !requirements.any(|asked| asked.quantity == quantity && asked.of == Some(Subject::EachInstrument))
+        {
             if one.estimate.heterogeneity.as_ref().is_some_and(|between| between.p_value < 0.05) {
                 reasons.push(Reason::InstrumentsDiffer { estimate });
             }

@@ -40,7 +40,10 @@ pub(crate) fn losses(losses: &Losses, requirements: &[RequirementFinding]) -> Ve
 pub(crate) fn duplicates(table: &Table<'_>) -> Vec<Remark> {
     let pairs: BTreeSet<(&str, &str)> =
         table.duplicates.iter().map(|((_, copy), first)| (*copy, *first)).collect();
-    let remark = |(copy, first): (&str, &str)| Remark::SameData { instrument: copy.to_owned(), original: first.to_owned() };
+    let remark = |(copy, first): (&str, &str)| Remark::SameData {
+        instrument: copy.to_owned(),
+        original: first.to_owned(),
+    };
     pairs.into_iter().map(remark).collect()
 }
 

@@ -9,6 +9,7 @@ use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_report::printable;
+use inquisitor_report::wording;
 use jiff::Timestamp;
 
 use crate::saved::Outage;
@@ -156,14 +157,16 @@ impl Item {
         let (cause, since) = (incident.topic.cause, self.clock(incident.since, now));
         let state = incident.limit.map_or_else(
             || "no reading".to_owned(),
-            |limit| format!("{} {}", cause.name(), incident.shown(limit)),
+            |limit| format!("{} {}", cause.name(), wording::alarm::value(incident, limit)),
         );
         let what = match (alarm.closing, alarm.readings()) {
             (None, None) => format!("{state} since {since}"),
             (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause == AlarmCause::Above) => {
-                format!("{}, {state} since {since}", incident.shown(seen.latest))
+                format!("{}, {state} since {since}", wording::alarm::value(incident, seen.latest))
             }
-            (None, Some(seen)) => format!("{}, near or {state} since {since}", incident.shown(seen.latest)),
+            (None, Some(seen)) => {
+                format!("{}, near or {state} since {since}", wording::alarm::value(incident, seen.latest))
+            }
             (Some(closing), seen) => {
                 let end = closing.value.map_or_else(
                     || "no longer watched".to_owned(),
@@ -171,12 +174,13 @@ impl Item {
                         format!(
                             "{} {}",
                             if seen.is_some() { "back at" } else { "reads again, at" },
-                            incident.shown(value)
+                            wording::alarm::value(incident, value)
                         ) + self.breach(value)
                     },
                 );
-                let peak =
-                    seen.map(|seen| format!(", peak {}", incident.shown(seen.peak))).unwrap_or_default();
+                let peak = seen
+                    .map(|seen| format!(", peak {}", wording::alarm::value(incident, seen.peak)))
+                    .unwrap_or_default();
                 let length = elapsed(closing.until.abs_diff(incident.since).next_multiple_of(1_000_000_000));
                 let past = format!("{state} for {length} from {since}{peak}");
                 if self.is_bad_news() { format!("was {past}; {end}") } else { format!("{end}; {past}") }
@@ -226,7 +230,7 @@ impl Item {
         let lines = [
             Some(self.headline(now)),
             self.limits().map(|limits| format!("Limits: {limits}")),
-            peak.map(|(name, value)| format!("{name}: {}", incident.shown(value))),
+            peak.map(|(name, value)| format!("{name}: {}", wording::alarm::value(incident, value))),
             Some(format!("Watch: {}", printable(&self.inquiry.plan.name))),
             Some(match &alarm.acknowledgement {
                 Some(signed) => format!("Acknowledged by {}: {}", printable(&signed.name), self.page(pages)),

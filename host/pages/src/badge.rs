@@ -6,6 +6,7 @@ use askama::filters::HtmlSafe;
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
 use inquisitor_findings::finding::{Decision, State, Verdict};
+use inquisitor_report::wording;
 
 /// A label for a state. Its words are never a user's text, so it displays as HTML.
 #[derive(Clone, Copy)]
@@ -45,7 +46,7 @@ impl Badge {
             Verdict::Inconclusive => "warn",
             Verdict::Falsified => "bad",
         };
-        Self::new(tone, verdict.in_words())
+        Self::new(tone, wording::verdict(verdict))
     }
 
     pub(super) fn of_decision(decision: Decision) -> Self {

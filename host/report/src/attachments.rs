@@ -15,11 +15,11 @@ use jiff::fmt::StdIoWrite;
 use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::Offset;
 
-use crate::wording::Scale;
 use crate::ReportError;
 use crate::document::Attachment;
 use crate::text::printable;
 use crate::times::Times;
+use crate::wording::Scale;
 
 /// Readings that are attached. A spreadsheet holds about half as many.
 const MAX_READINGS: usize = 2_000_000;

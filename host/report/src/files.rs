@@ -117,7 +117,8 @@ fn roles(reads: &[&FileRead]) -> Option<String> {
         let role = reads.iter().filter_map(|read| Some(read.roles.get(position)?.role)).min();
         by_role.entry(role.unwrap_or(column.role)).or_default().push(quoted(&column.name));
     }
-    let each = by_role.into_iter().map(|(role, names)| format!("{} {}", role_in_words(role), names.join(", ")));
+    let each =
+        by_role.into_iter().map(|(role, names)| format!("{} {}", role_in_words(role), names.join(", ")));
     each.reduce(|a, b| format!("{a}; {b}"))
 }
 

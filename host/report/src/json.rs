@@ -2,10 +2,11 @@
 
 use inquisitor_findings::finding::{
     ACTIVATION_ENERGY, BeliefFinding, Categorical, DerivedFinding, Estimate, Exclusion, ExclusionCount,
-    InstrumentSummary, Reason, Remark, RequirementFinding, Silence, TestResult, Undetermined, Verdict, lacks_reasons, lacks_remarks,
+    InstrumentSummary, Reason, Remark, RequirementFinding, Silence, TestResult, Undetermined, Verdict,
+    lacks_reasons, lacks_remarks,
 };
-use inquisitor_findings::loss::InstrumentLoss;
 use inquisitor_findings::format;
+use inquisitor_findings::loss::InstrumentLoss;
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, Requirement};
 use serde::Serialize;

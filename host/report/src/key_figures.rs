@@ -7,8 +7,8 @@ use std::cmp::Reverse;
 use inquisitor_findings::finding::{ACTIVATION_ENERGY, RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
 
-use crate::wording::Scale;
 use crate::times::Times;
+use crate::wording::Scale;
 
 /// Whether the readings have times. If not, there are no dates and no durations to show.
 pub(crate) fn has_times(asked: &RequirementFinding) -> bool {

@@ -85,8 +85,10 @@ impl Overview {
     pub fn of(input: &Summary<'_>, audience: Audience, times: &Times) -> Self {
         let finding = input.finding;
         let reader = Reader::new(audience, times);
-        let mut headlines: Vec<String> = verdict::headlines(finding, reader).into_iter().map(|(_, text)| text).collect();
-        let mut remarks: Vec<String> = verdict::other_answers(finding, reader).iter().map(|answer| sentence(answer)).collect();
+        let mut headlines: Vec<String> =
+            verdict::headlines(finding, reader).into_iter().map(|(_, text)| text).collect();
+        let mut remarks: Vec<String> =
+            verdict::other_answers(finding, reader).iter().map(|answer| sentence(answer)).collect();
         if headlines.is_empty() {
             headlines = if remarks.is_empty() { measured(finding) } else { std::mem::take(&mut remarks) };
         }

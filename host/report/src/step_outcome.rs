@@ -78,8 +78,12 @@ impl StepStatus {
 
     /// The status that has this name in the API. Any other name is that of a failure.
     pub fn from_name(name: &str) -> Self {
-        let known = [Self::NotRun, Self::Running, Self::Waiting, Self::Completed, Self::Skipped, Self::Removed];
-        known.into_iter().find(|status| status.name() == name).unwrap_or_else(|| Self::Failed(name.to_owned()))
+        let known =
+            [Self::NotRun, Self::Running, Self::Waiting, Self::Completed, Self::Skipped, Self::Removed];
+        known
+            .into_iter()
+            .find(|status| status.name() == name)
+            .unwrap_or_else(|| Self::Failed(name.to_owned()))
     }
 }
 

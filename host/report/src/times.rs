@@ -210,7 +210,8 @@ mod tests {
     #[test]
     fn times_in_stored_sentences_become_local_and_lines_to_copy_stay() {
         assert_eq!(
-            Reader::new(Audience::Manifest, &in_zone("Europe/Berlin")).stored_sentence("at 2026-03-29T01:00:00Z; write `from: 2026-03-29T01:00:00Z` in XYZ"),
+            Reader::new(Audience::Manifest, &in_zone("Europe/Berlin"))
+                .stored_sentence("at 2026-03-29T01:00:00Z; write `from: 2026-03-29T01:00:00Z` in XYZ"),
             "at 29 Mar 2026 03:00 CEST; write `from: 2026-03-29T01:00:00Z` in XYZ"
         );
     }

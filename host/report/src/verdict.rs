@@ -2,7 +2,9 @@
 
 use std::cmp::Reverse;
 
-use inquisitor_findings::finding::{Decision, Finding, Reason, ReasonKind, RequirementFinding, ShortenedList, Verdict};
+use inquisitor_findings::finding::{
+    Decision, Finding, Reason, ReasonKind, RequirementFinding, ShortenedList, Verdict,
+};
 
 use crate::text::is_required;
 use crate::wording::{self, Reader, answer};
@@ -72,14 +74,19 @@ fn count_answers(finding: &Finding) -> usize {
 
 /// The kind of each reason.
 fn kinds(finding: &Finding) -> impl Iterator<Item = ReasonKind> {
-    let has_requirement =
-        |estimate: usize| finding.estimates.get(estimate).is_some_and(|estimate| is_required(finding, &estimate.quantity));
+    let has_requirement = |estimate: usize| {
+        finding.estimates.get(estimate).is_some_and(|estimate| is_required(finding, &estimate.quantity))
+    };
     finding.reasons_details.iter().map(move |reason| match *reason {
-        Reason::SilentInstrument { .. } | Reason::More { list: ShortenedList::SilentInstruments, .. } => ReasonKind::Silence,
+        Reason::SilentInstrument { .. } | Reason::More { list: ShortenedList::SilentInstruments, .. } => {
+            ReasonKind::Silence
+        }
         Reason::Requirement { .. } => ReasonKind::Requirement,
         Reason::Advice { .. } => ReasonKind::Advice,
         Reason::Remark { .. } => ReasonKind::Remark,
-        Reason::Estimate { estimate, .. } | Reason::CourseThinned { estimate, .. } if has_requirement(estimate) => {
+        Reason::Estimate { estimate, .. } | Reason::CourseThinned { estimate, .. }
+            if has_requirement(estimate) =>
+        {
             ReasonKind::RequiredEstimate
         }
         Reason::Excluded { error: None, .. } => ReasonKind::ExclusionCount,

@@ -33,8 +33,8 @@ pub(crate) fn judge(text: &str) -> bool {
         let observed = observed();
         let finding = conclude(&plan, &observed, &[]);
         // Compare the encoded findings, because a NaN would be lost in them.
-        let kept = serde_json::to_string(&finding).unwrap_or_else(|error| panic!("{error}"));
-        let again = serde_json::to_string(&conclude(&plan, &observed, &[])).unwrap_or_default();
+        let kept = serde_json::to_string(&*finding).unwrap_or_else(|error| panic!("{error}"));
+        let again = serde_json::to_string(&*conclude(&plan, &observed, &[])).unwrap_or_default();
         assert_eq!(kept, again);
     }
     is_any

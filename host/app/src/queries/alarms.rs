@@ -7,10 +7,10 @@ use inquisitor_conductor::AlarmFilter;
 use inquisitor_journal::lineage::{Receipt, StoredAlarm};
 use inquisitor_notices::{Failure, Outage};
 
+use super::{inquiries, page};
 use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Permit, Principal};
 use crate::state::App;
-use super::{inquiries, page};
 
 /// The most pages that [`unsettled`] reads.
 const UNSETTLED_PAGES: usize = 20;

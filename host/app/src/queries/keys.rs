@@ -7,12 +7,12 @@ use inquisitor_conductor::Registry;
 use inquisitor_journal::saved::Saved;
 use inquisitor_policy::KeyRecord;
 
+use super::page;
 use crate::clock::now;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal, still_good};
 use crate::saved::Invitation;
 use crate::state::App;
-use super::page;
 
 pub(crate) const MAX_NAME: usize = 100;
 

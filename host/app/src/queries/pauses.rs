@@ -2,10 +2,10 @@
 
 use inquisitor_api_types::pauses::Pauses;
 
+use super::inquiries;
 use crate::error::Result;
 use crate::gate::Principal;
 use crate::state::App;
-use super::inquiries;
 
 /// The most pauses that are listed.
 const MAX_LISTED: usize = 500;

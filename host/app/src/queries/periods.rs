@@ -9,16 +9,16 @@ use inquisitor_engine::{Answer, DrawnPeriod, Purpose, Revisions, SeriesReader, o
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::Observed;
 use inquisitor_findings::revisions::Combined;
-use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_journal::lineage::{self, Chunk, Chunks};
+use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 
+use super::range::{self, is_range};
+use super::readings::Stored;
+use super::{inquiries, page};
 use crate::error::{AppError, Result, shortened};
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
-use super::{inquiries, page};
-use super::range::{self, is_range};
-use super::readings::Stored;
 
 /// The name under which the period that has not ended is asked for.
 pub const RUNNING: &str = "current";

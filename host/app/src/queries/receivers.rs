@@ -6,11 +6,11 @@ use inquisitor_api_types::receivers::{FailingReceiver, ReceiverSummary, Receiver
 use inquisitor_manifest::spec::{Receiver, Route};
 use inquisitor_notices::{Failure, NamedReceiver, in_words};
 
+use super::plan::from_plan;
+use super::watches;
 use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Principal};
 use crate::state::App;
-use super::watches;
-use super::plan::from_plan;
 
 pub(crate) fn summary(name: String, receiver: &Receiver) -> ReceiverSummary {
     ReceiverSummary { name, kind: receiver.kind, summary: in_words(receiver) }

@@ -101,7 +101,7 @@ pub(crate) fn failed_scripts(parsed: &Parsed, steps: &[StepOutcome], color: bool
     let found = steps
         .iter()
         // A device that is off is no mistake in the manifest.
-        .filter(|step| step.outcome != UNAVAILABLE)
+        .filter(|step| step.outcome.name() != UNAVAILABLE)
         .filter_map(|step| parsed.script_failure(step.instrument.as_deref()?, step.message.as_deref()?))
         .fold(Diagnostics::default(), Diagnostics::with);
     let style = if color { Style::Coloured } else { Style::Plain };

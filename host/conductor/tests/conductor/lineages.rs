@@ -214,10 +214,9 @@ async fn an_alarm_keeps_its_peak_without_a_ledger_entry() {
         let change = Transition::GoOn(topic(), Progress { latest: value, peak: value }, "Cel".into());
         done(&conductor, of("q", LineageChange::Alarm(change))).await;
     }
-    assert_eq!(
-        conductor.alarm(1).unwrap().unwrap().alarm.in_words(),
-        "temperature 9.5 °C, above 8 °C; now 11 °C, peak 25 °C"
-    );
+    let alarm = conductor.alarm(1).unwrap().unwrap().alarm;
+    assert_eq!((alarm.incident.value, alarm.incident.limit, alarm.closing), (Some(9.5), Some(8.0), None));
+    assert_eq!(alarm.progress, Some(Progress { latest: 11.0, peak: 25.0 }));
     assert_eq!((conductor.ledger_checkpoint().unwrap().size, conductor.format()), (ledger, DataFormat::V9));
 }
 

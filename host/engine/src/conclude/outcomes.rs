@@ -34,7 +34,9 @@ fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
     let readings = rounds.iter().map(|record| record.result.readings()).sum();
     let (outcome, message) = match &last.result {
         StepResult::Inline(_) | StepResult::Blob { .. } => (StepStatus::Completed, None),
-        StepResult::Failed(failure) => (StepStatus::Failed(failure.name().to_owned()), Some(failure.to_string())),
+        StepResult::Failed(failure) => {
+            (StepStatus::Failed(failure.name().to_owned()), Some(failure.to_string()))
+        }
         StepResult::Skipped { reason } => (StepStatus::Skipped, Some(reason.clone())),
     };
     if state.round == 0 && state.missed == 0 {

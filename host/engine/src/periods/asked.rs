@@ -3,11 +3,11 @@
 use std::ops::Range;
 
 use inquisitor_findings::finding::Remark;
-use inquisitor_values::Timestamp;
 use inquisitor_findings::format::time;
 use inquisitor_findings::{CLOCK_TOLERANCE, lead_in};
 use inquisitor_journal::Status;
 use inquisitor_journal::lineage::Chunks;
+use inquisitor_values::Timestamp;
 use tokio::sync::mpsc;
 
 use super::draw::{Drawing, DrawnPeriod, Extent, draw};
@@ -90,7 +90,10 @@ pub(crate) async fn range(
     }
     let is_cut = ![i64::MIN, from].contains(&times.start) || ![i64::MAX, until].contains(&times.end);
     let remark = if is_cut {
-        Some(Remark::RangePartlyCovered { from: Timestamp::from_nanos(from), until: Timestamp::from_nanos(until) })
+        Some(Remark::RangePartlyCovered {
+            from: Timestamp::from_nanos(from),
+            until: Timestamp::from_nanos(until),
+        })
     } else {
         None
     };

@@ -64,7 +64,8 @@ fn entries(plan: &Plan) -> impl Iterator<Item = String> {
 /// Explains an excursion that begins before the period.
 pub(super) fn carried(finding: &Finding, span: &Span) -> Option<Remark> {
     let subjects = finding.requirements.iter().flat_map(|requirement| &requirement.subjects);
-    let began_earlier = subjects.flat_map(|subject| &subject.excursions).any(|excursion| excursion.from < span.from);
+    let began_earlier =
+        subjects.flat_map(|subject| &subject.excursions).any(|excursion| excursion.from < span.from);
     if began_earlier { Some(Remark::ExcursionCarriedOver) } else { None }
 }
 

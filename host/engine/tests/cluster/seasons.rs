@@ -225,7 +225,7 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
 fn as_run(record: &[Observed], period: &Period) -> Finding {
     let mut plan = plan();
     (plan.requirements[0].from, plan.requirements[0].until) = (Some(period.from), Some(period.until - 1));
-    inquisitor_findings::conclude(&plan, record, &[])
+    inquisitor_report::word(inquisitor_findings::conclude(&plan, record, &[]))
 }
 
 fn record(minutes: i64) -> Vec<Observed> {

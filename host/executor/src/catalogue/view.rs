@@ -95,19 +95,19 @@ impl inquisitor_manifest::Catalogue for View {
     }
 
     fn check_unit(&self, code: &str) -> Result<(), String> {
-        inquisitor_findings::check_unit(code)
+        inquisitor_findings::check_unit(code).map_err(|error| error.to_string())
     }
 
     fn check_conversion(&self, from: &str, to: &str) -> Result<(), String> {
-        inquisitor_findings::check_conversion(from, to)
+        inquisitor_findings::check_conversion(from, to).map_err(|error| error.to_string())
     }
 
     fn check_formula(&self, text: &str) -> Result<Vec<String>, String> {
-        inquisitor_findings::check_formula(text)
+        inquisitor_findings::check_formula(text).map_err(|error| error.to_string())
     }
 
     fn check_expression(&self, text: &str) -> Result<(), String> {
-        inquisitor_findings::check_expression(text)
+        inquisitor_findings::check_expression(text).map_err(|error| error.to_string())
     }
 
     fn check_parameters(&self, manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {

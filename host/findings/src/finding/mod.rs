@@ -30,8 +30,8 @@ pub use self::exclusion::*;
 pub use self::reason::*;
 pub use self::remark::*;
 pub use self::requirement::{
-    ACTIVATION_ENERGY, AllowanceUse, Combination, Decision, Excursion, Extreme, Gap, MAX_STRETCHES,
-    Mean, Permitted, RecordFinding, RequirementFinding, SubjectFinding,
+    ACTIVATION_ENERGY, AllowanceUse, Combination, Decision, Excursion, Extreme, Gap, MAX_STRETCHES, Mean,
+    Permitted, RecordFinding, RequirementFinding, SubjectFinding,
 };
 pub use self::state::{Present, State, SubjectState};
 pub use self::statistics::*;

@@ -7,7 +7,9 @@ use inquisitor_values::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::advice::setting;
-use crate::finding::{Advice, Finding, Reason, ReasonKind, Remark, Remedy, RequirementFinding, SubjectReason};
+use crate::finding::{
+    Advice, Finding, Reason, ReasonKind, Remark, Remedy, RequirementFinding, SubjectReason,
+};
 
 /// A finding listed 20 silent instruments, and counted the others in one more sentence.
 const MAX_SILENCE_SENTENCES: usize = 21;
@@ -40,7 +42,8 @@ fn add_missing_details(finding: &mut Finding) {
             asked.advice_details = asked.advice.iter().map(remedy).collect();
         }
         for subject in asked.subjects.iter_mut().filter(|subject| subject.reasons_details.is_empty()) {
-            subject.reasons_details = subject.reasons.iter().map(|text| SubjectReason::Sentence { text: text.clone() }).collect();
+            subject.reasons_details =
+                subject.reasons.iter().map(|text| SubjectReason::Sentence { text: text.clone() }).collect();
         }
     }
 }
@@ -53,7 +56,10 @@ pub fn remarks(sentences: &[String]) -> Vec<Remark> {
 /// The reasons began with silent instruments. Missing readings could follow, and then came one answer for each requirement.
 fn classify_reasons(finding: &Finding) -> Vec<Reason> {
     let silences = finding.silent.len().min(MAX_SILENCE_SENTENCES);
-    let first_answer = finding.requirements.first().and_then(|asked| finding.reasons.iter().position(|text| is_answer(asked, text)));
+    let first_answer = finding
+        .requirements
+        .first()
+        .and_then(|asked| finding.reasons.iter().position(|text| is_answer(asked, text)));
     let first_answer = first_answer.unwrap_or(silences);
     let answers = first_answer..first_answer + finding.requirements.len();
     let classify = |(position, text): (usize, &String)| {
@@ -80,9 +86,11 @@ fn is_answer(asked: &RequirementFinding, text: &str) -> bool {
 }
 
 fn kind_by_text(finding: &Finding, text: &String) -> ReasonKind {
-    let is_advice = |asked: &RequirementFinding| text.starts_with(&format!("to settle {}, write `", asked.id));
+    let is_advice =
+        |asked: &RequirementFinding| text.starts_with(&format!("to settle {}, write `", asked.id));
     let is_estimate = |asked: &RequirementFinding| {
-        text.starts_with(&format!("{} was ", asked.quantity)) || text.starts_with(&format!("the course of {} ", asked.quantity))
+        text.starts_with(&format!("{} was ", asked.quantity))
+            || text.starts_with(&format!("the course of {} ", asked.quantity))
     };
     if finding.requirements.iter().any(is_advice) {
         ReasonKind::Advice
@@ -108,7 +116,11 @@ fn remedy(advice: &Advice) -> Remedy {
 /// A condition without its last clause, if that says where the line goes in a manifest.
 fn without_place(condition: &str) -> &str {
     match condition.rsplit_once(", ") {
-        Some((rest, last)) if ["in the ", "in each ", "under `"].iter().any(|start| last.starts_with(start)) => rest,
+        Some((rest, last))
+            if ["in the ", "in each ", "under `"].iter().any(|start| last.starts_with(start)) =>
+        {
+            rest
+        }
         _ => condition,
     }
 }
@@ -121,7 +133,10 @@ pub fn replace_times(sentence: &str, write: impl Fn(Timestamp) -> String) -> Str
         let is_in_line = is_quoted || word.contains('`');
         is_quoted ^= word.matches('`').count() % 2 == 1;
         let (bare, punctuation) = word.split_at(word.trim_end_matches([',', ';', ':', '.', ')']).len());
-        if !is_in_line && bare.ends_with('Z') && let Some(time) = bare.parse().ok().and_then(Timestamp::from_jiff) {
+        if !is_in_line
+            && bare.ends_with('Z')
+            && let Some(time) = bare.parse().ok().and_then(Timestamp::from_jiff)
+        {
             words.push(write(time) + punctuation);
         } else {
             words.push(word.to_owned());
@@ -187,14 +202,26 @@ mod tests {
         use ReasonKind::{Advice, ExclusionCount, Other, Remark, RequiredEstimate, Requirement, Silence};
         assert_eq!(
             kinds(stored()),
-            [Silence, Other, Requirement, Advice, RequiredEstimate, RequiredEstimate, Other, ExclusionCount, Other, Remark]
+            [
+                Silence,
+                Other,
+                Requirement,
+                Advice,
+                RequiredEstimate,
+                RequiredEstimate,
+                Other,
+                ExclusionCount,
+                Other,
+                Remark
+            ]
         );
     }
 
     #[test]
     fn stored_advice_gets_its_setting() {
         let finding: Finding = serde_json::from_value(stored()).unwrap();
-        let [Remedy::Sentence { setting, condition, .. }] = finding.requirements[0].advice_details.as_slice() else {
+        let [Remedy::Sentence { setting, condition, .. }] = finding.requirements[0].advice_details.as_slice()
+        else {
             panic!("{finding:?}")
         };
         assert_eq!(*setting, Some(Setting::MaxFaulty { count: 1 }));
@@ -210,10 +237,15 @@ mod tests {
     #[test]
     fn a_list_with_an_unknown_code_is_read_as_its_sentences() {
         let mut later = stored();
-        later["reasons_details"] = json!([{ "code": "no_reading" }, { "code": "of_a_later_release", "count": 2 }]);
+        later["reasons_details"] =
+            json!([{ "code": "no_reading" }, { "code": "of_a_later_release", "count": 2 }]);
         later["remarks_details"] = json!([{ "code": "of_a_later_release" }]);
-        later["requirements"][0]["subjects"][0]["reasons_details"] = json!([{ "code": "unjudged", "cause": { "code": "later" } }]);
-        assert_eq!(serde_json::from_value::<Finding>(later).unwrap(), serde_json::from_value(stored()).unwrap());
+        later["requirements"][0]["subjects"][0]["reasons_details"] =
+            json!([{ "code": "unjudged", "cause": { "code": "later" } }]);
+        assert_eq!(
+            serde_json::from_value::<Finding>(later).unwrap(),
+            serde_json::from_value(stored()).unwrap()
+        );
     }
 
     #[test]

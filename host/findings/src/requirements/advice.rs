@@ -147,7 +147,10 @@ impl Remedies<'_, '_, '_> {
         }
         for gap in tally.gaps.listed() {
             if has_ended && Some(gap.until) == tally.sums.since {
-                self.add_if_stronger(Remedy::BeginLater { from: Timestamp::from_nanos(gap.until) }, gap.until as f64);
+                self.add_if_stronger(
+                    Remedy::BeginLater { from: Timestamp::from_nanos(gap.until) },
+                    gap.until as f64,
+                );
             } else if has_ended
                 && gap.until == period.until
                 && tally.last.is_none_or(|last| last.time < gap.until)
@@ -184,8 +187,14 @@ impl Remedies<'_, '_, '_> {
         let spans =
             judged.records.iter().filter(|record| !record.points().is_empty()).map(|record| record.span);
         let span = spans.reduce(|a, b| (a.0.max(b.0), a.1.min(b.1))).filter(|(first, last)| first < last);
-        if let Some((first, last)) = span && judged.silent.is_empty() && self.evidence.clock.is_none() {
-            self.add_if_stronger(Remedy::BeginWithRecord { from: Timestamp::from_nanos(first) }, first as f64);
+        if let Some((first, last)) = span
+            && judged.silent.is_empty()
+            && self.evidence.clock.is_none()
+        {
+            self.add_if_stronger(
+                Remedy::BeginWithRecord { from: Timestamp::from_nanos(first) },
+                first as f64,
+            );
             self.add_if_stronger(Remedy::EndWithRecord { until: Timestamp::from_nanos(last) }, -last as f64);
         }
         self.frozen(judged);
@@ -207,7 +216,9 @@ impl Remedies<'_, '_, '_> {
         };
         let has_frozen = |record: &&Record<'_, '_>| record.exclusions(self.evidence).any(is_frozen);
         let longest = judged.tally.gaps.listed().map(|gap| gap.from.abs_diff(gap.until)).max();
-        if let Some(longest) = longest && judged.records.iter().any(has_frozen) {
+        if let Some(longest) = longest
+            && judged.records.iter().any(has_frozen)
+        {
             let frozen = TimeSpan::from_nanos(rounded_up(longest.saturating_add(1)));
             self.add_if_stronger(Remedy::LengthenFrozen { frozen }, longest as f64);
         }
@@ -239,9 +250,12 @@ impl Remedies<'_, '_, '_> {
 }
 
 fn change_same_setting(one: &Remedy, other: &Remedy) -> bool {
-    let sets_from = |remedy: &Remedy| matches!(remedy, Remedy::BeginLater { .. } | Remedy::BeginWithRecord { .. });
-    let sets_until = |remedy: &Remedy| matches!(remedy, Remedy::EndEarlier { .. } | Remedy::EndWithRecord { .. });
-    let sets_max_loss = |remedy: &Remedy| matches!(remedy, Remedy::AcceptLoss { .. } | Remedy::AcceptUnreadableRows { .. });
+    let sets_from =
+        |remedy: &Remedy| matches!(remedy, Remedy::BeginLater { .. } | Remedy::BeginWithRecord { .. });
+    let sets_until =
+        |remedy: &Remedy| matches!(remedy, Remedy::EndEarlier { .. } | Remedy::EndWithRecord { .. });
+    let sets_max_loss =
+        |remedy: &Remedy| matches!(remedy, Remedy::AcceptLoss { .. } | Remedy::AcceptUnreadableRows { .. });
     discriminant(one) == discriminant(other)
         || (sets_from(one) && sets_from(other))
         || (sets_until(one) && sets_until(other))

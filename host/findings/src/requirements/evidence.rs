@@ -52,7 +52,10 @@ impl Evidence<'_, '_> {
         }
         Some(match failed().map(|one| &one.step).min() {
             Some(step) => Unjudged::StepFailed { step: step.clone() },
-            None => Unjudged::IncomparableReading { instrument: (*instruments.first()?).to_owned(), quantity: quantity.to_owned() },
+            None => Unjudged::IncomparableReading {
+                instrument: (*instruments.first()?).to_owned(),
+                quantity: quantity.to_owned(),
+            },
         })
     }
 

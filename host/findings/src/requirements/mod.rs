@@ -59,7 +59,8 @@ use crate::alarm::Transition;
 use crate::arbitration;
 use crate::derived::formula::Formula;
 use crate::finding::{
-    Combination, Decision, Present, RecordFinding, Remark, RequirementFinding, State, SubjectFinding, SubjectReason,
+    Combination, Decision, Present, RecordFinding, Remark, RequirementFinding, State, SubjectFinding,
+    SubjectReason,
 };
 use crate::witnesses::measuring;
 
@@ -194,16 +195,17 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             None => measured_subjects(&mut judge, &inputs[0]),
             Some(Ok(formula)) => derived_subjects(&mut judge, formula, &inputs),
             Some(Err(cause)) => {
- let reason = SubjectReason::InvalidFormula { cause: cause.clone() };
- (Vec::new(), vec![unanswered(&asked.quantity, reason)])
-}
+                let reason = SubjectReason::InvalidFormula { cause: cause.clone() };
+                (Vec::new(), vec![unanswered(&asked.quantity, reason)])
+            }
         };
 
         finding.subjects =
             subjects.iter().map(|judged| figures::of(self, judged, &limits, unit, period)).collect();
         for (subject, judged) in finding.subjects.iter_mut().zip(&subjects) {
             let is_derived = derived.is_some();
-            subject.reasons_details = SubjectReasons { evidence: self, judged, limits: &limits, unit, is_derived }.all();
+            subject.reasons_details =
+                SubjectReasons { evidence: self, judged, limits: &limits, unit, is_derived }.all();
             finding.records.extend(judged.records.iter().map(|record| RecordFinding {
                 instrument: record.id.to_owned(),
                 quantity: self.table.quantities[record.of.1 as usize].to_owned(),
@@ -288,7 +290,9 @@ fn measured_subjects<'r, 't, 'a>(
     let (Evidence { plan, table, .. }, asked) = (*judge.evidence, judge.asked);
     if asked.of == Some(Subject::Consensus) {
         return match arbitration::too_few(&plan.arbitration, &asked.quantity, input.ids.len()) {
-            Some(too_few) => (Vec::new(), vec![unanswered(CONSENSUS, SubjectReason::TooFewInstruments(too_few))]),
+            Some(too_few) => {
+                (Vec::new(), vec![unanswered(CONSENSUS, SubjectReason::TooFewInstruments(too_few))])
+            }
             None => (vec![judge.consensus(CONSENSUS, &input.ids, &input.of(&input.ids))], Vec::new()),
         };
     }
@@ -298,7 +302,8 @@ fn measured_subjects<'r, 't, 'a>(
         .duplicates
         .iter()
         .filter(|((quantity, id), first)| *quantity == asked.quantity && is_asked(id) && is_asked(first));
-    let copies = copies.map(|((_, id), first)| unanswered(id, SubjectReason::SameData { original: (*first).to_owned() }));
+    let copies = copies
+        .map(|((_, id), first)| unanswered(id, SubjectReason::SameData { original: (*first).to_owned() }));
     (judge.each(&input.ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies.collect())
 }
 
@@ -318,7 +323,9 @@ fn derived_subjects<'r, 't, 'a>(
     }
     // An instrument that may measure anything and gave no reading at all is listed for every quantity.
     let several = formula.names.iter().zip(inputs).find(|(_, input)| input.of(&input.ids).len() > 1);
-    if asked.of.is_none() && let Some((name, _)) = several {
+    if asked.of.is_none()
+        && let Some((name, _)) = several
+    {
         let reason = SubjectReason::AmbiguousInput { quantity: name.clone() };
         return (Vec::new(), vec![unanswered(&asked.quantity, reason)]);
     }

@@ -11,8 +11,8 @@ use super::record::Kind;
 use super::sample::{MEASURED, Sample};
 use super::subject::Judged;
 use crate::finding::{
-    Counted, Decision, InstrumentReading, Exceedance, ExcludedBy, JudgedReading, NoReadingCause, NumberedAxiom, Overload,
-    Rule, Side, SubjectReason,
+    Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause,
+    NumberedAxiom, Overload, Rule, Side, SubjectReason,
 };
 use crate::loss::{Span, unreadable};
 use crate::reading::is_overload;
@@ -34,7 +34,8 @@ impl SubjectReasons<'_, '_, '_> {
     /// One reason for each cause, followed by the facts that decide nothing.
     pub(super) fn all(&self) -> Vec<SubjectReason> {
         let Judged { causes, tally, silent, .. } = self.judged;
-        let mut reasons: Vec<SubjectReason> = causes.iter().filter_map(|cause| self.reason_for(cause)).collect();
+        let mut reasons: Vec<SubjectReason> =
+            causes.iter().filter_map(|cause| self.reason_for(cause)).collect();
         for side in 0..self.limits.sides.len() {
             let has_cause = causes
                 .iter()
@@ -54,7 +55,8 @@ impl SubjectReasons<'_, '_, '_> {
             reasons.push(SubjectReason::SilentInstruments { instruments: silent.clone() });
         }
         let outvoted = self.dissenting_readings(true);
-        let is_overruled = causes.iter().any(|cause| matches!(cause, Cause::Contradicted | Cause::EachFails(_)));
+        let is_overruled =
+            causes.iter().any(|cause| matches!(cause, Cause::Contradicted | Cause::EachFails(_)));
         if !outvoted.is_empty() && !is_overruled {
             reasons.push(SubjectReason::Outvoted { readings: outvoted });
         }
@@ -69,7 +71,8 @@ impl SubjectReasons<'_, '_, '_> {
             Cause::Beyond { side } => {
                 let limits = &self.limits.sides[side];
                 let extreme = self.extreme_beyond(side).or(tally.sides[side].worst_read)?;
-                let permitted = if limits.ceiling > limits.limit { Some(limits.turned(limits.ceiling)) } else { None };
+                let permitted =
+                    if limits.ceiling > limits.limit { Some(limits.turned(limits.ceiling)) } else { None };
                 SubjectReason::BeyondLimit { exceedance: self.exceedance(side, extreme), permitted }
             }
             Cause::Near { side, sample } => {
@@ -91,7 +94,12 @@ impl SubjectReasons<'_, '_, '_> {
                     SubjectReason::TooLong { counted, permitted, lasted: least, is_exact }
                 } else {
                     let has_repeated_moments = self.judged.has_several();
-                    SubjectReason::MayBeTooLong { counted, permitted, lasted: (least, most), has_repeated_moments }
+                    SubjectReason::MayBeTooLong {
+                        counted,
+                        permitted,
+                        lasted: (least, most),
+                        has_repeated_moments,
+                    }
                 }
             }
             Cause::TwoMeanings { used, permitted } => SubjectReason::AmbiguousAllowance {
@@ -101,7 +109,8 @@ impl SubjectReasons<'_, '_, '_> {
             },
             Cause::TooWarm { bound, is_certain } => {
                 let limit = self.limits.kinetic[bound];
-                let highest = tally.kinetic[bound].highest(limit.window).map_or(0.0, |highest| highest[MEASURED]);
+                let highest =
+                    tally.kinetic[bound].highest(limit.window).map_or(0.0, |highest| highest[MEASURED]);
                 SubjectReason::WindowTooWarm {
                     reached: kinetic_temperature(highest, self.unit).unwrap_or(f64::NAN),
                     window: TimeSpan::from_nanos(limit.window),
@@ -119,7 +128,9 @@ impl SubjectReasons<'_, '_, '_> {
             }
             Cause::NoDuration => SubjectReason::NoDuration,
             Cause::NoAccuracy => SubjectReason::NoAccuracy,
-            Cause::NoReading => SubjectReason::NoReading { cause: self.no_reading_cause(), excluded_by: self.excluded_by() },
+            Cause::NoReading => {
+                SubjectReason::NoReading { cause: self.no_reading_cause(), excluded_by: self.excluded_by() }
+            }
             Cause::Unseen => {
                 let max_gap = match self.judged.records.as_slice() {
                     [only] => Some(TimeSpan::from_nanos(only.max_gap)),
@@ -177,7 +188,8 @@ impl SubjectReasons<'_, '_, '_> {
         if !silent.is_empty() {
             return Some(NoReadingCause::SilentInstruments { instruments: silent.clone() });
         }
-        let earliest = records.iter().filter_map(|record| record.points().first()).map(|first| first.time).min()?;
+        let earliest =
+            records.iter().filter_map(|record| record.points().first()).map(|first| first.time).min()?;
         Some(if earliest > period.until {
             NoReadingCause::AllAfterPeriod
         } else if records.iter().all(|record| record.within(*period).is_empty()) {
@@ -215,7 +227,10 @@ impl SubjectReasons<'_, '_, '_> {
     fn excluded(&self) -> SubjectReason {
         let Judged { tally, excluded, .. } = self.judged;
         if tally.has_overload {
-            SubjectReason::Overloaded { first: excluded.and_then(|one| self.time(one.time)), overload: self.overload() }
+            SubjectReason::Overloaded {
+                first: excluded.and_then(|one| self.time(one.time)),
+                overload: self.overload(),
+            }
         } else if self.is_derived {
             SubjectReason::ExcludedInputs { excluded_by: self.excluded_by() }
         } else {
@@ -243,10 +258,14 @@ impl SubjectReasons<'_, '_, '_> {
     }
 
     fn dissenting_readings(&self, is_outvoted: bool) -> Vec<InstrumentReading> {
-        let dissenters = self.judged.tally.dissenters.iter().filter(|(_, one)| one.is_outvoted == is_outvoted);
+        let dissenters =
+            self.judged.tally.dissenters.iter().filter(|(_, one)| one.is_outvoted == is_outvoted);
         dissenters
             .take(MAX_DISSENTERS)
-            .map(|(id, one)| InstrumentReading { instrument: id.clone(), reading: self.reading(one.value, one.time) })
+            .map(|(id, one)| InstrumentReading {
+                instrument: id.clone(),
+                reading: self.reading(one.value, one.time),
+            })
             .collect()
     }
 }

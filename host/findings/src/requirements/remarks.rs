@@ -35,7 +35,9 @@ pub(super) fn of(
     remarks.extend(short_records(finding).take(MAX_OF_ONE_KIND));
     let unchanged = records.iter().filter_map(|record| unchanged(record, period));
     let repeated = records.iter().filter_map(|record| repeated(record, period));
-    remarks.extend(unchanged.chain(repeated).chain(copies(records)).chain(missed(records, period)).take(MAX_OF_ONE_KIND));
+    remarks.extend(
+        unchanged.chain(repeated).chain(copies(records)).chain(missed(records, period)).take(MAX_OF_ONE_KIND),
+    );
     remarks
 }
 
@@ -109,7 +111,8 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
 fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<Remark> {
     let mut gaps = Vec::new();
     for record in records.iter().filter(|record| record.kind == Kind::Rows && !record.holds) {
-        let pauses = record.within(period).pairs().map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
+        let pauses =
+            record.within(period).pairs().map(|pair| (pair[0].time.abs_diff(pair[1].time), pair[0].time));
         let Some(((length, from), usual)) = pauses.max().zip(record.interval) else { continue };
         // Twice the usual interval, by a clock that is not exact.
         if length / 19 >= usual / 10 && length > usual && length <= record.max_gap {
@@ -150,7 +153,10 @@ fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Rema
     let limit = kelvin.value(finding.max.or(finding.min)?);
     let has_other_zero = Converter::between(written, &finding.unit).ok()?.value(0.0) != 0.0;
     if has_other_zero && reading.min(limit) < DEEP_COLD && (reading - limit).abs() > DEEP_COLD {
-        return Some(Remark::MayBeDifference { quantity: asked.quantity.clone(), unit: finding.unit.clone() });
+        return Some(Remark::MayBeDifference {
+            quantity: asked.quantity.clone(),
+            unit: finding.unit.clone(),
+        });
     }
     None
 }

@@ -195,7 +195,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 let record = records.iter().copied().find(|record| record.id == *id);
                 causes.extend(self.unjudged(id, quantity, record).map(Cause::Unjudged));
                 if record.is_none_or(|record| record.points().is_empty()) {
-                    silent.push(SilentInput { instrument: (*id).to_owned(), quantity: Some(quantity.clone()) });
+                    silent
+                        .push(SilentInput { instrument: (*id).to_owned(), quantity: Some(quantity.clone()) });
                 }
             }
         }
@@ -332,7 +333,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             return Some(cause);
         }
         // A running inquiry looks at the values of such readings instead.
-        if self.evidence.clock.is_none() && let Some(ahead) = self.carryover.clocks_ahead.get(id) {
+        if self.evidence.clock.is_none()
+            && let Some(ahead) = self.carryover.clocks_ahead.get(id)
+        {
             return Some(Unjudged::ClockAhead {
                 instrument: id.to_owned(),
                 ahead: TimeSpan::from_nanos(*ahead),
@@ -342,7 +345,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(cause) = self.evidence.unknown_value(self.carryover, quantity, |other| other == id, 0) {
             return Some(cause);
         }
-        let has_untimed_rows = record.is_some_and(|record| record.kind == Kind::Untimed && record.points().len() > 1);
+        let has_untimed_rows =
+            record.is_some_and(|record| record.kind == Kind::Untimed && record.points().len() > 1);
         if has_untimed_rows && self.asked.max_gap.is_some() {
             return Some(Unjudged::NoTimesForGaps);
         }

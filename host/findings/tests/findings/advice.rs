@@ -1,14 +1,14 @@
 //! An undecided requirement has a reason, and the remedies that it suggests settle it.
 
-use inquisitor_values::{TimeSpan, Timestamp};
 use inquisitor_findings::finding::{ExcludedBy, Remedy, Rule, SubjectReason, Verdict};
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Axiom, DecisionRule, Subject};
+use inquisitor_values::{TimeSpan, Timestamp};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use crate::common::{subject_reasons, why, MINUTE, START, checked, logger, record};
+use crate::common::{MINUTE, START, checked, logger, record, subject_reasons, why};
 
 fn remedies(observed: &[Observed]) -> Vec<Remedy> {
     checked(observed, |_| ()).requirements[0].advice_details.clone()
@@ -40,12 +40,22 @@ fn the_widest_accuracy_that_decides_is_named() {
 #[test]
 fn an_axiom_that_excludes_every_reading_is_named() {
     let frozen = Axiom::Frozen { quantity: "temperature".to_owned(), longest: TimeSpan::HOUR.as_nanos() };
-    let finding = checked(&[logger("a", 10, &[5.0; 61])], |plan| plan.falsification.axioms = vec![frozen.clone()]);
-    let [SubjectReason::NoReading { excluded_by: Some(ExcludedBy { axiom: Some(axiom), is_all: true, .. }), .. }] = subject_reasons(&finding) else {
+    let finding =
+        checked(&[logger("a", 10, &[5.0; 61])], |plan| plan.falsification.axioms = vec![frozen.clone()]);
+    let [
+        SubjectReason::NoReading {
+            excluded_by: Some(ExcludedBy { axiom: Some(axiom), is_all: true, .. }),
+            ..
+        },
+    ] = subject_reasons(&finding)
+    else {
         panic!("{}", why(&finding))
     };
     assert_eq!((axiom.position, &axiom.rule), (0, &Rule::from(&frozen)));
-    assert_eq!(finding.requirements[0].advice_details[0], Remedy::LengthenFrozen { frozen: TimeSpan::from_hours(11) });
+    assert_eq!(
+        finding.requirements[0].advice_details[0],
+        Remedy::LengthenFrozen { frozen: TimeSpan::from_hours(11) }
+    );
 }
 
 /// A record with missing stretches, and with readings near the upper limit.

@@ -1,14 +1,14 @@
 //! When alarms open and close.
 
-use inquisitor_values::TimeSpan;
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
 use inquisitor_findings::alarm::{Incident, Pause, Progress, Signature, Standing, Topic, Transition, Watch};
-use inquisitor_findings::finding::{Remark, SubjectReason, State, Verdict};
+use inquisitor_findings::finding::{Remark, State, SubjectReason, Verdict};
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Draft, Carryover, Clock, conclude_running};
+use inquisitor_findings::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement};
+use inquisitor_values::TimeSpan;
 
 use crate::common::{MINUTE, START, fridge, of_series, plan, record, temperatures};
 
@@ -277,7 +277,8 @@ fn a_reading_from_the_future_counts_at_its_arrival() {
             [(State::Alarm, Some(15.0))]
         );
         assert!(
-            matches!(&finding.remarks_details[0], Remark::ClockAhead { instrument, .. } if instrument == "a") && finding.verdict != Verdict::Verified,
+            matches!(&finding.remarks_details[0], Remark::ClockAhead { instrument, .. } if instrument == "a")
+                && finding.verdict != Verdict::Verified,
             "{:?}",
             finding.remarks_details
         );
@@ -323,6 +324,8 @@ fn a_gap_in_an_excursion_neither_calms_its_state_nor_limits_its_length() {
     let finding = Fridge::new(Requirement { allow: vec![door], ..fridge() }).reads(&values).finding.unwrap();
     let subject = &finding.requirements[0].subjects[0];
     assert_eq!(subject.present.unwrap().state, State::Alarm);
-    let SubjectReason::TooLong { lasted, is_exact: false, .. } = subject.reasons_details[0] else { panic!("{subject:?}") };
+    let SubjectReason::TooLong { lasted, is_exact: false, .. } = subject.reasons_details[0] else {
+        panic!("{subject:?}")
+    };
     assert_eq!(lasted, TimeSpan::from_mins(19));
 }

@@ -84,7 +84,7 @@ fn covers(plan: &Plan, ids: &[&str], readings: usize, trouble: Trouble, seed: u6
             of_series(id, temperatures(&values, if states_nothing { f64::NAN } else { STATED }))
         })
         .collect();
-    let estimate = conclude(plan, &observations, &[]).estimates.into_iter().next()?;
+    let estimate = conclude(plan, &observations, &[]).estimates.first()?.clone();
     estimate.expanded_uncertainty.map(|expanded| (estimate.value - TRUTH).abs() <= expanded)
 }
 

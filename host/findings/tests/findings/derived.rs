@@ -32,7 +32,7 @@ fn derive(expression: &str, unit: &str, courses: Vec<Series>) -> DerivedFinding 
         expression: expression.to_owned(),
     }];
     let observed: Vec<_> = ids.into_iter().zip(courses).map(|(id, one)| of_series(id, one)).collect();
-    conclude(&plan, &observed, &[]).derived.remove(0)
+    conclude(&plan, &observed, &[]).derived[0].clone()
 }
 
 /// The inlet follows the day, and the outlet is always 2 K colder.

@@ -1,12 +1,16 @@
 //! A consensus hides nothing: an instrument that read something else is named.
 
-use crate::common::{subject_reasons, why, SECOND, START, cold_chain, noise, of_series, plan, storage, temperatures};
-use inquisitor_values::Timestamp;
-use inquisitor_findings::{Draft, conclude};
-use inquisitor_findings::finding::{InstrumentReading, JudgedReading, Reason, SubjectReason, Withheld, Verdict};
+use crate::common::{
+    SECOND, START, cold_chain, noise, of_series, plan, storage, subject_reasons, temperatures, why,
+};
+use inquisitor_findings::finding::{
+    InstrumentReading, JudgedReading, Reason, SubjectReason, Verdict, Withheld,
+};
 use inquisitor_findings::reading::{Observed, Series};
+use inquisitor_findings::{Draft, conclude};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Derived, Method, Requirement, Subject};
+use inquisitor_values::Timestamp;
 
 const MINUTE: i64 = 60 * SECOND;
 
@@ -69,7 +73,10 @@ fn readings_of_one_moment_do_not_average_an_excursion_away() {
         plan.belief = Some(cold_chain());
     });
     assert_eq!(believed.verdict, Verdict::Inconclusive, "{}", why(&believed));
-    let Reason::StateWithheld { cause: Withheld::Dissent { readings, .. } } = &believed.reasons_details[0] else { panic!("{}", why(&believed)) };
+    let Reason::StateWithheld { cause: Withheld::Dissent { readings, .. } } = &believed.reasons_details[0]
+    else {
+        panic!("{}", why(&believed))
+    };
     assert_eq!((readings[0].instrument.as_str(), readings[0].value), ("a", 15.0));
 }
 

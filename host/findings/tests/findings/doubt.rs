@@ -1,14 +1,17 @@
 //! Records that say less than they seem to: too few witnesses, forgotten readings, coarse displays, no confidence.
 
-use crate::common::{subject_reasons, why, 
-    SECOND, START, cold_chain, normal, of_series, plan, reading, strict_consensus, temperatures,
+use crate::common::{
+    SECOND, START, cold_chain, normal, of_series, plan, reading, strict_consensus, subject_reasons,
+    temperatures, why,
 };
-use inquisitor_values::{TimeSpan, Timestamp};
-use inquisitor_findings::finding::{Reason, Rule, Side, SubjectReason, TooFewInstruments, Unjudged, Withheld, Verdict};
+use inquisitor_findings::finding::{
+    Reason, Rule, Side, SubjectReason, TooFewInstruments, Unjudged, Verdict, Withheld,
+};
 use inquisitor_findings::reading::{Observed, Series, Value};
-use inquisitor_findings::{Draft, Carryover, Clock, StepFailure, conclude, conclude_running};
+use inquisitor_findings::{Carryover, Clock, Draft, StepFailure, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 const MINUTE: i64 = 60 * SECOND;
 
@@ -41,9 +44,17 @@ fn a_consensus_that_cannot_outvote_anybody_proves_nothing() {
             assert_eq!(decide(&["a"], &observed, by_belief, 0).verdict, trusted);
             let finding = decide(&["a"], &observed, by_belief, 1);
             assert_eq!(finding.verdict, Verdict::Inconclusive, "{by_belief} {}", why(&finding));
-            let too_few = TooFewInstruments { quantity: "temperature".into(), instruments: 1, max_faulty: 1, needed: 3 };
+            let too_few = TooFewInstruments {
+                quantity: "temperature".into(),
+                instruments: 1,
+                max_faulty: 1,
+                needed: 3,
+            };
             if by_belief {
-                assert_eq!(finding.reasons_details[0], Reason::StateWithheld { cause: Withheld::TooFewInstruments(too_few) });
+                assert_eq!(
+                    finding.reasons_details[0],
+                    Reason::StateWithheld { cause: Withheld::TooFewInstruments(too_few) }
+                );
             } else {
                 assert_eq!(subject_reasons(&finding), [SubjectReason::TooFewInstruments(too_few)]);
             }
@@ -52,7 +63,8 @@ fn a_consensus_that_cannot_outvote_anybody_proves_nothing() {
     }
     let two = [of_series("a", steady(5.0)), of_series("b", steady(5.01))];
     let finding = decide(&["a", "b"], &two, false, 1);
-    let too_few = TooFewInstruments { quantity: "temperature".into(), instruments: 2, max_faulty: 1, needed: 3 };
+    let too_few =
+        TooFewInstruments { quantity: "temperature".into(), instruments: 2, max_faulty: 1, needed: 3 };
     assert_eq!(subject_reasons(&finding), [SubjectReason::TooFewInstruments(too_few)]);
 }
 
@@ -202,7 +214,9 @@ fn an_overload_confirms_nothing_unless_others_saw_that_all_was_well() {
     let observed = [of_series("a", overloaded), of_series("b", steady(5.01)), of_series("c", steady(5.02))];
     let alone = decide(&["a"], &observed[..1], false, 0);
     assert_eq!(alone.verdict, Verdict::Inconclusive);
-    let SubjectReason::Overloaded { overload: Some(overload), .. } = subject_reasons(&alone)[0] else { panic!("{}", why(&alone)) };
+    let SubjectReason::Overloaded { overload: Some(overload), .. } = subject_reasons(&alone)[0] else {
+        panic!("{}", why(&alone))
+    };
     assert_eq!((overload.side, overload.duration), (Side::Upper, Some(TimeSpan::MINUTE)));
     assert!((alone.estimates[0].value - 5.0).abs() < 0.1);
     assert_eq!(decide(&["a", "b", "c"], &observed, false, 1).verdict, Verdict::Verified);
@@ -226,7 +240,8 @@ fn a_doubtful_reading_that_comes_after_its_time_or_before_it_confirms_nothing() 
             series.values[at] = value;
             let observed = [Observed { time: clock.now, ..of_series("a", series) }];
             let (finding, _) = conclude_running(&plan, &observed, &[], clock, &memory);
-            let told = (finding.verdict == Verdict::Inconclusive, subject_reasons(&finding).contains(&reason));
+            let told =
+                (finding.verdict == Verdict::Inconclusive, subject_reasons(&finding).contains(&reason));
             assert_eq!(told, (is_doubtful, is_doubtful), "{value} at {at}: {}", why(&finding));
         }
     }

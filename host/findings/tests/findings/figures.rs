@@ -1,8 +1,8 @@
 //! The figures of a finding are true: their period and their uncertainty.
 
-use inquisitor_findings::finding::{NoInterval, BudgetLine, Finding, Mean};
-use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::conclude;
+use inquisitor_findings::finding::{BudgetLine, Finding, Mean, NoInterval};
+use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_manifest::spec::{Derived, Method};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -53,7 +53,7 @@ fn tau_squared_is_the_one_in_the_weights() {
     for method in [Method::MandelPaule, Method::DersimonianLaird] {
         let mut plan = plan(&laboratories.map(|(id, ..)| id));
         plan.arbitration.method = method;
-        let estimate = conclude(&plan, &observed, &[]).estimates.remove(0);
+        let estimate = conclude(&plan, &observed, &[]).estimates[0].clone();
         let tau_squared = estimate.heterogeneity.unwrap().tau_squared;
         let precisions = laboratories.map(|(_, _, u)| 1.0 / (u * u + tau_squared));
         let weight = precisions[0] / precisions.iter().sum::<f64>();

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::common::{why, 
+use crate::common::{
     SECOND, START, agreement, bounds, cold_chain, expression, noise, of_readings, of_series, plan, rate,
-    reading, storage, temperatures,
+    reading, storage, temperatures, why,
 };
-use inquisitor_findings::finding::{EvaluationError, NoEstimate, NoInterval, NotApplied, Reason, Refusal, Remark, Rule, TestParameterError, TestRefusal, Withheld, Finding, MAX_LISTED_EXCLUSIONS, Verdict};
+use inquisitor_findings::finding::{
+    EvaluationError, Finding, MAX_LISTED_EXCLUSIONS, NoEstimate, NoInterval, NotApplied, Reason, Refusal,
+    Remark, Rule, TestParameterError, TestRefusal, Verdict, Withheld,
+};
 use inquisitor_findings::reading::{Observed, Value};
 use inquisitor_findings::{StepFailure, conclude};
 use inquisitor_manifest::plan::Plan;
@@ -53,7 +56,11 @@ fn instruments_that_read_the_same_data_are_one_witness() {
     plan.substrate = Some(Substrate::File { path: "rows.csv".to_owned(), parameters: Parameters::new() });
     let finding = conclude(&plan, &observed, &[]);
     assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
-    assert!(finding.remarks_details.contains(&Remark::SameData { instrument: "b".into(), original: "a".into() }), "{}", why(&finding));
+    assert!(
+        finding.remarks_details.contains(&Remark::SameData { instrument: "b".into(), original: "a".into() }),
+        "{}",
+        why(&finding)
+    );
     let witnesses: Vec<&str> = finding.instruments.iter().map(|one| one.instrument.as_str()).collect();
     assert_eq!(witnesses, ["a", "c"]);
 }
@@ -97,7 +104,7 @@ fn a_cold_chain_as_a_whole() {
             message: "memory limit: 65536 bytes allowed, 131072 needed".to_owned(),
         }],
     );
-    insta::assert_json_snapshot!(finding);
+    insta::assert_json_snapshot!(*finding);
 }
 
 #[test]
@@ -105,13 +112,13 @@ fn the_order_of_observations_changes_nothing() {
     let (mut plan, mut observed) = three_good(0.1);
     plan.falsification.axioms = vec![agreement("temperature", 0.05), expression("others.all(o, o < 5.09)")];
     plan.belief = Some(cold_chain());
-    let one = serde_json::to_string(&conclude(&plan, &observed, &[])).unwrap();
+    let one = serde_json::to_string(&*conclude(&plan, &observed, &[])).unwrap();
     for _ in 0..3 {
         observed.rotate_left(1);
-        assert_eq!(serde_json::to_string(&conclude(&plan, &observed, &[])).unwrap(), one);
+        assert_eq!(serde_json::to_string(&*conclude(&plan, &observed, &[])).unwrap(), one);
     }
     observed.swap(0, 1);
-    assert_eq!(serde_json::to_string(&conclude(&plan, &observed, &[])).unwrap(), one);
+    assert_eq!(serde_json::to_string(&*conclude(&plan, &observed, &[])).unwrap(), one);
 }
 
 #[test]
@@ -123,7 +130,7 @@ fn a_good_record_is_verified() {
     let estimate = &finding.estimates[0];
     assert!((estimate.value - 5.0).abs() < 0.05);
     assert_eq!((estimate.course.len(), estimate.contributions.len(), estimate.readings), (60, 3, 180));
-    assert!(finding.belief.unwrap().held_throughout > 0.99);
+    assert!(finding.belief.as_ref().unwrap().held_throughout > 0.99);
 }
 
 #[test]
@@ -151,7 +158,10 @@ fn a_liar_among_three_is_excluded_and_named() {
     observed[1].observation.series[0].values = vec![20.0; 60];
     let finding = conclude(&plan, &observed, &[]);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert_has_reason(&finding, &Reason::StateWithheld { cause: Withheld::Silent { instruments: vec!["b".into()] } });
+    assert_has_reason(
+        &finding,
+        &Reason::StateWithheld { cause: Withheld::Silent { instruments: vec!["b".into()] } },
+    );
     assert_eq!(finding.exclusion_counts.len(), 1);
     let count = &finding.exclusion_counts[0];
     assert_eq!((count.instrument.as_str(), count.axiom, count.readings), ("b", Some(0), 60));
@@ -180,10 +190,7 @@ fn nothing_left_is_inconclusive_and_never_a_number() {
     assert_eq!(finding.instruments[0].excluded, 60);
 
     let finding = conclude(&plan, &[], &[]);
-    assert_eq!(
-        (finding.verdict, &finding.reasons_details[0]),
-        (Verdict::Inconclusive, &Reason::NoReading)
-    );
+    assert_eq!((finding.verdict, &finding.reasons_details[0]), (Verdict::Inconclusive, &Reason::NoReading));
 }
 
 #[test]
@@ -196,7 +203,14 @@ fn failed_steps_are_named() {
     };
     let finding = conclude(&plan, &observed[..2], std::slice::from_ref(&failure));
     assert_eq!(finding.verdict, Verdict::Measured);
-    assert_has_reason(&finding, &Reason::StepFailed { step: "observe-c".into(), instrument: "c".into(), message: "trapped: unreachable".into() });
+    assert_has_reason(
+        &finding,
+        &Reason::StepFailed {
+            step: "observe-c".into(),
+            instrument: "c".into(),
+            message: "trapped: unreachable".into(),
+        },
+    );
     plan.falsification.axioms = vec![bounds("humidity", "%", 0.0, 100.0)];
     let finding = conclude(&plan, &observed[..2], &[failure]);
     assert_eq!(finding.undetermined[0].quantity, "humidity");
@@ -214,7 +228,10 @@ fn one_reading_without_uncertainty_is_a_value_without_an_interval() {
     let finding = conclude(&plan, &[of_readings("a", vec![one])], &[]);
     assert_eq!((finding.verdict, finding.estimates[0].standard_uncertainty), (Verdict::Measured, Some(0.2)));
     assert!((finding.estimates[0].expanded_uncertainty.unwrap() - 0.392).abs() < 0.001);
-    assert_eq!(finding.reasons_details[0], Reason::Estimate { estimate: 0, instruments: 1, has_course: false });
+    assert_eq!(
+        finding.reasons_details[0],
+        Reason::Estimate { estimate: 0, instruments: 1, has_course: false }
+    );
 }
 
 #[test]
@@ -238,7 +255,10 @@ fn units_are_converted_and_foreign_ones_excluded() {
     assert_eq!((estimate.unit.as_str(), estimate.contributions.len()), ("Cel", 2));
     assert!((estimate.value - 5.0).abs() < 1e-9);
     assert_eq!(excluded(&finding), [("c", 0, None)]);
-    assert_eq!(finding.exclusions[0].rule_detail, Some(Rule::ConvertsToQuantityUnit { quantity: "temperature".into(), unit: "Cel".into() }));
+    assert_eq!(
+        finding.exclusions[0].rule_detail,
+        Some(Rule::ConvertsToQuantityUnit { quantity: "temperature".into(), unit: "Cel".into() })
+    );
     assert_eq!((finding.exclusions[0].value, finding.exclusions[0].unit.as_str()), (Some(5.0), "m"));
 }
 
@@ -348,14 +368,24 @@ fn expressions_see_the_reading_and_its_neighbours() {
     // A name that nothing measures applies to nothing, and says so.
     let finding = run("humidty <= 100");
     assert!(finding.exclusions.is_empty());
-    assert_has_reason(&finding, &Reason::NotApplied { cause: NotApplied::ExpressionWithoutReadings { axiom: 0, quantity: "humidty".into() } });
+    assert_has_reason(
+        &finding,
+        &Reason::NotApplied {
+            cause: NotApplied::ExpressionWithoutReadings { axiom: 0, quantity: "humidty".into() },
+        },
+    );
 
     // An error excludes the reading, and is reported.
     let finding = run("attributes.channel == 1");
     assert_eq!(finding.instruments[0].excluded, 8);
     let error = Some(EvaluationError::Interpreter { message: "No such key: channel".into() });
     assert_eq!(finding.exclusions[0].error_detail, error);
-    assert!(finding.reasons_details.iter().any(|reason| matches!(reason, Reason::Excluded { error: own, .. } if *own == error)));
+    assert!(
+        finding
+            .reasons_details
+            .iter()
+            .any(|reason| matches!(reason, Reason::Excluded { error: own, .. } if *own == error))
+    );
     plan.falsification.axioms = vec![expression("value >")];
     assert_eq!(conclude(&plan, &observed, &[]).verdict, Verdict::Inconclusive);
 }
@@ -410,11 +440,19 @@ fn tests_that_cannot_run_say_why() {
         test(TestKind::TTest, &["a"], &[("mu", 4.0.into())]),
     ];
     let finding = conclude(&plan, &observed, &[]);
-    let refused: Vec<Option<&TestRefusal>> = finding.tests.iter().map(|test| test.refused_detail.as_ref()).collect();
-    let error = TestParameterError::Unknown { test: "anova".into(), name: "alhpa".into(), known: vec!["quantity".into(), "alpha".into()] };
+    let refused: Vec<Option<&TestRefusal>> =
+        finding.tests.iter().map(|test| test.refused_detail.as_ref()).collect();
+    let error = TestParameterError::Unknown {
+        test: "anova".into(),
+        name: "alhpa".into(),
+        known: vec!["quantity".into(), "alpha".into()],
+    };
     assert_eq!(refused[0], Some(&TestRefusal::InvalidParameter { error }));
     assert_eq!(refused[1], Some(&TestRefusal::WrongGroupsForTTest { groups: 3 }));
-    assert_eq!(refused[2], Some(&TestRefusal::NoReadings { instrument: "z".into(), quantity: "temperature".into() }));
+    assert_eq!(
+        refused[2],
+        Some(&TestRefusal::NoReadings { instrument: "z".into(), quantity: "temperature".into() })
+    );
     assert_eq!(refused[3..], [None; 5]);
     assert_eq!(finding.verdict, Verdict::Measured, "tests are an extra");
     let figure = |at: usize, name: &str| {

@@ -1,12 +1,14 @@
 //! A running inquiry forgets its rounds. That must never turn doubt or a violation into a confirmation.
 
-use inquisitor_findings::finding::{SubjectReason, Unjudged, Finding, Verdict};
+use inquisitor_findings::finding::{Finding, SubjectReason, Unjudged, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Draft, Carryover, Clock, conclude_running};
+use inquisitor_findings::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 
-use crate::common::{why, SECOND, START, bounds, cold_chain, of_series, plan, strict_consensus, temperatures};
+use crate::common::{
+    SECOND, START, bounds, cold_chain, of_series, plan, strict_consensus, temperatures, why,
+};
 
 const HISTORY: usize = 20;
 const ROUNDS: i64 = 80;
@@ -73,19 +75,25 @@ fn a_violation_stays_when_its_instrument_goes_on_with_another_quantity() {
 
 #[test]
 fn a_reading_that_is_forgotten_before_its_time_comes_withholds_the_confirmation() {
-    assert_undecided(&run(&two_places(), |round| (round == 3).then(|| reading(33, 20.0))), |reason| matches!(reason, SubjectReason::Unjudged { cause: Unjudged::EarlyReading { .. } }));
+    assert_undecided(&run(&two_places(), |round| (round == 3).then(|| reading(33, 20.0))), |reason| {
+        matches!(reason, SubjectReason::Unjudged { cause: Unjudged::EarlyReading { .. } })
+    });
 }
 
 #[test]
 fn a_clock_that_is_set_back_hides_no_violation() {
-    assert_undecided(&run(&two_places(), |round| (round == 30).then(|| reading(-1000, 20.0))), |reason| matches!(reason, SubjectReason::Unjudged { cause: Unjudged::BackdatedReading { .. } }));
+    assert_undecided(&run(&two_places(), |round| (round == 30).then(|| reading(-1000, 20.0))), |reason| {
+        matches!(reason, SubjectReason::Unjudged { cause: Unjudged::BackdatedReading { .. } })
+    });
 }
 
 #[test]
 fn a_late_reading_that_an_axiom_excludes_may_still_be_true() {
     let mut plan = two_places();
     plan.falsification.axioms = vec![bounds("temperature", "Cel", 2.0, 8.0)];
-    assert_undecided(&run(&plan, |round| (round == 30).then(|| reading(3, 11.0))), |reason| matches!(reason, SubjectReason::Unjudged { cause: Unjudged::LateReadings { .. } }));
+    assert_undecided(&run(&plan, |round| (round == 30).then(|| reading(3, 11.0))), |reason| {
+        matches!(reason, SubjectReason::Unjudged { cause: Unjudged::LateReadings { .. } })
+    });
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Records that could hide a violation of the limits. None of them may be called good.
 
-use crate::common::{subject_reasons, why, 
+use crate::common::{
     SECOND, START, bounds, cold_chain, noise, of_series, over_a_file, plan, storage, strict_consensus,
-    temperatures,
+    subject_reasons, temperatures, why,
 };
 use inquisitor_findings::conclude;
 use inquisitor_findings::finding::{Remark, SubjectReason, Verdict};
@@ -46,7 +46,11 @@ fn in_a_belief_a_copied_column_outvotes_nobody_whatever_else_differs() {
         [logger("a", &copied, 0.1), logger("b", &copied, 0.12), logger("c", &steady(15.0, 2), 0.1)];
     let finding = conclude(&plan, &observed, &[]);
     assert_ne!(finding.verdict, Verdict::Verified, "{}", why(&finding));
-    assert!(finding.remarks_details.contains(&Remark::SameData { instrument: "a".into(), original: "b".into() }), "{}", why(&finding));
+    assert!(
+        finding.remarks_details.contains(&Remark::SameData { instrument: "a".into(), original: "b".into() }),
+        "{}",
+        why(&finding)
+    );
 }
 
 #[test]
@@ -285,6 +289,8 @@ fn instruments_that_read_several_times_in_a_call_are_compared_and_outvoted() {
     assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
     let finding = conclude(&plan, &[healthy[0].clone(), healthy[1].clone(), meter("c", 0.9, 20.0)], &[]);
     assert_eq!(finding.verdict, Verdict::Verified, "{}", why(&finding));
-    let [SubjectReason::Outvoted { readings }] = subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    let [SubjectReason::Outvoted { readings }] = subject_reasons(&finding) else {
+        panic!("{}", why(&finding))
+    };
     assert_eq!((readings[0].instrument.as_str(), readings[0].reading.value.trunc()), ("c", 20.0));
 }

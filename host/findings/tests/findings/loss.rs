@@ -2,14 +2,16 @@
 
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_values::TimeSpan;
-use inquisitor_findings::finding::{Reason, Remark, Remedy, SubjectReason, Withheld, Verdict};
+use inquisitor_findings::finding::{Reason, Remark, Remedy, SubjectReason, Verdict, Withheld};
 use inquisitor_findings::loss::{Loss, LostData, Part};
-use inquisitor_findings::{Draft, Carryover, Clock, conclude_running, conclude_unless};
+use inquisitor_findings::{Carryover, Clock, Draft, conclude_running, conclude_unless};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, Belief, Requirement};
+use inquisitor_values::TimeSpan;
 
-use crate::common::{subject_reasons, why, MINUTE, SECOND, START, cold_chain, fridge, logger, plan, strict_consensus};
+use crate::common::{
+    MINUTE, SECOND, START, cold_chain, fridge, logger, plan, strict_consensus, subject_reasons, why,
+};
 
 /// A loss of 10 s that begins 5 s after a reading. Readings are a minute apart.
 fn after(minute: i64) -> Loss {
@@ -46,7 +48,10 @@ fn a_loss_is_unseen_time_that_the_finding_names_with_the_line_that_tolerates_it(
     assert_eq!(asked.subjects[0].unassessed, MINUTE.unsigned_abs());
     assert_eq!(subject_reasons(&finding), [SubjectReason::DataLost { lost: LostData::from(&after(3)) }]);
     assert_eq!(asked.advice_details, [Remedy::AcceptLoss { max_loss: TimeSpan::from_secs(10) }]);
-    assert_eq!(finding.remarks_details[0], Remark::DataLost { instrument: "a".into(), latest: after(3), has_earlier: false });
+    assert_eq!(
+        finding.remarks_details[0],
+        Remark::DataLost { instrument: "a".into(), latest: after(3), has_earlier: false }
+    );
 }
 
 #[test]
@@ -124,12 +129,26 @@ fn an_unreadable_row_prevents_verified_wherever_it_is_until_it_is_accepted() {
         let lost = [("a", cell(minute, "E04"))];
         let finding = find(&asking(&["a"], fridge()), 5.0, &lost);
         assert_eq!(finding.verdict, Verdict::Inconclusive);
-        assert_eq!(finding.requirements[0].advice_details, [Remedy::DeclareNullValues { values: vec!["E04".into()] }, Remedy::AcceptUnreadableRows { max_loss: TimeSpan::SECOND }]);
+        assert_eq!(
+            finding.requirements[0].advice_details,
+            [
+                Remedy::DeclareNullValues { values: vec!["E04".into()] },
+                Remedy::AcceptUnreadableRows { max_loss: TimeSpan::SECOND }
+            ]
+        );
         let accepting = Requirement { max_loss: Some(SECOND.unsigned_abs()), ..fridge() };
         assert_eq!(find(&asking(&["a"], accepting), 5.0, &lost).verdict, Verdict::Verified);
         let failed = find(&asking(&["a"], fridge()), 20.0, &lost);
         assert_eq!(failed.verdict, Verdict::Falsified);
-        assert_eq!(failed.remarks_details[0], Remark::UnreadableRows { instrument: "a".into(), rows: 1, first: cell(minute, "E04"), has_times: true });
+        assert_eq!(
+            failed.remarks_details[0],
+            Remark::UnreadableRows {
+                instrument: "a".into(),
+                rows: 1,
+                first: cell(minute, "E04"),
+                has_times: true
+            }
+        );
     }
 }
 
@@ -137,7 +156,10 @@ fn an_unreadable_row_prevents_verified_wherever_it_is_until_it_is_accepted() {
 fn placeholders_are_proposed_only_if_they_explain_every_unreadable_row() {
     let torn = Loss::new(Part::Message, START + 6 * MINUTE, START + 8 * MINUTE, "line 7 is torn");
     let finding = find(&asking(&["a"], fridge()), 5.0, &[("a", cell(2, "E04")), ("a", torn)]);
-    assert_eq!(finding.requirements[0].advice_details, [Remedy::AcceptLoss { max_loss: TimeSpan::from_mins(2) }]);
+    assert_eq!(
+        finding.requirements[0].advice_details,
+        [Remedy::AcceptLoss { max_loss: TimeSpan::from_mins(2) }]
+    );
     let first = Some(LostData::from(&cell(2, "E04")));
     assert_eq!(subject_reasons(&finding), [SubjectReason::UnreadableRows { rows: 2, first }]);
 }
@@ -173,7 +195,9 @@ fn an_unreadable_row_withholds_only_the_asserted_state_of_a_belief() {
     let plan = Plan { belief: Some(cold_chain()), ..plan(&["a"]) };
     let finding = find(&plan, 5.0, &[("a", cell(3, "E04"))]);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    let Reason::StateWithheld { cause: Withheld::Lost { max_loss, .. } } = finding.reasons_details[0] else { panic!("{}", why(&finding)) };
+    let Reason::StateWithheld { cause: Withheld::Lost { max_loss, .. } } = finding.reasons_details[0] else {
+        panic!("{}", why(&finding))
+    };
     assert_eq!(max_loss, Some(TimeSpan::SECOND));
     assert_eq!(find(&plan, 40.0, &[("a", cell(3, "E04"))]).verdict, find(&plan, 40.0, &[]).verdict);
 }

@@ -29,7 +29,7 @@ fn with_test(mut plan: Plan, test: TestKind, parameters: Parameters) -> Plan {
 
 fn run(plan: &Plan, observed: &[Observed]) -> TestResult {
     let finding = conclude(plan, observed, &[]);
-    let result = finding.tests.into_iter().next().expect("a result");
+    let result = finding.tests.first().expect("a result").clone();
     assert_eq!(result.refused_detail, None);
     result
 }

@@ -1,7 +1,7 @@
 //! What is measured across the start of a period, and what begins anew.
 
 use inquisitor_findings::Draft;
-use inquisitor_findings::finding::{Verdict};
+use inquisitor_findings::finding::Verdict;
 use inquisitor_manifest::spec::{Allowance, Calendar, KineticBound, Monitoring, PeriodLength, Subject};
 
 use crate::common::{MINUTE, START, checked, logger, record};
@@ -38,8 +38,8 @@ fn an_excursion_across_midnight_is_measured_whole_and_no_minute_counts_twice() {
     let allowance = Allowance { per_excursion: Some(30 * MINUTE as u64), ..up_to_15() };
     let values = record(2880, &[(1420, 40, 11.0)]);
     assert_eq!(verdicts(&allowance, &values), [Verdict::Verified, Verdict::Falsified]);
-    let [first, second] = days(&allowance, Subject::EachInstrument, &values)
-        .map(|mut day| day.requirements.remove(0).subjects.remove(0));
+    let [first, second] =
+        days(&allowance, Subject::EachInstrument, &values).map(|day| day.requirements[0].subjects[0].clone());
     assert_eq!((first.readings, second.readings), (Some(1440), Some(1440)));
     assert_eq!(((first.out_of_range + second.out_of_range) as f64 / MINUTE as f64).round(), 40.0);
     assert_eq!(second.excursions[0].from, first.excursions[0].from);

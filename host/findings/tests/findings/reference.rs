@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_findings::{Draft, conclude};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::reading::{Observation, Observed, Series};
+use inquisitor_findings::{Draft, conclude};
 use inquisitor_manifest::{Catalogue, PluginInfo, PluginReference, Quantity, ResolveError, validate};
 use serde_json::{Value, json};
 

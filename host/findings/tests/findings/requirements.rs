@@ -1,12 +1,12 @@
 //! Requirements: rules that hold for every record, and what a running inquiry remembers.
 
-use crate::common::{why, SECOND, START, of_series, plan, storage, temperatures};
-use inquisitor_values::TimeSpan;
-use inquisitor_findings::finding::{Reason, SubjectReason, Decision, Finding, RequirementFinding, Verdict};
+use crate::common::{SECOND, START, of_series, plan, storage, temperatures, why};
+use inquisitor_findings::finding::{Decision, Finding, Reason, RequirementFinding, SubjectReason, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Draft, Carryover, Clock, conclude, conclude_running};
+use inquisitor_findings::{Carryover, Clock, Draft, conclude, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
+use inquisitor_values::TimeSpan;
 use proptest::prelude::*;
 
 const MINUTE: i64 = 60 * SECOND;
@@ -67,8 +67,13 @@ fn an_excursion_is_told_with_its_length_and_extreme() {
     assert_eq!((excursion.from - START) / SECOND, 29 * 60 + 25);
     assert_eq!((excursion.until - START) / SECOND, 40 * 60 + 34);
     assert_eq!(excursion.extreme, 12.0);
-    let [SubjectReason::BeyondLimit { exceedance, .. }] = place.reasons_details[..] else { panic!("{place:?}") };
-    assert_eq!((exceedance.duration.as_secs(), exceedance.limit, exceedance.extreme.value), (11 * 60 + 8, 8.0, 12.0));
+    let [SubjectReason::BeyondLimit { exceedance, .. }] = place.reasons_details[..] else {
+        panic!("{place:?}")
+    };
+    assert_eq!(
+        (exceedance.duration.as_secs(), exceedance.limit, exceedance.extreme.value),
+        (11 * 60 + 8, 8.0, 12.0)
+    );
 }
 
 #[test]
@@ -158,7 +163,10 @@ fn silence_is_news_and_leaves_a_running_requirement_undecided() {
     assert_eq!(at_second(70).verdict, Verdict::Verified);
     let finding = at_second(100);
     assert_eq!(finding.verdict, Verdict::Inconclusive);
-    assert_eq!(finding.reasons_details[0], Reason::SilentInstrument { instrument: "supply".into(), silent_for: Some(TimeSpan::from_secs(40)) });
+    assert_eq!(
+        finding.reasons_details[0],
+        Reason::SilentInstrument { instrument: "supply".into(), silent_for: Some(TimeSpan::from_secs(40)) }
+    );
 }
 
 /// Thirty days at a reading each ten seconds from four loggers.

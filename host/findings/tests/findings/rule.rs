@@ -1,13 +1,13 @@
 //! The decision rule, clause by clause. Loggers state ± 0.5 K, so the guard band is 0.475 K.
 
 use inquisitor_findings::Draft;
-use inquisitor_values::TimeSpan;
 use inquisitor_findings::finding::{Finding, Remark, Remedy, Side, SubjectReason, Verdict};
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, Axiom, Calibration, DecisionRule, Derived, Subject};
+use inquisitor_values::TimeSpan;
 
-use crate::common::{subject_reasons, why, MINUTE, START, bounds, checked, expression, logger, rate, record};
+use crate::common::{MINUTE, START, bounds, checked, expression, logger, rate, record, subject_reasons, why};
 use Verdict::{Falsified, Inconclusive, Verified};
 
 const MISSING: f64 = f64::NAN;
@@ -57,7 +57,9 @@ fn the_cycle_of_a_compressor_excuses_nothing() {
     values[100..104].fill(-2.0);
     let finding = checked(&[logger("a", 30, &values)], |_| ());
     assert_verdict(&finding, Falsified);
-    let [SubjectReason::BeyondLimit { exceedance, .. }] = subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    let [SubjectReason::BeyondLimit { exceedance, .. }] = subject_reasons(&finding) else {
+        panic!("{}", why(&finding))
+    };
     assert_eq!((exceedance.side, exceedance.limit, exceedance.extreme.value), (Side::Lower, 2.0, -2.0));
     assert_eq!(exceedance.duration.round_down(TimeSpan::HOUR), TimeSpan::from_hours(2));
 }
@@ -74,7 +76,9 @@ fn only_a_stated_resolution_widens_the_guard_band() {
         plan.instruments.get_mut("a").unwrap().calibrations = vec![calibration];
     });
     assert_verdict(&finding, Inconclusive);
-    let [SubjectReason::NearLimit { side, limit, reading, guard_band }] = *subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    let [SubjectReason::NearLimit { side, limit, reading, guard_band }] = *subject_reasons(&finding) else {
+        panic!("{}", why(&finding))
+    };
     assert_eq!((side, limit, reading.value), (Side::Upper, 7.5, 7.0));
     assert!((guard_band - 0.67).abs() < 0.005, "{guard_band}");
 }
@@ -128,7 +132,9 @@ fn rows_without_times_are_judged_one_by_one() {
     let warm = rows(&[3.0, 9.5, 5.0]);
     let finding = checked(&warm, |_| ());
     assert_verdict(&finding, Falsified);
-    let [SubjectReason::BeyondLimit { exceedance, .. }] = subject_reasons(&finding) else { panic!("{}", why(&finding)) };
+    let [SubjectReason::BeyondLimit { exceedance, .. }] = subject_reasons(&finding) else {
+        panic!("{}", why(&finding))
+    };
     assert_eq!((exceedance.duration, exceedance.readings), (TimeSpan::ZERO, 1));
     assert_eq!((exceedance.extreme.value, exceedance.extreme.at), (9.5, None));
     let delay = Allowance { per_excursion: minutes(30), ..Allowance::default() };
@@ -174,7 +180,10 @@ fn a_bare_for_decides_where_both_meanings_agree() {
     assert_verdict(&lasting(30), Falsified);
     assert_verdict(&lasting(240), Verified);
     let duration = TimeSpan::from_hours(2);
-    assert_eq!(lasting(120).requirements[0].advice_details, [Remedy::AllowPerExcursion { duration }, Remedy::AllowInTotal { duration }]);
+    assert_eq!(
+        lasting(120).requirements[0].advice_details,
+        [Remedy::AllowPerExcursion { duration }, Remedy::AllowInTotal { duration }]
+    );
 }
 
 #[test]
@@ -222,7 +231,10 @@ fn a_consensus_follows_its_instruments_if_they_give_one_answer() {
     // The clocks of the loggers are three hours apart.
     let finding = consensus(&[record(50, &[(10, 6, 12.0)]), record(50, &[(28, 6, 12.0)])], 0);
     assert_verdict(&finding, Falsified);
-    assert_eq!(subject_reasons(&finding)[0], SubjectReason::InstrumentsFailAlone { failing: 2, instruments: 2 });
+    assert_eq!(
+        subject_reasons(&finding)[0],
+        SubjectReason::InstrumentsFailAlone { failing: 2, instruments: 2 }
+    );
 }
 
 #[test]
@@ -233,7 +245,11 @@ fn otherwise_the_combined_value_decides() {
     }
     let contradicted = consensus(&[vec![9.0; 10], vec![4.0; 10]], 0);
     assert_verdict(&contradicted, Inconclusive);
-    assert!(matches!(subject_reasons(&contradicted)[0], SubjectReason::Contradicted { .. }), "{}", why(&contradicted));
+    assert!(
+        matches!(subject_reasons(&contradicted)[0], SubjectReason::Contradicted { .. }),
+        "{}",
+        why(&contradicted)
+    );
 }
 
 #[test]
@@ -276,13 +292,20 @@ fn suspicions_are_remarks_and_change_no_verdict() {
     let finding =
         checked(&[logger("a", 5, &cycle), logger("b", 5, &cycle), logger("c", 5, &[5.0; 100])], |_| ());
     assert_verdict(&finding, Verified);
-    let Remark::UnchangedValue { instrument, duration, .. } = &finding.remarks_details[0] else { panic!("{:?}", finding.remarks_details) };
+    let Remark::UnchangedValue { instrument, duration, .. } = &finding.remarks_details[0] else {
+        panic!("{:?}", finding.remarks_details)
+    };
     assert_eq!((instrument.as_str(), *duration), ("c", TimeSpan::from_mins(8 * 60 + 15)));
-    assert_eq!(finding.remarks_details[1], Remark::SameReadings { instrument: "b".into(), original: "a".into() });
+    assert_eq!(
+        finding.remarks_details[1],
+        Remark::SameReadings { instrument: "b".into(), original: "a".into() }
+    );
 
     let finding = checked(&[logger("a", 60, &record(12, &[(5, 1, MISSING)]))], |_| ());
     assert_verdict(&finding, Verified);
-    let Remark::AcceptedGap { instrument, duration, .. } = &finding.remarks_details[0] else { panic!("{:?}", finding.remarks_details) };
+    let Remark::AcceptedGap { instrument, duration, .. } = &finding.remarks_details[0] else {
+        panic!("{:?}", finding.remarks_details)
+    };
     assert_eq!((instrument.as_str(), *duration), ("a", TimeSpan::from_hours(2)));
 
     let finding = checked(&[logger("a", 5, &record(12, &[(5, 1, -127.0)]))], |_| ());
@@ -292,6 +315,8 @@ fn suspicions_are_remarks_and_change_no_verdict() {
     let mut difference = logger("a", 5, &[30.0; 10]);
     "K".clone_into(&mut difference.observation.series[0].unit);
     let finding = checked(&[difference], |_| ());
-    assert_eq!(finding.remarks_details[0], Remark::MayBeDifference { quantity: "temperature".into(), unit: "K".into() });
+    assert_eq!(
+        finding.remarks_details[0],
+        Remark::MayBeDifference { quantity: "temperature".into(), unit: "K".into() }
+    );
 }
-

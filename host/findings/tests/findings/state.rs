@@ -2,7 +2,7 @@
 
 use inquisitor_findings::finding::{State, Verdict};
 use inquisitor_findings::reading::{Observed, Series};
-use inquisitor_findings::{Draft, Carryover, Clock, conclude_running};
+use inquisitor_findings::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::spec::{Allowance, Requirement, WarningLimits};
 
 use crate::common::{MINUTE, START, checked, fridge, logger, of_series, plan, record, temperatures};

@@ -10,8 +10,8 @@ use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::revisions::Replaced;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Subject;
-use inquisitor_report::wording::{Scale, answer, rule};
 use inquisitor_report::changes::{changes, joined, parameters_in_words, plugin_in_words, ranges};
+use inquisitor_report::wording::{Scale, answer, rule};
 use inquisitor_report::{StepOutcome, Times};
 
 use super::verification::Verification;

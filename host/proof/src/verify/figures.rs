@@ -68,9 +68,10 @@ fn is_detail(name: &str) -> bool {
 fn map_fields(json: Value, map: &dyn Fn(&str, Value) -> Option<Value>) -> Value {
     match json {
         Value::Array(items) => items.into_iter().map(|item| map_fields(item, map)).collect(),
-        Value::Object(fields) => {
-            fields.into_iter().filter_map(|(name, field)| map(&name, field).map(|field| (name, field))).collect()
-        }
+        Value::Object(fields) => fields
+            .into_iter()
+            .filter_map(|(name, field)| map(&name, field).map(|field| (name, field)))
+            .collect(),
         other => other,
     }
 }
@@ -101,7 +102,8 @@ mod tests {
 
     #[test]
     fn a_finding_of_an_earlier_release_is_compared_without_details() {
-        let earlier = json!({ "verdict": "MEASURED", "reasons": ["old"], "losses": [{ "from": 1, "why": "old" }] });
+        let earlier =
+            json!({ "verdict": "MEASURED", "reasons": ["old"], "losses": [{ "from": 1, "why": "old" }] });
         assert!(!has_details(&earlier) && has_details(&figures(finding("new", 1))));
         assert_eq!(without_details(figures(finding("new", 1))), figures(earlier));
     }

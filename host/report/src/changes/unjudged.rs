@@ -10,9 +10,9 @@ use inquisitor_findings::revisions::{Stints, id_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
 
-use crate::wording::Scale;
 use super::runs::{Extremes, runs};
 use crate::Times;
+use crate::wording::Scale;
 
 /// A further quantity of a judged instrument, such as its battery, is not listed.
 pub(super) fn readings(

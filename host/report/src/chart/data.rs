@@ -8,12 +8,12 @@ use inquisitor_findings::finding::{Decision, Estimate, Finding, RequirementFindi
 use inquisitor_findings::numbers::{Number, Numbers};
 use inquisitor_findings::units::Converter;
 
-use crate::wording::Scale;
 use super::MAX_SERIES;
 use super::axis::range;
 use super::reduced::{Reading, Reduced};
 use crate::drawing::Ink;
 use crate::key_figures::has_times;
+use crate::wording::Scale;
 
 /// The readings that a chart is about.
 #[derive(Debug)]

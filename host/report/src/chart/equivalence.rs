@@ -4,13 +4,13 @@
 use inquisitor_findings::finding::Contribution;
 use inquisitor_findings::format::counted;
 
-use crate::wording::figures::EQUIVALENCE;
-use crate::wording::difference_unit;
 use super::axis::{padded, range};
 use super::data::Selection;
 use super::frame::{Frame, Key, LABEL, nothing, with_unit};
 use crate::drawing::{Anchor, Drawing, Ink, Pen};
 use crate::text;
+use crate::wording::difference_unit;
+use crate::wording::figures::EQUIVALENCE;
 
 /// Instruments in one chart; the reports list them all.
 const MAX_INSTRUMENTS: usize = 40;

@@ -2,11 +2,11 @@
 
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding, SubjectFinding};
 
-use crate::wording::Scale;
 use super::axis::TimeAxis;
 use super::data::{Records, Selection};
 use super::frame::{Frame, Key, LABEL};
 use crate::drawing::{Anchor, Ink, Pen, Point, rectangle};
+use crate::wording::Scale;
 
 /// Width of the shortest excursion or gap, so that it stays visible.
 const MIN_WIDTH: f64 = 1.5;

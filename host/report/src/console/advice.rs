@@ -7,7 +7,8 @@ use crate::text::printable;
 use crate::wording::{self, Reader};
 
 pub(super) fn all(page: &mut Page, finding: &Finding, reader: Reader<'_>) {
-    for asked in finding.requirements.iter().filter(|asked| !asked.advice_details.is_empty()).take(MAX_LINES) {
+    for asked in finding.requirements.iter().filter(|asked| !asked.advice_details.is_empty()).take(MAX_LINES)
+    {
         let it = if finding.requirements.len() > 1 { name(&asked.id) } else { "it".to_owned() };
         page.section(&format!("To settle {it}"), "");
         for (line, condition) in wording::advice(finding, asked, reader) {

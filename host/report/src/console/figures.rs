@@ -3,15 +3,15 @@
 use inquisitor_findings::finding::{Categorical, Contribution, DerivedFinding, Estimate, Finding};
 use inquisitor_findings::format;
 
-use crate::wording::difference_unit;
 use super::page::{BOLD, DIM, DOUBTFUL, INDENT, MAX_LINES, PLAIN, Page, Piece, name, plain};
 use crate::text::{self, printable};
 use crate::times::Times;
+use crate::wording::{Reader, difference_unit, fields};
 
 /// Values of an observation that are shown; the reports have more.
 const MAX_VALUES: usize = 3;
 
-pub(super) fn estimates(page: &mut Page, finding: &Finding, times: &Times) {
+pub(super) fn estimates(page: &mut Page, finding: &Finding, times: &Times, reader: Reader<'_>) {
     let shown = finding.estimates.iter().filter(|one| !text::is_required(finding, &one.quantity));
     let shown: Vec<&Estimate> = shown.collect();
     let undetermined = finding.undetermined.iter().filter(|one| !text::is_required(finding, &one.quantity));
@@ -24,23 +24,24 @@ pub(super) fn estimates(page: &mut Page, finding: &Finding, times: &Times) {
         vec![
             plain(name(&estimate.quantity)),
             (BOLD, printable(&value).into_owned()),
-            plain(printable(&remarks(estimate, times))),
+            plain(printable(&remarks(estimate, times, reader))),
         ]
     });
     let undetermined = undetermined.map(|one| {
-        vec![plain(name(&one.quantity)), (DOUBTFUL, format!("not determined: {}", printable(&one.reason)))]
+        let why = fields::undetermined(one, reader);
+        vec![plain(name(&one.quantity)), (DOUBTFUL, format!("not determined: {}", printable(&why)))]
     });
     page.columns(&determined.chain(undetermined).collect::<Vec<_>>(), "quantity", "quantities");
 }
 
 /// Remarks that a reader of an estimate's figures must know.
-fn remarks(estimate: &Estimate, times: &Times) -> String {
+fn remarks(estimate: &Estimate, times: &Times, reader: Reader<'_>) -> String {
     let instruments = format::counted(estimate.contributions.len(), "instrument");
     let mut remarks = vec![format!("{instruments}, {}", format::counted(estimate.readings, "reading"))];
     remarks.extend(
         estimate.since.map(|since| format!("only the readings that are kept, since {}", times.at(since))),
     );
-    if let Some(why) = &estimate.no_interval {
+    if let Some(why) = fields::no_interval(estimate, reader) {
         remarks.push(format!("no interval: {why}"));
     } else if !estimate.accuracy_is_known {
         remarks.push("scatter alone, since no accuracy is stated".to_owned());
@@ -72,7 +73,7 @@ fn remarks(estimate: &Estimate, times: &Times) -> String {
     remarks.join("; ")
 }
 
-pub(super) fn derived(page: &mut Page, finding: &Finding) {
+pub(super) fn derived(page: &mut Page, finding: &Finding, reader: Reader<'_>) {
     if finding.derived.is_empty() {
         return;
     }
@@ -88,8 +89,8 @@ pub(super) fn derived(page: &mut Page, finding: &Finding) {
                 vec![quantity, (BOLD, printable(&value).into_owned()), (DIM, formula)]
             }
             None => {
-                let why = one.refused.as_deref().unwrap_or("there is no result");
-                vec![quantity, (DOUBTFUL, format!("not calculated: {}", printable(why)))]
+                let why = fields::refused(one, reader);
+                vec![quantity, (DOUBTFUL, format!("not calculated: {}", printable(&why)))]
             }
         }
     };

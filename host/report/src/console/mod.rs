@@ -49,12 +49,12 @@ fn write(input: &Summary<'_>, audience: Audience, mut page: Page, times: &Times)
     }
     requirements::all(&mut page, finding, audience, times);
     belief::belief(&mut page, input, times);
-    figures::estimates(&mut page, finding, times);
-    figures::derived(&mut page, finding);
+    figures::estimates(&mut page, finding, times, reader);
+    figures::derived(&mut page, finding, reader);
     figures::tests(&mut page, finding);
     figures::observations(&mut page, finding);
     troubles::unreadable(&mut page, finding, audience, times);
-    troubles::exclusions(&mut page, finding);
+    troubles::exclusions(&mut page, finding, reader);
     troubles::failures(&mut page, input.steps);
     troubles::missing_rounds(&mut page, input.steps);
     if audience == Audience::Manifest {

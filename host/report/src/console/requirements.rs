@@ -52,11 +52,7 @@ fn one(page: &mut Page, asked: &RequirementFinding, audience: Audience, times: &
     }
     for (subject, reason) in reasons.iter().take(MAX_REASONS) {
         let subject = if figures.len() > 1 { format!("{}: ", name(subject)) } else { String::new() };
-        page.line(
-            INDENT,
-            2 * INDENT,
-            &[plain(format!("- {subject}{}", printable(reason)))],
-        );
+        page.line(INDENT, 2 * INDENT, &[plain(format!("- {subject}{}", printable(reason)))]);
     }
     if reasons.len() > MAX_REASONS {
         let more = format::counted(reasons.len() - MAX_REASONS, "more reason");

@@ -7,6 +7,7 @@ use super::page::{BAD, DIM, INDENT, MAX_LINES, Page, name, plain};
 use crate::losses::{self, Unreadable};
 use crate::text::printable;
 use crate::times::Times;
+use crate::wording::{Reader, fields};
 use crate::{Audience, StepOutcome};
 
 /// Unreadable rows that are listed. The others are counted.
@@ -30,7 +31,7 @@ pub(super) fn unreadable(page: &mut Page, finding: &Finding, audience: Audience,
     }
 }
 
-pub(super) fn exclusions(page: &mut Page, finding: &Finding) {
+pub(super) fn exclusions(page: &mut Page, finding: &Finding, reader: Reader<'_>) {
     let excluded: usize = finding.exclusion_counts.iter().map(|one| one.readings).sum();
     if excluded == 0 {
         return;
@@ -41,7 +42,10 @@ pub(super) fn exclusions(page: &mut Page, finding: &Finding) {
         vec![
             plain(name(&one.instrument)),
             plain(one.readings.to_string()),
-            plain(format!("violates: {}", printable(&one.rule))),
+            plain(format!(
+                "violates: {}",
+                printable(&fields::rule(one.rule_detail.as_ref(), &one.rule, reader))
+            )),
         ]
     });
     page.columns(&rows.collect::<Vec<_>>(), "rule", "rules");

@@ -5,8 +5,8 @@ use std::fmt::{self, Write as _};
 use inquisitor_findings::finding::Decision;
 
 use super::{Block, Document, SIGNED, Table, tone};
-use crate::wording;
 use crate::text::escape_html;
+use crate::wording;
 
 /// Readable on paper, in a browser's dark mode, and on a telephone.
 const STYLE: &str = include_str!("style.css");

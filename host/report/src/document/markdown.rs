@@ -3,8 +3,8 @@
 use std::fmt::{self, Write as _};
 
 use super::{Block, Document, Table};
-use crate::wording;
 use crate::text::printable;
+use crate::wording;
 
 impl Document {
     pub(crate) fn markdown(&self) -> String {

@@ -59,7 +59,13 @@ impl Report<'_, '_> {
             },
         );
         let subject = incident.topic.subject.clone();
-        vec![alarm.id.to_string(), subject, wording::alarm::summary(alarm), self.second(incident.since), until]
+        vec![
+            alarm.id.to_string(),
+            subject,
+            wording::alarm::summary(alarm),
+            self.second(incident.since),
+            until,
+        ]
     }
 
     fn pause(&self, pause: &Pause) -> String {

@@ -3,9 +3,9 @@
 use inquisitor_findings::finding::{BudgetLine, Finding, Source};
 use inquisitor_findings::format;
 
-use crate::wording::{Scale, difference_unit};
 use super::Report;
 use crate::text;
+use crate::wording::{Scale, difference_unit};
 
 /// From this number on, degrees of freedom are shown as infinite: they change no digit of a coverage factor.
 const MANY: f64 = 1000.0;

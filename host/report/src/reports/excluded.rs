@@ -2,13 +2,13 @@
 
 use inquisitor_findings::finding::Exclusion;
 use inquisitor_findings::format::{counted, counted_as};
-use inquisitor_findings::{axioms, format, units};
+use inquisitor_findings::{format, units};
 use inquisitor_manifest::spec::Axiom;
 
-use crate::wording::{Scale, difference_unit};
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
+use crate::wording::{Scale, difference_unit, fields, figures};
 
 /// Excluded readings beyond the limits of a requirement that a compliance report lists.
 const MAX_BEYOND: usize = 20;
@@ -50,13 +50,14 @@ impl Report<'_, '_> {
             let of_rule = finding.exclusions.iter().filter(is_of_rule);
             let farthest = of_rule.max_by(|a, b| a.margin.unwrap_or(0.0).total_cmp(&b.margin.unwrap_or(0.0)));
             let farthest = farthest.map(|exclusion| self.margin(exclusion)).unwrap_or_default();
-            (one.axiom, [one.rule.clone(), one.instrument.clone(), one.readings.to_string(), farthest])
+            let rule = fields::rule(one.rule_detail.as_ref(), &one.rule, self.reader());
+            (one.axiom, [rule, one.instrument.clone(), one.readings.to_string(), farthest])
         });
         let is_kept = |(position, _): &(usize, &Axiom)| {
             finding.exclusion_counts.iter().all(|one| one.axiom != Some(*position))
         };
         let kept = axioms.iter().enumerate().filter(is_kept).map(|(position, axiom)| {
-            (Some(position), [crate::wording::figures::axiom(axiom), String::new(), "0".to_owned(), String::new()])
+            (Some(position), [figures::axiom(axiom), String::new(), "0".to_owned(), String::new()])
         });
         let mut rows: Vec<_> = violated.chain(kept).collect();
         rows.sort_by_key(|(axiom, _)| *axiom);
@@ -133,7 +134,7 @@ impl Report<'_, '_> {
                     .map(|value| format::with_unit(&format::plain(value), &one.unit))
                     .unwrap_or_default(),
                 self.times.at(one.time),
-                one.rule.clone(),
+                fields::rule(one.rule_detail.as_ref(), &one.rule, self.reader()),
                 self.margin(one),
             ]
         };

@@ -3,10 +3,10 @@
 use inquisitor_findings::finding::{DerivedFinding, Estimate, Finding};
 use inquisitor_findings::format;
 
-use crate::wording::figures::EQUIVALENCE;
-use crate::wording::difference_unit;
 use super::Report;
 use crate::document::Block;
+use crate::wording::figures::EQUIVALENCE;
+use crate::wording::{difference_unit, fields};
 use crate::{ReportError, chart, text};
 
 /// Estimates of quantities that the instruments measured at one place. A mean over different places says nothing.
@@ -60,7 +60,7 @@ impl Report<'_, '_> {
             .undetermined
             .iter()
             .filter(|one| !text::is_required(finding, &one.quantity))
-            .map(|one| vec![one.quantity.clone(), one.reason.clone()])
+            .map(|one| vec![one.quantity.clone(), fields::undetermined(one, self.reader())])
             .collect();
         self.section("Not determined", &[("Quantity", false), ("Reason", false)], rows);
     }
@@ -78,7 +78,7 @@ impl Report<'_, '_> {
                     )
                 }
                 None => {
-                    let why = one.refused.as_deref().unwrap_or("there is no result");
+                    let why = fields::refused(one, self.reader());
                     (format!("not calculated: {why}"), String::new())
                 }
             };

@@ -17,10 +17,10 @@ impl Report<'_, '_> {
         let reader = self.reader();
         let headlines = verdict::headlines(finding, reader);
         let more = headlines.len().saturating_sub(MAX_ANSWERS);
-        let headline =
-            |(decision, text): (_, String)| Cell { text, tone: Some(decision) };
+        let headline = |(decision, text): (_, String)| Cell { text, tone: Some(decision) };
         let mut headlines: Vec<Cell> = headlines.into_iter().take(MAX_ANSWERS).map(headline).collect();
-        let mut sentences: Vec<String> = verdict::other_answers(finding, reader).iter()
+        let mut sentences: Vec<String> = verdict::other_answers(finding, reader)
+            .iter()
             .take(MAX_ANSWERS)
             .map(|one| text::sentence(one))
             .collect();
@@ -36,8 +36,11 @@ impl Report<'_, '_> {
         }
         self.blocks.push(Block::Answer { verdict: finding.verdict, headlines, sentences });
         // A remark may devalue the answer, so it stands beside it.
-        let remarks: Vec<String> =
-            wording::remarks(finding, reader).iter().take(MAX_ANSWERS).map(|one| text::sentence(one)).collect();
+        let remarks: Vec<String> = wording::remarks(finding, reader)
+            .iter()
+            .take(MAX_ANSWERS)
+            .map(|one| text::sentence(one))
+            .collect();
         if !remarks.is_empty() {
             self.blocks.push(Block::List(remarks));
         }

@@ -7,10 +7,10 @@ use inquisitor_findings::format;
 use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::spec::Calibration;
 
-use crate::wording::difference_unit;
 use super::Report;
 use crate::document::{Block, Cell};
 use crate::times::{self, Times};
+use crate::wording::difference_unit;
 
 impl Report<'_, '_> {
     pub(super) fn instruments(&mut self) {

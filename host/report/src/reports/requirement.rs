@@ -3,12 +3,12 @@
 use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding};
 use inquisitor_findings::format;
 
-use crate::wording::{Scale, answer, rule};
 use super::{Report, fact};
 use crate::chart;
 use crate::document::{Block, Cell, Figure};
 use crate::key_figures::{self, KeyFigures, has_times};
 use crate::verdict::worst_first;
+use crate::wording::{Scale, answer, rule};
 
 /// Requirements that get a chart. Those with the worst answers come first.
 const MAX_CHARTS: usize = 10;

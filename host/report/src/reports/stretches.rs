@@ -3,11 +3,11 @@
 use inquisitor_findings::finding::{RequirementFinding, SubjectFinding};
 use inquisitor_findings::format;
 
-use crate::wording::Scale;
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
 use crate::verdict::worst_first;
+use crate::wording::Scale;
 use crate::{text, wording};
 
 /// Excursions, gaps or reasons of a requirement that are listed. The others are counted.

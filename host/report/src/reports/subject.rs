@@ -5,10 +5,10 @@ use inquisitor_findings::{format, units};
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Calibration;
 
-use crate::wording::Scale;
 use super::instruments::{day, unit};
 use super::{Report, fact};
 use crate::document::Block;
+use crate::wording::Scale;
 
 const HEADER: [(&str, bool); 6] = [
     ("Logger", false),

@@ -19,7 +19,9 @@ fn incident(incident: &Incident) -> String {
     let quantity = &incident.quantity;
     let side = incident.topic.cause.name();
     match incident.value.zip(incident.limit) {
-        Some((reading, limit)) => format!("{quantity} {}, {side} {}", value(incident, reading), value(incident, limit)),
+        Some((reading, limit)) => {
+            format!("{quantity} {}, {side} {}", value(incident, reading), value(incident, limit))
+        }
         None => format!("no reading of {quantity}"),
     }
 }

@@ -105,7 +105,9 @@ pub fn sentence(finding: &RequirementFinding, reader: Reader<'_>) -> String {
     match finding.decision {
         Decision::Conforms => format!("{quantity} conforms to {scope}{why} ({rule})"),
         Decision::DoesNotConform => format!("{quantity} does not conform to {scope}{why} ({rule})"),
-        Decision::Undecided => format!("it is undecided whether {quantity} conformed to {scope}{why} ({rule})"),
+        Decision::Undecided => {
+            format!("it is undecided whether {quantity} conformed to {scope}{why} ({rule})")
+        }
     }
 }
 
@@ -114,7 +116,9 @@ fn reasons(subjects: &[&SubjectFinding], scale: &Scale, reader: Reader<'_>) -> V
     if let [only] = subjects {
         return subject::reasons(only, scale, reader);
     }
-    let first_reason = |one: &&SubjectFinding| Some(format!("{}: {}", one.subject, subject::reasons(one, scale, reader).first()?));
+    let first_reason = |one: &&SubjectFinding| {
+        Some(format!("{}: {}", one.subject, subject::reasons(one, scale, reader).first()?))
+    };
     subjects.iter().filter_map(first_reason).take(MAX_TOLD).collect()
 }
 

@@ -18,7 +18,12 @@ pub(super) fn held(belief: &BeliefFinding, quantity: &str, decide_at: f64) -> St
 }
 
 /// Another state is decided. `None` if the finding has no decided state.
-pub(super) fn did_not_hold(finding: &Finding, quantity: &str, departures: usize, reader: Reader<'_>) -> Option<String> {
+pub(super) fn did_not_hold(
+    finding: &Finding,
+    quantity: &str,
+    departures: usize,
+    reader: Reader<'_>,
+) -> Option<String> {
     let belief = finding.belief.as_ref()?;
     let state = belief.decision.as_ref()?;
     let Some(first) = belief.departures.iter().find(|departure| departure.state == *state) else {
@@ -32,7 +37,8 @@ pub(super) fn did_not_hold(finding: &Finding, quantity: &str, departures: usize,
     };
     let estimate = finding.estimates.iter().find(|estimate| estimate.quantity == quantity);
     let unit = estimate.map_or("", |estimate| estimate.unit.as_str());
-    let others = if departures == 1 { String::new() } else { format!(", the first of {departures} departures") };
+    let others =
+        if departures == 1 { String::new() } else { format!(", the first of {departures} departures") };
     Some(format!(
         "{} did not hold: {state} {span} with a probability of {}, {quantity} reaching {}{others}",
         belief.asserted,
@@ -43,8 +49,11 @@ pub(super) fn did_not_hold(finding: &Finding, quantity: &str, departures: usize,
 
 /// No state is probable enough, or a part of the time was not seen.
 pub(super) fn undecided(belief: &BeliefFinding, decide_at: f64) -> String {
-    let last: Vec<String> =
-        belief.final_probabilities.iter().map(|(state, p)| format!("{state} {}", probability_in_words(*p))).collect();
+    let last: Vec<String> = belief
+        .final_probabilities
+        .iter()
+        .map(|(state, p)| format!("{state} {}", probability_in_words(*p)))
+        .collect();
     let unseen = match belief.unassessed {
         0 => String::new(),
         unseen => format!(", and {} were not seen", elapsed(unseen)),

@@ -8,13 +8,14 @@
 //! | `reason`, `belief`, `remark`, `remedy` | the reasons, remarks and advice of a finding |
 //! | [`answer`], `subject`, [`rule`] | the answer to a requirement, its reasons at one subject, and its decision rule |
 //! | `lost`, `unjudged` | data that were not read, or not judged |
-//! | [`figures`] | estimates, derived quantities, exclusions and statistical tests |
+//! | [`figures`], `fields` | estimates, derived quantities, exclusions and statistical tests |
 //! | [`alarm`] | alarms |
 //! | `reader`, `scale` | times and settings in the reader's terms; values in the unit of a requirement |
 
 pub mod alarm;
 pub mod answer;
 mod belief;
+pub(crate) mod fields;
 pub mod figures;
 pub(crate) mod lost;
 mod reader;

@@ -1,11 +1,13 @@
 //! The reasons for a verdict.
 
-use inquisitor_findings::finding::{DerivedFinding, Estimate, Finding, MAX_OF_ONE_KIND, Reason, ShortenedList};
+use inquisitor_findings::finding::{
+    DerivedFinding, Estimate, Finding, MAX_OF_ONE_KIND, Reason, ShortenedList,
+};
 use inquisitor_findings::format::{self, counted, elapsed, significant, with_unit};
 use inquisitor_values::Timestamp;
 
 use super::reader::Reader;
-use super::{answer, belief, figures, remark, remedy};
+use super::{answer, belief, fields, figures, remark, remedy};
 
 /// The reasons of a finding, worded for a reader. The decisive ones come first.
 pub fn reasons(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
@@ -27,19 +29,29 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
         Reason::SilentInstrument { instrument, silent_for: Some(silent_for) } => {
             format!("no reading of {instrument} for {}", elapsed(silent_for.as_nanos()))
         }
-        Reason::SilentInstrument { instrument, silent_for: None } => format!("no reading of {instrument} yet"),
+        Reason::SilentInstrument { instrument, silent_for: None } => {
+            format!("no reading of {instrument} yet")
+        }
         Reason::NoReading => "there is no reading".to_owned(),
         Reason::NoKeptReading => "the kept rounds have no reading".to_owned(),
-        Reason::Requirement { requirement } => answer::sentence(finding.requirements.get(*requirement)?, reader),
+        Reason::Requirement { requirement } => {
+            answer::sentence(finding.requirements.get(*requirement)?, reader)
+        }
         Reason::InvalidBelief { quantity, cause } => {
             format!("nothing can be believed of {quantity}: {}", figures::invalid_belief(cause))
         }
-        Reason::StateHeld { quantity, decide_at } => belief::held(finding.belief.as_ref()?, quantity, *decide_at),
-        Reason::StateDidNotHold { quantity, departures } => belief::did_not_hold(finding, quantity, *departures, reader)?,
+        Reason::StateHeld { quantity, decide_at } => {
+            belief::held(finding.belief.as_ref()?, quantity, *decide_at)
+        }
+        Reason::StateDidNotHold { quantity, departures } => {
+            belief::did_not_hold(finding, quantity, *departures, reader)?
+        }
         Reason::StateWithoutEstimate { quantity } => {
             format!("no state is decided, because there is no estimate of {quantity} to decide it by")
         }
-        Reason::StateWithheld { cause } => format!("no state is decided: {}", figures::withheld(cause, reader)),
+        Reason::StateWithheld { cause } => {
+            format!("no state is decided: {}", figures::withheld(cause, reader))
+        }
         Reason::StateUndecided { decide_at } => belief::undecided(finding.belief.as_ref()?, *decide_at),
         Reason::Advice { requirement, position } => {
             let asked = finding.requirements.get(*requirement)?;
@@ -47,31 +59,38 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
         }
         Reason::Undetermined { position } => {
             let undetermined = finding.undetermined.get(*position)?;
-            let why = figures::no_estimate(undetermined.reason_detail.as_ref()?, reader);
+            let why = fields::undetermined(undetermined, reader);
             format!("{} could not be determined: {why}", undetermined.quantity)
         }
         Reason::Estimate { estimate, instruments, has_course } => {
-            estimated(finding.estimates.get(*estimate)?, *instruments, *has_course, reader)?
+            estimated(finding.estimates.get(*estimate)?, *instruments, *has_course, reader)
         }
         Reason::ScatterOnly { estimate } => scatter_only(finding.estimates.get(*estimate)?),
         Reason::InstrumentsDiffer { estimate } => instruments_differ(finding.estimates.get(*estimate)?)?,
         Reason::IncompatibleInstruments { estimate } => incompatible(finding.estimates.get(*estimate)?),
         Reason::CourseThinned { estimate, moments } => {
             let Estimate { quantity, course, .. } = finding.estimates.get(*estimate)?;
-            format!("the course of {quantity} lists the extremes of equal stretches, {} of {moments} moments", course.len())
+            format!(
+                "the course of {quantity} lists the extremes of equal stretches, {} of {moments} moments",
+                course.len()
+            )
         }
         Reason::MomentsWithoutEstimate { estimate, moments } => format!(
             "{} of {} had too few instruments or no uncertainty, and have no place in its course",
             counted(*moments, "moment"),
             finding.estimates.get(*estimate)?.quantity
         ),
-        Reason::Derived { derived } => calculated(finding.derived.get(*derived)?, reader)?,
+        Reason::Derived { derived } => calculated(finding.derived.get(*derived)?, reader),
         Reason::CurvedFormula { derived } => curved(finding.derived.get(*derived)?)?,
-        Reason::DerivedNote { derived, position } => {
-            figures::derived_note(finding.derived.get(*derived)?.result.as_ref()?.notes_details.get(*position)?)
-        }
+        Reason::DerivedNote { derived, position } => figures::derived_note(
+            finding.derived.get(*derived)?.result.as_ref()?.notes_details.get(*position)?,
+        ),
         Reason::Excluded { readings, total, axiom, rule, error } => {
-            let mut sentence = format!("{} of {total} excluded by: {}", counted(*readings, "reading"), figures::rule(rule, reader));
+            let mut sentence = format!(
+                "{} of {total} excluded by: {}",
+                counted(*readings, "reading"),
+                figures::rule(rule, reader)
+            );
             if let Some(position) = axiom {
                 sentence += &format!(" (axiom {})", position.saturating_add(1));
             }
@@ -82,11 +101,18 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
         }
         Reason::StepFailed { step, instrument, message } => {
             // The message may come from a plugin, so it is only text.
-            format!("step {step} of instrument {instrument} brought no readings: {}", reader.stored_sentence(message))
+            format!(
+                "step {step} of instrument {instrument} brought no readings: {}",
+                reader.stored_sentence(message)
+            )
         }
-        Reason::Remark { position } => remark::sentence(finding, finding.remarks_details.get(*position)?, reader),
+        Reason::Remark { position } => {
+            remark::sentence(finding, finding.remarks_details.get(*position)?, reader)
+        }
         Reason::NotApplied { cause } => figures::not_applied(cause, reader),
-        Reason::NoNumbers { readings: 1 } => "one reading was taken, was not excluded, and is no number to estimate".to_owned(),
+        Reason::NoNumbers { readings: 1 } => {
+            "one reading was taken, was not excluded, and is no number to estimate".to_owned()
+        }
         Reason::NoNumbers { readings } => {
             format!("{readings} readings were taken, none was excluded, and none is a number to estimate")
         }
@@ -95,7 +121,7 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
     })
 }
 
-fn estimated(estimate: &Estimate, instruments: usize, has_course: bool, reader: Reader<'_>) -> Option<String> {
+fn estimated(estimate: &Estimate, instruments: usize, has_course: bool, reader: Reader<'_>) -> String {
     let Estimate { quantity, unit, value, least, greatest, .. } = estimate;
     let by = match estimate.contributions.len() {
         all if all == instruments => counted(all, "instrument"),
@@ -104,21 +130,24 @@ fn estimated(estimate: &Estimate, instruments: usize, has_course: bool, reader: 
     let shown = |value: f64| format::between(value, least.value, greatest.value);
     let range = format!("from {} to {}", shown(least.value), shown(greatest.value));
     let over_time = match estimate.since {
-        Some(since) => format!(" over the readings that are kept (since {}), {range}", reader.time(Timestamp::from_nanos(since))),
+        Some(since) => format!(
+            " over the readings that are kept (since {}), {range}",
+            reader.time(Timestamp::from_nanos(since))
+        ),
         None if has_course => format!(" over the record, {range}"),
         None => String::new(),
     };
     if let Some((expanded, k)) = estimate.expanded_uncertainty.zip(estimate.coverage_factor) {
-        return Some(format!("{quantity} was determined by {by}: {}{over_time}", format::estimate(*value, expanded, k, unit)));
+        return format!(
+            "{quantity} was determined by {by}: {}{over_time}",
+            format::estimate(*value, expanded, k, unit)
+        );
     }
-    if estimate.no_interval.is_some() && estimate.no_interval_detail.is_none() {
-        return None;
-    }
-    Some(format!(
-        "{quantity} was {}{over_time}, by {by}; no interval can be stated: {}",
-        with_unit(&shown(*value), unit),
-        figures::no_interval(estimate.no_interval_detail, reader)
-    ))
+    let why = fields::no_interval(estimate, reader).unwrap_or_else(|| figures::no_interval(None, reader));
+    format!(
+        "{quantity} was {}{over_time}, by {by}; no interval can be stated: {why}",
+        with_unit(&shown(*value), unit)
+    )
 }
 
 fn scatter_only(estimate: &Estimate) -> String {
@@ -144,17 +173,19 @@ fn instruments_differ(estimate: &Estimate) -> Option<String> {
 }
 
 fn incompatible(estimate: &Estimate) -> String {
-    let ids: Vec<&str> = estimate.contributions.iter().filter(|one| !one.agrees).map(|one| one.instrument.as_str()).collect();
+    let ids: Vec<&str> =
+        estimate.contributions.iter().filter(|one| !one.agrees).map(|one| one.instrument.as_str()).collect();
     format!("not compatible with the estimate of {}: {}", estimate.quantity, ids.join(", "))
 }
 
-fn calculated(derived: &DerivedFinding, reader: Reader<'_>) -> Option<String> {
+fn calculated(derived: &DerivedFinding, reader: Reader<'_>) -> String {
     let Some(result) = &derived.result else {
-        let why = figures::no_result(derived.refused_detail.as_ref()?, reader);
-        return Some(format!("{} could not be calculated: {why}", derived.quantity));
+        let why = fields::refused(derived, reader);
+        return format!("{} could not be calculated: {why}", derived.quantity);
     };
-    let value = format::estimate(result.value, result.expanded_uncertainty, result.coverage_factor, &derived.unit);
-    Some(format!("{} = {} is {value}", derived.quantity, derived.expression))
+    let value =
+        format::estimate(result.value, result.expanded_uncertainty, result.coverage_factor, &derived.unit);
+    format!("{} = {} is {value}", derived.quantity, derived.expression)
 }
 
 fn curved(derived: &DerivedFinding) -> Option<String> {

@@ -116,7 +116,12 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
     }
 }
 
-fn short_record(subject: &str, start: Option<RecordEnd>, end: Option<RecordEnd>, reader: Reader<'_>) -> String {
+fn short_record(
+    subject: &str,
+    start: Option<RecordEnd>,
+    end: Option<RecordEnd>,
+    reader: Reader<'_>,
+) -> String {
     let mut ends = Vec::new();
     if let Some(RecordEnd { at, missing }) = start {
         ends.push(format!("starts {} late, at {}", elapsed(missing.as_nanos()), reader.time(at)));

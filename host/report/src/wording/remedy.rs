@@ -18,7 +18,12 @@ pub fn advice(finding: &Finding, asked: &RequirementFinding, reader: Reader<'_>)
 }
 
 /// A piece of advice as one of a finding's reasons.
-pub(super) fn sentence(finding: &Finding, asked: &RequirementFinding, remedy: &Remedy, reader: Reader<'_>) -> String {
+pub(super) fn sentence(
+    finding: &Finding,
+    asked: &RequirementFinding,
+    remedy: &Remedy,
+    reader: Reader<'_>,
+) -> String {
     if let Some((option, condition)) = for_check(finding, asked, remedy, reader) {
         return format!("to settle {}: {option} {condition}", asked.id);
     }
@@ -31,7 +36,8 @@ pub(super) fn for_manifest(remedy: &Remedy) -> Advice {
     if let Remedy::Sentence { advice, .. } = remedy {
         return advice.clone();
     }
-    let (field, value) = setting(remedy).map(|setting| (setting.field().to_owned(), setting.value())).unwrap_or_default();
+    let (field, value) =
+        setting(remedy).map(|setting| (setting.field().to_owned(), setting.value())).unwrap_or_default();
     let condition = match place(remedy) {
         Some(place) => format!("{}, {place}", condition(remedy)),
         None => condition(remedy),
@@ -40,7 +46,12 @@ pub(super) fn for_manifest(remedy: &Remedy) -> Advice {
 }
 
 /// The option of `check` or the field of its form, with the condition. `None` if the reader gets the manifest's line.
-fn for_check(finding: &Finding, asked: &RequirementFinding, remedy: &Remedy, reader: Reader<'_>) -> Option<(String, String)> {
+fn for_check(
+    finding: &Finding,
+    asked: &RequirementFinding,
+    remedy: &Remedy,
+    reader: Reader<'_>,
+) -> Option<(String, String)> {
     let setting = setting(remedy)?;
     let option = reader.audience.remedy(&setting, finding, asked, reader.times?)?;
     let condition = match setting {
@@ -58,7 +69,9 @@ fn setting(remedy: &Remedy) -> Option<Setting> {
         Remedy::SimpleAcceptance => Setting::SimpleAcceptance,
         Remedy::AllowPerExcursion { duration } => Setting::PerExcursion { length: duration },
         Remedy::AllowInTotal { duration } => Setting::InTotal { length: duration },
-        Remedy::AcceptLoss { max_loss } | Remedy::AcceptUnreadableRows { max_loss } => Setting::MaxLoss { length: max_loss },
+        Remedy::AcceptLoss { max_loss } | Remedy::AcceptUnreadableRows { max_loss } => {
+            Setting::MaxLoss { length: max_loss }
+        }
         Remedy::DeclareNullValues { values } => Setting::NullValues { texts: values },
         Remedy::AcceptGap { max_gap, .. } => Setting::MaxGap { length: max_gap },
         Remedy::OnChange => Setting::OnChange,
@@ -80,28 +93,40 @@ fn setting(remedy: &Remedy) -> Option<Setting> {
 
 fn condition(remedy: &Remedy) -> String {
     let condition = match remedy {
-        Remedy::StateAccuracy { widest: Some(_) } => "if the data sheet states that or better (write its value)",
+        Remedy::StateAccuracy { widest: Some(_) } => {
+            "if the data sheet states that or better (write its value)"
+        }
         Remedy::StateAccuracy { widest: None } => "if the data sheet states one",
         Remedy::SimpleAcceptance => "if your procedure takes the readings as shown",
         Remedy::AllowPerExcursion { .. } => "if each excursion may last that long",
         Remedy::AllowInTotal { .. } => "if all excursions together may last that long",
-        Remedy::AcceptLoss { max_loss } => &format!("if your procedure accepts a loss of {}", elapsed(max_loss.as_nanos())),
+        Remedy::AcceptLoss { max_loss } => {
+            &format!("if your procedure accepts a loss of {}", elapsed(max_loss.as_nanos()))
+        }
         Remedy::AcceptUnreadableRows { .. } => "if your procedure accepts unreadable rows or messages",
-        Remedy::DeclareNullValues { values } if values.len() == 1 => "if this text stands for a missing reading",
+        Remedy::DeclareNullValues { values } if values.len() == 1 => {
+            "if this text stands for a missing reading"
+        }
         Remedy::DeclareNullValues { .. } => "if each of these texts stands for a missing reading",
-        Remedy::AcceptGap { gap, .. } => &format!("if your procedure accepts {} without a reading", elapsed(gap.as_nanos())),
+        Remedy::AcceptGap { gap, .. } => {
+            &format!("if your procedure accepts {} without a reading", elapsed(gap.as_nanos()))
+        }
         Remedy::OnChange => "if the sensor writes a row only when its value changes",
         Remedy::StateTimeZone => "if the logger's clock follows summer time",
         Remedy::BeginLater { .. } => "if the period may begin when all records have begun",
         Remedy::EndEarlier { .. } => "if the period may end with the first record that ends",
-        Remedy::BeginWithRecord { .. } | Remedy::EndWithRecord { .. } => "if you meant the time that was recorded",
+        Remedy::BeginWithRecord { .. } | Remedy::EndWithRecord { .. } => {
+            "if you meant the time that was recorded"
+        }
         Remedy::ListInstruments { .. } => "if the requirement is meant for these alone",
         Remedy::JudgeEachInstrument => "if the instruments stand at different places",
         Remedy::TolerateFaulty { .. } => "if so many instruments may be wrong",
         Remedy::IgnoreTimes => "if the rows are separate things",
         Remedy::SelectRows => "if the file holds several loggers",
         Remedy::LengthenFrozen { .. } => "if a sound sensor can show one value for that long",
-        Remedy::AddBounds { .. } => "if such a value is impossible; if it is possible, remove the axiom that excluded it",
+        Remedy::AddBounds { .. } => {
+            "if such a value is impossible; if it is possible, remove the axiom that excluded it"
+        }
         Remedy::Sentence { condition, .. } => condition,
     };
     condition.to_owned()
@@ -110,7 +135,9 @@ fn condition(remedy: &Remedy) -> String {
 /// Where the line goes in a manifest, if that needs saying.
 fn place(remedy: &Remedy) -> Option<&'static str> {
     match remedy {
-        Remedy::StateAccuracy { widest: Some(_) } | Remedy::SelectRows => Some("in the instrument's parameters"),
+        Remedy::StateAccuracy { widest: Some(_) } | Remedy::SelectRows => {
+            Some("in the instrument's parameters")
+        }
         Remedy::StateAccuracy { widest: None } => Some("in each instrument's parameters"),
         Remedy::AllowPerExcursion { .. } | Remedy::AllowInTotal { .. } => Some("in place of `for`"),
         Remedy::DeclareNullValues { .. } | Remedy::StateTimeZone => Some("in the source's parameters"),

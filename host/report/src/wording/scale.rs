@@ -108,10 +108,7 @@ impl Scale {
 
     /// An uncertainty or a guard band of the value `at` with two digits, such as `0.47 K`.
     pub fn difference(&self, at: f64, difference: f64) -> String {
-        with_unit(
-            &significant(self.convert_difference(at, difference), 2),
-            difference_unit(&self.unit),
-        )
+        with_unit(&significant(self.convert_difference(at, difference), 2), difference_unit(&self.unit))
     }
 }
 

@@ -1,8 +1,8 @@
 //! The reasons for the answer at one subject of a requirement.
 
 use inquisitor_findings::finding::{
-    Counted, Decision, InstrumentReading, Exceedance, ExcludedBy, JudgedReading, NoReadingCause, Overload, Side,
-    SilentInput, SubjectFinding, SubjectReason,
+    Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause, Overload,
+    Side, SilentInput, SubjectFinding, SubjectReason,
 };
 use inquisitor_findings::format::{counted, elapsed, elapsed_beside, elapsed_in_full};
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
@@ -25,7 +25,9 @@ pub(super) fn summary(subject: &SubjectFinding, scale: &Scale, reader: Reader<'_
         return reader.stored_sentence(subject.summary.as_ref().unwrap_or(text));
     }
     let mut facts = Vec::new();
-    if subject.decision == Decision::Conforms && let Some((least, greatest)) = subject.least.zip(subject.greatest) {
+    if subject.decision == Decision::Conforms
+        && let Some((least, greatest)) = subject.least.zip(subject.greatest)
+    {
         facts.push(scale.range(least.value, greatest.value));
     }
     let writer = Writer { subject, scale, reader };
@@ -95,16 +97,21 @@ impl Writer<'_> {
                 let lasted = elapsed_beside(lasted.as_nanos(), permitted.as_nanos());
                 Sentence::fact(too_long(*counted, &format!("{at_least}{lasted}"), *permitted))
             }
-            SubjectReason::MayBeTooLong { counted, permitted, lasted, has_repeated_moments } => Sentence::new(
-                too_long(*counted, &between(*lasted, *permitted), *permitted),
-                if *has_repeated_moments {
-                    ", because nobody knows how long an extreme lasted"
-                } else {
-                    ", depending on the instrument's error"
-                },
-            ),
+            SubjectReason::MayBeTooLong { counted, permitted, lasted, has_repeated_moments } => {
+                Sentence::new(
+                    too_long(*counted, &between(*lasted, *permitted), *permitted),
+                    if *has_repeated_moments {
+                        ", because nobody knows how long an extreme lasted"
+                    } else {
+                        ", depending on the instrument's error"
+                    },
+                )
+            }
             SubjectReason::AmbiguousAllowance { permitted, longest, total } => Sentence::new(
-                format!("`for` does not say whether {} holds per excursion or in total", elapsed_in_full(permitted.as_nanos())),
+                format!(
+                    "`for` does not say whether {} holds per excursion or in total",
+                    elapsed_in_full(permitted.as_nanos())
+                ),
                 format!(
                     ": the longest excursion lasted {}, and all together {}",
                     between(*longest, *permitted),
@@ -147,10 +154,13 @@ impl Writer<'_> {
                 format!("{} of its inputs may be true", counted(subject.contradicting, "excluded reading")),
                 self.exclusions(excluded_by.as_ref()),
             ),
-            SubjectReason::ExcludedBeyondLimits { example, may_be_true } => self.excluded(*example, *may_be_true),
-            SubjectReason::HiddenInMean { readings } => {
-                Sentence::new(self.dissenters(readings), ", although the mean of that answer is within the limits")
+            SubjectReason::ExcludedBeyondLimits { example, may_be_true } => {
+                self.excluded(*example, *may_be_true)
             }
+            SubjectReason::HiddenInMean { readings } => Sentence::new(
+                self.dissenters(readings),
+                ", although the mean of that answer is within the limits",
+            ),
             SubjectReason::Contradicted { readings } => Sentence::new(
                 "the instruments contradict each other",
                 format!(": {}, and too few others outvote this", self.dissenters(readings)),
@@ -160,12 +170,18 @@ impl Writer<'_> {
             }
             SubjectReason::ConflictingRows { at } => Sentence::new(
                 "one instrument has two different rows for one moment",
-                format!(", {}: the record is that of two loggers, or the clock was set back", reader.time(*at)),
+                format!(
+                    ", {}: the record is that of two loggers, or the clock was set back",
+                    reader.time(*at)
+                ),
             ),
-            SubjectReason::UnreadableRows { rows, first } => {
-                Sentence::fact(format!("the host could not read {}", lost::unreadable_rows(*rows, first.as_ref(), reader)))
+            SubjectReason::UnreadableRows { rows, first } => Sentence::fact(format!(
+                "the host could not read {}",
+                lost::unreadable_rows(*rows, first.as_ref(), reader)
+            )),
+            SubjectReason::DataLost { lost } => {
+                Sentence::fact(format!("nobody read {}", lost::data(lost, reader)))
             }
-            SubjectReason::DataLost { lost } => Sentence::fact(format!("nobody read {}", lost::data(lost, reader))),
             SubjectReason::Unjudged { cause } => Sentence::fact(unjudged::cause(cause, reader)),
             SubjectReason::InstrumentsFailAlone { failing, instruments } => {
                 Sentence::fact(format!("{failing} of {instruments} instruments fail alone"))
@@ -175,7 +191,9 @@ impl Writer<'_> {
             }
             SubjectReason::WrongUnit { cause } => Sentence::fact(cause.to_string()),
             SubjectReason::InvalidFormula { cause } => Sentence::fact(figures::no_result(cause, reader)),
-            SubjectReason::TooFewInstruments(too_few) => Sentence::fact(figures::too_few_instruments(too_few, reader)),
+            SubjectReason::TooFewInstruments(too_few) => {
+                Sentence::fact(figures::too_few_instruments(too_few, reader))
+            }
             SubjectReason::SameData { original } => Sentence::fact(format!(
                 "it reads the same data as {original}, so nothing is known of a place of its own; change its parameters"
             )),
@@ -220,15 +238,27 @@ impl Writer<'_> {
 
     fn unseen(&self, max_gap: Option<TimeSpan>, excluded_by: Option<&ExcludedBy>) -> Sentence {
         let SubjectFinding { assessed, unassessed, gaps, gap_count, .. } = self.subject;
-        let fact = format!("{} of {} were not seen", elapsed(*unassessed), elapsed(assessed.saturating_add(*unassessed)));
+        let fact = format!(
+            "{} of {} were not seen",
+            elapsed(*unassessed),
+            elapsed(assessed.saturating_add(*unassessed))
+        );
         let mut details = String::new();
         if let Some(longest) = gaps.iter().max_by_key(|gap| gap.from.abs_diff(gap.until)) {
-            let which = if *gap_count == 1 { "gap".to_owned() } else { format!("longest of {gap_count} gaps") };
+            let which =
+                if *gap_count == 1 { "gap".to_owned() } else { format!("longest of {gap_count} gaps") };
             let length = elapsed(longest.from.abs_diff(longest.until));
-            details += &format!("; the {which} lasted {length} from {}", self.reader.time(Timestamp::from_nanos(longest.from)));
+            details += &format!(
+                "; the {which} lasted {length} from {}",
+                self.reader.time(Timestamp::from_nanos(longest.from))
+            );
         }
         if let Some(max_gap) = max_gap {
-            details += &format!(", and {} is {}", self.reader.parameter(Parameter::MaxGap), elapsed_in_full(max_gap.as_nanos()));
+            details += &format!(
+                ", and {} is {}",
+                self.reader.parameter(Parameter::MaxGap),
+                elapsed_in_full(max_gap.as_nanos())
+            );
         }
         Sentence::new(fact, details + &self.exclusions(excluded_by))
     }
@@ -265,14 +295,20 @@ impl Writer<'_> {
     fn excluded(&self, example: Option<JudgedReading>, may_be_true: bool) -> Sentence {
         let count = self.subject.contradicting;
         let lie = if count == 1 { "lies" } else { "lie" };
-        let example = example.map(|example| format!(", such as {}", self.reading(example))).unwrap_or_default();
+        let example =
+            example.map(|example| format!(", such as {}", self.reading(example))).unwrap_or_default();
         let doubt = if may_be_true { ", which may be true" } else { "" };
-        Sentence::new(format!("{} {lie} beyond the limits", counted(count, "excluded reading")), example + doubt)
+        Sentence::new(
+            format!("{} {lie} beyond the limits", counted(count, "excluded reading")),
+            example + doubt,
+        )
     }
 
     fn dissenters(&self, readings: &[InstrumentReading]) -> String {
-        let each: Vec<String> =
-            readings.iter().map(|one| format!("{} read {}", one.instrument, self.reading(one.reading))).collect();
+        let each: Vec<String> = readings
+            .iter()
+            .map(|one| format!("{} read {}", one.instrument, self.reading(one.reading)))
+            .collect();
         each.join(", ")
     }
 }
@@ -287,7 +323,9 @@ fn extreme(side: Side) -> &'static str {
 fn too_long(counted: Counted, lasted: &str, permitted: TimeSpan) -> String {
     let permitted = elapsed_in_full(permitted.as_nanos());
     match counted {
-        Counted::PerExcursion => format!("an excursion lasted {lasted}, and {permitted} is permitted per excursion"),
+        Counted::PerExcursion => {
+            format!("an excursion lasted {lasted}, and {permitted} is permitted per excursion")
+        }
         Counted::InTotal => format!("excursions lasted {lasted}, and {permitted} is permitted in total"),
     }
 }
@@ -301,12 +339,16 @@ fn between((least, most): (TimeSpan, TimeSpan), permitted: TimeSpan) -> String {
 fn no_reading(cause: Option<&NoReadingCause>) -> String {
     match cause {
         None => "no usable reading".to_owned(),
-        Some(NoReadingCause::SilentInstruments { instruments }) => format!("no usable reading of {}", silent(instruments)),
+        Some(NoReadingCause::SilentInstruments { instruments }) => {
+            format!("no usable reading of {}", silent(instruments))
+        }
         Some(NoReadingCause::AllAfterPeriod) => {
             "no usable reading: all readings are dated after the period; is a clock ahead?".to_owned()
         }
         Some(NoReadingCause::NoneInPeriod) => "no usable reading in the period".to_owned(),
-        Some(NoReadingCause::TooFewAtOnce) => "no usable reading: at no moment did enough instruments give a value".to_owned(),
+        Some(NoReadingCause::TooFewAtOnce) => {
+            "no usable reading: at no moment did enough instruments give a value".to_owned()
+        }
     }
 }
 

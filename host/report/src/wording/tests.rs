@@ -33,7 +33,8 @@ where
     let mut codes = BTreeSet::new();
     let mut text = String::new();
     for case in cases(&T::schema_name()).as_array().unwrap() {
-        let detail: T = serde_json::from_value(case.clone()).unwrap_or_else(|error| panic!("{case}: {error}"));
+        let detail: T =
+            serde_json::from_value(case.clone()).unwrap_or_else(|error| panic!("{case}: {error}"));
         assert_eq!(serde_json::from_str::<T>(&serde_json::to_string(&detail).unwrap()).unwrap(), detail);
 
         let code = case["code"].as_str().unwrap();
@@ -52,13 +53,18 @@ where
 fn codes_of<T: JsonSchema>() -> BTreeSet<String> {
     let schema = schemars::schema_for!(T).to_value();
     let variants = schema["oneOf"].as_array().unwrap();
-    variants.iter().map(|variant| variant["properties"]["code"]["const"].as_str().unwrap().to_owned()).collect()
+    variants
+        .iter()
+        .map(|variant| variant["properties"]["code"]["const"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 #[test]
 fn reasons() {
     let finding = finding();
-    insta::assert_snapshot!(sentences(|one: &Reason, reader| reason::sentence(&finding, one, reader).unwrap()));
+    insta::assert_snapshot!(sentences(
+        |one: &Reason, reader| reason::sentence(&finding, one, reader).unwrap()
+    ));
 }
 
 #[test]

@@ -68,8 +68,24 @@ fn an_alarm_has_the_digits_that_tell_its_reading_from_the_limit() {
     let summary = |cause, value: Option<f64>, progress| {
         let topic = Topic { requirement: "storage".into(), subject: "shelf".into(), cause };
         let limit = value.and(Some(8.0));
-        let incident = Incident { topic, quantity: "temperature".into(), unit: "Cel".into(), limit, value, since: 0, raised: 0 };
-        wording::alarm::summary(&Alarm { id: 1, inquiry: "q".into(), opened: 0, incident, closing: None, acknowledgement: None, progress })
+        let incident = Incident {
+            topic,
+            quantity: "temperature".into(),
+            unit: "Cel".into(),
+            limit,
+            value,
+            since: 0,
+            raised: 0,
+        };
+        wording::alarm::summary(&Alarm {
+            id: 1,
+            inquiry: "q".into(),
+            opened: 0,
+            incident,
+            closing: None,
+            acknowledgement: None,
+            progress,
+        })
     };
     assert_eq!(summary(AlarmCause::Above, Some(9.0), None), "temperature 9 °C, above 8 °C");
     assert_eq!(summary(AlarmCause::Above, Some(8.0004), None), "temperature 8.0004 °C, above 8 °C");

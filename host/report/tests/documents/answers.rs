@@ -55,7 +55,8 @@ fn figures_never_contradict_the_verdict() {
         at_most(10_000_000.1, 10_000_000.5, 0.01),
         at_most(1_000.000_45, 1_000.000_447, 0.000_05),
         // A limit keeps the digits that it was written with.
-        loggers(&[("a", &[5.0; 9])], 1, 0.1, |asked, _| (asked.min, asked.max) = (Some(1.999_999_7), Some(8.000_000_3))),
+        loggers(&[("a", &[5.0; 9])], 1, 0.1, |asked, _| (asked.min, asked.max) =
+            (Some(1.999_999_7), Some(8.000_000_3))),
         // A peak keeps the digits that it was read with.
         loggers(&[("a", &[100.0001, 100.0102, 100.0003])], 1, 0.0002, |asked, series| {
             series.unit = "g".into();
@@ -72,23 +73,36 @@ fn figures_never_contradict_the_verdict() {
 
 #[test]
 fn limits_and_readings_appear_in_the_unit_of_the_limits() {
-    insta::assert_snapshot!(answer(&loggers(&[("a", &record(20, &[(5, 3, 10.0)]))], 10, HALF_A_KELVIN, |asked, _| {
-        (asked.unit, asked.min, asked.max) = (Some("[degF]".into()), Some(0.0), Some(46.4));
-    })));
+    insta::assert_snapshot!(answer(&loggers(
+        &[("a", &record(20, &[(5, 3, 10.0)]))],
+        10,
+        HALF_A_KELVIN,
+        |asked, _| {
+            (asked.unit, asked.min, asked.max) = (Some("[degF]".into()), Some(0.0), Some(46.4));
+        }
+    )));
 }
 
 #[test]
 fn the_headline_names_the_worst_excursion_outside_pauses() {
     let headline = |a: &[(usize, usize, f64)], b: &[(usize, usize, f64)]| {
         let mut case = loggers(&[("a", &record(60, a)), ("b", &record(60, b))], 1, HALF_A_KELVIN, |_, _| ());
-        let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: START };
-        let pause = Pause { id: 1, from: START + 10 * MINUTE, until: START + 13 * MINUTE, subjects: vec!["a".into()], signature };
+        let signature =
+            Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: START };
+        let pause = Pause {
+            id: 1,
+            from: START + 10 * MINUTE,
+            until: START + 13 * MINUTE,
+            subjects: vec!["a".into()],
+            signature,
+        };
         mark_pauses(&mut case.finding, &[pause]);
         answer::short(&case.finding.requirements[0], Reader::STORED)
     };
     let cleaning = (10, 3, 21.0);
     let real = (30, 10, 11.0);
-    let headlines = [headline(&[cleaning], &[real]), headline(&[cleaning], &[]), headline(&[cleaning, real], &[])];
+    let headlines =
+        [headline(&[cleaning], &[real]), headline(&[cleaning], &[]), headline(&[cleaning, real], &[])];
     insta::assert_snapshot!(headlines.join("\n"));
 }
 

@@ -4,7 +4,7 @@ use inquisitor_findings::conclude;
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::{ArtifactFormat, ArtifactKind, Axiom, ChartKind, Parameters};
-use inquisitor_report::{word, ReportError, chart, check_chart};
+use inquisitor_report::{ReportError, chart, check_chart, word};
 
 use crate::common::{
     Case, MINUTE, START, fridge, good, interrupted, measured, reading, undecided, violated, visualization,

@@ -1,8 +1,8 @@
 //! What a person sees after `inquisitor run`.
 
-use crate::common::{without_details, 
+use crate::common::{
     Case, HOSTILE, believed, fridge, good, hello_world, hostile, interrupted, measured, silent, undecided,
-    violated,
+    violated, without_details,
 };
 use inquisitor_report::{Audience, console_summary};
 use unicode_width::UnicodeWidthStr;

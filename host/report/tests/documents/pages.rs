@@ -2,7 +2,7 @@
 
 use inquisitor_findings::conclude;
 use inquisitor_findings::files::Zone;
-use inquisitor_report::{word, Audience, Overview, Plot, Times};
+use inquisitor_report::{Audience, Overview, Plot, Times, word};
 
 use crate::common::{Case, MINUTE, START, fridge, interrupted, logger, measured};
 

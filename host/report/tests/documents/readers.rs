@@ -7,12 +7,24 @@ use inquisitor_report::wording::{self, Reader};
 use inquisitor_report::{Audience, Overview, Times};
 
 use crate::common::{
-    Case, believed, fridge, good, hello_world, interrupted, logger, measured, silent, undecided, violated, without_details,
+    Case, believed, fridge, good, hello_world, interrupted, logger, measured, silent, undecided, violated,
+    without_details,
 };
 
 fn cases() -> [Case; 10] {
     let near_the_limit = logger(&[4.0, 7.9, 5.0], Zone::AsWritten, |_| ());
-    [good(), violated(), undecided(), measured(), believed(), hello_world(), silent(), fridge(), interrupted(), near_the_limit]
+    [
+        good(),
+        violated(),
+        undecided(),
+        measured(),
+        believed(),
+        hello_world(),
+        silent(),
+        fridge(),
+        interrupted(),
+        near_the_limit,
+    ]
 }
 
 /// The page for the author of a manifest and for the user of the form, and the report that shows the most reasons.
@@ -20,14 +32,17 @@ fn shown(case: &Case) -> [String; 3] {
     let times = Times::of(&case.steps, time_zone_named("Asia/Tokyo"));
     let page = |audience| format!("{:#?}", Overview::of(&case.input().summary(), audience, &times));
     let report = case.text(ArtifactKind::ComplianceReport, ArtifactFormat::Markdown);
-    [page(Audience::Manifest), page(Audience::Form), report]
+    // The form always asks a question.
+    let form = if case.finding.requirements.is_empty() { String::new() } else { page(Audience::Form) };
+    [page(Audience::Manifest), form, report]
 }
 
 #[test]
 fn a_finding_without_details_is_shown_like_one_with_details() {
     for mut case in cases() {
         let with_details = shown(&case);
-        case.finding = serde_json::from_value(without_details(serde_json::to_value(&case.finding).unwrap())).unwrap();
+        case.finding =
+            serde_json::from_value(without_details(serde_json::to_value(&case.finding).unwrap())).unwrap();
         assert_eq!(shown(&case), with_details);
     }
 }

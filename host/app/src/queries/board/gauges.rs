@@ -4,12 +4,12 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_findings::answer::{self, Scale};
 use inquisitor_findings::finding::{Finding, RequirementFinding, Spot, State, SubjectFinding};
 use inquisitor_findings::format;
 use inquisitor_findings::numbers::Numbers;
 use inquisitor_findings::units::Converter;
 use inquisitor_report::reading_in_words;
+use inquisitor_report::wording::{Scale, answer};
 
 use super::STUCK_AFTER;
 

@@ -4,20 +4,25 @@ mod named;
 mod state;
 mod view;
 
-use inquisitor_api_types::inquiries::{Artifact, Artifacts, AttemptLogs, InquiryDetails, InquiryStatus, InquirySummary, LedgerCheckpoint, ListQuery, Provenance, StepLogs, StoredFindingDocument};
+use inquisitor_api_types::inquiries::{
+    Artifact, Artifacts, AttemptLogs, InquiryDetails, InquiryStatus, InquirySummary, LedgerCheckpoint,
+    ListQuery, Provenance, StepLogs, StoredFindingDocument,
+};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::time::Rfc3339;
-use inquisitor_conductor::{Attempted, InquiryFilter, InquiryState, Removed, StoredFinding, Summary, SummaryStage};
+use inquisitor_conductor::{
+    Attempted, InquiryFilter, InquiryState, Removed, StoredFinding, Summary, SummaryStage,
+};
 use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _, LogLine};
 use inquisitor_ledger::Hash;
 use inquisitor_report::media_type;
 
+use super::entry::{CONCLUDED, Entry, UPDATED};
+use super::page;
+use super::plan::{from_plan, room_for_plan};
 use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Permit, Principal};
 use crate::state::App;
-use super::page;
-use super::entry::{CONCLUDED, Entry, UPDATED};
-use super::plan::{from_plan, room_for_plan};
 
 pub use named::resolve;
 pub use view::summary;

@@ -250,7 +250,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) ->
         Some(StepDetails {
             step,
             outcome: match (current, next_attempt) {
-                (None, _) => outcome.outcome,
+                (None, _) => outcome.outcome.to_string(),
                 (Some(_), None) => "running".to_owned(),
                 (Some(_), Some(_)) => "waiting".to_owned(),
             },

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use inquisitor_conductor::{Conductor, ConductorConfig, InquiryFilter, InquiryState};
-use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_findings::finding::{Finding, Reason, Verdict};
 use inquisitor_findings::reading::{Observation, Reading, Value};
 use inquisitor_journal::{
     Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token, Usage,
@@ -297,6 +297,7 @@ pub fn finding(reason: &str) -> Finding {
     Finding {
         verdict: Verdict::Verified,
         reasons: vec![reason.into()],
+        reasons_details: vec![Reason::NoNumbers { readings: 1 }],
         estimates: Vec::new(),
         undetermined: Vec::new(),
         exclusions: Vec::new(),
@@ -310,6 +311,7 @@ pub fn finding(reason: &str) -> Finding {
         silent: Vec::new(),
         losses: Vec::new(),
         remarks: Vec::new(),
+        remarks_details: Vec::new(),
         rules: None,
     }
 }

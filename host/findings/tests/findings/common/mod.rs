@@ -246,10 +246,7 @@ pub fn fridge() -> Requirement {
 }
 
 /// The finding about loggers in a file. `change` adjusts the plan, whose requirement is [`fridge`].
-pub fn checked(
-    observed: &[Observed],
-    change: impl FnOnce(&mut Plan),
-) -> Draft {
+pub fn checked(observed: &[Observed], change: impl FnOnce(&mut Plan)) -> Draft {
     let ids: Vec<&str> = observed.iter().map(|one| one.instrument.as_str()).collect();
     let mut plan = over_a_file(&ids);
     plan.requirements = vec![fridge()];

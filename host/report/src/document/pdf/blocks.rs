@@ -4,9 +4,9 @@ use inquisitor_findings::finding::Decision;
 use unicode_width::UnicodeWidthStr;
 
 use super::columns::{Column, WIDTH, set, words};
-use crate::wording;
 use crate::document::{Block, Cell, Document, Figure, SIGNED, Table, tone};
 use crate::drawing::{Anchor, Drawing, Ink, Pen, Style};
+use crate::wording;
 
 const BODY: Style = Style::new(9.0, Ink::Text);
 const CELL: Style = Style::new(8.3, Ink::Text);
@@ -46,8 +46,8 @@ pub(super) fn of(block: &Block) -> Strips {
         Block::Note(text) => strips(5.0, paragraph(SMALL, text)),
         Block::Answer { verdict, headlines, sentences } => {
             let ink = ink(tone(*verdict), Ink::Muted);
-            let mut column =
-                Column::new(15.0, WIDTH - 27.0).with(Style::new(16.0, ink).bold(), wording::verdict(*verdict));
+            let mut column = Column::new(15.0, WIDTH - 27.0)
+                .with(Style::new(16.0, ink).bold(), wording::verdict(*verdict));
             for one in headlines {
                 column = column.with(Style::new(11.0, self::ink(one.tone, Ink::Text)).bold(), &one.text);
             }

@@ -55,7 +55,11 @@ impl Case {
                 phase: step.phase.clone(),
                 instrument: Some(instrument),
                 attempts: 1,
-                outcome: if readings.is_some() { StepStatus::Completed } else { StepStatus::Failed("memory-limit".into()) },
+                outcome: if readings.is_some() {
+                    StepStatus::Completed
+                } else {
+                    StepStatus::Failed("memory-limit".into())
+                },
                 message: readings.is_none().then(|| MESSAGE.into()),
                 readings: readings.unwrap_or(0),
                 files: Vec::new(),
