@@ -15,7 +15,7 @@ from conftest import rendered
 from test_objects import FOREIGN, validate
 
 DOCS = chart.REPOSITORY / "docs"
-CHART_PAGE = DOCS / "reference/chart.md"
+CHART_PAGE = DOCS / "reference/helm-chart.md"
 OPERATE = ("cluster", "backup", "upgrade", "monitoring", "alerts", "security", "troubleshooting", "docker")
 # The tutorial is first, because cluster/test_install.py begins with the first three commands.
 PAGES = [DOCS / "tutorials/kubernetes.md", CHART_PAGE, *(DOCS / f"operate/{name}.md" for name in OPERATE)]

@@ -333,6 +333,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
 fn every_relative_link_leads_somewhere() {
     let mut pages = pages_below(&repository().join("docs"));
     pages.extend(entries(&repository()).into_iter().filter(|path| is_page(path)));
+    pages.extend(pages_below(&repository().join("tests/reference")));
     let mut broken = Vec::new();
     for page in &pages {
         let text = read(page);
