@@ -76,21 +76,6 @@ fn one_of_three_loggers_was_too_warm() {
 }
 
 #[test]
-fn the_readme_shows_what_check_prints() {
-    let readme = std::fs::read_to_string(repository().join("README.md")).unwrap();
-    let (_, session) = readme.split_once("$ inquisitor check logger-*.csv ").unwrap();
-    let (options, shown) = session.split_once("```").unwrap().0.split_once('\n').unwrap();
-    let (folder, files) = (tempfile::tempdir().unwrap(), ["logger-a.csv", "logger-b.csv", "logger-c.csv"]);
-    for file in files {
-        std::fs::copy(repository().join("examples/loggers").join(file), folder.path().join(file)).unwrap();
-    }
-    let mut command = inquisitor();
-    let command = command.current_dir(folder.path()).arg("check").args(files).args(options.split(' '));
-    let ended: Ended = command.output().unwrap().into();
-    assert!(ended.stdout.starts_with(shown), "{}{}", ended.stdout, ended.stderr);
-}
-
-#[test]
 fn a_good_and_a_warmed_shipment() {
     assert_holds(&finding("cold-chain"), &expected("cold-chain"), "finding");
     let warmed = finding_of("cold-chain", "warmed.yaml", 4);

@@ -33,6 +33,7 @@ mod periods;
 mod pods;
 mod proof;
 mod python;
+mod readme;
 mod relay;
 mod reports;
 mod rule;

@@ -267,21 +267,21 @@ fn shell(command: &str, folder: &Path) -> Ended {
 }
 
 #[test]
-fn the_first_page_leads_from_nothing_to_a_finding() {
+fn the_tutorial_for_scripts_leads_from_nothing_to_a_finding() {
     plugin("python");
     // The page uses a fixed port. Replace it with a free one.
     let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string();
-    let blocks = blocks("README.md", "\n## Write an instrument\n", "\n## What you can rely on");
+    let blocks = blocks("docs/tutorials/python-script.md", "\n## Start a meter\n", "\n## Next steps\n");
     let here = |text: String| text.replace("5025", &port);
     let folder = tempfile::tempdir().unwrap();
-    let simulator = here(block(&blocks, "", "socketserver"));
+    let simulator = here(block(&blocks, "sh", "socketserver"));
     let _meter =
         Peer(Command::new("sh").args(["-c", &format!("exec {}", simulator.trim())]).spawn().unwrap());
     while TcpStream::connect(format!("127.0.0.1:{port}")).is_err() {
         std::thread::yield_now();
     }
     std::fs::write(folder.path().join("supply.yaml"), here(block(&blocks, "yaml", "pyvisa"))).unwrap();
-    let session = block(&blocks, "", "$ inquisitor run supply.yaml");
+    let session = block(&blocks, "console", "$ inquisitor run supply.yaml");
     let (command, output) = session.split_once('\n').unwrap();
     let ended = shell(command.trim_start_matches("$ "), folder.path());
     assert!(ended.stdout.starts_with(output.trim_end()), "{}\n{}", ended.stdout, ended.stderr);

@@ -11,11 +11,11 @@ use crate::python::installed;
 use crate::walkthrough::Walkthrough;
 
 /// Move the default address of the host and of its clients to this port.
-fn use_port(page: &mut Walkthrough, port: u16) {
+pub(crate) fn use_port(page: &mut Walkthrough, port: u16) {
     page.run(&format!("export HTTP_LISTEN=127.0.0.1:{port} INQUISITOR_SERVER=http://127.0.0.1:{port}"));
 }
 
-fn has(program: &str) -> bool {
+pub(crate) fn has(program: &str) -> bool {
     peers::installed(&[&Path::new("/usr/bin").join(program)]).is_some()
 }
 
@@ -72,11 +72,29 @@ fn write_a_plugin_in_javascript() {
     let gauge = free_port();
     let replacements =
         [("18080", gauge.to_string()), (&install, format!("ln -s '{}' .", packages.display()))];
-    let mut page = Walkthrough::start("tutorials/javascript-plugin.md", &replacements);
+    let mut page = Walkthrough::start("reference/contract.md", &replacements);
+    page.run(&format!("CHECKOUT='{}'", repository().display()));
     page.follow_until("inquisitor plugin call");
     wait_for(gauge);
-    page.follow_until("inquisitor plugin push");
+    page.finish();
+
+    // The page says that the component can be used and uploaded like any other.
+    let manifest = format!(
+        r#"name: Is there enough water?
+instruments:
+  - type: tank-gauge
+    parameters: {{ url: "http://127.0.0.1:{gauge}/" }}
+    capabilities: {{ http: ["127.0.0.1:{gauge}"] }}
+requirements:
+  - {{ quantity: level, unit: m, min: 1.5 }}"#
+    );
+    page.run(&format!("echo '{manifest}' > inquiry.yaml"));
+    let verified = "✓ Within limits (VERIFIED)  Is there enough water?";
+    page.expect("inquisitor run inquiry.yaml --plugin tank-gauge.wasm", verified);
     let server = Server::start();
     page.run(&format!("export INQUISITOR_SERVER={} INQUISITOR_KEY={API_KEY}", server.url()));
-    page.finish();
+    let uploaded = "tank-gauge 0.1.0 installed for everybody (sha256:…)";
+    page.expect("inquisitor plugin push tank-gauge.wasm", uploaded);
+    page.run(&format!("inquisitor tenant set default --allow-http 127.0.0.1:{gauge} --add"));
+    page.expect("inquisitor submit inquiry.yaml --watch", verified);
 }

@@ -60,8 +60,13 @@ impl Walkthrough {
 
     /// Follow the page up to, but not including, the next command that starts with this text.
     pub(crate) fn follow_until(&mut self, command: &str) {
-        let position = self.steps.iter().position(|step| step.command.starts_with(command));
-        self.follow(position.unwrap_or_else(|| panic!("no later command starts with `{command}`")));
+        self.follow(self.position_of(command));
+    }
+
+    /// Leave out the steps before the next command that starts with this text.
+    pub(crate) fn skip_until(&mut self, command: &str) {
+        let count = self.position_of(command);
+        self.steps.drain(..count);
     }
 
     /// Follow the rest of the page.
@@ -75,23 +80,46 @@ impl Walkthrough {
         assert_eq!(code, 0, "$ {command}\n{output}");
     }
 
+    /// Run a command whose output must contain `shown`, in which `…` stands for any text.
+    pub(crate) fn expect(&mut self, command: &str, shown: &str) {
+        let is_polled = POLLED.iter().any(|start| command.starts_with(start));
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let (output, _) = self.execute(command);
+            if matches(&output, shown) {
+                break;
+            }
+            let may_repeat = is_polled && Instant::now() < deadline;
+            assert!(may_repeat, "$ {command}\n{output}\nbut the page shows:\n{shown}");
+            std::thread::sleep(Duration::from_millis(50));
+        }
+    }
+
+    /// Repeat a command until it succeeds.
+    pub(crate) fn wait_until(&mut self, command: &str) {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let (output, code) = self.execute(command);
+            if code == 0 {
+                break;
+            }
+            assert!(Instant::now() < deadline, "$ {command}\n{output}");
+            std::thread::sleep(Duration::from_millis(50));
+        }
+    }
+
+    fn position_of(&self, command: &str) -> usize {
+        let position = self.steps.iter().position(|step| step.command.starts_with(command));
+        position.unwrap_or_else(|| panic!("no later command starts with `{command}`"))
+    }
+
     fn follow(&mut self, count: usize) {
         for _ in 0..count {
             let Step { command, shown } = self.steps.pop_front().unwrap();
             if shown.is_empty() {
                 self.run(&command);
-                continue;
-            }
-            let is_polled = POLLED.iter().any(|start| command.starts_with(start));
-            let deadline = Instant::now() + PATIENCE;
-            loop {
-                let (output, _) = self.execute(&command);
-                if matches(&output, &shown) {
-                    break;
-                }
-                let may_repeat = is_polled && Instant::now() < deadline;
-                assert!(may_repeat, "$ {command}\n{output}\nbut the page shows:\n{shown}");
-                std::thread::sleep(Duration::from_millis(50));
+            } else {
+                self.expect(&command, &shown);
             }
         }
     }
