@@ -171,7 +171,8 @@ impl Outbox {
             let change = LineageChange::Settled { alarm: one.stored.alarm.id };
             conductor.propose(Command::Lineage { inquiry: one.stored.lineage.clone(), change, at: now() })
         };
-        Ok(futures::future::try_join_all(Vec::from_iter(settled.into_iter().map(settle))).await.map(drop)?)
+        futures::future::try_join_all(Vec::from_iter(settled.into_iter().map(settle))).await?;
+        Ok(())
     }
 }
 

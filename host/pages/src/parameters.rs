@@ -62,10 +62,10 @@ impl Parameter {
         for alternative in &self.alternatives {
             match alternative {
                 Alternative::Value(value) if value.to_string().len() <= MAX_TEXT => {
-                    values.push(value.clone())
+                    values.push(value.clone());
                 }
                 boolean if boolean.is_type("boolean") => {
-                    values.extend([Value::Bool(true), Value::Bool(false)])
+                    values.extend([Value::Bool(true), Value::Bool(false)]);
                 }
                 _ => return None,
             }
