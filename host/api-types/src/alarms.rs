@@ -115,7 +115,7 @@ impl From<StoredAlarm> for Alarm {
             manifest_id,
             inquiry: alarm.inquiry,
             summary,
-            latest: readings.filter(|_| alarm.closing.is_none()).map(|own| own.latest),
+            latest: if alarm.closing.is_none() { readings.map(|own| own.latest) } else { None },
             peak: readings.map(|own| own.peak),
             requirement: incident.topic.requirement,
             subject: incident.topic.subject,

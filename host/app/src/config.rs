@@ -111,7 +111,7 @@ impl ServerConfig {
     pub fn warnings(&self) -> Vec<String> {
         let ephemeral = "the data directory lies on the container's own file system, and is lost with the container; mount a volume \
                          at DATA_DIR";
-        self.is_data_ephemeral.then(|| ephemeral.to_owned()).into_iter().collect()
+        if self.is_data_ephemeral { vec![ephemeral.to_owned()] } else { Vec::new() }
     }
 
     /// The address of a path of this host, for a link. Without `external_url`, the link works only on the host's own machine.

@@ -129,7 +129,8 @@ impl Hub {
             tenant: tenant.map(str::to_owned),
         });
         channel.watchers += 1;
-        let (entries, live) = (channel.entries.subscribe(), channel.live.subscribe());
+        let entries = channel.entries.subscribe();
+        let live = channel.live.subscribe();
         Ok(Watcher { hub: self.clone(), inquiry: inquiry.to_owned(), entries, live, _place: place })
     }
 
@@ -154,7 +155,8 @@ impl Hub {
 
     /// Follow the ledger until the hub is closed. To be spawned once.
     pub(crate) async fn follow(self: Arc<Self>, conductor: Arc<Conductor>) {
-        let (mut applied, mut rounds) = (conductor.subscribe(), conductor.gathered());
+        let mut applied = conductor.subscribe();
+        let mut rounds = conductor.gathered();
         let mut next = *applied.borrow_and_update();
         loop {
             let registry = conductor.registry().version;
@@ -300,7 +302,8 @@ mod tests {
     #[tokio::test]
     async fn entries_go_to_those_who_watch_their_inquiry() {
         let hub = Hub::new(10, Shares::new(1024));
-        let (mut one, mut other) = (hub.watch("a", None).unwrap(), hub.watch("b", None).unwrap());
+        let mut one = hub.watch("a", None).unwrap();
+        let mut other = hub.watch("b", None).unwrap();
         hub.give(3, entry("a", 3));
         hub.give(4, entry("c", 4));
         hub.give(5, entry("b", 5));

@@ -110,7 +110,8 @@ impl Quotas {
             return true;
         }
         let Ok(volume) = Volume::of(&self.data_dir) else { return true };
-        *self.had_plenty.write() = volume.has_room_for_accepted(PLENTY.0).then(Instant::now);
+        *self.had_plenty.write() =
+            if volume.has_room_for_accepted(PLENTY.0) { Some(Instant::now()) } else { None };
         volume.has_room_for_accepted(bytes)
     }
 }

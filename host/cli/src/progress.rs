@@ -267,7 +267,8 @@ mod tests {
     use super::*;
 
     fn recorded(readings: usize, failure: Option<&str>) -> Progress {
-        let (step, failure) = ("a".to_owned(), failure.map(str::to_owned));
+        let step = "a".to_owned();
+        let failure = failure.map(str::to_owned);
         Progress::StepRecorded { step, round: 0, readings, failure, took_ms: Some(3) }
     }
 

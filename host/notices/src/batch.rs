@@ -92,7 +92,8 @@ impl Batch {
 
     /// Sends a request for each notice. For PagerDuty, the alarms of one outage are one incident.
     async fn send_singly(&self, sender: &Sender, channel: &Channel, items: &[Item]) -> SendResult {
-        let (is_pager, mut outcome) = (channel.receiver.kind == ReceiverKind::Pagerduty, Ok(()));
+        let is_pager = channel.receiver.kind == ReceiverKind::Pagerduty;
+        let mut outcome = Ok(());
         for incident in Vec::from_iter(items.chunk_by(|a, b| {
             is_pager && a.outage.is_some() && (a.outage, &a.notices) == (b.outage, &b.notices)
         })) {
@@ -116,10 +117,11 @@ impl Batch {
 
     /// Notes the notices of these items, or `only` one of them.
     async fn note(&self, sender: &Sender, items: &[Item], only: Option<Notice>) -> SendResult {
-        let (at, mut proposals) = (now(), Vec::new());
+        let at = now();
+        let mut proposals = Vec::new();
         for item in items.iter().filter(|item| !item.notices.is_empty()) {
-            let (alarm, notices) =
-                (item.alarm(), only.map_or_else(|| item.notices.clone(), |only| vec![only]));
+            let alarm = item.alarm();
+            let notices = only.map_or_else(|| item.notices.clone(), |only| vec![only]);
             let was_closed = item.one.deliveries.get(&self.to.key).is_some_and(|before| before.is_closed);
             // For PagerDuty, the time tells whether it knows of the acknowledgement.
             let last = match (self.to.receiver.kind, &alarm.acknowledgement) {
@@ -128,16 +130,19 @@ impl Batch {
                 _ => at,
             };
             let delivery = Delivery { last, is_closed: was_closed || notices.contains(&Notice::Closed) };
-            let receipt = |notice| LineageChange::Receipt {
-                alarm: alarm.id,
-                receipt: Receipt { receiver: self.to.label.clone(), notice, at },
-            };
-            let receipts = notices.into_iter().filter(|_| sender.conductor.keeps_series()).map(receipt);
-            for change in receipts.chain([LineageChange::Notified {
+            let mut changes = Vec::new();
+            if sender.conductor.keeps_series() {
+                for notice in notices {
+                    let receipt = Receipt { receiver: self.to.label.clone(), notice, at };
+                    changes.push(LineageChange::Receipt { alarm: alarm.id, receipt });
+                }
+            }
+            changes.push(LineageChange::Notified {
                 alarm: alarm.id,
                 receiver: self.to.key.clone(),
                 delivery,
-            }]) {
+            });
+            for change in changes {
                 proposals.push(sender.conductor.propose(Command::Lineage {
                     inquiry: item.inquiry.id.clone(),
                     change,

@@ -35,18 +35,23 @@ impl Situation<'_> {
         let Some(delivery) = one.deliveries.get(&to.key) else {
             let is_its_turn =
                 to.after.is_none_or(|after| self.may_escalate(one, to) && is_time(alarm.opened, after));
-            return [Notice::Opened].into_iter().chain(closed).filter(|_| is_its_turn).collect();
+            if !is_its_turn {
+                return Vec::new();
+            }
+            return [Notice::Opened].into_iter().chain(closed).collect();
         };
-        let reminder =
-            (self.reminds(one, to) && is_time(delivery.last, self.remind)).then_some(Notice::Reminder);
+        if closed.is_some() && !delivery.is_closed {
+            return vec![Notice::Closed];
+        }
+        if self.reminds(one, to) && is_time(delivery.last, self.remind) {
+            return vec![Notice::Reminder];
+        }
         // PagerDuty goes on paging until it hears of the acknowledgement.
         let is_paging = to.receiver.kind == ReceiverKind::Pagerduty && closed.is_none();
-        let acknowledged = alarm
-            .acknowledgement
-            .as_ref()
-            .filter(|signed| is_paging && signed.at > delivery.last)
-            .map(|_| Notice::Acknowledged);
-        Vec::from_iter(closed.filter(|_| !delivery.is_closed).or(reminder).or(acknowledged))
+        if is_paging && alarm.acknowledgement.as_ref().is_some_and(|signed| signed.at > delivery.last) {
+            return vec![Notice::Acknowledged];
+        }
+        Vec::new()
     }
 
     /// An excursion that is over may have spoilt the stock, so it still escalates. A silence that is over does not.

@@ -77,7 +77,9 @@ impl Message {
         let mut text =
             Vec::from_iter(items.iter().take(MAX_DESCRIBED).map(|item| item.paragraph(pages, now)));
         let link = if items.len() == 1 { first.page(pages) } else { format!("{pages}/alarms") };
-        text.extend((items.len() > 1).then(|| format!("All {} alarms: {link}", items.len())));
+        if items.len() > 1 {
+            text.push(format!("All {} alarms: {link}", items.len()));
+        }
         let prefix = match first.notices.first() {
             Some(Notice::Reminder) => "Reminder: ",
             Some(Notice::Opened) if first.is_escalated => "Not acknowledged: ",
@@ -135,7 +137,8 @@ impl Item {
 
     /// A sensor with a requirement of its own name stands for itself. Any other is a part of its inquiry.
     pub(super) fn name(&self) -> String {
-        let (topic, watch) = (&self.alarm().incident.topic, &self.inquiry.plan.name);
+        let topic = &self.alarm().incident.topic;
+        let watch = &self.inquiry.plan.name;
         let is_own = [&topic.requirement, watch].contains(&&topic.subject);
         printable(&if is_own { topic.subject.clone() } else { format!("{watch}, {}", topic.subject) })
             .to_string()
@@ -153,8 +156,10 @@ impl Item {
     }
 
     fn headline(&self, now: i64) -> String {
-        let (alarm, incident) = (self.alarm(), &self.alarm().incident);
-        let (cause, since) = (incident.topic.cause, self.clock(incident.since, now));
+        let alarm = self.alarm();
+        let incident = &self.alarm().incident;
+        let cause = incident.topic.cause;
+        let since = self.clock(incident.since, now);
         let state = incident.limit.map_or_else(
             || "no reading".to_owned(),
             |limit| format!("{} {}", cause.name(), wording::alarm::value(incident, limit)),
@@ -212,7 +217,8 @@ impl Item {
     }
 
     fn limits(&self) -> Option<String> {
-        let (incident, asked) = (&self.alarm().incident, self.requirement()?);
+        let incident = &self.alarm().incident;
+        let asked = self.requirement()?;
         let range = match (asked.min.map(plain), asked.max.map(plain)) {
             (Some(min), Some(max)) => format!("{min} to {max}"),
             (Some(min), None) => format!("at least {min}"),
@@ -222,7 +228,8 @@ impl Item {
     }
 
     fn paragraph(&self, pages: &str, now: i64) -> String {
-        let (alarm, incident) = (self.alarm(), &self.alarm().incident);
+        let alarm = self.alarm();
+        let incident = &self.alarm().incident;
         let peak = alarm
             .readings()
             .map(|seen| ("Peak", seen.peak))

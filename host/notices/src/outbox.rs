@@ -63,7 +63,8 @@ impl Outbox {
 
     /// The oldest verdict that each webhook lacks.
     pub(super) async fn verdicts(&mut self) -> Result<Batches, JournalError> {
-        let (sender, mut batches) = (self.sender.clone(), Batches::new());
+        let sender = self.sender.clone();
+        let mut batches = Batches::new();
         let unsaved = sender.unsaved.lock().clone();
         for Saved { tenant, name, value: notice, .. } in [unsaved, sender.conductor.all_saved(None)?].concat()
         {
@@ -92,10 +93,8 @@ impl Outbox {
                 });
                 let receiver =
                     Receiver { url: hook.url.clone(), secret: hook.secret.clone(), ..Receiver::default() };
-                let (to, content) = (
-                    Recipient::inline(&inquiry, &receiver).remove(0),
-                    Content::Verdict { name, id: format!("{id}_{at}"), body },
-                );
+                let to = Recipient::inline(&inquiry, &receiver).remove(0);
+                let content = Content::Verdict { name, id: format!("{id}_{at}"), body };
                 batches.entry(to.queue_name(&format!("verdicts of {id}"))).or_insert(Batch { to, content });
             } else {
                 discard_verdict(&sender, &tenant, &name).await?;
@@ -106,7 +105,8 @@ impl Outbox {
 
     /// The outage of each alarm that one explains, and whether all alarms of that outage have closed.
     async fn outages(&self, alarms: &[Unsettled]) -> Result<HashMap<u64, (Outage, bool)>, JournalError> {
-        let (conductor, name) = (&self.sender.conductor, self.before_start.until.to_string());
+        let conductor = &self.sender.conductor;
+        let name = self.before_start.until.to_string();
         for one in alarms
             .iter()
             .filter(|one| conductor.keeps_series() && self.before_start.explains(&one.stored.alarm))
@@ -131,7 +131,8 @@ impl Outbox {
 
     async fn alarms(&mut self, batches: &mut Batches) -> Result<(), JournalError> {
         let conductor = self.sender.conductor.clone();
-        let (mut all, mut settled) = (conductor.unsettled_alarms().await?, Vec::new());
+        let mut all = conductor.unsettled_alarms().await?;
+        let mut settled = Vec::new();
         let outages = self.outages(&all).await?;
         all.sort_by(|a, b| a.stored.lineage.cmp(&b.stored.lineage));
         for alarms in Vec::from_iter(all.chunk_by(|a, b| a.stored.lineage == b.stored.lineage)) {
@@ -193,7 +194,8 @@ fn item(
     notices.retain(|notice| {
         !(*notice == Notice::Closed && is_grouped(to) && matches!(outage, Some((_, false))))
     });
-    let (can_wait, is_open) = (notices.is_empty(), one.stored.alarm.closing.is_none());
+    let can_wait = notices.is_empty();
+    let is_open = one.stored.alarm.closing.is_none();
     if can_wait && is_open && to.receiver.is_person() {
         // A reminder that is due soon joins another one.
         notices = Situation { remind: situation.remind / 2, ..situation }.due(one, to);
@@ -201,7 +203,10 @@ fn item(
     // Alertmanager forgets its alerts when it restarts.
     let is_repeated =
         is_open && to.receiver.kind == ReceiverKind::Alertmanager && one.deliveries.contains_key(&to.key);
-    (is_repeated || !notices.is_empty()).then(|| Item {
+    if notices.is_empty() && !is_repeated {
+        return None;
+    }
+    Some(Item {
         one: one.clone(),
         inquiry: inquiry.clone(),
         notices,

@@ -68,7 +68,8 @@ enum Source {
 impl Recipient {
     /// Those of an inquiry's alarms.
     pub fn of_alarms(conductor: &Conductor, inquiry: &Arc<Inquiry>) -> Result<Vec<Self>, JournalError> {
-        let (tenant, mut all) = (&inquiry.bounds.tenant, Vec::new());
+        let tenant = &inquiry.bounds.tenant;
+        let mut all = Vec::new();
         for route in inquiry.plan.receivers() {
             let own = match &route.target {
                 Target::Inline(receiver) => Self::inline(inquiry, receiver),

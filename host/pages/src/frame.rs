@@ -76,7 +76,9 @@ impl FromRequestParts<Arc<App>> for Frame {
             .headers
             .get(http::header::ORIGIN)
             .and_then(|origin| url::Url::parse(origin.to_str().ok()?).ok());
-        if let Some(origin) = origin.filter(|_| app.config.external_url.is_none()) {
+        if let Some(origin) = origin
+            && app.config.external_url.is_none()
+        {
             frame.origin = origin.origin().ascii_serialization();
         }
         Ok(Self { is_cut_off: parts.extensions.get::<CutOff>().is_some(), ..frame })
@@ -86,10 +88,10 @@ impl FromRequestParts<Arc<App>> for Frame {
 impl Frame {
     pub(super) fn new(app: &App, principal: Option<Principal>, path: &str, zone: Option<TimeZone>) -> Self {
         Self {
-            key_name: principal
-                .as_ref()
-                .filter(|_| app.gate.asks_for_key())
-                .map(|principal| app.gate.key_name(principal)),
+            key_name: match &principal {
+                Some(principal) if app.gate.asks_for_key() => Some(app.gate.key_name(principal)),
+                _ => None,
+            },
             principal,
             is_cut_off: false,
             path: path.to_owned(),
@@ -211,12 +213,10 @@ pub(super) fn period_folder(inquiry: &str, period: &str) -> String {
 
 /// The tenants that a host-wide key can choose from.
 pub(super) fn tenants(app: &App, principal: &Principal) -> Vec<String> {
-    app.conductor
-        .registry()
-        .tenants()
-        .filter(|_| principal.sees().is_none())
-        .map(|tenant| tenant.name.clone())
-        .collect()
+    if principal.sees().is_some() {
+        return Vec::new();
+    }
+    app.conductor.registry().tenants().map(|tenant| tenant.name.clone()).collect()
 }
 
 pub(super) fn render(page: &impl Template) -> Result<Response> {

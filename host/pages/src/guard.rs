@@ -87,7 +87,8 @@ impl ErrorPage {
 
 /// Refuses changes that another site has caused, shows problems as pages, and adds the headers of all pages.
 pub(super) async fn protect(State(app): State<Arc<App>>, request: Request, next: Next) -> Result<Response> {
-    let (path, id) = (request.uri().path().to_owned(), RequestId::of(request.extensions()).to_owned());
+    let path = request.uri().path().to_owned();
+    let id = RequestId::of(request.extensions()).to_owned();
     let mut response = if !request.method().is_safe()
         && is_from_other_site(&request, app.config.external_url.as_ref())
     {

@@ -45,30 +45,22 @@ impl Host {
     /// Everything that keeps the host from working, or that an operator should change.
     fn problems(&self) -> Vec<String> {
         let HostStatus { ready, warnings, plugins, .. } = &self.status;
-        let unusable = (plugins.broken > 0)
-            .then(|| format!("{} of the plugins cannot be used; the host's log says why", plugins.broken));
-        let files = self
-            .broken
-            .items
-            .iter()
-            .map(|one| format!("{}: {}", one.file, one.message.as_deref().unwrap_or("it has mistakes")));
-        let lost = self
-            .status
-            .raft
-            .members
-            .iter()
-            .filter(|one| one.problem.is_some())
-            .map(|one| format!("the member {} does not answer", one.name));
-        ready
-            .reasons
-            .iter()
-            .chain(warnings)
-            .chain(&self.broken.problem)
-            .cloned()
-            .chain(lost)
-            .chain(unusable)
-            .chain(files)
-            .collect()
+        let mut problems = ready.reasons.clone();
+        problems.extend_from_slice(warnings);
+        problems.extend(self.broken.problem.clone());
+        for member in &self.status.raft.members {
+            if member.problem.is_some() {
+                problems.push(format!("the member {} does not answer", member.name));
+            }
+        }
+        if plugins.broken > 0 {
+            problems
+                .push(format!("{} of the plugins cannot be used; the host's log says why", plugins.broken));
+        }
+        for file in &self.broken.items {
+            problems.push(format!("{}: {}", file.file, file.message.as_deref().unwrap_or("it has mistakes")));
+        }
+        problems
     }
 
     fn role(&self, member: &Member) -> Badge {

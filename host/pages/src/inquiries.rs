@@ -48,7 +48,9 @@ pub(super) async fn page(
 ) -> Result<Response> {
     let (_, state, verdict) = CHOICES.into_iter().find(|(name, ..)| *name == filter.show).unwrap_or_default();
     let given = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-    let (manifest, tag, cursor) = (given(&filter.manifest), given(&filter.tag), filter.cursor.clone());
+    let manifest = given(&filter.manifest);
+    let tag = given(&filter.tag);
+    let cursor = filter.cursor.clone();
     let query = ListQuery { state, verdict, manifest, tag, cursor, ..ListQuery::default() };
     render(&Inquiries { frame, filter, found: inquiries::list(&app, &principal, query).await? })
 }

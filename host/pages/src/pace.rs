@@ -69,7 +69,8 @@ mod tests {
 
     #[test]
     fn many_pages_refresh_less_often_and_do_not_slow_another_tenant() {
-        let (schedule, began) = (Schedule::default(), Instant::now());
+        let schedule = Schedule::default();
+        let began = Instant::now();
         let next = |tenant: &str| {
             schedule.next((Some(tenant.to_owned()), String::new()), began, began + Duration::from_millis(99))
         };

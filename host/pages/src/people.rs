@@ -83,7 +83,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
         );
         form.suggest("tenant", DEFAULT_TENANT);
     }
-    let (fields, invitations) =
-        (Group::open("Invite a colleague", fields), keys::invitations(&app, &principal)?);
+    let fields = Group::open("Invite a colleague", fields);
+    let invitations = keys::invitations(&app, &principal)?;
     render(&People { frame, form, fields, invited, invitations, keys, own_key: principal.key })
 }

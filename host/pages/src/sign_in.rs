@@ -48,7 +48,8 @@ pub(super) async fn sign_in(
     headers: HeaderMap,
     form: Form,
 ) -> Result<Response> {
-    let (back, stays) = (form.back("/"), !form.get("stay").is_empty());
+    let back = form.back("/");
+    let stays = !form.get("stay").is_empty();
     let Some(value) = app.gate.sign_in(form.get("key"), if stays { YEAR } else { SHIFT }) else {
         return Ok(
             (StatusCode::FORBIDDEN, render(&SignIn { frame, back, is_refused: true })?).into_response()

@@ -43,14 +43,16 @@ pub(super) async fn submit(
     body: Body,
 ) -> Result<Response> {
     app.gate.require(&principal, Action::InquiryRead).await?;
-    let (_slot, max_bytes) = (app.plugins.uploads.slot(principal.sees())?, app.config.max_plugin_bytes);
+    let _slot = app.plugins.uploads.slot(principal.sees())?;
+    let max_bytes = app.config.max_plugin_bytes;
     let form = Form::with_files(&headers, body, max_bytes).await?;
     let signer = form
         .filled("signer")
         .map(str::parse)
         .transpose()
         .map_err(|error| HttpError::bad_request(format!("{error}")))?;
-    let (_turn, files) = (app.plugins.uploads.compiling.wait(principal.sees(), 1).await, form.files.clone());
+    let _turn = app.plugins.uploads.compiling.wait(principal.sees(), 1).await;
+    let files = form.files.clone();
     let (bundle, held) = app.in_turn(&principal, move || sort(&files, max_bytes)).await??;
     let threads = app.execution.executor.host().threads.clone();
     let work = threads.run(async move {

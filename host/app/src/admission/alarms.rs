@@ -41,7 +41,8 @@ pub async fn acknowledge(
 ) -> Result<Alarm> {
     let (stored, permit) = alarms::look_up(app, principal, Action::AlarmAcknowledge, id).await?;
     let signature = sign(app, principal, &new.reason)?;
-    let (inquiry, at) = (app.conductor.lineage(&stored.lineage).await?.1.newest, signature.at);
+    let inquiry = app.conductor.lineage(&stored.lineage).await?.1.newest;
+    let at = signature.at;
     let change = LineageChange::Acknowledge { alarm: stored.alarm.id, signature };
     app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
     let acknowledged: Option<StoredAlarm> = app.conductor.alarm(stored.alarm.id)?;
@@ -59,7 +60,8 @@ pub async fn pause(app: &App, principal: &Principal, id: &str, new: NewPause) ->
             "a pause cannot begin in the past; to explain an alarm, acknowledge it",
         ));
     }
-    let (from, until) = (from.max(at), instant("until", &new.until)?);
+    let from = from.max(at);
+    let until = instant("until", &new.until)?;
     if until <= from {
         return Err(AppError::invalid("the pause must end after its start, and in the future"));
     }

@@ -72,7 +72,8 @@ pub(super) async fn review(app: &App, tenant: &str, plan: &Plan, bytes: usize) -
 
 /// The tenant, and all obstacles. Its policy also allows each saved secret of the plan, for the use that it was saved for.
 async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(Tenant, Obstacles)> {
-    let (mut found, mut saved) = (find_tenant(&app.conductor.registry(), tenant)?.clone(), Vec::new());
+    let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
+    let mut saved = Vec::new();
     app.quotas.measure_if_full(&found).await;
     for name in policy::saved_secrets_of(plan) {
         match app.conductor.saved::<SavedSecret>(tenant, &name)?.map(|secret| secret.holder) {

@@ -41,7 +41,8 @@ impl SentFiles {
                 ),
             }));
         }
-        let (mut sent, mut brought) = (BTreeMap::new(), Vec::new());
+        let mut sent = BTreeMap::new();
+        let mut brought = Vec::new();
         for (path, content) in self.0 {
             let kept = blob_of_tenant(tenant, &content);
             let sha256 = hex::encode(Sha256::digest(&content));

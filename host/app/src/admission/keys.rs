@@ -58,8 +58,10 @@ async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Per
 
 /// Creates a key. Its secret is in the result, and nowhere else.
 pub async fn create(app: &App, principal: &Principal, new: NewKey) -> Result<CreatedKey> {
-    let ((permit, record), secret) = (permitted(app, principal, new).await?, draw_secret());
-    let (key, at) = (keys::view(&record, record.created), record.created);
+    let (permit, record) = permitted(app, principal, new).await?;
+    let secret = draw_secret();
+    let key = keys::view(&record, record.created);
+    let at = record.created;
     app.gate
         .commit(
             permit,
@@ -87,7 +89,8 @@ pub async fn revoke(app: &App, principal: &Principal, id: String) -> Result<()> 
 
 /// Returns the code for the link. It is kept nowhere.
 pub async fn invite(app: &App, principal: &Principal, new: NewKey) -> Result<String> {
-    let ((permit, key), code) = (permitted(app, principal, new).await?, draw_secret());
+    let (permit, key) = permitted(app, principal, new).await?;
+    let code = draw_secret();
     let invitation =
         Invitation { access: permit.access().clone(), expires: key.created + INVITATION_LASTS, key };
     let tenant = invitation.key.tenant.as_deref().unwrap_or(DEFAULT_TENANT);
@@ -109,7 +112,9 @@ pub fn invitation(app: &App, code: &str) -> Result<Saved<Invitation>> {
 
 /// Creates the key of an invitation, and returns its secret. The log refuses a second key with that id, and one whose inviter was revoked.
 pub async fn accept(app: &App, code: &str) -> Result<String> {
-    let (Invitation { key, access, .. }, secret, at) = (invitation(app, code)?.value, draw_secret(), now());
+    let Invitation { key, access, .. } = invitation(app, code)?.value;
+    let secret = draw_secret();
+    let at = now();
     let change = Command::CreateKey {
         key: Box::new(KeyRecord { secret_hash: hash_secret(&secret), created: at, ..key }),
         at,
@@ -118,7 +123,7 @@ pub async fn accept(app: &App, code: &str) -> Result<String> {
         .conductor
         .propose(Command::Authorized { access: Box::new(Access { at, ..access }), change: Box::new(change) })
         .await?;
-    (applied == Applied::Done).then_some(secret).ok_or_else(not_invited)
+    if applied == Applied::Done { Ok(secret) } else { Err(not_invited()) }
 }
 
 /// A name without the space around it, if it has one line and is not too long.

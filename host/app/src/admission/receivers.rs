@@ -27,7 +27,8 @@ pub async fn save(
 ) -> Result<ReceiverSummary> {
     let permit = app.gate.permit(principal, Action::ReceiverManage, name, Some(tenant)).await?;
     named.receiver = named.receiver.normalized();
-    let (name, receiver) = (checked_name(name)?, &named.receiver);
+    let name = checked_name(name)?;
+    let receiver = &named.receiver;
     let mut faults =
         Vec::from_iter(receiver.faults().into_iter().map(|(field, fault)| format!("`{field}` {fault}")));
     let address = Address::of_receiver(receiver);

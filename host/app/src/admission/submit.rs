@@ -85,7 +85,8 @@ pub fn submit<'a>(
         for blob in blobs {
             app.conductor.put_blob(blob).await?;
         }
-        let (base_dir, access) = (app.config.base_dir().map(Path::to_owned), Some(permit.into_access()));
+        let base_dir = app.config.base_dir().map(Path::to_owned);
+        let access = Some(permit.into_access());
         let submission =
             Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, takeover, access };
         let submitted = app.execution.engine.submit(submission).await?;

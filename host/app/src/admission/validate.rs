@@ -66,7 +66,8 @@ pub fn validate<'a>(
             None => (may_be_slow(app, principal, &draft.text), LOAD_TIMEOUT),
         };
         let files = draft.files.clone();
-        let (shared, own) = (app.clone(), principal.clone());
+        let shared = app.clone();
+        let own = principal.clone();
         let compile = move || compile(&shared, &own, &draft);
         let (mut tenant, mut validated) =
             if is_slow { app.in_turn(principal, compile.clone()).await? } else { compile() }?;
@@ -133,7 +134,8 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
         return None;
     }
     let instruments = &validated.parsed.manifest.as_ref()?.instruments;
-    let (registry, installed) = (app.conductor.registry(), app.plugins.catalogue.installed());
+    let registry = app.conductor.registry();
+    let installed = app.plugins.catalogue.installed();
     let mut lacking = registry.plugins().filter(|record| {
         record.tenant.as_deref().is_none_or(|owner| owner == tenant)
             && instruments.iter().any(|one| one.kind.split('@').next() == Some(record.name.as_str()))
@@ -144,8 +146,10 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
 
 /// Why a manifest lacks a plugin that ships with the host, if this member could not load it.
 fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
-    let manifest =
-        validated.parsed.manifest.as_ref().filter(|_| validated.diagnostics.has(Code::PluginNotInstalled))?;
+    if !validated.diagnostics.has(Code::PluginNotInstalled) {
+        return None;
+    }
+    let manifest = validated.parsed.manifest.as_ref()?;
     app.plugins.catalogue.broken().iter().filter(|broken| broken.of_host).find_map(|broken| {
         let name = broken.source.path().map_or(Some(broken.name.as_str()), |path| path.file_stem()?.to_str())?;
         manifest.instruments.iter().any(|one| one.kind.split('@').next() == Some(name)).then(|| {

@@ -49,9 +49,10 @@ async fn remove_expired(app: &App) -> Result<()> {
 
 /// `None` if too many inquiries run to tell.
 async fn secrets_in_use(app: &App, tenant: &str) -> Result<Option<BTreeSet<String>>> {
-    let ((running, is_cut), mut used) = (inquiries::running_of(app, Some(tenant)).await?, BTreeSet::new());
+    let (running, is_cut) = inquiries::running_of(app, Some(tenant)).await?;
+    let mut used = BTreeSet::new();
     for inquiry in running {
         used.extend(from_plan(app, &inquiry.id, |plan| saved_secrets_of(&plan)).await?.unwrap_or_default());
     }
-    Ok((!is_cut).then_some(used))
+    Ok(if is_cut { None } else { Some(used) })
 }

@@ -16,7 +16,8 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Drive inquiries while this member leads, and pause them while it does not. Ends with the host.
 pub(crate) async fn follow(app: Arc<App>) {
     let mut leads = app.conductor.leads();
-    let (mut leading, mut next) = (false, 0);
+    let mut leading = false;
+    let mut next = 0;
     loop {
         if !leading {
             // The dispatcher finds earlier submissions itself. This comes before it starts, so that none falls in between.

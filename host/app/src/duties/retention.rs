@@ -200,7 +200,8 @@ mod tests {
 
     #[test]
     fn a_clock_that_was_set_is_not_trusted_for_an_hour() {
-        let (mut watch, start) = (ClockWatch::default(), Instant::now());
+        let mut watch = ClockWatch::default();
+        let start = Instant::now();
         let mut shows = |seconds: u64, ahead: i64| {
             let time = 1_000 + seconds as i64 + ahead;
             watch.is_trusted(time * 1_000_000_000, start + Duration::from_secs(seconds))

@@ -146,7 +146,8 @@ mod tests {
 
     #[test]
     fn drawn_keys_are_new_and_of_one_form() {
-        let (one, other) = (draw_secret(), draw_secret());
+        let one = draw_secret();
+        let other = draw_secret();
         assert_ne!(one, other);
         assert_eq!(one.len(), 47);
         assert!(

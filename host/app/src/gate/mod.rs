@@ -247,7 +247,7 @@ impl Gate {
         if let Err(reason) = principal.allowed(action, tenant) {
             // Of these roles, the last one may do the least besides this action.
             let role = action.roles().last().map_or(Role::Admin.as_str(), |role| role.as_str());
-            let tenant_of_key = tenant.filter(|_| !action.above_tenants());
+            let tenant_of_key = if action.above_tenants() { None } else { tenant };
             let obstacles = Obstacles::of_key(action.name(), &reason, role, tenant_of_key);
             return Err(self.refuse(principal, action, resource, tenant, reason, obstacles).await);
         }

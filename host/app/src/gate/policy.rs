@@ -22,7 +22,8 @@ pub(crate) fn violations(plan: &Plan, policy: &Policy) -> Vec<Obstacle> {
     for instrument in plan.instruments.values() {
         plugin(instrument, policy, &mut found);
     }
-    let (asked, allowed) = (plan.asked(), &policy.capabilities);
+    let asked = plan.asked();
+    let allowed = &policy.capabilities;
     found.0.extend(Address::all(plan).iter().flat_map(|address| address.violations(policy)));
     for name in asked.serial.iter().filter(|name| !allowed.serial.contains(name)) {
         let asked = format!("the serial port `{name}`");
@@ -232,7 +233,8 @@ impl Address {
 
     /// The servers that a plan asks for, each once.
     pub fn all(plan: &Plan) -> Vec<Self> {
-        let (asked, mut seen) = (plan.asked(), BTreeSet::new());
+        let asked = plan.asked();
+        let mut seen = BTreeSet::new();
         let all = asked
             .http
             .into_iter()
@@ -245,7 +247,8 @@ impl Address {
 
     /// Empty if the policy allows it.
     pub(crate) fn violations(&self, policy: &Policy) -> Vec<Obstacle> {
-        let (authority, mut found) = (&self.authority, Found::default());
+        let authority = &self.authority;
+        let mut found = Found::default();
         let (rule, option, allowed) = match self.is_of_http {
             true => ("capabilities.http", "--allow-http", &policy.capabilities.http),
             false => ("capabilities.tcp", "--allow-tcp", &policy.capabilities.tcp),

@@ -48,7 +48,7 @@ impl Principal {
 
     /// The tenant of this name. If the principal does not see it, the error is the same as for a missing one.
     pub fn tenant<'r>(&self, registry: &'r Registry, name: &str) -> Result<&'r Tenant> {
-        find_tenant(registry, name).ok().filter(|_| self.sees_tenant(name)).ok_or_else(|| no_tenant(name))
+        if self.sees_tenant(name) { find_tenant(registry, name) } else { Err(no_tenant(name)) }
     }
 
     /// Whether this principal may do `action` to the things that it sees. This records nothing, so it only decides what to offer.
@@ -58,7 +58,9 @@ impl Principal {
 
     /// Whether role and tenant allow it. The error says why not.
     pub(super) fn allowed(&self, action: Action, tenant: Option<&str>) -> Result<(), String> {
-        if let Some(manifest) = self.push_to.as_deref().filter(|_| action != Action::InquiryPush) {
+        if let Some(manifest) = &self.push_to
+            && action != Action::InquiryPush
+        {
             return Err(only_pushes(manifest));
         }
         if !action.roles().contains(&self.role) {

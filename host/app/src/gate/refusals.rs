@@ -82,7 +82,9 @@ fn anonymous(count: u32, at: i64) -> Access {
 
 /// Record a refusal in the ledger. If that fails, it is logged, and the request stays refused.
 pub(super) async fn record(conductor: &Conductor, access: Access) {
-    let (key, action, count) = (access.key.clone(), access.action.clone(), access.count);
+    let key = access.key.clone();
+    let action = access.action.clone();
+    let count = access.count;
     let proposed = conductor.propose(Command::Decide { access: Box::new(access) });
     let failed = match tokio::time::timeout(RECORD_TIMEOUT, proposed).await {
         Ok(Ok(_)) => return,

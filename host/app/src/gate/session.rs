@@ -31,7 +31,7 @@ impl<'a> Session<'a> {
         let (key, expires) = claim.rsplit_once('.')?;
         let session = Self { key, expires: expires.parse().ok()? };
         session.mac(secret)?.verify_slice(&hex::decode(signature).ok()?).ok()?;
-        (now < session.expires).then_some(session)
+        if now < session.expires { Some(session) } else { None }
     }
 
     fn mac(&self, secret: &[u8]) -> Option<Hmac<Sha256>> {

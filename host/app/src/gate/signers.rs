@@ -60,10 +60,11 @@ pub fn refusal<'r>(
 ) -> Option<(&'r str, Obstacle)> {
     let is_usable = tenants(registry, owner)
         .any(|one| one.policy.signers.is_empty() || signer_for(one, pulled).is_some());
-    tenants(registry, owner)
-        .next()
-        .filter(|_| !is_usable)
-        .map(|first| (first.name.as_str(), unsigned("the plugin", first, pulled)))
+    if is_usable {
+        return None;
+    }
+    let first = tenants(registry, owner).next()?;
+    Some((first.name.as_str(), unsigned("the plugin", first, pulled)))
 }
 
 /// Where the uploads of a digest came from, as far as a tenant sees them.
@@ -76,7 +77,10 @@ fn origins<'r>(registry: &'r Registry, tenant: &Tenant, digest: &str) -> Vec<&'r
 
 /// Writes the signer of each plugin into a plan.
 pub(crate) fn name_in(plan: &mut Plan, registry: &Registry, tenant: &Tenant) {
-    for instrument in plan.instruments.values_mut().filter(|_| !tenant.policy.signers.is_empty()) {
+    if tenant.policy.signers.is_empty() {
+        return;
+    }
+    for instrument in plan.instruments.values_mut() {
         instrument.signer = origins(registry, tenant, &instrument.digest)
             .into_iter()
             .find_map(|pulled| signer_for(tenant, Some(pulled)));
@@ -85,8 +89,11 @@ pub(crate) fn name_in(plan: &mut Plan, registry: &Registry, tenant: &Tenant) {
 
 /// The scripts and the unsigned uploads of such a plan. The operator vouches for the plugins that ship with the host.
 pub(crate) fn violations(plan: &Plan, registry: &Registry, tenant: &Tenant, plugins: &View) -> Vec<Obstacle> {
+    if tenant.policy.signers.is_empty() {
+        return Vec::new();
+    }
     let mut found = Vec::new();
-    for (id, instrument) in plan.instruments.iter().filter(|_| !tenant.policy.signers.is_empty()) {
+    for (id, instrument) in &plan.instruments {
         let plugin = plugins.installed().find(|one| one.info.digest == instrument.digest);
         if plugin
             .and_then(|one| one.info.parameters_schema.script())

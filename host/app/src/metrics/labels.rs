@@ -39,7 +39,7 @@ impl PluginLabels {
     pub(super) fn add(&self, name: &str, version: &str) -> Option<String> {
         let label = format!("{name}@{version}");
         let mut known = self.0.lock();
-        (known.len() < MAX_PLUGINS && known.insert(label.clone())).then_some(label)
+        if known.len() < MAX_PLUGINS && known.insert(label.clone()) { Some(label) } else { None }
     }
 }
 

@@ -64,8 +64,9 @@ impl Plugins {
         if unloaded.is_empty() {
             return Ok(());
         }
-        let (catalogue, runtime, loaded) =
-            (self.catalogue.clone(), self.runtime.clone(), self.large_loaded.clone());
+        let catalogue = self.catalogue.clone();
+        let runtime = self.runtime.clone();
+        let loaded = self.large_loaded.clone();
         let loading = tokio::spawn(async move {
             catalogue.load_large(&runtime).await;
             loaded.send_replace(());

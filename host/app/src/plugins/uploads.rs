@@ -59,7 +59,8 @@ impl Uploads {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => std::fs::create_dir_all(&incoming)?,
         }
-        let (slots, compiling) = (Shares::new(MAX_AT_ONCE), Shares::new(MAX_COMPILING));
+        let slots = Shares::new(MAX_AT_ONCE);
+        let compiling = Shares::new(MAX_COMPILING);
         Ok(Self { incoming, slots, compiling, digests: Mutex::default(), kept: Mutex::default() })
     }
 

@@ -63,7 +63,8 @@ pub async fn list(app: &App, principal: &Principal, mut query: ListQuery) -> Res
 /// The alarms that are open or unacknowledged, of one inquiry or of all. Open ones come first, and among them those that nobody has
 /// acknowledged. An old open alarm must not be lost behind newer closed ones, so this reads many pages.
 pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<Alarm>> {
-    let (mut all, mut cursor) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut cursor = None;
     for _ in 0..UNSETTLED_PAGES {
         let query = ListQuery {
             inquiry: inquiry.map(str::to_owned),

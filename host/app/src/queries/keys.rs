@@ -65,7 +65,8 @@ pub(crate) fn find(registry: &Registry, principal: &Principal, id: &str) -> Resu
 
 /// The invitations that can still be accepted.
 pub(crate) fn open_invitations(app: &App) -> Result<Vec<Saved<Invitation>>> {
-    let (mut all, registry) = (app.conductor.all_saved::<Invitation>(None)?, app.conductor.registry());
+    let mut all = app.conductor.all_saved::<Invitation>(None)?;
+    let registry = app.conductor.registry();
     all.retain(|one| now() < one.value.expires && registry.key(&one.value.key.id).is_none());
     Ok(all)
 }

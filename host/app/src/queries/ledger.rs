@@ -62,7 +62,8 @@ pub async fn entries(app: &App, principal: &Principal, query: EntriesQuery) -> R
     for (index, bytes) in entries {
         items.push(owners.item(index, &bytes).await?);
     }
-    let next = items.last().filter(|_| items.len() == limit).map(|item| (item.index + 1).to_string());
+    let next =
+        if items.len() == limit { items.last().map(|item| (item.index + 1).to_string()) } else { None };
     Ok(Page { items, next })
 }
 
@@ -97,8 +98,11 @@ impl<'a> Owners<'a> {
             None => true,
             Some(own) => self.is_of(own, bytes).await?,
         };
-        let parsed = is_seen.then(|| serde_json::from_slice(bytes)).transpose();
-        let entry = parsed.map_err(|error| AppError::internal(&error))?;
+        let entry = if is_seen {
+            Some(serde_json::from_slice(bytes).map_err(|error| AppError::internal(&error))?)
+        } else {
+            None
+        };
         Ok(LedgerItem { index, leaf_hash: leaf_hash(bytes).to_string(), entry })
     }
 

@@ -36,7 +36,7 @@ pub(crate) fn of<F, T>(
     cursor: impl Fn(&F) -> String,
 ) -> Page<T> {
     let page = &found[..found.len().min(limit)];
-    let next = page.last().filter(|_| found.len() > limit).map(cursor);
+    let next = if found.len() > limit { page.last().map(cursor) } else { None };
     Page { items: page.iter().map(item).collect(), next }
 }
 

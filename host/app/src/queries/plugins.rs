@@ -19,7 +19,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let after = query.cursor.as_deref().map(position_of).transpose()?;
     // An error does not matter: `loading` lists what is still being compiled.
     let _ = app.plugins.load_large(LOAD_TIMEOUT).await;
-    let (installed, loading) = (app.plugins.loaded()?.installed(), app.plugins.loaded()?.unloaded());
+    let installed = app.plugins.loaded()?.installed();
+    let loading = app.plugins.loaded()?.unloaded();
     let registry = app.conductor.registry();
     let page = off_thread(move || {
         let mut found: Vec<(Position, &Installed)> = installed
@@ -44,9 +45,11 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<String>)> {
     app.gate.require(principal, Action::PluginRead).await?;
     let _ = app.plugins.load_large(std::time::Duration::ZERO).await;
-    let (mut installed, loading) = (app.plugins.loaded()?.installed(), app.plugins.loaded()?.unloaded());
+    let mut installed = app.plugins.loaded()?.installed();
+    let loading = app.plugins.loaded()?.unloaded();
     installed.retain(|one| is_visible(one, principal.sees()));
-    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
+    let registry = app.conductor.registry();
+    let sees = principal.tenant.clone();
     Ok((
         off_thread(move || installed.iter().map(|one| describe(one, &registry, sees.as_deref())).collect())
             .await?,
@@ -103,7 +106,8 @@ pub async fn details(
     tenant: Option<&str>,
 ) -> Result<PluginDetails> {
     let installed = readable(app, principal, reference, tenant).await?;
-    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
+    let registry = app.conductor.registry();
+    let sees = principal.tenant.clone();
     let details = off_thread(move || {
         let description = installed.plugin.description();
         PluginDetails {
@@ -165,7 +169,7 @@ pub fn digest_of(reference: &str) -> Option<&str> {
     let digest = reference.strip_prefix("sha256:").unwrap_or(reference);
     let is_digest =
         digest.len() == 64 && digest.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
-    is_digest.then_some(digest)
+    if is_digest { Some(digest) } else { None }
 }
 
 #[cfg(test)]

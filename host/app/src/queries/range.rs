@@ -45,9 +45,9 @@ fn parse(name: &str, zone: &TimeZone, now: i64) -> std::result::Result<SeriesRan
         name.split_once('@').map_or((name, None), |(times, id)| (times, Some(id.to_owned())));
     let (from, until) =
         times.split_once("..").ok_or("write a range as FROM..UNTIL or FROM..UNTIL@INSTRUMENT")?;
-    let [from, until] =
-        [from, until].map(|text| (!text.is_empty()).then(|| moment(text, zone, now)).transpose());
-    let times = from?.unwrap_or(i64::MIN)..until?.unwrap_or(i64::MAX);
+    let from = if from.is_empty() { i64::MIN } else { moment(from, zone, now)? };
+    let until = if until.is_empty() { i64::MAX } else { moment(until, zone, now)? };
+    let times = from..until;
     if times.is_empty() {
         return Err("the range must begin before it ends; a date without a time means the start of that day"
             .to_owned());
@@ -78,7 +78,8 @@ fn moment(text: &str, zone: &TimeZone, now: i64) -> std::result::Result<i64, Str
             format!("the clocks skipped or repeated {local}; add the offset from UTC, as in {local}+01:00")
         })?,
         _ => {
-            let ago = inquisitor_manifest::duration(text).filter(|_| text.ends_with(char::is_alphabetic));
+            let ago =
+                if text.ends_with(char::is_alphabetic) { inquisitor_manifest::duration(text) } else { None };
             return ago.map(|ago| now.saturating_sub_unsigned(ago)).ok_or_else(|| {
                 format!("`{}` is no time; write 2026-03-02, 2026-03-02T08:00, 2026-03-02T08:00+01:00, or 7d for a week ago", shortened(text))
             });

@@ -43,7 +43,8 @@ pub(super) async fn latest<T: Send + 'static>(
         matches!(&step.action, Action::Observe { counts: true, instrument, .. } if is_wanted(instrument))
     });
     let steps: Vec<_> = steps.collect();
-    let (mut records, earlier) = (Vec::new(), predecessors(app, id, &plan).await?);
+    let mut records = Vec::new();
+    let earlier = predecessors(app, id, &plan).await?;
     for (position, step) in &steps {
         let rounds = depth.rounds.div_ceil(steps.len());
         let mut attempts = app.conductor.attempts(id, *position, 0..=u32::MAX, rounds, true).await?;
@@ -61,7 +62,8 @@ pub(super) async fn latest<T: Send + 'static>(
             let lacking = rounds.min(plan.execution.history as usize).saturating_sub(attempts.len());
             attempts.extend(app.conductor.attempts(id, position, 0..=u32::MAX, lacking, true).await?);
         }
-        let (first, mut readings) = (records.len(), 0);
+        let first = records.len();
+        let mut readings = 0;
         for attempt in attempts.into_iter().filter(|attempt| attempt.record.result.is_completed()) {
             readings += attempt.record.result.readings();
             if readings > depth.readings / steps.len() && records.len() > first {

@@ -74,7 +74,8 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
     let _permit = app.gate.permit(principal, Action::HostRead, "", None).await?;
     let checkpoint = app.conductor.checkpoint().await?;
     let sizes = app.conductor.sizes().await.map_err(|error| AppError::internal(&error))?;
-    let (counts, registry) = (app.execution.dispatcher.counts(), app.conductor.registry());
+    let counts = app.execution.dispatcher.counts();
+    let registry = app.conductor.registry();
     let workers = app.execution.workers.connected().into_iter();
     let workers = workers.map(|one| WorkerStatus {
         name: one.name,

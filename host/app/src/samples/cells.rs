@@ -99,7 +99,10 @@ impl Sample {
 
     /// The name of the cell `value`, or the end of the topic if the message is only a value.
     pub fn meaning(&self, value: &str) -> String {
-        leaf(self.topic.as_deref().filter(|_| value == "value").unwrap_or(value))
+        match &self.topic {
+            Some(topic) if value == "value" => leaf(topic),
+            _ => leaf(value),
+        }
     }
 
     /// The unit of the cell `value` as people write it, or nothing.

@@ -125,7 +125,8 @@ impl Remote {
         match options().find(|option| said(option.get_id().as_str()) && !is_its_own(option)) {
             None => Ok(()),
             Some(option) => {
-                let (name, flag) = (path.join(" "), option.get_long().unwrap_or_default());
+                let name = path.join(" ");
+                let flag = option.get_long().unwrap_or_default();
                 let message = format!("`inquisitor {name}` asks no host: leave out --{flag}");
                 Err(command.error(ErrorKind::ArgumentConflict, message))
             }

@@ -261,7 +261,8 @@ mod tests {
     #[test]
     fn what_a_host_says_is_only_text_wherever_it_is_quoted() {
         let reason = "unknown variant `\u{1b}]0;title\u{7}`, expected `ok`".to_owned();
-        let (url, server) = ("http://h/".to_owned(), "http://h".to_owned());
+        let url = "http://h/".to_owned();
+        let server = "http://h".to_owned();
         let odd = json!({
             "type": "t", "title": "t", "status": 422, "detail": "",
             "errors": [{ "message": "odd", "line": "\u{9b}31m", "column": "\u{1b}" }],

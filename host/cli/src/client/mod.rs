@@ -238,7 +238,8 @@ impl Client {
     ) -> Result<Items, ClientError> {
         let mut items: Vec<Value> = Vec::new();
         let mut cursor: Option<String> = None;
-        let (mut empty, mut bytes) = (0, 0);
+        let mut empty = 0;
+        let mut bytes = 0;
         loop {
             let missing = limit.map_or(PAGE, |limit| limit - items.len() as u64);
             let mut query = query.to_vec();
@@ -269,7 +270,8 @@ impl Client {
     /// See [`ClientError`].
     pub(crate) async fn answer(&self, request: &Request) -> Result<JsonResponse, ClientError> {
         let response = self.open(request).await?;
-        let (status, headers) = (response.status(), response.headers().clone());
+        let status = response.status();
+        let headers = response.headers().clone();
         let body = self.whole(response).await?;
         let url = request.url.clone();
         let value = if body.is_empty() {
@@ -353,7 +355,8 @@ impl Client {
 
     /// The response if it is a success; otherwise the error that it reports.
     async fn checked(&self, response: Response) -> Result<Response, Failed> {
-        let (status, url) = (response.status(), response.url().clone());
+        let status = response.status();
+        let url = response.url().clone();
         if status.is_success() {
             return Ok(response);
         }
@@ -387,7 +390,8 @@ impl Client {
             Ok(Err(error)) => return Err(ClientError::of_transport(&self.shown, &error)),
             Ok(Ok(response)) => self.checked(response).await.map_err(|failed| failed.error)?,
         };
-        let (status, headers) = (response.status(), response.headers().clone());
+        let status = response.status();
+        let headers = response.headers().clone();
         let body = self.whole(response).await?;
         let value = serde_json::from_slice(&body).map_err(|_| strange(&url, status, &body))?;
         Ok(JsonResponse { status, headers, value, bytes: body.len(), url })

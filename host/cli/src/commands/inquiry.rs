@@ -135,7 +135,8 @@ async fn show(global: &Global, client: &Client, id: &str) -> anyhow::Result<()> 
 }
 
 fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
-    let (inquiry, predecessor) = (&details.inquiry, details.predecessor.as_ref());
+    let inquiry = &details.inquiry;
+    let predecessor = details.predecessor.as_ref();
     let origin = match &inquiry.origin {
         InquiryOrigin::Local => "the command line of the host".to_owned(),
         InquiryOrigin::Key { key } => format!("key {key}"),

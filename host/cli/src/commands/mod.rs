@@ -42,7 +42,8 @@ use crate::settings::Settings;
 /// # Errors
 /// The reason why it failed, to be shown to the user.
 pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
-    let (global, remote) = (&cli.global, &cli.remote);
+    let global = &cli.global;
+    let remote = &cli.remote;
     match &cli.command {
         Command::Check(check) => block_on(check::run(global, settings, remote, check))?,
         Command::Run(run) => block_on(run::run(global, settings, run))?,

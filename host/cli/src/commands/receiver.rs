@@ -20,8 +20,8 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &ReceiverArgs,
 ) -> anyhow::Result<ExitCode> {
-    let (client, query) =
-        (Client::new(remote, settings)?, Vec::from_iter(args.tenant.clone().map(|name| ("tenant", name))));
+    let client = Client::new(remote, settings)?;
+    let query = Vec::from_iter(args.tenant.clone().map(|name| ("tenant", name)));
     match &args.command {
         ReceiverCommand::List => {
             let answer = client.get(&["v1", "receivers"], &query).await?;
@@ -52,7 +52,8 @@ pub(crate) async fn run(
                 None => &["v1", "receivers", name.as_deref().unwrap_or_default(), "test"],
             };
             let answer = client.answer(&client.request(Method::POST, path, &query)?).await?;
-            let (TestResults { items }, mut table) = (answer.typed()?, Table::new(&["receiver", "test"]));
+            let TestResults { items } = answer.typed()?;
+            let mut table = Table::new(&["receiver", "test"]);
             for one in &items {
                 table.row([one.receiver.as_str(), one.error.as_deref().unwrap_or("accepted")]);
             }

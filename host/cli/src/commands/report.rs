@@ -25,8 +25,8 @@ pub(crate) async fn run(
     let which = WhichPeriod { id: args.id.clone(), period: range_name(from, until, instrument) };
     if let Some(file) = &args.file {
         let ending = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
-        let (range, report) =
-            (["v1", "inquiries", &which.id, "periods", &which.period], format!("compliance_report.{ending}"));
+        let range = ["v1", "inquiries", &which.id, "periods", &which.period];
+        let report = format!("compliance_report.{ending}");
         match ending.as_str() {
             "csv" => {
                 return download::to_file(&client, &[&range[..], &["readings"]].concat(), file)

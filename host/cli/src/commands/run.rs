@@ -9,8 +9,8 @@ use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::{Drive, Engine, EngineError, Submission, outcomes};
 use inquisitor_executor::AllowedSecrets;
-use inquisitor_journal::{AttemptStore as _, Checkpoint, Inquiry, InquiryId, Journal, Status};
 use inquisitor_journal::events::Observer;
+use inquisitor_journal::{AttemptStore as _, Checkpoint, Inquiry, InquiryId, Journal, Status};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::ArtifactFormat;
 use inquisitor_policy::Recordings;
@@ -19,12 +19,12 @@ use inquisitor_values::DataFormat;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-use crate::{exit, host, input, ledger_key, print, progress};
 use crate::args::{Global, Output, Run};
-use crate::commands::{export, validate};
 use crate::commands::signals::Signals;
+use crate::commands::{export, validate};
 use crate::new_file::NewFile;
 use crate::settings::Settings;
+use crate::{exit, host, input, ledger_key, print, progress};
 
 /// How long the command waits for the webhooks of its verdict.
 const NOTICES_PATIENCE: Duration = Duration::from_secs(15);

@@ -245,7 +245,8 @@ fn rendered(manifest: &input::Text, mut diagnostics: Vec<Diagnostic>, color: boo
         [span, related].iter().all(|span| manifest.text.get(span.start..span.end).is_some())
     };
     let count = |severity| diagnostics.iter().filter(|diagnostic| diagnostic.severity == severity).count();
-    let (errors, warnings) = (count(Severity::Error), count(Severity::Warning));
+    let errors = count(Severity::Error);
+    let warnings = count(Severity::Warning);
     // Diagnostics that do not fit our text, as when a proxy changed it, cannot be underlined. They are only counted.
     diagnostics.retain(fits);
     for diagnostic in &mut diagnostics {

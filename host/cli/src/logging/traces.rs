@@ -224,7 +224,9 @@ mod tests {
         let spans: Vec<_> = resource.scope_spans.iter().flat_map(|scope| &scope.spans).collect();
         let span = |name: &str| *spans.iter().find(|span| span.name == name).unwrap();
         assert_eq!(spans.len(), 3, "{spans:?}");
-        let (inquiry, step, call) = (span("inquiry"), span("step"), span("call"));
+        let inquiry = span("inquiry");
+        let step = span("step");
+        let call = span("call");
         assert!(inquiry.parent_span_id.is_empty());
         assert_eq!(step.parent_span_id, inquiry.span_id);
         assert_eq!(call.parent_span_id, step.span_id);

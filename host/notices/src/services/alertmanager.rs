@@ -23,7 +23,7 @@ pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendRe
     let shortest = if items.iter().all(Item::is_open) { 0 } else { shortest_alert(channel).await };
     let held = |item: &Item| {
         let until = item.one.deliveries.get(key).map_or_else(now, |first| first.last) + shortest;
-        (!item.is_open() && now() < until).then(|| alert(channel, item, until))
+        if !item.is_open() && now() < until { Some(alert(channel, item, until)) } else { None }
     };
     // Alertmanager never shortens a firing alert. So a short alarm resolves, and at once fires for its remaining time.
     let rounds = [

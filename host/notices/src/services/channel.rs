@@ -81,7 +81,8 @@ impl Channel {
             request.headers_mut().insert(HeaderName::try_from(name)?, HeaderValue::try_from(value)?);
         }
         let mut answer = Box::pin(self.egress.send(self.grants.clone(), request, TIMEOUT)).await?;
-        let (status, wait) = (answer.head.status(), retry_after(answer.head.headers()));
+        let status = answer.head.status();
+        let wait = retry_after(answer.head.headers());
         // With 410, a program says that it wants no more notices. Slack says so that the channel is archived, and nobody was told.
         let is_declined = status == StatusCode::GONE
             && matches!(kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)

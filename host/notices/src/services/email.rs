@@ -48,7 +48,8 @@ pub(super) async fn send(channel: &Channel, message: &Message) -> SendResult {
 }
 
 async fn log_in(channel: &Channel, hello: &ClientId) -> SendResult<AsyncSmtpConnection> {
-    let (receiver, authority) = (&channel.receiver, channel.receiver.authority().unwrap_or_default());
+    let receiver = &channel.receiver;
+    let authority = channel.receiver.authority().unwrap_or_default();
     let gate = Gate::new(channel.grants.clone());
     let untrusted = |error| {
         format!(

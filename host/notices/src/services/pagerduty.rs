@@ -13,7 +13,8 @@ const MAX_SUMMARY: usize = 1000;
 
 /// `incident` is one alarm, or alarms of one outage.
 pub(crate) async fn post(channel: &Channel, incident: &[Item], notice: Notice) -> SendResult {
-    let (first, alarm) = (&incident[0], incident[0].alarm());
+    let first = &incident[0];
+    let alarm = incident[0].alarm();
     let key = first.outage.map_or_else(
         || format!("{}-{}", alarm.inquiry, alarm.id),
         |outage| format!("outage-{}", outage.until),

@@ -16,7 +16,9 @@ use crate::message::{Item, Message};
 /// Each attempt at the same notice has the same `id`.
 pub(crate) async fn post(channel: &Channel, id: &str, body: &(impl ToString + Sync)) -> SendResult {
     // Dots separate the parts of the signed text.
-    let (id, body, now) = (id.replace('.', "_"), body.to_string(), jiff::Timestamp::now().as_second());
+    let id = id.replace('.', "_");
+    let body = body.to_string();
+    let now = jiff::Timestamp::now().as_second();
     let mut request =
         Request::post(&channel.receiver.url).header("webhook-id", &id).header("webhook-timestamp", now);
     if let Some(key) = &channel.receiver.secret {
@@ -27,7 +29,8 @@ pub(crate) async fn post(channel: &Channel, id: &str, body: &(impl ToString + Sy
 
 /// `key` is that of the recipient.
 pub(crate) async fn post_alarm(channel: &Channel, item: &Item, notice: Notice, key: &str) -> SendResult {
-    let (alarm, kind) = (item.alarm(), notice.name());
+    let alarm = item.alarm();
+    let kind = notice.name();
     let (at, count) = match (notice, alarm.closing) {
         (Notice::Reminder, _) => (now(), item.one.deliveries.get(key).map_or(0, |before| before.last)),
         (Notice::Closed, Some(closing)) => (closing.until, 0),

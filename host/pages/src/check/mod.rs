@@ -73,11 +73,13 @@ pub(super) async fn submit(
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let max_bytes = app.config.max_body_bytes;
     let form = Form::with_files(&headers, body, max_bytes).await?;
-    let (mut files, only_reads) = (reading::named(&form.files), form.get("action") == "read");
+    let mut files = reading::named(&form.files);
+    let only_reads = form.get("action") == "read";
     let outcome = match complete(&form, only_reads) {
         Ok(options) => {
-            let (files, times, incoming) =
-                (files.clone(), frame.times.clone(), app.plugins.uploads.incoming.clone());
+            let files = files.clone();
+            let times = frame.times.clone();
+            let incoming = app.plugins.uploads.incoming.clone();
             let work = move || {
                 let folder = tempfile::tempdir_in(incoming)?;
                 let opened = reading::open(&files, &options, folder.path())?;

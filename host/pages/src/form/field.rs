@@ -60,7 +60,7 @@ impl Field {
             "Allow connections to this server",
             "Adds it to the tenant’s policy if it is missing",
         );
-        frame.may(Action::TenantManage).then(|| field.of(Kind::Checkbox))
+        if frame.may(Action::TenantManage) { Some(field.of(Kind::Checkbox)) } else { None }
     }
 
     pub(crate) fn certificates() -> Self {

@@ -156,7 +156,8 @@ impl ShownFinding {
         choices: &Choices,
         has_readings: bool,
     ) -> Self {
-        let (inquiry, mut steps) = (&details.inquiry, details.step_outcomes());
+        let inquiry = &details.inquiry;
+        let mut steps = details.step_outcomes();
         let times = frame.times_of(&steps);
         steps.retain(|_| choices.period.is_none());
         let summary = Summary {
@@ -175,7 +176,7 @@ impl ShownFinding {
             Plot::quantities(finding).into_iter().take(MAX_ROWS).map(str::to_owned).collect();
         let chosen =
             quantities.iter().find(|one| Some(*one) == choices.quantity.as_ref()).or(quantities.first());
-        let quantity = chosen.filter(|_| has_readings).cloned();
+        let quantity = if has_readings { chosen.cloned() } else { None };
         Self { verdict: Badge::of_verdict(finding.verdict), overview, times, quantities, quantity }
     }
 }
@@ -203,7 +204,11 @@ impl Inquiry {
 
     /// The worst present state, if the page is about the present.
     fn state(&self) -> Option<State> {
-        self.frame.present(self.details.inquiry.state).filter(|_| self.is_running() && self.period.is_none())
+        if self.is_running() && self.period.is_none() {
+            self.frame.present(self.details.inquiry.state)
+        } else {
+            None
+        }
     }
 
     /// The query for this period and a quantity.

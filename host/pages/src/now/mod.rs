@@ -101,14 +101,17 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
             (alarm.cause, &alarm.tenant, &alarm.manifest_id, &alarm.subject)
                 == (AlarmCause::NoData, &inquiry.tenant, &inquiry.manifest_id, &silence.instrument)
         };
-        matters.extend((!open.iter().any(is_told)).then(|| Matter {
+        if open.iter().any(is_told) {
+            continue;
+        }
+        matters.push(Matter {
             badge: Badge::new("unknown", "Silent"),
             title: inquiry.name.clone(),
             link: format!("/inquiries/{}#instruments", inquiry.id),
             text: format!("{} gives no readings", silence.instrument),
             age: Some(frame.age(silence.since.unwrap_or(inquiry.submitted))),
             action: None,
-        }));
+        });
     }
     matters.extend(board.waiting.iter().filter(|one| frame.now - one.since > STUCK_AFTER).map(|one| {
         Matter {
@@ -161,9 +164,12 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
         title,
         link: format!("/alarms/{}", alarm.id),
         text: format!("{part}{}{ended}", alarm.summary),
-        age: alarm.until.is_none().then(|| frame.age(alarm.since.0.as_nanos())),
-        action: (alarm.acknowledgement.is_none() && frame.may(Action::AlarmAcknowledge))
-            .then_some("Acknowledge"),
+        age: if alarm.until.is_none() { Some(frame.age(alarm.since.0.as_nanos())) } else { None },
+        action: if alarm.acknowledgement.is_none() && frame.may(Action::AlarmAcknowledge) {
+            Some("Acknowledge")
+        } else {
+            None
+        },
     })
 }
 

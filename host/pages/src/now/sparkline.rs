@@ -19,13 +19,13 @@ impl Sparkline {
     /// The scale includes the limits, so that noise far from them looks flat. The line has a hole at each gap.
     pub(super) fn of(course: &[Spot], limits: [Option<f64>; 2], max_gap: Option<u64>) -> Self {
         let all = || course.iter().map(|spot| spot.value).chain(limits.into_iter().flatten());
-        let (least, greatest) =
-            (all().fold(f64::INFINITY, f64::min), all().fold(f64::NEG_INFINITY, f64::max));
+        let least = all().fold(f64::INFINITY, f64::min);
+        let greatest = all().fold(f64::NEG_INFINITY, f64::max);
         let y = |value: f64| {
             HEIGHT * if greatest > least { (greatest - value) / (greatest - least) } else { 0.5 }
         };
-        let (first, last) =
-            (course.first().map_or(0, |spot| spot.time), course.last().map_or(0, |spot| spot.time));
+        let first = course.first().map_or(0, |spot| spot.time);
+        let last = course.last().map_or(0, |spot| spot.time);
         let x = |time: i64| {
             WIDTH * if last > first { time.abs_diff(first) as f64 / last.abs_diff(first) as f64 } else { 1.0 }
         };

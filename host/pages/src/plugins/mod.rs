@@ -58,7 +58,8 @@ struct One {
 pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
     let (mut plugins, loading) = plugins::all(&app, &principal).await?;
     sort(&mut plugins);
-    let upload = principal.may(Action::PluginUpload).then(|| upload::Offer::to(&app, &principal));
+    let upload =
+        if principal.may(Action::PluginUpload) { Some(upload::Offer::to(&app, &principal)) } else { None };
     render(&List { frame, plugins, loading, uses: plugin_use::all(&app, &principal).await?, upload })
 }
 

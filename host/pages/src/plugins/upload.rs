@@ -33,8 +33,8 @@ pub(super) struct Offer {
 
 impl Offer {
     pub(super) fn to(app: &App, principal: &Principal) -> Self {
-        let (registry, chooses) =
-            (app.conductor.registry(), principal.sees().is_none() && principal.may(Action::TenantRead));
+        let registry = app.conductor.registry();
+        let chooses = principal.sees().is_none() && principal.may(Action::TenantRead);
         let tenants =
             registry.tenants().filter(|_| chooses).take(MAX_TENANTS).map(|tenant| tenant.name.clone());
         Self {
@@ -124,7 +124,8 @@ pub(crate) async fn pull(Caller(app, principal): Caller, frame: Frame, form: For
         warning: None,
     };
     let install = async {
-        let (tenant, replace) = (form.filled("tenant"), form.filled("replace").is_some());
+        let tenant = form.filled("tenant");
+        let replace = form.filled("replace").is_some();
         let login = form.filled("user").map(|user| Login(user.to_owned(), form.raw("password").to_owned()));
         let pull =
             Pull { reference: form.get("reference"), login, tenant, replace }.receive(&app, &principal);

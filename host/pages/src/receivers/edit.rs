@@ -51,9 +51,10 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
         form.suggest(name, value.unwrap_or_default());
     }
     let (needed, optional) = kind.fields();
-    let mut fields = Vec::from_iter(
-        before.is_none().then(|| Field::new("name", "Name", "Such as Lab team or On call").required(true)),
-    );
+    let mut fields = Vec::new();
+    if before.is_none() {
+        fields.push(Field::new("name", "Name", "Such as Lab team or On call").required(true));
+    }
     fields.push(field(kind, "url").required(before.is_none() && kind != ReceiverKind::Pagerduty));
     fields.extend(
         needed

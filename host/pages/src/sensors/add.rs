@@ -104,10 +104,10 @@ pub(crate) async fn connect(
     mut form: Form,
 ) -> Result<Response> {
     app.gate.require(&principal, Action::InquirySubmit).await?;
-    let (tenant, replaces) =
-        (app.gate.tenant_of(&principal, form.filled("tenant"))?, form.filled("replaces").map(str::to_owned));
-    let (title, name) =
-        (title(replaces.as_deref()), keys::checked_name(form.filled("watch").unwrap_or("Sensors"))?);
+    let tenant = app.gate.tenant_of(&principal, form.filled("tenant"))?;
+    let replaces = form.filled("replaces").map(str::to_owned);
+    let title = title(replaces.as_deref());
+    let name = keys::checked_name(form.filled("watch").unwrap_or("Sensors"))?;
     let address = link(
         "/sensors/new",
         &[("tenant", &tenant), ("watch", form.get("watch")), ("replaces", form.get("replaces"))],
@@ -195,7 +195,8 @@ pub(crate) async fn pick(
     Path(name): Path<String>,
     form: Form,
 ) -> Result<Response> {
-    let ((draft, samples), mut key) = (draft(&app, &principal, &name).await?, None);
+    let (draft, samples) = draft(&app, &principal, &name).await?;
+    let mut key = None;
     if form.is_sent {
         let (id, name) = draft.value.watch.clone();
         let new = NewKey {
@@ -227,10 +228,8 @@ pub(crate) async fn finish(
         .find(|one| one.name == form.get("sample") && one.value.is_number(form.raw("cell")))
         .ok_or_else(expired)?;
     let picked = Picked { sample, cell: form.raw("cell").to_owned() };
-    let ((watch, mut document), told) = (
-        watch(&app, &principal, &frame, &tenant, &draft.watch).await?,
-        Told::of(&app, &principal, &tenant).await?,
-    );
+    let (watch, mut document) = watch(&app, &principal, &frame, &tenant, &draft.watch).await?;
+    let told = Told::of(&app, &principal, &tenant).await?;
     let old = draft
         .replaces
         .as_ref()
@@ -238,9 +237,12 @@ pub(crate) async fn finish(
         .transpose()?
         .map(|old| old.requirement);
     let mut sensor = Sensor { instrument: draft.instrument, ..Sensor::default() };
-    let mut fields = Vec::from_iter(old.is_none().then(|| {
-        Field::new("name", "Name", "Such as Fridge 2. Messages and reports show it").required(true)
-    }));
+    let mut fields = Vec::new();
+    if old.is_none() {
+        fields.push(
+            Field::new("name", "Name", "Such as Fridge 2. Messages and reports show it").required(true),
+        );
+    }
     fields.extend(picked.fields(&sensor, document.time_zone(), &mut form));
     let mut intro = format!(
         "Step 3 of 3. The value is {} = {}{}. Days and times are those of {}.",

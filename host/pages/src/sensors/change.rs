@@ -41,7 +41,8 @@ pub(crate) async fn edit(
 ) -> Result<Response> {
     let name = form.raw("sensor").to_owned();
     let (watch, mut document, mut sensor) = find(&app, &principal, &id, &name).await?;
-    let (tenant, told) = (&watch.inquiry.tenant, Told::of(&app, &principal, &watch.inquiry.tenant).await?);
+    let tenant = &watch.inquiry.tenant;
+    let told = Told::of(&app, &principal, &watch.inquiry.tenant).await?;
     limits::suggest(&sensor, &mut form);
     let mut page = FormPage {
         title: format!("Change {name}"),
@@ -131,7 +132,7 @@ pub(crate) async fn pause(
             alarms::end_pause(&app, &principal, &id, pause).await?;
         } else {
             let until = rfc3339(frame.now.saturating_add_unsigned(form.duration("length")?.unwrap_or(0)));
-            let subjects = Vec::from_iter(form.filled("all").is_none().then(|| name.to_owned()));
+            let subjects = if form.filled("all").is_some() { Vec::new() } else { vec![name.to_owned()] };
             alarms::pause(
                 &app,
                 &principal,

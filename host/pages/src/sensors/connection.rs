@@ -194,7 +194,7 @@ fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Result<(Url, Str
         let (_, port) = schemes.iter().find(|(scheme, _)| *scheme == url.scheme())?;
         let authority =
             format!("{}:{}", url.host_str().filter(|host| !host.contains('*'))?, url.port().unwrap_or(*port));
-        (url.username().is_empty() && url.password().is_none()).then_some((url, authority))
+        if url.username().is_empty() && url.password().is_none() { Some((url, authority)) } else { None }
     };
     read().ok_or_else(|| {
         HttpError::bad_request(format!(
@@ -233,7 +233,8 @@ fn broker(form: &Form, document: &Document, secrets: &mut NewSecrets) -> Result<
 }
 
 fn http(form: &Form, secrets: &mut NewSecrets) -> Result<Value> {
-    let ((url, authority), mut headers) = (address(form, "url", HTTP)?, form.headers("headers")?);
+    let (url, authority) = address(form, "url", HTTP)?;
+    let mut headers = form.headers("headers")?;
     if let Some(user) = form.filled("user") {
         headers.insert("Authorization".to_owned(), basic(user, form.raw("password")));
     }
@@ -268,8 +269,8 @@ fn without_secrets(url: &Url, plugin: &str, secrets: &mut NewSecrets) -> Result<
 }
 
 fn modbus(form: &Form) -> Result<Value> {
-    let ((capability, address), mut register) =
-        (device(form, "url")?, json!({ "quantity": "value", "unit": "1" }));
+    let (capability, address) = device(form, "url")?;
+    let mut register = json!({ "quantity": "value", "unit": "1" });
     ["table", "type", "word_order"]
         .into_iter()
         .for_each(|name| set(&mut register, name, form.filled(name).map(escape)));

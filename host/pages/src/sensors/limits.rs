@@ -29,7 +29,8 @@ fn presets() -> [(&'static str, f64, f64); 4] {
 
 /// Fills in the answers that describe a sensor.
 pub(super) fn suggest(sensor: &Sensor, form: &mut Form) {
-    let (asked, door) = (&sensor.requirement, &sensor.requirement["allow"][0]);
+    let asked = &sensor.requirement;
+    let door = &sensor.requirement["allow"][0];
     let reach = door.get("up_to").unwrap_or(&door["down_to"]);
     for (name, value) in [
         ("min", &asked["min"]),
@@ -101,7 +102,7 @@ pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
 pub(super) fn set_rule(sensor: &mut Sensor, has_uncertainty: bool) {
     let simple = json!({ "rule": "simple_acceptance" });
     if sensor.requirement.get("decision").is_none_or(|decision| *decision == simple) {
-        set(&mut sensor.requirement, "decision", (!has_uncertainty).then_some(simple));
+        set(&mut sensor.requirement, "decision", if has_uncertainty { None } else { Some(simple) });
     }
 }
 
@@ -127,7 +128,9 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
         }
         set(asked, "max_gap", silence);
     }
-    if let Some(reading) = sensor.reading_mut().filter(|_| is_changed("accuracy")) {
+    if is_changed("accuracy")
+        && let Some(reading) = sensor.reading_mut()
+    {
         let accuracy = form.number("accuracy")?;
         if accuracy.is_some_and(|accuracy| accuracy <= 0.0) {
             return Err(HttpError::bad_request("`accuracy` must be above 0, or empty"));
@@ -224,7 +227,8 @@ mod tests {
 
     /// The requirement after somebody has changed these answers.
     fn after(requirement: Value, answers: &[(&str, &str)]) -> Result<Value> {
-        let (mut sensor, mut form) = (Sensor { requirement, instrument: json!({}) }, Form::default());
+        let mut sensor = Sensor { requirement, instrument: json!({}) };
+        let mut form = Form::default();
         suggest(&sensor, &mut form);
         answers.iter().for_each(|(name, value)| form.suggest(name, *value));
         apply(&mut sensor, &form).map(|()| sensor.requirement)

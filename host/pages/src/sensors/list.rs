@@ -50,8 +50,9 @@ pub(super) fn told(plan: &Plan) -> Vec<String> {
 
 pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
     app.gate.require(&principal, Action::InquiryRead).await?;
-    let (mut all, first, mut rows) =
-        (watches::running(&app, principal.sees()).await?, form.get("first").parse().unwrap_or(0), Vec::new());
+    let mut all = watches::running(&app, principal.sees()).await?;
+    let first = form.get("first").parse().unwrap_or(0);
+    let mut rows = Vec::new();
     all.sort_by_cached_key(|watch| natural_order(&watch.name));
     for inquiry in all.iter().skip(first).take(WATCHES_ON_A_PAGE) {
         let (told, mut sensors) =

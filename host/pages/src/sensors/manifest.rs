@@ -28,7 +28,8 @@ pub(crate) async fn page(
     Named(id): Named,
     mut form: Form,
 ) -> Result<Response> {
-    let (watch, mut diagnostics) = (Watch::find(&app, &principal, &id).await?, None);
+    let watch = Watch::find(&app, &principal, &id).await?;
+    let mut diagnostics = None;
     form.suggest("text", &watch.text);
     form.suggest("revision", &watch.inquiry.id);
     let save = async {

@@ -66,8 +66,10 @@ pub(crate) async fn page(
     Named(id): Named,
     form: Form,
 ) -> Result<Response> {
-    let (watch, name) = (Watch::find(&app, &principal, &id).await?, form.raw("sensor").to_owned());
-    let (id, own) = (&watch.inquiry.id.clone(), name.clone());
+    let watch = Watch::find(&app, &principal, &id).await?;
+    let name = form.raw("sensor").to_owned();
+    let id = &watch.inquiry.id.clone();
+    let own = name.clone();
     let planned = from_plan(&app, id, move |mut plan| {
         (
             plan.instruments.remove(&own),
@@ -87,11 +89,11 @@ pub(crate) async fn page(
         return Ok(Redirect::to(&link(&format!("/inquiries/{id}"), &[("quantity", form.get("quantity"))]))
             .into_response());
     };
-    let gauges = board::present(&app, Arc::new(watch.inquiry.clone()))
-        .await?
-        .filter(|_| !is_retired)
-        .unwrap_or_default()
-        .0;
+    let gauges = if is_retired {
+        Vec::new()
+    } else {
+        board::present(&app, Arc::new(watch.inquiry.clone())).await?.unwrap_or_default().0
+    };
     let gauge = gauges.into_iter().find(|one| {
         one.subject == name && form.filled("quantity").is_none_or(|quantity| quantity == one.quantity)
     });
@@ -106,10 +108,8 @@ pub(crate) async fn page(
             chart::draw(&app, &principal, id, Some(&range), first).await.unwrap_or_default()
         }
     };
-    let (today, wanted) = (
-        range_name(&time_zone.to_datetime(Timestamp::now()).date().to_string(), "", &name),
-        quantity.clone(),
-    );
+    let today = range_name(&time_zone.to_datetime(Timestamp::now()).date().to_string(), "", &name);
+    let wanted = quantity.clone();
     let today = chart::draw(&app, &principal, id, Some(&today), move |finding, numbers| {
         extremes(&wanted, finding, numbers)
     });
@@ -125,9 +125,11 @@ pub(crate) async fn page(
     pauses.retain(|pause| pause.subjects.is_empty() || pause.subjects.contains(&name));
     render(&Sensor {
         today: today.await.unwrap_or_default(),
-        failure: inquiries::details(&app, watch.inquiry.clone(), None, failure)
-            .await?
-            .filter(|_| !is_retired),
+        failure: if is_retired {
+            None
+        } else {
+            inquiries::details(&app, watch.inquiry.clone(), None, failure).await?
+        },
         range: range::find(&app, id, &range).await.map(|_| range),
         alarms: alarms::of(&app, &principal, Some(id), Some(&name)).await?,
         pauses: pauses.into_iter().rev().take(MAX_PAUSES).collect(),

@@ -8,7 +8,7 @@ use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_server::problem::Result;
 use serde_json::{Value, json};
 
-use super::json::{set, text};
+use super::json::text;
 use crate::form::{Field, Form, FormPage, Group};
 use crate::frame::{Frame, link};
 use crate::setup::Document;
@@ -74,9 +74,13 @@ impl Told {
                 continue;
             };
             let mut route = json!({ "receiver": receiver.name });
-            set(&mut route, "after", (new != AT_ONCE).then_some(new));
+            if new != AT_ONCE {
+                route["after"] = new.into();
+            }
             routes.retain(|old| old["receiver"] != receiver.name);
-            routes.extend((new != NEVER).then_some(route));
+            if new != NEVER {
+                routes.push(route);
+            }
         }
         document.set_routes(routes);
     }

@@ -22,7 +22,9 @@ pub(super) struct Picked {
 
 impl Picked {
     pub(super) fn fields(&self, sensor: &Sensor, time_zone: &str, form: &mut Form) -> Vec<Field> {
-        let (sample, cell, is_table) = (&self.sample.value, &self.cell, sensor.instrument["type"] == "table");
+        let sample = &self.sample.value;
+        let cell = &self.cell;
+        let is_table = sensor.instrument["type"] == "table";
         if sensor.reading().is_none() {
             return Vec::new();
         }
@@ -64,7 +66,9 @@ impl Picked {
 
     /// Makes the sensor read this value.
     pub(super) fn apply(&self, sensor: &mut Sensor, form: &Form) -> Result<()> {
-        let (sample, cell, plugin) = (&self.sample.value, &self.cell, sensor.instrument["type"].clone());
+        let sample = &self.sample.value;
+        let cell = &self.cell;
+        let plugin = sensor.instrument["type"].clone();
         if let Some(topic) = &sample.topic {
             sensor.instrument["source"]["parameters"]["topics"] = json!([escape(topic)]);
         }

@@ -131,7 +131,10 @@ impl Sensor {
             _ => return None,
         };
         let quantity = &self.instrument.pointer(pointer)?["quantity"];
-        self.requirement.get("quantity").is_none_or(|asked| asked == quantity).then_some(pointer)
+        match self.requirement.get("quantity") {
+            Some(asked) if asked != quantity => None,
+            _ => Some(pointer),
+        }
     }
 
     pub(crate) fn reading_mut(&mut self) -> Option<&mut Value> {

@@ -118,14 +118,16 @@ impl Contact<'_> {
     async fn listen(&self, draft: SensorDraft) -> Result<()> {
         let source: Substrate = serde_json::from_value(self.resolved(&draft.instrument)?.0["source"].take())
             .map_err(unreachable)?;
-        let (host, authority) = (self.app.execution.executor.host(), source.authority().unwrap_or_default());
+        let host = self.app.execution.executor.host();
+        let authority = source.authority().unwrap_or_default();
         let grants = host.egress.grants_within(&self.admit(&authority, false).await?, authority);
         let (viewer, mut messages) = tokio::sync::mpsc::channel(samples::MAX_SAMPLES);
         let listening =
             timeout(PATIENCE, inquisitor_sources::preview_mqtt(host, &source, grants, viewer)).await;
         let listening =
             listening.map_err(|_| unreachable("the broker does not answer"))?.map_err(unreachable)?;
-        let (conductor, tenant) = (self.app.conductor.clone(), self.tenant.to_owned());
+        let conductor = self.app.conductor.clone();
+        let tenant = self.tenant.to_owned();
         let task = tokio::spawn(async move {
             let keeping = async {
                 while let Some((topic, body)) = messages.recv().await {
@@ -149,11 +151,10 @@ impl Contact<'_> {
 
     /// Requests the document that the `json` plugin will read.
     async fn fetch(&self, instrument: &Value) -> Result<Sample> {
-        let ((instrument, redactor), egress) =
-            (self.resolved(instrument)?, &self.app.execution.executor.host().egress);
-        let (grant, text) = (&instrument["capabilities"]["http"][0], |value: &Value| {
-            value.as_str().unwrap_or_default().to_owned()
-        });
+        let (instrument, redactor) = self.resolved(instrument)?;
+        let egress = &self.app.execution.executor.host().egress;
+        let grant = &instrument["capabilities"]["http"][0];
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let mut grants =
             egress.grants_within(&self.admit(&text(&grant["to"]), true).await?, text(&grant["to"]));
         grants.trust.extend(
@@ -194,8 +195,8 @@ impl Contact<'_> {
         let manifest = json!({ "name": "First reading of a new sensor", "instruments": [instrument], "execution": { "timeout": PATIENCE.as_secs() } });
         let validation = watch::validate(app, principal, tenant, format!("{manifest:#}")).await?;
         let steps = validation.validated.plan.as_ref().map(|plan| plan.steps.clone()).unwrap_or_default();
-        let (id, mut sample) =
-            (watch::submit(app, principal, validation, None, grants).await?, Sample::default());
+        let id = watch::submit(app, principal, validation, None, grants).await?;
+        let mut sample = Sample::default();
         admission::until_ended(app, &id, PATIENCE).await;
         for (position, step) in steps.iter().enumerate() {
             let Some(attempt) = app.conductor.attempts(&id, position, 0..=u32::MAX, 1, true).await?.pop()
@@ -214,7 +215,8 @@ impl Contact<'_> {
                 (one.quantity, one.values.last().copied(), (one.unit, !one.uncertainties.is_empty()))
             });
             for (quantity, value, measured) in single.chain(series) {
-                if let Some(value) = value.filter(|_| sample.cells.len() < MAX_VALUES)
+                if let Some(value) = value
+                    && sample.cells.len() < MAX_VALUES
                     && sample.measured.insert(quantity.clone(), measured).is_none()
                 {
                     sample.cells.push((quantity, plain(value)));

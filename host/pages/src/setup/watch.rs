@@ -97,7 +97,7 @@ pub(crate) async fn submit(
             )));
         }
     }
-    if let Some(plan) = validation.validated.plan.as_ref().filter(|_| grants) {
+    if grants && let Some(plan) = &validation.validated.plan {
         admission::admit_addresses(
             app,
             principal,

@@ -25,7 +25,9 @@ pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
     let has_cookie = cookie(request.headers(), SESSION_COOKIE).is_some();
     let challenge = basic_challenge(&request);
     let mut response = pass(&app, cookies, request, next).await.into_response();
-    if let Some(challenge) = challenge.filter(|_| response.status() == StatusCode::UNAUTHORIZED) {
+    if let Some(challenge) = challenge
+        && response.status() == StatusCode::UNAUTHORIZED
+    {
         response.headers_mut().append(header::WWW_AUTHENTICATE, challenge);
     }
     if has_cookie {

@@ -140,9 +140,13 @@ struct Rounds {
 impl Rounds {
     /// `None` if it is an entry of another kind.
     fn of(entry: &serde_json::Value) -> Option<Self> {
-        let (body, inquiry) = (&entry["body"], entry["inquiry"].as_str()?.to_owned());
+        let body = &entry["body"];
+        let inquiry = entry["inquiry"].as_str()?.to_owned();
         let is_it = entry["kind"] == ROUNDS;
-        is_it.then_some(Self { inquiry, first: body["first"].as_u64()?, count: body["count"].as_u64()? })
+        if !is_it {
+            return None;
+        }
+        Some(Self { inquiry, first: body["first"].as_u64()?, count: body["count"].as_u64()? })
     }
 }
 

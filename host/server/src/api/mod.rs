@@ -166,10 +166,12 @@ async fn openapi(headers: HeaderMap) -> Response {
         return (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response();
     }
     let about = [(header::CONTENT_TYPE, "application/json".to_owned()), (header::ETAG, tag)];
-    match document.gzip.clone().filter(|_| accepts_gzip(&headers)) {
-        Some(gzip) => (about, [(header::CONTENT_ENCODING, "gzip"), (header::VARY, "accept-encoding")], gzip)
-            .into_response(),
-        None => (about, document.bytes.clone()).into_response(),
+    match document.gzip.clone() {
+        Some(gzip) if accepts_gzip(&headers) => {
+            (about, [(header::CONTENT_ENCODING, "gzip"), (header::VARY, "accept-encoding")], gzip)
+                .into_response()
+        }
+        _ => (about, document.bytes.clone()).into_response(),
     }
 }
 

@@ -148,7 +148,8 @@ fn request(command: &str) -> Option<(&str, &str)> {
 
 /// Whether a path matches a template, as `v1/keys/k` matches `/v1/keys/{id}`.
 fn fits(template: &str, path: &str) -> bool {
-    let (template, path) = (template.trim_start_matches('/').split('/'), path.split('/'));
+    let template = template.trim_start_matches('/').split('/');
+    let path = path.split('/');
     template.clone().count() == path.clone().count()
         && template
             .zip(path)

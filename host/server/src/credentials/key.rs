@@ -31,8 +31,11 @@ pub(crate) fn is_push(request: &Request) -> bool {
 /// The challenge for clients that send Basic credentials only when they are asked. A browser must never get it, because it
 /// would prompt for a key and keep it. Browsers send `Origin` with every POST.
 pub(crate) fn basic_challenge(request: &Request) -> Option<HeaderValue> {
-    (is_push(request) && !request.headers().contains_key(header::ORIGIN))
-        .then(|| HeaderValue::from_static("Basic realm=\"inquisitor\""))
+    if is_push(request) && !request.headers().contains_key(header::ORIGIN) {
+        Some(HeaderValue::from_static("Basic realm=\"inquisitor\""))
+    } else {
+        None
+    }
 }
 
 /// Whether a request has a key or its cookie, good or not.

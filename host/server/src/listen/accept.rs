@@ -89,7 +89,10 @@ pub(crate) async fn run(
             Some(tunnel) = tunnels.recv() => (tunnel.from, Accepted::Worker(Box::new(tunnel))),
             _ = stop.changed() => continue,
         };
-        let (slots, tls, stop, ended) = (slots.clone(), tls.clone(), stop.clone(), ended.clone());
+        let slots = slots.clone();
+        let tls = tls.clone();
+        let stop = stop.clone();
+        let ended = ended.clone();
         tasks.spawn(async move {
             let slot = slots.slot(from).await;
             tokio::select! {
@@ -129,7 +132,8 @@ fn is_of_connection(error: &std::io::Error) -> bool {
 }
 
 async fn serve(accepted: Accepted, tls: Option<&Tls>, slot: &Slot, stop: watch::Receiver<bool>) {
-    let (router, bounds) = (slot.router.clone(), &slot.bounds);
+    let router = slot.router.clone();
+    let bounds = &slot.bounds;
     let activity = Arc::new(Activity::default());
     let stream = match accepted {
         Accepted::Client(stream) => stream,
@@ -182,7 +186,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_client_that_reads_nothing_is_given_up() {
-        let ((ours, _theirs), began) = (tokio::io::duplex(16), tokio::time::Instant::now());
+        let (ours, _theirs) = tokio::io::duplex(16);
+        let began = tokio::time::Instant::now();
         let error = watched(ours, Arc::default()).write_all(&[0; 64]).await.unwrap_err();
         assert_eq!((error.kind(), began.elapsed()), (std::io::ErrorKind::TimedOut, WRITE_TIMEOUT));
     }

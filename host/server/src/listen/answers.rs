@@ -51,7 +51,7 @@ pub(crate) async fn weighed(State(app): State<Arc<App>>, request: Request, next:
     let source = holder.as_ref().map(|holder| holder.source.as_str());
     // A request without a key is handled only if there is room for its answer. Probes are always answered.
     let is_strange = !is_probe && !has_key(request.headers());
-    let stranger = holder.clone().filter(|_| is_strange && request.version() == Version::HTTP_2);
+    let stranger = if is_strange && request.version() == Version::HTTP_2 { holder.clone() } else { None };
     let _place =
         match is_strange.then(|| app.budgets.anonymous_responses.take(source, EACH, WHAT)).transpose() {
             Ok(place) => place,

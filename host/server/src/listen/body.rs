@@ -164,7 +164,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_body_may_be_slow_only_as_a_whole_allows() {
-        let (idle, whole) = (Duration::from_secs(5), Duration::from_secs(30));
+        let idle = Duration::from_secs(5);
+        let whole = Duration::from_secs(30);
         assert_eq!(read(TimedBody::wrap(slow(7), idle, Some(whole), None)).await.unwrap().len(), 28);
         assert_eq!(read(TimedBody::wrap(slow(8), idle, Some(whole), None)).await.unwrap_err().status(), 408);
         assert_eq!(read(TimedBody::wrap(slow(100), idle, None, None)).await.unwrap().len(), 400);

@@ -92,7 +92,8 @@ fn which_host(request: &Request) -> Result<()> {
 fn log(method: &Method, response: &Response, why: Option<&str>, began: Instant) {
     let status = response.status();
     let who = response.extensions().get::<Principal>();
-    let (key, tenant) = (who.map(|who| who.key.as_str()), who.and_then(|who| who.tenant.as_deref()));
+    let key = who.map(|who| who.key.as_str());
+    let tenant = who.and_then(|who| who.tenant.as_deref());
     let took_ms = began.elapsed().as_secs_f64() * 1000.0;
     let status = status.as_u16();
     if status >= 500 {
@@ -136,13 +137,17 @@ pub async fn bounded(State(app): State<Arc<App>>, request: Request, next: Next) 
     };
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let is_upload = UPLOADS.contains(&(request.method(), route));
-    let whole = (!is_upload).then_some(app.config.body_timeout);
+    let whole = if is_upload { None } else { Some(app.config.body_timeout) };
     let taken = Arc::default();
-    let weighed = (!is_upload).then(|| BodyMemory {
-        memory: app.budgets.bodies.clone(),
-        tenant: tenant.map(str::to_owned),
-        taken: Arc::clone(&taken),
-    });
+    let weighed = if is_upload {
+        None
+    } else {
+        Some(BodyMemory {
+            memory: app.budgets.bodies.clone(),
+            tenant: tenant.map(str::to_owned),
+            taken: Arc::clone(&taken),
+        })
+    };
     let idle = app.config.header_timeout;
     let response = next.run(request.map(|body: Body| TimedBody::wrap(body, idle, whole, weighed))).await;
     drop(taken);

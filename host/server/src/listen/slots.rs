@@ -52,7 +52,8 @@ pub(crate) struct OpenConnection {
 
 impl OpenConnection {
     fn new(source: String, turns: Arc<Turns>) -> Arc<Self> {
-        let (has_good_key, taken_away) = (AtomicBool::new(false), CancellationToken::new());
+        let has_good_key = AtomicBool::new(false);
+        let taken_away = CancellationToken::new();
         Arc::new(Self {
             source,
             since: Instant::now(),
@@ -136,7 +137,7 @@ impl Slots {
                 other.is_strange()
                     || (is_known && !other.has_shown_key() && !self.queues.knows(&other.source))
             })?;
-            let freed = self.usual.wait((!is_known).then_some(source), 1);
+            let freed = self.usual.wait(if is_known { None } else { Some(source) }, 1);
             return tokio::time::timeout(MAKES_ROOM, freed).await.ok();
         }
         self.usual.take(Some(source), 1, "connections").ok()
@@ -262,7 +263,8 @@ mod tests {
         tokio::time::pause();
         let slots = Slots::new(4, Duration::from_secs(10), Router::new());
         let connect = |from: &str| slots.slot(from.parse().unwrap());
-        let (key, request) = ("k".into(), "r".into());
+        let key = "k".into();
+        let request = "r".into();
         let client = Principal { key, role: Role::Submitter, tenant: None, push_to: None, request };
         connect("10.0.0.9").await.bounds.holder.turns.answered(Some(&client));
         for stranger in ["10.0.0.1", "10.0.0.1", "10.0.0.2", "10.0.0.2"] {

@@ -173,7 +173,8 @@ mod tests {
         assert_eq!(served(&tls), first);
         let metrics = Metrics::new().unwrap();
         let following = tokio::spawn({
-            let (tls, metrics) = (tls.clone(), metrics.clone());
+            let tls = tls.clone();
+            let metrics = metrics.clone();
             async move { tls.follow(&metrics).await }
         });
         tokio::time::sleep(LOOK_EVERY * 2).await;

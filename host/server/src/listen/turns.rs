@@ -89,7 +89,8 @@ impl Turns {
     /// Drive the connection, and get it a turn whenever it asks for one. The connection does not wait by itself: it might stop
     /// reading meanwhile, and then hold its place for ever.
     pub(super) async fn drive<C: Future>(&self, connection: C) -> C::Output {
-        let (mut connection, mut turn) = (pin!(connection), pin!(Fuse::terminated()));
+        let mut connection = pin!(connection);
+        let mut turn = pin!(Fuse::terminated());
         poll_fn(|context| {
             if let Poll::Ready(place) = turn.as_mut().poll(context) {
                 let mut state = lock(&self.state);
@@ -136,7 +137,8 @@ impl Turns {
     /// To be awaited first by a request that was just read. With HTTP/1.1 it waits for a turn of its own, however many the client
     /// has sent ahead. With HTTP/2 each request is a task, and the turn lasts until all of them have begun.
     pub(super) fn begin_request(self: &Arc<Self>, is_http2: bool) -> impl Future<Output = ()> + use<> {
-        let (turns, place) = (self.clone(), lock(&self.state).place.clone().filter(|_| is_http2));
+        let turns = self.clone();
+        let place = if is_http2 { lock(&self.state).place.clone() } else { None };
         async move {
             drop(place);
             if !is_http2 {
@@ -188,7 +190,8 @@ mod tests {
     use super::*;
 
     fn of(tenant: &str) -> Principal {
-        let (key, request) = ("k".into(), "r".into());
+        let key = "k".into();
+        let request = "r".into();
         Principal { key, role: Role::Submitter, tenant: Some(tenant.into()), push_to: None, request }
     }
 
@@ -202,7 +205,8 @@ mod tests {
             });
             let served = Arc::new(AtomicUsize::new(0));
             for address in 0..1000 {
-                let (turns, served) = (Turns::new(&queues, &address.to_string()), served.clone());
+                let turns = Turns::new(&queues, &address.to_string());
+                let served = served.clone();
                 turns.answered(flooder.as_ref());
                 tokio::spawn(async move {
                     let flood = async {

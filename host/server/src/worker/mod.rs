@@ -78,7 +78,8 @@ pub fn serve_worker(
         });
         worker.leased.open();
 
-        let (address, tls) = (listening.address, listening.tls.clone());
+        let address = listening.address;
+        let tls = listening.tls.clone();
         let (stop, stopping) = watch::channel(false);
         let (_, no_tunnels) = mpsc::channel(1);
         let server = AbortOnDropHandle::new(tokio::spawn(listen::run(

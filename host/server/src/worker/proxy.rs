@@ -95,12 +95,14 @@ fn for_member(request: Request) -> Request {
 
 /// A second request like this one, if it changes nothing and has no body.
 fn copy_of_read(request: &Request) -> Option<Request> {
-    (request.method().is_safe() && request.body().is_end_stream()).then(|| {
-        let mut copy = Request::new(Body::empty());
-        (*copy.method_mut(), *copy.uri_mut(), *copy.headers_mut()) =
-            (request.method().clone(), request.uri().clone(), request.headers().clone());
-        copy
-    })
+    if !request.method().is_safe() || !request.body().is_end_stream() {
+        return None;
+    }
+    let mut copy = Request::new(Body::empty());
+    *copy.method_mut() = request.method().clone();
+    *copy.uri_mut() = request.uri().clone();
+    *copy.headers_mut() = request.headers().clone();
+    Some(copy)
 }
 
 fn remove_hop_by_hop(headers: &mut HeaderMap) {

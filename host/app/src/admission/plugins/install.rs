@@ -142,7 +142,8 @@ impl Installation {
         let bytes = spawn_blocking(move || std::fs::read(file.path())).await;
         let bytes =
             bytes.map_err(|error| AppError::internal(&error))?.map_err(|error| AppError::internal(&error))?;
-        if let Some(named) = label::read(&bytes).filter(|_| replace.is_none())
+        if replace.is_none()
+            && let Some(named) = label::read(&bytes)
             && let Some(old) = namesake(&app, tenant.as_deref(), named).filter(|old| old.digest != *digest)
         {
             return Err(
@@ -253,7 +254,8 @@ fn namesake(app: &App, tenant: Option<&str>, (name, version): (&str, &str)) -> O
 /// # Errors
 /// If an unfinished inquiry uses it.
 pub async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
-    let (digest, tenant) = (plugin.digest.clone(), plugin.tenant.clone());
+    let digest = plugin.digest.clone();
+    let tenant = plugin.tenant.clone();
     app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: now() }).await?;
     app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_deref());
     Ok(())

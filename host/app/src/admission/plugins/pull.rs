@@ -70,7 +70,8 @@ impl<'a> Pull<'a> {
     }
 
     async fn download(mut self, app: &App, principal: &Principal) -> Result<(Vec<u8>, Pulled)> {
-        let (reference, owner): (Reference, _) = (self.reference.parse()?, self.tenant.or(principal.sees()));
+        let reference: Reference = self.reference.parse()?;
+        let owner = self.tenant.or(principal.sees());
         // Only those who run the host may choose any registry, and use the host's own logins.
         let way = if principal.tenant.is_none() && matches!(principal.role, Role::Admin | Role::Operator) {
             if self.login.is_none() {
@@ -84,10 +85,8 @@ impl<'a> Pull<'a> {
                 limited: None,
             }
         } else {
-            let (tenant, registry) = (
-                owner.unwrap_or(DEFAULT_TENANT),
-                Address { authority: reference.authority(), is_of_http: true },
-            );
+            let tenant = owner.unwrap_or(DEFAULT_TENANT);
+            let registry = Address { authority: reference.authority(), is_of_http: true };
             Admitted {
                 app,
                 bounds: admit_addresses(app, principal, Action::PluginUpload, tenant, &[registry], false)
@@ -107,10 +106,8 @@ impl<'a> Pull<'a> {
                 artifact.digest
             )));
         }
-        let (signatures, bytes) = (
-            client.signatures(&artifact).await?,
-            client.component(&artifact, app.config.max_plugin_bytes).await?,
-        );
+        let signatures = client.signatures(&artifact).await?;
+        let bytes = client.component(&artifact, app.config.max_plugin_bytes).await?;
         Ok((
             bytes,
             Pulled {
@@ -125,7 +122,8 @@ impl<'a> Pull<'a> {
 
 /// The digests of the OCI manifests that this owner has installed under a reference.
 pub(crate) fn pinned(app: &App, owner: Option<&str>, reference: &Reference) -> Vec<String> {
-    let (registry, tagged) = (app.conductor.registry(), reference.unpinned());
+    let registry = app.conductor.registry();
+    let tagged = reference.unpinned();
     let own =
         registry.plugins().filter(|one| one.tenant.as_deref() == owner).filter_map(|one| one.pulled.as_ref());
     let same = own.filter(|one| {

@@ -38,10 +38,8 @@ pub fn run<'a>(
 }
 
 async fn take_over(app: &Arc<App>, principal: &Principal, id: &str, plugin: &Plugin) -> Result<InquiryId> {
-    let (inquiry, line) = (
-        inquiries::readable(app, principal, id).await?,
-        format!("`type: {}@{}`", plugin.name, plugin.version),
-    );
+    let inquiry = inquiries::readable(app, principal, id).await?;
+    let line = format!("`type: {}@{}`", plugin.name, plugin.version);
     if let Origin::Declared { file } = &inquiry.origin {
         return Err(AppError::conflict(format!("it is declared in `{file}`; write {line} there")));
     }

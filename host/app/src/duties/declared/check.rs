@@ -90,8 +90,10 @@ pub(super) async fn validate(
 }
 
 pub(super) async fn check(app: &Arc<App>, file: &str, text: Bytes) -> Result<Checked> {
-    let (registry, keeps_series) = (app.conductor.registry().version, app.conductor.keeps_series());
-    let (validation, file) = (validate(app, &principal(), file, text.clone()).await, file.to_owned());
+    let registry = app.conductor.registry().version;
+    let keeps_series = app.conductor.keeps_series();
+    let validation = validate(app, &principal(), file, text.clone()).await;
+    let file = file.to_owned();
     off_thread(move || summarize(&file, &text, registry, keeps_series, validation)).await
 }
 
@@ -154,7 +156,7 @@ fn missing_plugin(diagnostics: &Diagnostics) -> Option<String> {
     let errors = || diagnostics.iter().filter(|one| one.severity == Severity::Error);
     let is_missing =
         |one: &Diagnostic| matches!(one.code, Code::PluginNotInstalled | Code::PluginVersionNotInstalled);
-    errors().next().filter(|_| errors().all(is_missing)).map(|first| first.message.clone())
+    if errors().all(is_missing) { errors().next().map(|first| first.message.clone()) } else { None }
 }
 
 fn rendered(parsed: &Parsed, diagnostics: &Diagnostics) -> String {

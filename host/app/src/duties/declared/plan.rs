@@ -173,8 +173,10 @@ fn take_predecessor<'l>(
 ) -> Option<&'l Live> {
     let is_predecessor =
         |live: &&Live| live.file == file && live.tenant == wanted.tenant && live.continuous && !live.stopping;
-    let position =
-        unwanted.iter().position(is_predecessor).filter(|_| wanted.takes_over && !kept.contains_key(file))?;
+    if !wanted.takes_over || kept.contains_key(file) {
+        return None;
+    }
+    let position = unwanted.iter().position(is_predecessor)?;
     Some(unwanted.remove(position))
 }
 

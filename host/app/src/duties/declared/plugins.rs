@@ -35,7 +35,8 @@ async fn keep_trying(app: &Arc<App>, reference: &Reference) {
 async fn install(app: &Arc<App>, reference: &Reference) -> Result<()> {
     app.conductor.linearize().await?;
     if pinned(app, None, reference).is_empty() {
-        let (principal, reference) = (principal(), &reference.to_string());
+        let principal = principal();
+        let reference = &reference.to_string();
         let pull = Pull { reference, login: None, tenant: None, replace: false }.receive(app, &principal);
         Installation::begin(app, &principal, None, false, pull).await?.run().await?;
     }

@@ -245,7 +245,8 @@ impl Reconciler {
             .iter()
             .map(|(file, checked)| {
                 let usable = !self.refused.contains_key(file);
-                (file.clone(), checked.wanted.as_ref().ok().filter(|_| usable).cloned())
+                let wanted = if usable { checked.wanted.as_ref().ok() } else { None };
+                (file.clone(), wanted.cloned())
             })
             .collect()
     }

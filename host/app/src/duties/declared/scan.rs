@@ -25,7 +25,8 @@ pub(super) async fn scan(
     known: &BTreeMap<String, Checked>,
 ) -> Result<Scan, String> {
     let mut names = list(directory.to_owned()).await?;
-    let (mut checks, mut gone) = (BTreeMap::new(), Vec::new());
+    let mut checks = BTreeMap::new();
+    let mut gone = Vec::new();
     for name in &names.files {
         let checked = match read(directory, name).await {
             Content::Gone => {
@@ -74,7 +75,8 @@ async fn list(directory: PathBuf) -> Result<files::Names, String> {
 }
 
 pub(super) async fn read(directory: &Path, name: &str) -> Content {
-    let (directory, name) = (directory.to_owned(), name.to_owned());
+    let directory = directory.to_owned();
+    let name = name.to_owned();
     off_thread(move || files::read(&directory, &name))
         .await
         .unwrap_or_else(|error| Content::Unusable(error.to_string()))

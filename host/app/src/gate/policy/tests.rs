@@ -74,7 +74,8 @@ fn plan() -> Plan {
 
 #[test]
 fn a_serial_port_needs_a_grant_and_no_grant_allows_a_device() {
-    let (mut plan, mut policy) = (plan(), fitting());
+    let mut plan = plan();
+    let mut policy = fitting();
     plan.capabilities.serial = vec!["balance".into()];
     assert_eq!(rules(&plan, &policy), ["capabilities.serial"]);
     policy.capabilities.serial = vec!["balance".into()];

@@ -77,8 +77,8 @@ pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: i64, now: i64
             inquiry: inquiry.clone(),
             subject: instrument.instrument.clone(),
             quantity: latest.quantity.clone(),
-            state: is_silent.then_some(State::NoData),
-            notes: Vec::from_iter(is_unwatched.then(|| "No requirement covers it".to_owned())),
+            state: if is_silent { Some(State::NoData) } else { None },
+            notes: if is_unwatched { vec!["No requirement covers it".to_owned()] } else { Vec::new() },
             is_outdated: false,
             goes_by_subject: false,
             is_paused: false,
@@ -120,7 +120,13 @@ fn watched(
         .instruments
         .iter()
         .filter(|one| records.iter().any(|record| record.instrument == one.instrument));
-    let ahead = own.filter_map(|one| one.clock_ahead).max();
+    let mut notes = Vec::new();
+    if is_paused {
+        notes.push("Alarms are paused".to_owned());
+    }
+    if let Some(ahead) = own.filter_map(|one| one.clock_ahead).max() {
+        notes.push(format!("Clock is {} ahead", format::elapsed(ahead)));
+    }
     let combined = estimate.map(|estimate| {
         let moments = estimate.course.iter().map(|moment| Spot { time: moment.time, value: moment.value });
         last_in(&asked.unit, &estimate.unit, moments)
@@ -130,11 +136,7 @@ fn watched(
         subject: subject.subject.clone(),
         quantity: asked.quantity.clone(),
         state: subject.present.map(|present| present.state),
-        notes: is_paused
-            .then(|| "Alarms are paused".to_owned())
-            .into_iter()
-            .chain(ahead.map(|ahead| format!("Clock is {} ahead", format::elapsed(ahead))))
-            .collect(),
+        notes,
         is_outdated: false,
         goes_by_subject: asked.id == subject.subject,
         is_paused,
@@ -154,7 +156,9 @@ impl Gauge {
     fn unless_outdated(mut self, drawn: i64, now: i64) -> Self {
         self.is_outdated =
             self.max_gap.is_some_and(|max_gap| now - STUCK_AFTER > drawn.saturating_add_unsigned(max_gap));
-        self.state = self.state.max(self.is_outdated.then_some(State::NoData));
+        if self.is_outdated {
+            self.state = self.state.max(Some(State::NoData));
+        }
         self
     }
 

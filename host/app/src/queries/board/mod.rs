@@ -68,7 +68,9 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
         if gauges.iter().any(|gauge| gauge.is_outdated) {
             board.waiting.push(Waiting::for_update(inquiry.clone(), drawn));
         }
-        board.others.extend(gauges.is_empty().then_some(inquiry));
+        if gauges.is_empty() {
+            board.others.push(inquiry);
+        }
         board.gauges.extend(gauges);
     }
     board.others.truncate(MAX_OTHERS);
@@ -126,7 +128,8 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
         let copies: Vec<Gauge> = own.iter().map(|gauge| (*gauge).clone()).collect();
         let instruments: BTreeSet<String> = copies.iter().map(|gauge| gauge.subject.clone()).collect();
         let points = gauges::POINTS * instruments.len();
-        let (id, depth) = (copies[0].inquiry.id.clone(), Depth { rounds: points, readings: 20 * points });
+        let id = copies[0].inquiry.id.clone();
+        let depth = Depth { rounds: points, readings: 20 * points };
         let courses = recent::latest(
             app,
             principal,

@@ -77,7 +77,10 @@ pub async fn look_up(
     let Some(summary) = summary.filter(|found| principal.sees_manifest(&found.tenant, &found.manifest_id))
     else {
         // The manifest of a removed inquiry is not known, so a key that is limited to a manifest does not see it.
-        let removed = app.conductor.removed(id).await?.filter(|_| principal.push_to.is_none());
+        if principal.push_to.is_some() {
+            return Err(missing(id));
+        }
+        let removed = app.conductor.removed(id).await?;
         let removed = removed.filter(|removed| principal.sees_tenant(&removed.tenant));
         return Err(removed.map_or_else(|| missing(id), |removed| gone(id, &removed)));
     };
@@ -132,7 +135,8 @@ pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<S
         state: Some(InquiryState::Running),
         ..Default::default()
     };
-    let (mut all, mut before) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut before = None;
     loop {
         let page = app.conductor.inquiries(&filter, before, usize::MAX).await?;
         all.extend(page.items);
@@ -156,7 +160,8 @@ pub async fn details<T: Send + 'static>(
         true => Some(app.conductor.queued_before(&summary).await?),
         false => None,
     };
-    let (id, engine) = (summary.id.clone(), app.execution.engine.clone());
+    let id = summary.id.clone();
+    let engine = app.execution.engine.clone();
     let present = if summary.continuous && summary.stage == SummaryStage::Running {
         latest_finding(app, &id).await?
     } else {

@@ -15,14 +15,17 @@ pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<S
     if name.contains(char::is_control) || (name.contains('-') && uuid::Uuid::try_parse(&name).is_ok()) {
         return Ok(name);
     }
-    let (registry, mut running) = (app.conductor.registry(), Vec::new());
+    let registry = app.conductor.registry();
+    let mut running = Vec::new();
     let tenants = Vec::from_iter(
         registry.tenants().map(|one| &one.name).filter(|tenant| principal.sees_manifest(tenant, &name)),
     );
     for tenant in &tenants {
         for id in app.conductor.all_running_of(tenant, &name, MAX_LISTED)? {
             // A predecessor runs for a moment beside its successor.
-            running.extend(app.conductor.lineage(&id).await?.0.successor.is_none().then_some((id, *tenant)));
+            if app.conductor.lineage(&id).await?.0.successor.is_none() {
+                running.push((id, *tenant));
+            }
         }
     }
     if running.is_empty() && !tenants.is_empty() {

@@ -85,7 +85,7 @@ pub(super) fn details(
     queued_before: Option<usize>,
     leads: bool,
 ) -> InquiryDetails {
-    let obstacle = obstacle(engine, leads).filter(|_| inquiry.status == Status::Running);
+    let obstacle = if inquiry.status == Status::Running { obstacle(engine, leads) } else { None };
     let step_details = steps(engine, &inquiry, obstacle, now());
     let mut instruments = instruments(&inquiry.plan);
     if inquiry.status == Status::Running {
@@ -197,7 +197,7 @@ fn newer_version(installed: &View, instrument: &InquiryInstrument) -> Option<Str
     let own = Version::parse(&instrument.version).ok()?;
     let named = installed.installed().filter(|one| one.info.name == instrument.plugin);
     let newest = named.filter_map(|one| Version::parse(&one.info.version).ok()).max()?;
-    (newest > own).then(|| newest.to_string())
+    if newest > own { Some(newest.to_string()) } else { None }
 }
 
 fn seconds(nanoseconds: u64) -> f64 {
@@ -228,7 +228,7 @@ fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
     if engine.executor().disk().is_full() {
         return Some("instruments wait, because the disk of this host is almost full");
     }
-    (leads && engine.step_slots() == 0).then_some(NO_SLOTS)
+    if leads && engine.step_slots() == 0 { Some(NO_SLOTS) } else { None }
 }
 
 /// Steps as they stand at `now`, in nanoseconds since the Unix epoch. `of_host` says why none of them can go on.
@@ -242,7 +242,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) ->
         let next_attempt =
             current.and_then(|state| next_attempt(&inquiry.plan, state)).filter(|next| *next > now);
         // An attempt that runs has begun and not ended; one that waits shows the attempt before.
-        let runs_since = current.filter(|_| next_attempt.is_none()).map(|state| state.leased);
+        let runs_since = if next_attempt.is_none() { current.map(|state| state.leased) } else { None };
         let instrument = current.and_then(|_| inquiry.plan.steps[position].action.instrument());
         let open_breaker = || engine.executor().open_breaker(inquiry, instrument?);
         let obstacle = current.and(of_host).map(str::to_owned).or_else(open_breaker);
@@ -264,7 +264,11 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) ->
             readings: outcome.readings,
             files: outcome.files,
             started: runs_since.unwrap_or(last.map(|record| record.started)).map(Rfc3339::from_nanos),
-            ended: last.filter(|_| runs_since.is_none()).map(|record| Rfc3339::from_nanos(record.ended)),
+            ended: if runs_since.is_none() {
+                last.map(|record| Rfc3339::from_nanos(record.ended))
+            } else {
+                None
+            },
             usage: last.filter(|record| record.transcript.is_some()).map(usage),
             denials: last.map(|record| record.denials.clone()).unwrap_or_default(),
             transcript: last.and_then(|record| record.transcript.as_ref()).map(Attached::digest),

@@ -37,7 +37,8 @@ pub async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Res
 
 async fn write(app: &App, tenant: &str) -> Result<Bytes> {
     let mut exposition = Exposition::new(tenant);
-    let (mut alarms, mut next) = (Vec::new(), Some(u64::MAX));
+    let mut alarms = Vec::new();
+    let mut next = Some(u64::MAX);
     while let Some(before) = next {
         let filter = AlarmFilter { tenant: Some(tenant.to_owned()), ..AlarmFilter::default() };
         let page = app.conductor.alarms(filter, before, usize::MAX).await?;

@@ -234,13 +234,15 @@ impl ManifestSeries<'_> {
         };
         self.states(&VERDICT, &[], &VERDICTS, verdict)?;
         for estimate in &finding.estimates {
-            let (standard, expanded) = (estimate.standard_uncertainty, estimate.expanded_uncertainty);
+            let standard = estimate.standard_uncertainty;
+            let expanded = estimate.expanded_uncertainty;
             self.estimate(&estimate.quantity, &estimate.unit, estimate.value, standard, expanded)?;
             self.set(&LATEST, &[&estimate.quantity, &estimate.unit], estimate.latest.value)?;
         }
         for derived in &finding.derived {
             if let Some(result) = &derived.result {
-                let (standard, expanded) = (result.standard_uncertainty, result.expanded_uncertainty);
+                let standard = result.standard_uncertainty;
+                let expanded = result.expanded_uncertainty;
                 self.estimate(
                     &derived.quantity,
                     &derived.unit,

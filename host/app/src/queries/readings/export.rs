@@ -115,10 +115,8 @@ impl Export {
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
             let step = &inquiry.plan.steps[position];
             if inquiry.plan.probe_interval(step).is_some() {
-                let (times, kept) = (
-                    self.since..i64::MAX,
-                    (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round)),
-                );
+                let times = self.since..i64::MAX;
+                let kept = (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round));
                 let chunks =
                     sheet.app.conductor.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?.chunks;
                 // Chunks from before data format 9 lack the rounds of their readings.

@@ -92,7 +92,8 @@ async fn open(
     selection: Selection,
     from: Option<Cursor>,
 ) -> Result<(Parts, Selection, Exclusions)> {
-    let (start, inquiry) = (from.map_or((0, 0), |from| (from.position, from.round)), id.to_owned());
+    let start = from.map_or((0, 0), |from| (from.position, from.round));
+    let inquiry = id.to_owned();
     let parts = from_plan(app, id, move |plan| (Parts::new(&inquiry, &plan, &selection, start), selection));
     let (parts, selection) = parts.await?.ok_or_else(|| inquiries::missing(id))?;
     Ok((parts, selection, Exclusions::of(inquiries::latest_finding(app, id).await?).await?))

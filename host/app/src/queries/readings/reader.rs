@@ -326,7 +326,8 @@ pub(super) mod tests {
     use super::*;
 
     fn reading(quantity: &str, value: Value, time: Option<i64>) -> Reading {
-        let (quantity, unit) = (quantity.to_owned(), "1".to_owned());
+        let quantity = quantity.to_owned();
+        let unit = "1".to_owned();
         Reading {
             quantity,
             value,

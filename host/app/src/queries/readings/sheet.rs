@@ -42,7 +42,8 @@ impl Sheet {
         columns: &[&str],
         write: impl FnOnce(Self) -> BoxFuture<'static, Result<()>>,
     ) -> Result<Lines> {
-        let ((parts, mut sent), mut out) = (mpsc::channel(1), csv_writer());
+        let (parts, mut sent) = mpsc::channel(1);
+        let mut out = csv_writer();
         out.write_record(columns.iter().chain(&["corrected_value", "local_time"]))
             .map_err(|error| AppError::internal(&error))?;
         let writing = write(Self { app, principal, zone, quantities: HashMap::new(), out, parts });

@@ -66,8 +66,8 @@ pub(crate) async fn run(
         )
         .await;
     }
-    let (client, bundle) =
-        (Client::new(remote, settings)?, args.bundle.as_deref().map(NewFile::bundle).transpose()?);
+    let client = Client::new(remote, settings)?;
+    let bundle = args.bundle.as_deref().map(NewFile::bundle).transpose()?;
     let mut files = BTreeMap::new();
     for input in &inputs {
         let file = std::fs::File::open(&input.file)
@@ -99,10 +99,8 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
     let files = folder::expand(&args.files)?;
     let outputs = Outputs::new(args, &files)?;
     let inputs: Vec<Input> = files.iter().unique().map(|file| outputs.input(file)).try_collect()?;
-    let (report, carrier) = (
-        outputs.report.as_ref().map(|(_, format)| *format),
-        args.bundle.as_deref().is_some_and(is_pdf).then_some("pdf"),
-    );
+    let report = outputs.report.as_ref().map(|(_, format)| *format);
+    let carrier = args.bundle.as_deref().is_some_and(is_pdf).then_some("pdf");
     if report.zip(carrier).is_some_and(|(report, carrier)| report != carrier) {
         bail!("--bundle names a PDF, which is the report; leave out --report, or let it name a PDF too");
     }

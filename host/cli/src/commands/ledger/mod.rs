@@ -73,7 +73,8 @@ pub(crate) fn run(
 }
 
 fn verify(global: &Global, args: &Verify) -> anyhow::Result<ExitCode> {
-    let (noted, signer) = (args.checkpoint.as_deref().map(input::text).transpose()?, args.signer.as_ref());
+    let noted = args.checkpoint.as_deref().map(input::text).transpose()?;
+    let signer = args.signer.as_ref();
     let text = args.proof.as_deref().map(input::text).transpose()?.map(|proof| proof.text);
     let tlog: Option<TlogProof> = text.as_ref().and_then(|text| text.parse().ok());
     if signer.is_some()

@@ -18,7 +18,8 @@ use crate::new_file::NewFile;
 use crate::{exit, print};
 
 pub(super) async fn run(global: &Global, client: &Client, args: &Monitor) -> anyhow::Result<ExitCode> {
-    let (mut kept, mut is_first) = (read(&args.state)?, true);
+    let mut kept = read(&args.state)?;
+    let mut is_first = true;
     loop {
         match check(client, args, kept.as_ref()).await {
             Ok((latest, None)) if is_first || kept.as_ref() != Some(&latest) => {
@@ -73,7 +74,8 @@ async fn check(
 }
 
 fn tell(global: &Global, kept: Option<&SignedCheckpoint>, latest: &SignedCheckpoint) -> anyhow::Result<()> {
-    let (from, size) = (kept.map(|kept| kept.checkpoint().size), latest.checkpoint().size);
+    let from = kept.map(|kept| kept.checkpoint().size);
+    let size = latest.checkpoint().size;
     if global.output != Output::Text {
         return print::json_line(
             &json!({ "consistent": true, "origin": latest.origin(), "from": from, "size": size }),

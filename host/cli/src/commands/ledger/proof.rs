@@ -83,7 +83,8 @@ pub(super) fn signed(
     signer: Option<&VerifierKey>,
     noted: Option<&Checkpoint>,
 ) -> Result<Verified, ProofError> {
-    let (checkpoint, origin) = (proof.signed.checkpoint(), proof.signed.origin());
+    let checkpoint = proof.signed.checkpoint();
+    let origin = proof.signed.origin();
     compare(&checkpoint, noted)?;
     signer.map_or(Ok(()), |signer| proof.signed.verify(signer))?;
     let entry = proof.extra.as_ref().ok_or(ProofError::NoEntry)?;

@@ -86,8 +86,8 @@ impl Project {
     pub(super) fn build(&self, out: Option<PathBuf>) -> anyhow::Result<(PathBuf, Vec<u8>)> {
         let Package { name, version } =
             self.package().with_context(|| format!("cannot use {}", self.file.display()))?;
-        let (out, work) =
-            (out.unwrap_or_else(|| self.target.join(format!("{name}.wasm"))), self.target.join("components"));
+        let out = out.unwrap_or_else(|| self.target.join(format!("{name}.wasm")));
+        let work = self.target.join("components");
         let unlabelled = work.join(format!("{name}.wasm"));
         std::fs::create_dir_all(&work).with_context(|| format!("cannot make {}", work.display()))?;
         match self.language {

@@ -16,25 +16,30 @@ use crate::settings::Settings;
 use crate::{exit, host, print};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall) -> anyhow::Result<ExitCode> {
-    let (options, given) = (&args.options, parameters(&args.options)?);
+    let options = &args.options;
+    let given = parameters(&args.options)?;
     args.record.as_deref().map(Recording::check_place).transpose()?;
     let runtime = host::runtime(options.cache_dir.as_deref(), settings)?;
-    let (callable, recorder) = (Callable::load(&runtime, &args.file).await?, Arc::<Recorder>::default());
-    let (began, tap) = (now(), args.record.as_ref().map(|_| Tap::Recorder(recorder.clone())));
+    let callable = Callable::load(&runtime, &args.file).await?;
+    let recorder = Arc::<Recorder>::default();
+    let began = now();
+    let tap = args.record.as_ref().map(|_| Tap::Recorder(recorder.clone()));
     let report = callable.call(options, given.clone(), tap).await?;
     outcome::show(global, &report)?;
     match (&args.record, &report.result) {
         (None, _) => {}
         (_, Err(Failure::CapabilityDenied { .. })) => print::note("nothing was recorded"),
         (Some(file), _) => {
-            let ([parameters, step], (outcome, mut readings)) = (given, Expected::all(&report));
+            let [parameters, step] = given;
+            let (outcome, mut readings) = Expected::all(&report);
             // A time within the call is the host's, and differs in each replay.
             readings.iter_mut().for_each(|one| {
                 one.time = one.time.filter(|time| {
                     !(began / 1_000_000_000..=now() / 1_000_000_000).contains(&time.as_second())
                 });
             });
-            let (substrate, seed) = (options.substrate.clone(), Some(options.seed).filter(|seed| *seed != 0));
+            let substrate = options.substrate.clone();
+            let seed = Some(options.seed).filter(|seed| *seed != 0);
             Recording {
                 parameters,
                 step,

@@ -117,7 +117,8 @@ impl Callable {
         [own, step]: [Parameters; 2],
         tap: Option<Tap>,
     ) -> anyhow::Result<Report> {
-        let (plugin, mut parameters) = (&self.plugin, own.clone());
+        let plugin = &self.plugin;
+        let mut parameters = own.clone();
         parameters.extend(self.script.clone().map(|script| ("script".to_owned(), script.into())));
         let checked = if self.staged.is_some() { &own } else { &parameters };
         let manifest = manifest(args, plugin.digest(), &plugin.description().name, checked, &step)?;

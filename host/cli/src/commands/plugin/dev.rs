@@ -26,12 +26,13 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &PluginDev,
 ) -> anyhow::Result<ExitCode> {
-    let (project, runtime) =
-        (Project::find(&args.dir)?, host::runtime(args.options.cache_dir.as_deref(), settings)?);
+    let project = Project::find(&args.dir)?;
+    let runtime = host::runtime(args.options.cache_dir.as_deref(), settings)?;
     let (called, mut latest) = watch::channel(None);
     let calling = async {
         loop {
-            let (began, before) = (Instant::now(), changes(args));
+            let began = Instant::now();
+            let before = changes(args);
             match call(global, &runtime, args).await {
                 Ok(file) => drop(called.send_replace(file)),
                 Err(error) => print::note(&format!("error: {error:#}")),

@@ -40,7 +40,8 @@ pub(crate) async fn run(
     };
     step(1, "downloading the builder with pip");
     let work = tempfile::tempdir().context("cannot make a temporary folder")?;
-    let (project, built) = (work.path().join(name), work.path().join("built.wasm"));
+    let project = work.path().join(name);
+    let built = work.path().join("built.wasm");
     for (path, text) in sources {
         write_if_changed(&project.join(path), text.as_bytes())?;
     }
@@ -53,7 +54,8 @@ pub(crate) async fn run(
     let plugin = runtime.load(&bytes).await?;
     write_if_changed(&file, &bytes)?;
 
-    let (path, version) = (file.display().to_string(), &plugin.description().version);
+    let path = file.display().to_string();
+    let version = &plugin.description().version;
     let document = json!({ "name": name, "version": version, "digest": plugin.digest(), "path": path });
     print::result(global.output, &document, || Ok(format!("installed {name} {version} as {path}")))?;
     Ok(ExitCode::SUCCESS)

@@ -34,7 +34,8 @@ pub(crate) fn run(global: &Global, args: &PluginNew) -> anyhow::Result<ExitCode>
         Template::Table => ("table", "inquisitor plugin build".to_owned()),
     };
     // Each project has a copy of its SDK, because editors and tests cannot get it anywhere else.
-    let (manifest, mut sdk_path) = (sdk_manifest()?, "sdk/rust".to_owned());
+    let manifest = sdk_manifest()?;
+    let mut sdk_path = "sdk/rust".to_owned();
     let owned = |files: &[(&str, &'static str)]| {
         Vec::from_iter(files.iter().map(|(name, text)| ((*name).to_owned(), *text)))
     };

@@ -18,8 +18,8 @@ pub(crate) async fn run(
     settings: &Settings,
     args: &PluginPublish,
 ) -> anyhow::Result<ExitCode> {
-    let (bytes, file) =
-        (shipped::component(&build::if_project(&args.file)?).await?, args.file.display().to_string());
+    let bytes = shipped::component(&build::if_project(&args.file)?).await?;
+    let file = args.file.display().to_string();
     let report =
         host::compiling(&file, host::runtime(args.cache_dir.as_deref(), settings)?.check(&bytes)).await;
     let Description { name, version, summary, .. } =

@@ -124,8 +124,8 @@ pub(crate) async fn roll_out(
     reference: &str,
     tenant: Option<String>,
 ) -> anyhow::Result<ExitCode> {
-    let (client, query) =
-        (Client::new(remote, settings)?, Vec::from_iter(tenant.map(|tenant| ("tenant", tenant))));
+    let client = Client::new(remote, settings)?;
+    let query = Vec::from_iter(tenant.map(|tenant| ("tenant", tenant)));
     let answer = client
         .answer(&client.request(Method::POST, &["v1", "plugins", reference, "rollout"], &query)?)
         .await?;

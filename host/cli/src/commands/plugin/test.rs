@@ -56,7 +56,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginTest)
         "there is no recording; make one with `inquisitor plugin call . --record tests/bench.yaml`"
     );
     let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
-    let (callable, mut replays) = (Callable::load(&runtime, plugin).await?, Vec::new());
+    let callable = Callable::load(&runtime, plugin).await?;
+    let mut replays = Vec::new();
     for recording in files {
         let differences =
             differences(&callable, &recording).await.unwrap_or_else(|error| vec![format!("{error:#}")]);
@@ -82,12 +83,11 @@ fn text(Replay { recording, differences }: &Replay) -> String {
 pub(super) async fn differences(callable: &Callable, file: &Path) -> anyhow::Result<Vec<String>> {
     let Recording { parameters, step, substrate, seed, conversation, outcome, readings } =
         Recording::read(file)?;
-    let (options, player) = (
-        CallOptions { substrate, seed: seed.unwrap_or(0), ..CallOptions::default() },
-        Arc::new(Player::new(conversation)),
-    );
+    let options = CallOptions { substrate, seed: seed.unwrap_or(0), ..CallOptions::default() };
+    let player = Arc::new(Player::new(conversation));
     let report = callable.call(&options, [parameters, step], Some(Tap::Player(player.clone()))).await?;
-    let ((ended, read), mut found) = (Expected::all(&report), Vec::from_iter(player.difference()));
+    let (ended, read) = Expected::all(&report);
+    let mut found = Vec::from_iter(player.difference());
     let pair =
         |what: &str, recorded: &str, now: &str| format!("{what}\n  recorded: {recorded}\n  now:      {now}");
     if ended != outcome {

@@ -142,7 +142,8 @@ mod tests {
 
     #[test]
     fn members_that_do_not_answer_are_removed_first() {
-        let (mut raft, three) = (five(), names("a b c"));
+        let mut raft = five();
+        let three = names("a b c");
         assert_eq!(next(&raft, &three), Next::Remove("d"));
         raft.members[4].problem = Some("silent".into());
         assert_eq!(next(&raft, &three), Next::Remove("e"));

@@ -173,7 +173,8 @@ fn members(raft: &Raft) -> String {
             (false, true) => "voter",
             (false, false) => "learner",
         };
-        let (lag, heard) = (number(member.lag), number(member.last_contact_ms));
+        let lag = number(member.lag);
+        let heard = number(member.last_contact_ms);
         let problem = member.problem.as_deref().unwrap_or_default();
         let format = number(member.newest_format.map(u64::from));
         table.row([&member.name, role, &member.address, &lag, &heard, &format, problem]);

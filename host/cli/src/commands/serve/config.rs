@@ -83,10 +83,8 @@ pub(super) fn effective(
     let has_key = api_key.is_some() || api_key_file.is_some() || is_worker;
     let ip = if has_key { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
     let pod_name = either(&args.pod_name, &settings.pod_name);
-    let (http_tls_cert, http_tls_key) = (
-        either(&args.http_tls_cert, &settings.http_tls_cert),
-        either(&args.http_tls_key, &settings.http_tls_key),
-    );
+    let http_tls_cert = either(&args.http_tls_cert, &settings.http_tls_cert);
+    let http_tls_key = either(&args.http_tls_key, &settings.http_tls_key);
     if http_tls_cert.is_some() != http_tls_key.is_some() {
         bail!(
             "HTTPS takes a certificate and its key: name both --http-tls-cert and --http-tls-key, or neither"

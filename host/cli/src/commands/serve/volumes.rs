@@ -38,7 +38,8 @@ pub(super) fn data_place(
     mounts: &Mounts,
 ) -> anyhow::Result<DataPlace> {
     let dir = effective.data_dir.clone().context("there is no data directory")?;
-    let (is_default, is_on_volume) = (dir == image_default, mounts.is_on_volume(&dir));
+    let is_default = dir == image_default;
+    let is_on_volume = mounts.is_on_volume(&dir);
     let artifacts = effective.artifact_dir.as_deref().filter(|artifacts| mounts.is_on_volume(artifacts));
     if let Some(artifacts) = artifacts.filter(|_| is_default && !(is_on_volume && holds_data(&dir))) {
         let members = artifacts.join(OWN).join("members");
@@ -46,7 +47,8 @@ pub(super) fn data_place(
         let chosen = if is_on_volume || holds_data(&dir) { &dir } else { &spare };
         let earlier = [spare.clone(), members.join(SINGLE)].into_iter().find(|folder| holds_data(folder));
         if let Some(earlier) = earlier.filter(|earlier| earlier != chosen) {
-            let (chosen, earlier) = (chosen.display(), earlier.display());
+            let chosen = chosen.display();
+            let earlier = earlier.display();
             bail!(
                 "this host would use {chosen}, but its earlier data are in {earlier}; move them there, or set DATA_DIR={earlier}"
             );
@@ -82,7 +84,8 @@ pub(super) fn shared_secret(effective: &Settings) -> anyhow::Result<Option<Secre
     let may_be_shared = |artifacts: &&Path| !mounts.is_container || mounts.is_on_volume(artifacts);
     let Some(artifacts) = effective.artifact_dir.as_deref().filter(may_be_shared) else { return Ok(None) };
     check_hidden(effective, artifacts)?;
-    let (folder, file) = (artifacts.join(OWN), artifacts.join(OWN).join("cluster-secret"));
+    let folder = artifacts.join(OWN);
+    let file = artifacts.join(OWN).join("cluster-secret");
     if !file.exists() {
         draw_secret(&folder, &file).with_context(|| {
             format!(
@@ -223,7 +226,8 @@ mod tests {
     #[test]
     fn members_that_start_together_get_one_secret() {
         let container = Container::new();
-        let (folder, file) = (container.path(OWN), container.path(OWN).join("secret"));
+        let folder = container.path(OWN);
+        let file = container.path(OWN).join("secret");
         let start = || draw_secret(&folder, &file).map(|()| Secret::read(&file).unwrap()).unwrap();
         let secrets = std::thread::scope(|scope| {
             [(); 8].map(|()| scope.spawn(start)).map(|member| member.join().unwrap())

@@ -285,7 +285,8 @@ impl Follower {
             Some(index) => SseEvent::default().id(index.to_string()),
             None => SseEvent::default(),
         };
-        let (event, values) = (event.event(&parsed.kind), self.values(&parsed));
+        let event = event.event(&parsed.kind);
+        let values = self.values(&parsed);
         event.json_data(DurableEvent { index, values, ..durable(parsed, &self.names) }).ok()
     }
 
@@ -358,8 +359,8 @@ fn durable(parsed: Entry, names: &Names) -> DurableEvent {
         executor: body.executor,
         outcome: body.outcome,
         is_final: body.is_final,
-        readings: body.count.filter(|_| kind == RECORDED),
-        stands_for: body.count.filter(|_| kind == ROUNDS),
+        readings: if kind == RECORDED { body.count } else { None },
+        stands_for: if kind == ROUNDS { body.count } else { None },
         values: Vec::new(),
         verdict: body.verdict,
         finding: body.finding,

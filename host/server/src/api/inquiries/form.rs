@@ -37,7 +37,8 @@ pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
     let wrong = |error: multer::Error| HttpError::bad_request(format!("the form cannot be read: {error}"));
     let boundary = multer::parse_boundary(content_type).map_err(wrong)?;
     let mut form = Multipart::new(stream::iter([Ok::<_, Infallible>(body)]), boundary);
-    let (mut manifest, mut files) = (None, BTreeMap::new());
+    let mut manifest = None;
+    let mut files = BTreeMap::new();
     while let Some(part) = form.next_field().await.map_err(wrong)? {
         let name = part.name().unwrap_or_default().to_owned();
         let path = part.file_name().map(str::to_owned);

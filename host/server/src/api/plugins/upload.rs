@@ -84,7 +84,8 @@ pub(super) async fn upload(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response> {
-    let (tenant, replace) = (query.tenant.as_deref(), query.replace);
+    let tenant = query.tenant.as_deref();
+    let replace = query.replace;
     let receive = async {
         let Some(reference) = &query.from else { return receive::component(&app, &headers, body).await };
         axum::body::to_bytes(body, 0)
@@ -125,7 +126,8 @@ async fn install(
     installation: Installation,
 ) -> Result<(StatusCode, Plugin), AppError> {
     let installed = installation.run().await?;
-    let (registry, sees) = (app.conductor.registry(), principal.tenant.clone());
+    let registry = app.conductor.registry();
+    let sees = principal.tenant.clone();
     let plugin = off_thread(move || describe(&installed.plugin, &registry, sees.as_deref())).await?;
     let status = if installed.is_new { StatusCode::CREATED } else { StatusCode::OK };
     Ok((status, Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin }))

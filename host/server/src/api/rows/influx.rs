@@ -79,7 +79,8 @@ async fn write(
     body: Body,
 ) -> Result<StatusCode> {
     let sent = async {
-        let (format, precision) = (Some(TextFormat::LineProtocol), query.precision.unwrap_or_default());
+        let format = Some(TextFormat::LineProtocol);
+        let precision = query.precision.unwrap_or_default();
         Ok(Sent { body: commit::body(&headers, body, HttpError::bad_request).await?, format, precision })
     };
     manifest::push(&app, &principal, (query.org.as_deref(), &query.bucket), sent).await?;

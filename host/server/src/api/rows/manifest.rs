@@ -28,8 +28,8 @@ pub(super) async fn push(
         return give(app, principal, permit, (&tenant, manifest), sent).await;
     };
     let sent = sent.await?;
-    let (body, pushed) =
-        (sent.body.clone(), give(app, principal, permit, (&tenant, manifest), async { Ok(sent) }).await);
+    let body = sent.body.clone();
+    let pushed = give(app, principal, permit, (&tenant, manifest), async { Ok(sent) }).await;
     let shown = samples::keep_message(&app.conductor, &tenant, &channel, None, body).await;
     // Gateways turn a webhook off if it fails.
     if pushed
