@@ -4,9 +4,10 @@ use anyhow::bail;
 use inquisitor_columns::Unit;
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::show_duration;
+use inquisitor_report::Audience;
 use inquisitor_units::CELSIUS;
-use serde::Serialize;
 
+use crate::allowance::Allowance;
 use crate::options::Options;
 
 pub(crate) const HUMIDITY: &str = "humidity";
@@ -28,19 +29,7 @@ pub(crate) struct Asked<'o> {
     pub(crate) columns: (&'static str, &'o [String]),
     /// Whether it is the humidity beside another quantity.
     pub(crate) is_beside: bool,
-}
-
-/// An entry of a requirement's `allow`.
-#[derive(Serialize, Default, PartialEq)]
-pub(crate) struct Allowance {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) up_to: Option<f64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) down_to: Option<f64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) per_excursion: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) in_total: Option<String>,
+    pub(crate) audience: Audience,
 }
 
 impl<'o> Asked<'o> {
@@ -59,17 +48,26 @@ impl<'o> Asked<'o> {
             allowances: Vec::new(),
             columns: ("humidity-column", &options.humidity_column),
             is_beside: true,
+            audience: options.audience,
         };
         let has_humidity = humidity.min.or(humidity.max).is_some();
         if !has_humidity && (humidity.accuracy.is_some() || !options.humidity_column.is_empty()) {
-            bail!("the humidity has no limits; add --humidity-max or --humidity-min");
+            bail!(
+                "the humidity has no limits; add {} or {}",
+                options.name("humidity-max"),
+                options.name("humidity-min")
+            );
         }
         let mut all = match (has_humidity, options.has_main_limits()) {
             (false, _) => vec![Self::main(options)?],
             (true, true) => vec![Self::main(options)?, humidity],
             (true, false) if options.unit.is_some() || !options.column.is_empty() => {
                 bail!(
-                    "--unit and --column go with --min and --max; add those limits, or leave the option out"
+                    "{} and {} go with {} and {}; add those limits, or leave the option out",
+                    options.name("unit"),
+                    options.name("column"),
+                    options.name("min"),
+                    options.name("max")
                 );
             }
             (true, false) => {
@@ -77,18 +75,25 @@ impl<'o> Asked<'o> {
             }
         };
         if all.len() > 1 && all[0].quantity == Some(HUMIDITY) {
-            bail!("the humidity has limits twice; leave out --humidity-min and --humidity-max");
+            bail!(
+                "the humidity has limits twice; leave out {} and {}",
+                options.name("humidity-min"),
+                options.name("humidity-max")
+            );
         }
         for asked in &all {
-            let of = asked.prefix();
+            let name = |option: &str| options.name(&format!("{}{option}", asked.prefix()));
             if let Some((min, max)) = asked.min.zip(asked.max).filter(|(min, max)| min > max) {
-                bail!("--{of}min {min} is above --{of}max {max}");
+                bail!("{} {min} is above {} {max}", name("min"), name("max"));
             }
         }
         if let Some(allowance) = all[0].allowance(options)? {
             if !all[0].allowances.is_empty() {
                 bail!(
-                    "these --limits have their own permitted excursions; to permit others, write the limits with --min and --max"
+                    "these {} have their own permitted excursions; to permit others, write the limits with {} and {}",
+                    options.name("limits"),
+                    options.name("min"),
+                    options.name("max")
                 );
             }
             all[0].allowances.push(allowance);
@@ -101,7 +106,12 @@ impl<'o> Asked<'o> {
         let (mut min, mut max, mut max_mkt) = (options.min, options.max, options.max_mkt);
         if let Some(named) = options.limits {
             if *unit.get_or_insert(CELSIUS) != CELSIUS {
-                bail!("--limits are in °C, so leave out --unit; --file-unit states the unit of a file");
+                bail!(
+                    "{} are in °C, so leave out {}; {} states the unit of a file",
+                    options.name("limits"),
+                    options.name("unit"),
+                    options.name("file-unit")
+                );
             }
             let range = named.range();
             (min, max, max_mkt) = (Some(range.0), Some(range.1), max_mkt.or(range.2));
@@ -113,7 +123,11 @@ impl<'o> Asked<'o> {
             quantity = Some("temperature");
         }
         if max_mkt.is_some() && quantity != Some("temperature") {
-            bail!("--max-mkt is for temperatures, and --unit names another quantity");
+            bail!(
+                "{} is for temperatures, and {} names another quantity",
+                options.name("max-mkt"),
+                options.name("unit")
+            );
         }
         let allowances = options.limits.map(crate::named::NamedLimits::allowances).unwrap_or_default();
         let columns = ("column", options.column.as_slice());
@@ -127,6 +141,7 @@ impl<'o> Asked<'o> {
             allowances,
             columns,
             is_beside: false,
+            audience: options.audience,
         })
     }
 
@@ -134,27 +149,38 @@ impl<'o> Asked<'o> {
     fn allowance(&self, options: &Options) -> anyhow::Result<Option<Allowance>> {
         match (options.allow_up_to, self.max) {
             (Some(up_to), Some(max)) if up_to <= max => {
-                bail!("--allow-up-to {up_to} permits nothing; it must be above --max {max}")
+                bail!(
+                    "{} {up_to} permits nothing; it must be above {} {max}",
+                    options.name("allow-up-to"),
+                    options.name("max")
+                )
             }
-            (Some(_), None) => bail!("--allow-up-to needs --max"),
+            (Some(_), None) => bail!("{} needs {}", options.name("allow-up-to"), options.name("max")),
             _ => {}
         }
         match (options.allow_down_to, self.min) {
             (Some(down_to), Some(min)) if down_to >= min => {
-                bail!("--allow-down-to {down_to} permits nothing; it must be below --min {min}")
+                bail!(
+                    "{} {down_to} permits nothing; it must be below {} {min}",
+                    options.name("allow-down-to"),
+                    options.name("min")
+                )
             }
-            (Some(_), None) => bail!("--allow-down-to needs --min"),
+            (Some(_), None) => bail!("{} needs {}", options.name("allow-down-to"), options.name("min")),
             _ => {}
         }
         let length = |option: &str, period: Option<u64>| match period {
-            Some(0) => bail!("{option} 0s permits nothing; leave it out, or write a time such as 30min"),
+            Some(0) => bail!(
+                "{} 0s permits nothing; leave it out, or write a time such as 30min",
+                options.name(option)
+            ),
             period => Ok(period.map(show_duration)),
         };
         let allowance = Allowance {
             up_to: options.allow_up_to,
             down_to: options.allow_down_to,
-            per_excursion: length("--allow-per-excursion", options.allow_per_excursion)?,
-            in_total: length("--allow-in-total", options.allow_in_total)?,
+            per_excursion: length("allow-per-excursion", options.allow_per_excursion)?,
+            in_total: length("allow-in-total", options.allow_in_total)?,
         };
         Ok((allowance != Allowance::default()).then_some(allowance))
     }

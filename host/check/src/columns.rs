@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 
 use inquisitor_columns::{Fit, Unit, best, fit, is_counter, named, names_sensors};
 use inquisitor_findings::{ERROR_CODES, format, units};
+use inquisitor_report::Audience;
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
 use inquisitor_substrate::description::Description;
 use inquisitor_substrate::file::unit_in_name;
 use inquisitor_substrate::roles::{Role, is_statistic};
 
 use crate::asked::{Asked, HUMIDITY};
-use crate::options::selects;
-use crate::question::{Answer, Question};
+use crate::options::{Options, selects};
+use crate::question::{Choice, Question};
 use crate::survey::Survey;
 
 /// An unknown column is another quantity if all its values are further from the limits than this, and than the limits are from zero.
@@ -23,21 +24,24 @@ pub(crate) struct Columns<'e> {
     used: Vec<&'e ColumnInfo>,
     description: &'e Description,
     source: &'e dyn Source,
+    audience: Audience,
 }
 
 impl<'e> Columns<'e> {
     pub(crate) fn new(
         all: &'e [ColumnInfo],
-        ignored: &[String],
+        options: &Options,
         description: &'e Description,
         source: &'e dyn Source,
     ) -> Self {
-        let ignored: Vec<&ColumnInfo> = ignored.iter().flat_map(|name| called(all, name)).collect();
+        let ignored: Vec<&ColumnInfo> =
+            options.ignore_column.iter().flat_map(|name| called(all, name)).collect();
         Self {
             all,
             used: all.iter().filter(|column| !ignored.contains(column)).collect(),
             description,
             source,
+            audience: options.audience,
         }
     }
 
@@ -71,7 +75,8 @@ impl<'e> Columns<'e> {
 
     fn survey(&self, columns: &[&ColumnInfo]) -> Result<Vec<Survey>, Question> {
         let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
-        Survey::of(self.source, &names).map_err(|error| Question::new(error.to_string()))
+        Survey::of(self.source, &names)
+            .map_err(|error| Question::new(self.audience.explain(&error.explanation())))
     }
 
     /// Asks about a column that may hold the times of a file that seems to have none.
@@ -80,7 +85,7 @@ impl<'e> Columns<'e> {
             return Ok(());
         }
         let question = |column: &ColumnInfo, text: &str| {
-            let answers = ["time-column", "ignore-column"].map(|option| Answer::new(option, [&column.name]));
+            let answers = ["time-column", "ignore-column"].map(|option| Choice::new(option, [&column.name]));
             Err(Question {
                 answers: answers.into(),
                 ..Question::new(format!("the column \"{}\" {text}", column.name))
@@ -162,8 +167,8 @@ impl<'e> Columns<'e> {
                     only.name
                 );
                 let answers = vec![
-                    Answer::new(asked.columns.0, [&only.name].into_iter().chain(names())),
-                    Answer::new("ignore-column", names()),
+                    Choice::new(asked.columns.0, [&only.name].into_iter().chain(names())),
+                    Choice::new("ignore-column", names()),
                 ];
                 Err(Question { answers, ..Question::new(text) })
             }
@@ -217,8 +222,8 @@ impl<'e> Columns<'e> {
             // Twice the code is a limit that accepts it with any guard band.
             let min = converted(2.0 * code, column.unit.as_deref(), asked.unit).floor();
             let answers = vec![
-                Answer::new("null-value", [&code.to_string()]),
-                Answer::new(&format!("{}min", asked.prefix()), [&min.to_string()]),
+                Choice::new("null-value", [&code.to_string()]),
+                Choice::new(&format!("{}min", asked.prefix()), [&min.to_string()]),
             ];
             let text = format!(
                 "the column \"{}\" holds {code}, which many loggers write for a missing probe. Is it a missing reading, or a true \
@@ -238,7 +243,7 @@ impl<'e> Columns<'e> {
             return Question::new("no column holds numbers".to_owned());
         }
         let possible = numeric.iter().filter(|column| asked.compare(unit_of(column)) != Unit::Differs);
-        let answers = possible.map(|column| Answer::new(asked.columns.0, [&column.name])).collect();
+        let answers = possible.map(|column| Choice::new(asked.columns.0, [&column.name])).collect();
         Question { answers, ..Question::new(format!("no column says that it holds {}", asked.in_words())) }
     }
 
@@ -266,7 +271,8 @@ fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c
     }
     match chosen.iter().find(|column| !is_numeric(column)) {
         Some(ColumnInfo { name, .. }) => Err(Question::new(format!(
-            "most cells of the column \"{name}\" are not numbers; --null-value names a text that stands for a missing reading"
+            "most cells of the column \"{name}\" are not numbers; {} names a text that stands for a missing reading",
+            asked.audience.option("null-value")
         ))),
         None => Ok(chosen),
     }
@@ -274,8 +280,8 @@ fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c
 
 fn which(several: &[&ColumnInfo], asked: &Asked<'_>, is_any_stated: bool) -> Question {
     let answer =
-        |columns: &[&ColumnInfo]| Answer::new(asked.columns.0, columns.iter().map(|column| &column.name));
-    let mut answers: Vec<Answer> = several.chunks(1).map(answer).collect();
+        |columns: &[&ColumnInfo]| Choice::new(asked.columns.0, columns.iter().map(|column| &column.name));
+    let mut answers: Vec<Choice> = several.chunks(1).map(answer).collect();
     let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
     if (is_any_stated || asked.quantity.is_some()) && units.len() < 2 {
         answers.push(answer(several));

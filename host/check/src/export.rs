@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use inquisitor_columns::Unit;
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_report::printable;
+use inquisitor_report::{Audience, printable};
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, MAX_BATCH_ROWS, Selection, Source};
 use inquisitor_substrate::description::Description;
 use serde_json::Value;
@@ -15,7 +15,7 @@ use crate::asked::{Asked, HUMIDITY};
 use crate::columns::Columns;
 use crate::files::Input;
 use crate::options::{Each, Options};
-use crate::question::{Answer, Question};
+use crate::question::{Choice, Question};
 use crate::reader::{self, Opened};
 use crate::sensors::{self, Sensor};
 
@@ -34,6 +34,7 @@ pub struct Export {
     /// What the user should know about the choices that were made.
     pub notes: Vec<String>,
     is_workbook: bool,
+    audience: Audience,
     source: Arc<dyn Source>,
     /// The result of [`Self::read_through`].
     whole: OnceLock<Description>,
@@ -64,13 +65,17 @@ impl Export {
     /// Why the file cannot be read, or the question that it leaves open.
     pub(crate) async fn open(input: &Input, options: &Options, is_saved: bool) -> Result<Self, Question> {
         let shown = printable(&input.name).into_owned();
-        let Opened { source, given, is_workbook, note } =
-            reader::open(input, options).await.map_err(|error| reader::refusal(&shown, error))?;
-        let columns = source.columns().map_err(|error| Question::new(format!("{shown}: {error}")))?;
+        let Opened { source, given, is_workbook, note } = reader::open(input, options)
+            .await
+            .map_err(|error| reader::refusal(&shown, error, options.audience))?;
+        let columns =
+            source.columns().map_err(|error| reader::unreadable(&shown, error, options.audience))?;
         let (description, mut notes) = (source.description().unwrap_or_default(), Vec::from_iter(note));
         if is_saved {
             // The saved manifest states what was assumed here, so its run has nothing to assume.
-            notes.extend(description.assumptions.iter().cloned());
+            notes.extend(
+                description.assumptions.iter().map(|assumption| options.audience.explain(assumption)),
+            );
         }
         Ok(Self {
             input: input.clone(),
@@ -81,6 +86,7 @@ impl Export {
             records: Vec::new(),
             notes,
             is_workbook,
+            audience: options.audience,
             source,
             whole: OnceLock::new(),
         })
@@ -93,8 +99,7 @@ impl Export {
         options: &Options,
         is_alone: bool,
     ) -> Result<(), Question> {
-        let columns =
-            Columns::new(&self.columns, &options.ignore_column, &self.description, self.source.as_ref());
+        let columns = Columns::new(&self.columns, options, &self.description, self.source.as_ref());
         let (mut records, mut notes) = (Vec::<Record>::new(), Vec::new());
         columns.check_times(&all[0]).map_err(|question| self.question(question))?;
         for (position, asked) in all.iter().enumerate() {
@@ -112,7 +117,7 @@ impl Export {
                 let time = self.description.time_column.as_deref();
                 let found = sensors::of(self.source.as_ref(), &self.columns, column, time, asked, is_named);
                 for (sensor, unit) in
-                    found.map_err(|error| Question::new(format!("{}: {error}", self.shown)))?
+                    found.map_err(|error| reader::unreadable(&self.shown, error, self.audience))?
                 {
                     let extremes = columns.extremes(column);
                     let unstated =
@@ -166,8 +171,7 @@ impl Export {
     /// The question for a quantity of which no file has a record.
     pub(crate) fn none_fits(&self, asked: &Asked<'_>, options: &Options) -> Question {
         self.question(
-            Columns::new(&self.columns, &options.ignore_column, &self.description, self.source.as_ref())
-                .none_fits(asked),
+            Columns::new(&self.columns, options, &self.description, self.source.as_ref()).none_fits(asked),
         )
     }
 
@@ -187,7 +191,11 @@ impl Export {
         record.has_given_unit = true;
         record.unstated = record.extremes.iter().chain([&record.column]).cloned().collect();
         let stated = stated.filter(|stated| stated != code)?;
-        Some(format!("the file states the unit {}, and --file-unit is used instead", format::unit(&stated)))
+        Some(format!(
+            "the file states the unit {}, and {} is used instead",
+            format::unit(&stated),
+            options.name("file-unit")
+        ))
     }
 
     /// Asks for the unit if the header has one that is not understood, or if the values may be shares of 1.
@@ -228,7 +236,7 @@ impl Export {
         };
         let file = if is_alone { String::new() } else { format!("{}=", self.input.name) };
         let answers =
-            choices.iter().map(|unit| Answer::new("file-unit", [&format!("{file}{unit}")])).collect();
+            choices.iter().map(|unit| Choice::new("file-unit", [&format!("{file}{unit}")])).collect();
         Err(self.question(Question {
             answers,
             ..Question::new(format!("the column \"{}\" {text}", record.column))
@@ -253,7 +261,7 @@ impl Export {
             self.records.iter().flat_map(|one| one.sensor.keys().chain(&one.extremes).chain([&one.column]));
         let columns =
             self.description.time_column.iter().chain(of_records.collect::<BTreeSet<_>>()).cloned().collect();
-        let unreadable = |error| Question::new(format!("{}: {error}", self.shown));
+        let unreadable = |error| reader::unreadable(&self.shown, error, self.audience);
         let mut rows =
             self.source.open(&Selection { columns, ..Selection::default() }).map_err(unreadable)?;
         while rows.next(MAX_BATCH_ROWS).map_err(unreadable)?.is_some() {}

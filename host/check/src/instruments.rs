@@ -90,7 +90,11 @@ impl<'e> Named<'e> {
             .chain(dates)
             .find(|(_, name)| !all.iter().any(|one| selects(name, &one.names())))
         {
-            bail!("--{option} matched nothing: there is no logger {name}; the first is called {}", all[0].id);
+            bail!(
+                "{} matched nothing: there is no logger {name}; the first is called {}",
+                options.name(option),
+                all[0].id
+            );
         }
         let is_chosen = |one: &Self| options.sensor.iter().any(|name| selects(name, &one.names()));
         // A quantity of which no sensor is named keeps them all.
@@ -126,7 +130,7 @@ impl<'e> Named<'e> {
         let own_unit = record.unit.as_deref().or(unit);
         let time = first.description.time_column.as_deref();
         if options.on_change && time.is_none() {
-            bail!("--on-change needs times, and the rows of {} have none", first.shown);
+            bail!("{} needs times, and the rows of {} have none", options.name("on-change"), first.shown);
         }
         // If the run detects the options itself, the report can say what it had to assume.
         let mut parameters = first.given.clone();

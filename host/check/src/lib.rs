@@ -4,6 +4,7 @@
 //! `asked` about, and finds out which files are of the same `loggers`. [`write()`] then writes the manifest. Everything after that is
 //! the code that runs any other manifest.
 
+mod allowance;
 mod asked;
 mod columns;
 mod export;
@@ -29,7 +30,7 @@ pub use self::manifest::{Purpose, Written, write};
 pub use self::named::NamedLimits;
 use self::options::selects;
 pub use self::options::{Each, Loggers, Options, Unit};
-pub use self::question::{Answer, Question};
+pub use self::question::{Choice, Question};
 
 /// The files of a check.
 pub struct Files {
@@ -49,17 +50,18 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
     if let Some(unused) =
         options.skip.iter().find(|name| !inputs.iter().any(|input| selects(name, &input.names())))
     {
-        return Err(mistake(format!("--skip {unused} matches no file")));
+        return Err(mistake(format!("{} {unused} matches no file", options.name("skip"))));
     }
     if options.sheet.windows(2).any(|pair| pair[0] != pair[1]) {
-        return Err(mistake(
-            "a check reads one sheet; give --sheet once, and check each sheet by itself".to_owned(),
-        ));
+        return Err(mistake(format!(
+            "a check reads one sheet; give {} once, and check each sheet by itself",
+            options.name("sheet")
+        )));
     }
     let (mut exports, mut not_read, mut questions) = (Vec::new(), Vec::new(), Vec::new());
     let or_skip = |mut question: Question, input: &Input| {
         question.answers.extend(
-            (inputs.len() > 1 && question.answers.is_empty()).then(|| Answer::new("skip", [&input.name])),
+            (inputs.len() > 1 && question.answers.is_empty()).then(|| Choice::new("skip", [&input.name])),
         );
         question
     };
@@ -99,7 +101,7 @@ pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Resu
     }
     if !options.file_unit.is_empty() && !records().any(|record| record.has_given_unit) {
         let why = "each file states its unit, or the unit is of another quantity; write NAME=UNIT to overrule one file";
-        return Err(mistake(format!("--file-unit changes nothing: {why}")));
+        return Err(mistake(format!("{} changes nothing: {why}", options.name("file-unit"))));
     }
     loggers::check(&exports, &asked, options).map_err(|question| vec![question])?;
     Ok(Files { exports, not_read })
@@ -119,7 +121,8 @@ fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
     {
         if exports.iter().all(|export| columns::called(&export.columns, name).is_empty()) {
             return Err(first.question(Question::new(format!(
-                "--{option} matched nothing: there is no column \"{name}\""
+                "{} matched nothing: there is no column \"{name}\"",
+                options.name(option)
             ))));
         }
     }
@@ -129,17 +132,24 @@ fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
         .filter(|_| exports.iter().all(|export| !export.given.contains_key("types")))
     {
         return Err(first.question(Question::new(format!(
-            "--time-column takes the whole name of a column, and not \"{name}\""
+            "{} takes the whole name of a column, and not \"{name}\"",
+            options.name("time-column")
         ))));
     }
     let mut files = options.file_unit.iter().filter_map(|given| given.name.as_ref());
     if let Some(unused) =
         files.find(|name| !exports.iter().any(|export| selects(name, &export.input.names())))
     {
-        return Err(Question::new(format!("--file-unit matched nothing: there is no file {unused}")));
+        return Err(Question::new(format!(
+            "{} matched nothing: there is no file {unused}",
+            options.name("file-unit")
+        )));
     }
     if !options.sheet.is_empty() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
-        return Err(Question::new("--sheet is for workbooks, and none of the files is one".to_owned()));
+        return Err(Question::new(format!(
+            "{} is for workbooks, and none of the files is one",
+            options.name("sheet")
+        )));
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use inquisitor_findings::format::elapsed;
 use crate::asked::Asked;
 use crate::export::{Export, Record};
 use crate::options::{Loggers, Options};
-use crate::question::{Answer, Question};
+use crate::question::{Choice, Question};
 
 /// The records of one sensor, each with its file. There is at least one.
 pub(crate) struct Logger<'e>(pub(crate) Vec<(&'e Export, &'e Record)>);
@@ -83,7 +83,7 @@ pub(crate) fn check(exports: &[Export], asked: &[Asked<'_>], options: &Options) 
                 elapsed(between),
                 before.shown
             );
-            let answers = ["one", "separate"].map(|which| Answer::new("loggers", [&which.to_owned()]));
+            let answers = ["one", "separate"].map(|which| Choice::new("loggers", [&which.to_owned()]));
             return Err(Question { answers: answers.into(), ..Question::new(text) });
         }
         latest = if next.1 > until { next } else { latest };
@@ -106,5 +106,5 @@ fn check_alike(files: &[&Export], quantity: usize) -> Result<(), Question> {
         "{} and {} are of one logger, but their columns differ in name or unit. Export both in the same way, or judge each by itself",
         first.shown, other.shown
     );
-    Err(Question { answers: vec![Answer::new("loggers", [&"separate".to_owned()])], ..Question::new(text) })
+    Err(Question { answers: vec![Choice::new("loggers", [&"separate".to_owned()])], ..Question::new(text) })
 }

@@ -10,7 +10,8 @@ use jiff::fmt::temporal::DateTimeParser;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::asked::{Allowance, Asked, quantity_of};
+use crate::allowance::Allowance;
+use crate::asked::{Asked, quantity_of};
 use crate::export::{Export, Record};
 use crate::instruments::{Instrument, Named, as_name};
 use crate::options::Options;
@@ -68,8 +69,6 @@ struct Requirement<'a> {
 pub struct Purpose {
     /// The `format` of the compliance report, if one is wanted.
     pub report: Option<&'static str>,
-    /// The report's parameter `advice`: `options` or `form`.
-    pub advice: &'static str,
     /// Whether the user keeps the manifest. It then states every option that was detected.
     pub is_saved: bool,
     /// A tag for the manifest.
@@ -101,13 +100,13 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
     let mut bound = |option, text: &Option<String>| {
         text.as_deref().map(|text| moment(option, text, options, exports, &mut assumptions)).transpose()
     };
-    let (from, until) = (bound("--from", &options.from)?, bound("--until", &options.until)?);
+    let (from, until) = (bound("from", &options.from)?, bound("until", &options.until)?);
     if let Some((from, until)) = from.zip(until).filter(|(from, until)| from >= until) {
-        bail!("--until {until} is not after --from {from}");
+        bail!("{} {until} is not after {} {from}", options.name("until"), options.name("from"));
     }
-    for (option, length) in [("--max-loss", options.max_loss), ("--stuck", options.stuck)] {
+    for (option, length) in [("max-loss", options.max_loss), ("stuck", options.stuck)] {
         if length == Some(0) {
-            bail!("{option} 0s accepts nothing; leave it out, or write a time such as 1h");
+            bail!("{} 0s accepts nothing; leave it out, or write a time such as 1h", options.name(option));
         }
     }
     let (mut instruments, mut requirements) = (Vec::new(), Vec::new());
@@ -115,7 +114,7 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
         let own: Vec<&Named<'_>> = named.iter().filter(|one| one.record().asked == position).collect();
         let records: Vec<&Record> = own.iter().map(|one| one.record()).collect();
         if options.consensus && own.len() < 2 {
-            bail!("--consensus needs several loggers, and the files hold one");
+            bail!("{} needs several loggers, and the files hold one", options.name("consensus"));
         }
         let unit = unit(asked, &records)?;
         let of_name = || records.iter().find_map(|record| inquisitor_columns::quantity_in(&record.column));
@@ -153,7 +152,7 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
             .map(|asked| json!({ "quantity": asked.quantity, "frozen": show_duration(longest) }));
         json!({ "axioms": Vec::from_iter(axioms) })
     };
-    let report = |format| json!({ "artifacts": [artifact(format, purpose, options, exports, &not_read)] });
+    let report = |format| json!({ "artifacts": [artifact(format, options, exports, &not_read)] });
     let author = options.author.clone().map(|author| ("author", author.into()));
     let manifest = Manifest {
         name: name(exports),
@@ -170,19 +169,13 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
 }
 
 /// The report. Times with their own offsets would be shown in UTC, so `--time-zone` chooses their zone.
-fn artifact(
-    format: &str,
-    purpose: Purpose,
-    options: &Options,
-    exports: &[Export],
-    not_read: &[String],
-) -> Value {
+fn artifact(format: &str, options: &Options, exports: &[Export], not_read: &[String]) -> Value {
     let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
     let is_zone = |name: &String| has_offsets && DateTimeParser::new().parse_time_zone(name).is_ok();
     let more = not_read.len().checked_sub(MAX_NOT_READ + 1).map(|more| format!("and {} more", more + 1));
     let not_read = not_read.iter().take(MAX_NOT_READ).map(|one| as_name(one)).chain(more);
     let texts = [
-        ("advice", Some(purpose.advice.to_owned())),
+        ("advice", Some(options.audience.name().to_owned())),
         ("time_zone", options.time_zone.clone().filter(is_zone)),
         ("shipment", options.shipment.clone()),
         ("room", options.room.clone()),
@@ -202,12 +195,17 @@ fn unit<'a>(asked: &Asked<'a>, records: &[&'a Record]) -> anyhow::Result<Option<
         (None, 2..) => {
             let stated: Vec<String> = stated.into_iter().map(format::unit).collect();
             bail!(
-                "the readings are in {}; say which unit the limits are in, with --unit",
-                stated.join(" and ")
+                "the readings are in {}; say which unit the limits are in, with {}",
+                stated.join(" and "),
+                asked.audience.option("unit")
             );
         }
         (None, 0) if asked.max_mkt.is_some() => {
-            bail!("--max-mkt needs a unit, and no file states one; add --unit")
+            bail!(
+                "{} needs a unit, and no file states one; add {}",
+                asked.audience.option("max-mkt"),
+                asked.audience.option("unit")
+            )
         }
         _ => Ok(asked.unit.or(stated.first().copied())),
     }

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-use crate::asked::Allowance;
+use crate::allowance::Allowance;
 
 /// A storage condition of the United States Pharmacopeia.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

@@ -1,6 +1,7 @@
 //! The options of a check. The command line and the form of the host's page both parse them with these rules.
 
 use clap::{Args, ValueEnum};
+use inquisitor_report::Audience;
 use serde_json::Value;
 use wildmatch::WildMatch;
 
@@ -181,9 +182,18 @@ pub struct Options {
     /// A note for the first page.
     #[arg(long, value_parser = line::<1000>, value_name = "TEXT", help_heading = REPORT)]
     pub note: Option<String>,
+
+    /// Whether the user typed the options or filled in the form. Messages and the report name the options accordingly.
+    #[arg(skip = Audience::Flags)]
+    pub audience: Audience,
 }
 
 impl Options {
+    /// An option as the user knows it: `--min`, or the label of its field. `option` has no dashes.
+    pub(crate) fn name(&self, option: &str) -> String {
+        self.audience.option(option)
+    }
+
     /// Whether the options ask anything of the readings.
     pub fn has_limits(&self) -> bool {
         self.has_main_limits() || self.humidity_min.or(self.humidity_max).is_some()

@@ -11,7 +11,7 @@ use jiff::fmt::temporal::DateTimeParser;
 use crate::export::Export;
 use crate::options::Options;
 
-/// The moment that `text` names. A time without an offset is in the zone of `--time-zone`, or else of the files.
+/// The moment that `text` names as the value of `option`. A time without an offset is in the zone of `--time-zone`, or else of the files.
 /// An assumption is added to `notes`.
 pub(crate) fn moment(
     option: &str,
@@ -20,12 +20,14 @@ pub(crate) fn moment(
     exports: &[Export],
     notes: &mut Vec<String>,
 ) -> anyhow::Result<Timestamp> {
+    let option = args.name(option);
     if let Ok(moment) = text.parse() {
         if let Some(export) = exports.iter().find(|export| export.description.zone == Zone::AsWritten) {
             bail!(
-                "{option} {text} has an offset, and nothing says in which zone the times of {} are; add --time-zone, or leave the \
+                "{option} {text} has an offset, and nothing says in which zone the times of {} are; add {}, or leave the \
                  offset out",
-                export.shown
+                export.shown,
+                args.name("time-zone")
             );
         }
         return Ok(moment);

@@ -12,19 +12,19 @@ pub struct Question {
     /// The first lines of the file, if they help to answer.
     pub first_lines: Vec<String>,
     /// The possible answers.
-    pub answers: Vec<Answer>,
+    pub answers: Vec<Choice>,
 }
 
 /// An option that answers a question.
 #[derive(Debug)]
-pub struct Answer {
+pub struct Choice {
     /// The name of the option without its dashes, such as `date-order`.
     pub option: String,
     /// The option is given once for each of these values.
     pub values: Vec<String>,
 }
 
-impl Answer {
+impl Choice {
     pub(crate) fn new<'v>(option: &str, values: impl IntoIterator<Item = &'v String>) -> Self {
         Self { option: option.to_owned(), values: values.into_iter().cloned().collect() }
     }
@@ -45,7 +45,7 @@ impl fmt::Display for Question {
         if !self.answers.is_empty() {
             write!(f, "\n  Add one of these to the command:")?;
         }
-        for Answer { option, values } in &self.answers {
+        for Choice { option, values } in &self.answers {
             let flags: Vec<String> =
                 values.iter().map(|value| format!("--{option} {}", shell_word(value))).collect();
             write!(f, "\n    {}", printable(&flags.join(" ")))?;

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_report::Audience;
+use inquisitor_report::{Audience, as_option};
 use inquisitor_substrate::OpenError;
-use inquisitor_substrate::batch::Source;
+use inquisitor_substrate::batch::{Source, SourceError};
 use inquisitor_substrate::description::Zone;
 use inquisitor_substrate::table::{Format, Table};
 use serde_json::Value;
 
 use crate::files::Input;
 use crate::options::Options;
-use crate::question::{Answer, Question};
+use crate::question::{Choice, Question};
 
 /// The processor time that reading a workbook may take.
 const WORKBOOK_TIME: Duration = Duration::from_secs(120);
@@ -63,7 +63,10 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     if let Some(zone) = &options.time_zone {
         let stated = source.as_ref().ok().and_then(|source| Some(source.description()?.zone));
         if let Some(Zone::Named { name, .. }) = &stated {
-            note = Some(format!("the file states the zone {name}, and --time-zone {zone} is used instead"));
+            note = Some(format!(
+                "the file states the zone {name}, and {} {zone} is used instead",
+                options.name("time-zone")
+            ));
         }
         if !matches!(stated, Some(Zone::InEachTime | Zone::NoTimes)) {
             given.insert("time_zone".to_owned(), zone.as_str().into());
@@ -114,26 +117,26 @@ async fn parse(input: &Input, parameters: &Parameters) -> Result<Arc<dyn Source>
     inquisitor_sources::open_file(content(input)?, &input.name, parameters, WORKBOOK_TIME).await
 }
 
-/// The reader's refusal, with options of the check in place of the manifest's parameters.
-pub(crate) fn refusal(shown: &str, error: OpenError) -> Question {
-    let about_file = |message: &str| Question::new(format!("{shown}: {}", Audience::Flags.words(message)));
+/// The reader's refusal of the file that is `shown`, with options of the check in place of the manifest's parameters.
+pub(crate) fn refusal(shown: &str, error: OpenError, audience: Audience) -> Question {
+    let about_file = |text: String| Question::new(format!("{shown}: {text}"));
     match error {
-        OpenError::Ambiguous { parameter, choices, message, first_lines, .. } => {
-            let answer = |choice: &String| match parameter {
-                "date_order" | "sheet" => Answer::new(&parameter.replace('_', "-"), [choice]),
-                _ => Answer::new("read", [&format!("{parameter}={choice}")]),
-            };
-            Question { first_lines, answers: choices.iter().map(answer).collect(), ..about_file(&message) }
+        OpenError::Ambiguous { choices, message, first_lines, .. } => {
+            let options = choices.iter().filter_map(as_option);
+            let answers = options.map(|(option, values)| Choice::new(option, &values)).collect();
+            Question { first_lines, answers, ..about_file(audience.explain(&message)) }
         }
         OpenError::Parameters(problems) => {
-            let lines = problems.iter().map(|problem| {
-                let name =
-                    problem.pointer.trim_start_matches("/parameters/").split('/').next().unwrap_or_default();
-                Audience::Flags.words(&format!("`{name}`: {}", problem.message))
-            });
-            Question::new(format!("{shown}: {}", lines.collect::<Vec<_>>().join("; ")))
+            let lines: Vec<String> =
+                problems.iter().map(|problem| audience.explain(&problem.with_name())).collect();
+            about_file(lines.join("; "))
         }
-        OpenError::Malformed { message, .. } => about_file(&message),
+        OpenError::Malformed { message, .. } => about_file(audience.explain(&message)),
         other => Question::new(other.to_string()),
     }
+}
+
+/// Like [`refusal`], for an error among the rows of an open file.
+pub(crate) fn unreadable(shown: &str, error: SourceError, audience: Audience) -> Question {
+    Question::new(format!("{shown}: {}", audience.explain(&error.explanation())))
 }

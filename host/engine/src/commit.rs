@@ -19,6 +19,3 @@ pub(crate) async fn commit(
         applied => Ok(applied),
     }
 }
-
-/// The reason in the record of a step that an edit or a cancellation has skipped. It is no failure of the instrument.
-pub(crate) const STOPPED: &str = "the inquiry was stopped before it ended";

@@ -78,7 +78,7 @@ impl Progress {
     /// Keeps the losses of a source that failed.
     fn failed(&mut self, mut error: ReadError, secrets: &Redactor) -> Failure {
         secrets.redact_failure(&mut error.failure);
-        error.losses.iter_mut().for_each(|loss| secrets.redact(&mut loss.why));
+        inquisitor_sources::redact_losses(&mut error.losses, secrets);
         self.losses = error.losses;
         error.failure
     }
@@ -379,7 +379,7 @@ impl LocalExecutor {
             Err(message) => Report::failed(Failure::Host { message }),
         };
         progress.losses = prepared.data.as_ref().map(Data::losses).unwrap_or_default();
-        progress.losses.iter_mut().for_each(|loss| prepared.redactor.redact(&mut loss.why));
+        inquisitor_sources::redact_losses(&mut progress.losses, &prepared.redactor);
         if let Ok(observation) = &mut report.result {
             progress.losses.extend(losses::take_reported(observation));
         }

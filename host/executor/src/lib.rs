@@ -37,7 +37,7 @@ pub use self::config::ExecutorConfig;
 pub use self::crash_guard::{CrashGuard, Guarded};
 pub use self::disk::{Disk, NoRoom, Storage};
 pub use self::executor::LocalExecutor;
-pub use self::replay::{Replay, Replayed};
+pub use self::replay::{Replay, ReplayError, Replayed};
 pub use self::sandbox::LONGEST_IDLE;
 pub use self::secrets::AllowedSecrets;
 pub use self::worker::LeaseWorker;

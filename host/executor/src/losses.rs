@@ -1,8 +1,7 @@
 //! Collects the losses of an attempt for its record.
 
-use inquisitor_findings::loss::{Loss, MAX_WHY, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observation, Reading, Value};
-use inquisitor_values::text::escape;
 
 /// The attributes that make a reading of text the report of a loss. `docs/reference/contract.md` describes them.
 const FROM: &str = "inquisitor:lost-from";
@@ -19,7 +18,7 @@ pub(crate) fn take_reported(observation: &mut Observation) -> Vec<Loss> {
 }
 
 fn reported(reading: &Reading) -> Option<Loss> {
-    let Value::Text(why) = &reading.value else { return None };
+    let Value::Text(message) = &reading.value else { return None };
     let time = |name: &str| match reading.attributes.get(name)? {
         Value::Integer(time) => Some(*time),
         _ => None,
@@ -27,14 +26,14 @@ fn reported(reading: &Reading) -> Option<Loss> {
     let (from, until) = (time(FROM)?, time(UNTIL)?);
     let is_row = from == until || reading.attributes.get(ROW) == Some(&Value::Boolean(true));
     let what = if is_row { Part::Message } else { Part::Window };
-    Some(Loss::new(what, from.min(until), from.max(until), why))
+    Some(Loss::new(what, from.min(until), from.max(until), Cause::Reported { message: message.clone() }))
 }
 
-/// The losses with causes that are short and safe to show, and with few entries for rows. They may come from a server or a guest.
+/// The losses with causes that are short, and with few entries for rows. They may come from a server or a guest.
 pub(crate) fn bounded(losses: Vec<Loss>) -> Vec<Loss> {
     let mut bounded = Vec::new();
-    for loss in losses {
-        let loss = Loss { why: escape(&loss.why, MAX_WHY), ..loss };
+    for mut loss in losses {
+        loss.cause.shorten();
         if loss.is_of_rows() { loss.append_to(&mut bounded) } else { bounded.push(loss) }
     }
     bounded
@@ -58,9 +57,10 @@ mod tests {
             ]}"#,
         )
         .unwrap();
+        let reported = |message: &str| Cause::Reported { message: message.to_owned() };
         assert_eq!(
             take_reported(&mut observation),
-            [Loss::new(Part::Window, 5, 9, "cut"), Loss::new(Part::Message, 5, 9, "row")]
+            [Loss::new(Part::Window, 5, 9, reported("cut")), Loss::new(Part::Message, 5, 9, reported("row"))]
         );
         assert_eq!(observation.readings[0].value, Value::Text("half".to_owned()));
     }

@@ -58,19 +58,33 @@ pub struct Replayed {
     pub secrets: Vec<String>,
 }
 
+/// Why an attempt could not be run again.
+#[derive(Debug, thiserror::Error)]
+pub enum ReplayError {
+    /// The step is of a kind that calls no instrument.
+    #[error("the step calls no instrument")]
+    NoCall,
+    /// The plan does not have the instrument that the step names.
+    #[error("the plan lacks the step's instrument")]
+    NoInstrument,
+    /// A reference to a secret in the parameters is wrong.
+    #[error(transparent)]
+    Secret(#[from] secret::SecretError),
+}
+
 impl Replay<'_> {
     /// Runs the attempt. `open` has the session that the attempt continues, and then the one that it leaves open.
     ///
     /// # Errors
-    /// If the plan has no call for the step.
-    pub async fn run(self, plugin: &Plugin, open: &mut Option<Session>) -> Result<Replayed, String> {
-        let id = self.step.action.instrument().ok_or("the step calls no instrument")?;
-        let instrument = self.plan.instruments.get(id).ok_or("the plan lacks the step's instrument")?;
+    /// If the plan has no call for the step, or its parameters are wrong.
+    pub async fn run(self, plugin: &Plugin, open: &mut Option<Session>) -> Result<Replayed, ReplayError> {
+        let id = self.step.action.instrument().ok_or(ReplayError::NoCall)?;
+        let instrument = self.plan.instruments.get(id).ok_or(ReplayError::NoInstrument)?;
         let mut secrets = Vec::new();
         // Recorded readings have the same text in place of a secret.
         let mut with_placeholders = |parameters: &Parameters| {
             let resolved = secret::resolve(parameters, &mut |_| Some(REDACTED.to_owned()));
-            resolved.map_err(|error| error.to_string()).map(|resolved| {
+            resolved.map(|resolved| {
                 secrets.extend(resolved.used);
                 resolved.value
             })

@@ -2,8 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::explanation::Explanation;
+use crate::legacy::advice::{deserialize_assumptions, serialize_assumptions};
+
 /// How one step read one file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FileRead {
     /// Path as written in the manifest.
     pub path: String,
@@ -22,9 +25,9 @@ pub struct FileRead {
     pub zone: Zone,
     /// Lines that hold no data: the preamble, rows of units, blank lines, repeated headers and the trailer.
     pub skipped_lines: u64,
-    /// What the reader assumed, in sentences.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub assumptions: Vec<String>,
+    /// What the reader assumed.
+    #[serde(flatten, serialize_with = "serialize_assumptions", deserialize_with = "deserialize_assumptions")]
+    pub assumptions: Vec<Explanation>,
     /// The labels in the columns by which the instrument selected its rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<Label>,

@@ -60,6 +60,7 @@ mod distributions;
 mod draft;
 mod duplicates;
 pub mod estimate;
+pub mod explanation;
 pub mod files;
 pub mod finding;
 pub mod format;

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use inquisitor_findings::Carryover;
 use inquisitor_findings::files::FileRead;
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::{Loss, Part, SkipReason};
 use inquisitor_findings::reading::Observation;
 use inquisitor_values::Failure;
 use serde::{Deserialize, Serialize};
@@ -197,7 +197,7 @@ pub enum StepResult {
     /// The step was never run, because one that it depends on failed or the inquiry ended before.
     Skipped {
         /// Which and why.
-        reason: String,
+        reason: SkipReason,
     },
 }
 

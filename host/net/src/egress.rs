@@ -30,7 +30,7 @@ pub struct Egress {
 }
 
 /// An answer whose body is read piece by piece.
-pub struct Answer {
+pub struct StreamedResponse {
     /// Status and headers.
     pub head: Response<()>,
     body: Body,
@@ -87,7 +87,7 @@ impl Egress {
         grants: Grants,
         request: Request<Bytes>,
         timeout: Duration,
-    ) -> Result<Answer, Failure> {
+    ) -> Result<StreamedResponse, Failure> {
         let authority = request.uri().authority().map(ToString::to_string).unwrap_or_default();
         let gate = Arc::new(Gate::new(grants));
         let failure = |error: HttpError| match gate.last_denied() {
@@ -101,7 +101,7 @@ impl Egress {
         let (answer, connection) =
             sent.map_err(|error| Failure::Host { message: error.to_string() })?.map_err(failure)?;
         let (head, body) = answer.into_parts();
-        Ok(Answer { head: Response::from_parts(head, ()), body, _connection: connection })
+        Ok(StreamedResponse { head: Response::from_parts(head, ()), body, _connection: connection })
     }
 }
 
@@ -129,7 +129,7 @@ impl Transport for Guarded<'_> {
     }
 }
 
-impl Answer {
+impl StreamedResponse {
     /// The body until it ends, breaks off, or has at least this many bytes.
     pub async fn beginning(&mut self, bytes: usize) -> Vec<u8> {
         let mut body = Vec::new();

@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
+use inquisitor_values::Denial;
 use inquisitor_values::text::escape;
 use parking_lot::{Mutex, MutexGuard};
 use rustls::ClientConfig;
@@ -32,7 +33,7 @@ pub struct Gate {
 #[derive(Default)]
 struct State {
     denials: Vec<String>,
-    last_denied: Option<String>,
+    last_denied: Option<Denial>,
     /// Granted names, with addresses that they resolved to.
     resolved: Vec<(String, SocketAddr)>,
     connection_failure: Option<String>,
@@ -211,19 +212,20 @@ impl Gate {
         trust.map(|trust| Arc::clone(&trust.config))
     }
 
-    /// Records a denial, such as `tcp 10.0.0.5:502`.
-    pub fn deny(&self, what: &str) {
-        let what = escape(what, MAX_DENIAL_BYTES);
+    /// Records a denial.
+    pub fn deny(&self, mut denial: Denial) {
+        denial.escape(MAX_DENIAL_BYTES);
+        let what = denial.to_string();
         let mut state = self.state();
         if state.denials.len() < MAX_DENIALS && !state.denials.contains(&what) {
-            state.denials.push(what.clone());
+            state.denials.push(what);
         }
-        state.last_denied = Some(what);
+        state.last_denied = Some(denial);
     }
 
     /// Records that the host's rules refused an address which a grant allows.
     pub fn deny_reserved(&self, protocol: &str, address: &str, why: &str) {
-        self.deny(&format!("{protocol} {address}, {why}: it has to be granted by its address"));
+        self.deny(Denial::Other(format!("{protocol} {address}, {why}: it has to be granted by its address")));
     }
 
     /// Notes that a new call begins.
@@ -232,7 +234,7 @@ impl Gate {
     }
 
     /// The latest denial.
-    pub fn last_denied(&self) -> Option<String> {
+    pub fn last_denied(&self) -> Option<Denial> {
         self.state().last_denied.clone()
     }
 
@@ -340,10 +342,10 @@ mod tests {
     fn refusals_are_remembered_once_and_in_bounds() {
         let gate = gate(&[], &[]);
         for port in 0..1000 {
-            gate.deny(&format!("tcp 10.0.0.1:{}", port % 100));
+            gate.deny(Denial::Tcp(format!("10.0.0.1:{}", port % 100)));
         }
         assert_eq!(gate.denials().len(), MAX_DENIALS);
-        assert_eq!(gate.last_denied().unwrap(), "tcp 10.0.0.1:99");
+        assert_eq!(gate.last_denied(), Some(Denial::Tcp("10.0.0.1:99".to_owned())));
         gate.begin();
         assert!(gate.last_denied().is_some(), "the instrument may fail in the call after");
         gate.forget_denials();

@@ -19,7 +19,7 @@ pub mod serial;
 mod trust;
 
 pub use self::connect::{Encryption, HANDOVER, LookupError, Stream, TlsRequest, connect, encrypt};
-pub use self::egress::{Answer, Egress, Guarded};
+pub use self::egress::{Egress, Guarded, StreamedResponse};
 pub use self::gate::{Gate, Secured};
 pub use self::grants::{Grants, HostHeaders, InvalidHeader};
 pub use self::trust::{Trust, TrustError, explain_tls_error};

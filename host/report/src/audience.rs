@@ -38,25 +38,21 @@ const LABELS: &[(&str, &str)] = &[
     ("author", "Author"), ("shipment", "Shipment"), ("room", "Room"), ("product", "Product"), ("note", "Note"),
 ];
 
-/// The parameters of a manifest that have an option of their own.
-#[rustfmt::skip]
-const OPTIONS: &[(&str, &str)] = &[
-    ("time_zone", "time-zone"), ("date_order", "date-order"), ("timestamp_format", "time-format"), ("sheet", "sheet"),
-    ("null_values", "null-value"), ("units", "file-unit"), ("max_gap", "max-gap"), ("max_loss", "max-loss"), ("frozen", "stuck"),
-    ("max_faulty", "max-faulty"), ("instruments", "sensor"), ("from", "from"), ("until", "until"),
-];
-/// The further parameters of a file. `--read` sets them.
-const OF_READER: &[&str] =
-    &["decimal", "delimiter", "has_header", "skip_rows", "unit_rows", "since", "join", "encoding"];
-/// Parameters whose bare name is no advice that a user of `check` could follow.
-const NEEDS_VALUE: &[&str] = &["null_values", "timestamp_format", "types", "where"];
-
 /// The label of the field that stands for an option of `check`.
 pub fn label_of(option: &str) -> Option<&'static str> {
     LABELS.iter().find(|(name, _)| *name == option).map(|(_, label)| *label)
 }
 
 impl Audience {
+    /// The value of a report's parameter `advice` that chooses this reader.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Manifest => "manifest",
+            Self::Flags => "options",
+            Self::Form => "form",
+        }
+    }
+
     /// A setting within a sentence: `` `max_gap: 2h` ``, `--max-gap 2h` or `“Longest gap” 2h`.
     pub fn setting(self, setting: &Setting) -> String {
         self.option_for(setting).unwrap_or_else(|| format!("`{setting}`"))
@@ -122,41 +118,6 @@ impl Audience {
             _ => self.option_for(setting),
         }
     }
-
-    /// A sentence with the reader's own terms in place of each `parameter` and each --option. Stored findings and the errors
-    /// of plugins are text, so backticks are all that marks a parameter. A last clause that the reader cannot follow is left out.
-    pub fn words(self, sentence: &str) -> String {
-        if self == Self::Manifest {
-            return sentence.to_owned();
-        }
-        let needs_value =
-            |clause: &str| clause.split('`').skip(1).step_by(2).any(|name| NEEDS_VALUE.contains(&name));
-        let (mut rest, end) = match sentence.rsplit_once("; ") {
-            Some((fact, clause)) if needs_value(clause) => {
-                (fact, if clause.ends_with('.') { "." } else { "" })
-            }
-            _ => (sentence, ""),
-        };
-        let mut text = String::new();
-        while let Some((before, quoted, after)) = rest
-            .split_once('`')
-            .and_then(|(before, rest)| rest.split_once('`').map(|(quoted, after)| (before, quoted, after)))
-        {
-            text = text + before + &option_for(quoted).unwrap_or_else(|| format!("`{quoted}`"));
-            rest = after;
-        }
-        self.named(&(text + rest + end))
-    }
-
-    /// A text with the label of its field in place of each option, if the reader has filled in the form.
-    fn named(self, text: &str) -> String {
-        let word = |word: &str| {
-            let (option, rest) = word.split_at(word.trim_end_matches([',', ';', ':', '.']).len());
-            let label = option.strip_prefix("--").and_then(label_of).filter(|_| self == Self::Form);
-            label.map_or_else(|| word.to_owned(), |label| format!("“{label}”{rest}"))
-        };
-        text.split(' ').map(word).collect::<Vec<_>>().join(" ")
-    }
 }
 
 /// The option of `check` that sets any further parameter of a file.
@@ -210,31 +171,6 @@ pub fn as_option(setting: &Setting) -> Option<(&'static str, Vec<String>)> {
     }
 }
 
-/// The option of `check` for a parameter, or for a line such as `max_gap: 2h`.
-fn option_for(line: &str) -> Option<String> {
-    // Of an axiom, only the last member has an option.
-    let line = line
-        .strip_prefix("falsification: { axioms: [{ quantity: ")
-        .and_then(|axiom| axiom.strip_suffix(" }] }")?.split_once(", "))
-        .map_or(line, |(_, last)| last);
-    let (name, value) = line.split_once(": ").map_or((line, None), |(name, value)| (name, Some(value)));
-    let text = |value: &str| shell_word(&serde_json::from_str(value).unwrap_or_else(|_| value.to_owned()));
-    if name == "types" {
-        let (column, _) = value?.strip_prefix("{ ")?.rsplit_once(": ")?;
-        return Some(format!("--ignore-column {}", text(column)));
-    }
-    if OF_READER.contains(&name) {
-        return Some(format!("--read {}", shell_word(&format!("{name}={}", value.unwrap_or("VALUE")))));
-    }
-    let (_, option) = OPTIONS.iter().find(|(parameter, _)| *parameter == name)?;
-    let Some(value) = value else { return Some(format!("--{option}")) };
-    let values = match serde_json::from_str::<Vec<serde_json::Value>>(value) {
-        Ok(items) => items.iter().map(|item| text(&item.to_string())).collect(),
-        Err(_) => vec![text(value)],
-    };
-    Some(Vec::from_iter(values.iter().map(|value| format!("--{option} {value}"))).join(" "))
-}
-
 /// The manifest takes an accuracy in the unit of the readings, and `--accuracy` in that of the limits.
 fn in_unit_of_limits(asked: &RequirementFinding, accuracy: &str) -> Option<String> {
     asked.written_unit.as_ref()?;
@@ -246,28 +182,22 @@ fn in_unit_of_limits(asked: &RequirementFinding, accuracy: &str) -> Option<Strin
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::TimeSpan;
+
     use super::*;
 
     #[test]
-    fn a_user_of_check_gets_options_in_place_of_parameters() {
-        for (sentence, expected) in [
-            ("The first is \"a; b\"; if it is missing, add it to `null_values`.", "The first is \"a; b\"."),
-            ("it has no offset; write `time_zone: \"+01:00\"`", "it has no offset; write --time-zone +01:00"),
-            ("it is torn; `timestamp_format` takes a pattern, as `%d`", "it is torn"),
-            ("write `decimal: comma`", "write --read decimal=comma"),
-            ("write `types: { \"Log time\": text }`", "write --ignore-column 'Log time'"),
-            ("write `null_values: [-127]`", "write --null-value -127"),
-            (
-                "write `falsification: { axioms: [{ quantity: temperature, frozen: 1h }] }`",
-                "write --stuck 1h",
-            ),
-            ("there is no file `a.csv`, only a `", "there is no file `a.csv`, only a `"),
-        ] {
-            assert_eq!(Audience::Flags.words(sentence), expected);
-        }
+    fn each_reader_gets_a_setting_in_their_own_terms() {
+        let words = |setting: &Setting| {
+            [Audience::Manifest, Audience::Flags, Audience::Form].map(|audience| audience.setting(setting))
+        };
         assert_eq!(
-            Audience::Form.words("write `max_gap: 2h`, or leave out --min."),
-            "write “Longest gap” 2h, or leave out “Lowest value”."
+            words(&Setting::MaxGap { length: TimeSpan::from_hours(2) }),
+            ["`max_gap: 2h`", "--max-gap 2h", "“Longest gap” 2h"]
         );
+        let texts = vec!["E04".to_owned(), "no data".to_owned()];
+        assert_eq!(words(&Setting::NullValues { texts })[1], "--null-value E04 --null-value 'no data'");
+        assert_eq!(words(&Setting::DecimalComma)[2], "“Reader settings” decimal=comma");
+        assert_eq!(words(&Setting::Where), ["`where: { COLUMN: LABEL }`"; 3]);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_findings::explanation::Explanation;
 use inquisitor_findings::files::{ColumnRead, FileRead, Label, Logger, Role, Zone};
 use inquisitor_findings::format;
 
@@ -21,7 +22,7 @@ pub(crate) struct Account<'a> {
     /// See [`about_file`].
     pub(crate) facts: Vec<(&'static str, String)>,
     /// What needs attention: assumptions, missing readings, and rows that no instrument selected.
-    pub(crate) notes: Vec<String>,
+    pub(crate) notes: Vec<Explanation>,
     /// Rows that no instrument selected, and units that were overruled.
     pub(crate) changes: Vec<String>,
 }
@@ -67,7 +68,7 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
     parts.push(format!("{} skipped", format::counted(first.skipped_lines, "line")));
 
     let mut notes = first.assumptions.clone();
-    notes.extend(columns.iter().flat_map(cells_without_value));
+    notes.extend(columns.iter().flat_map(cells_without_value).map(Explanation::from));
     let overruled = columns.iter().filter(|column| column.unit.is_some() && column.taken_as.is_some());
     let mut changes: Vec<String> = overruled.map(column_in_words).collect();
     let mut seen = selected.clone();
@@ -82,8 +83,9 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
                 quoted(&one.column)
             )
         };
-        notes.push(format!("no instrument selected {}", listed(others.iter().map(rows))));
-        changes.extend(notes.last().cloned());
+        let unselected = format!("no instrument selected {}", listed(others.iter().map(rows)));
+        notes.push(unselected.as_str().into());
+        changes.push(unselected);
     }
     let digests: BTreeSet<&str> = reads.iter().filter_map(|read| read.sha256.as_deref()).collect();
     Account {

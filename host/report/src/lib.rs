@@ -55,6 +55,7 @@ pub use crate::chart::{Chart, Line, Plot, chart, check_chart};
 pub use crate::console::console_summary;
 use crate::document::Properties;
 pub use crate::files::about_file;
+pub use crate::losses::cause as cause_in_words;
 pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview, reading_in_words};
 use crate::reports::Report;
 pub use crate::step_outcome::{StepOutcome, StepStatus};

@@ -109,7 +109,7 @@ impl Overview {
         let file = |files::Account { path, summary, facts, notes, .. }| FileOverview {
             path: path.to_owned(),
             summary: facts.into_iter().fold(summary, |all, (name, text)| format!("{all}. {name}: {text}")),
-            notes: notes.iter().map(|note| audience.words(note)).collect(),
+            notes: notes.iter().map(|note| audience.explain(note)).collect(),
         };
         Self {
             headlines,

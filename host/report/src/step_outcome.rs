@@ -6,7 +6,7 @@ use inquisitor_findings::files::FileRead;
 use serde::{Serialize, Serializer};
 
 /// How a step of the inquiry ended.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize)]
 pub struct StepOutcome {
     /// Name of the step.
     pub step: String,

@@ -33,7 +33,7 @@ pub(crate) struct Call {
 }
 
 /// What came out of a call.
-pub(crate) enum Outcome<T> {
+pub(crate) enum CallEnd<T> {
     /// The guest returned.
     Returned(T),
     /// The guest trapped or was ended by a limit within wasmtime.
@@ -67,7 +67,7 @@ pub(crate) fn begin(store: &mut Store<Guest>, ticker: &Ticker) -> wasmtime::Resu
 impl Call {
     /// Wait for the guest, no longer than allowed. The epoch interrupts a guest that computes. One that waits for a
     /// host function is dropped, and the function with it.
-    pub(crate) async fn drive<T>(&self, guest: impl Future<Output = wasmtime::Result<T>>) -> Outcome<T> {
+    pub(crate) async fn drive<T>(&self, guest: impl Future<Output = wasmtime::Result<T>>) -> CallEnd<T> {
         // The timers are set up only if the guest waits for something.
         let expiry = async {
             tokio::select! {
@@ -82,10 +82,10 @@ impl Call {
         tokio::select! {
             biased;
             result = guest => match result {
-                Ok(value) => Outcome::Returned(value),
-                Err(error) => Outcome::Error(error),
+                Ok(value) => CallEnd::Returned(value),
+                Err(error) => CallEnd::Error(error),
             },
-            cancelled = expiry => if cancelled { Outcome::Cancelled } else { Outcome::OutOfTime },
+            cancelled = expiry => if cancelled { CallEnd::Cancelled } else { CallEnd::OutOfTime },
         }
     }
 
@@ -99,15 +99,15 @@ impl Call {
 }
 
 /// Why a call ended that did not return.
-pub(crate) fn failure(store: &mut Store<Guest>, outcome: Outcome<std::convert::Infallible>) -> Failure {
+pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::Infallible>) -> Failure {
     let guest = store.data_mut();
     let limits = &guest.limits;
     let limit_ms = u64::try_from(limits.wall.as_millis()).unwrap_or(u64::MAX);
     let error = match outcome {
-        Outcome::Returned(never) => match never {},
-        Outcome::OutOfTime => return Failure::WallLimit { limit_ms },
-        Outcome::Cancelled => return Failure::Cancelled,
-        Outcome::Error(error) => error,
+        CallEnd::Returned(never) => match never {},
+        CallEnd::OutOfTime => return Failure::WallLimit { limit_ms },
+        CallEnd::Cancelled => return Failure::Cancelled,
+        CallEnd::Error(error) => error,
     };
     if let Some(Ended(failure)) = error.downcast_ref::<Ended>() {
         return failure.clone();

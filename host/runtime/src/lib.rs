@@ -66,5 +66,5 @@ pub use error::{LoadError, RuntimeError, UnknownImport};
 pub use plugin::Plugin;
 pub use runtime::{CacheStatus, Runtime};
 pub use session::{Session, SessionEnd};
-pub use shipped::compile_ahead;
+pub use shipped::{CompileError, compile_ahead};
 pub use tape::Tape;

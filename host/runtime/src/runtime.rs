@@ -18,7 +18,7 @@ use wasmtime::Engine;
 use wasmtime::component::{Component, Linker};
 
 use crate::aot::{Cache, Key};
-use crate::call::{self, Outcome};
+use crate::call::{self, CallEnd};
 use crate::check::{self, CheckReport};
 use crate::config::RuntimeConfig;
 use crate::engine::{self, MAX_CORE_INSTANCES, PoolSize};
@@ -408,10 +408,10 @@ impl Shared {
         let described =
             call.drive(async { pre.instantiate(&mut store).await?.describe(&mut store, found).await }).await;
         let ended = match described {
-            Outcome::Returned(answer) => return answer.map_err(|message| LoadError::BadMetadata { message }),
-            Outcome::Error(error) => Outcome::Error(error),
-            Outcome::OutOfTime => Outcome::OutOfTime,
-            Outcome::Cancelled => Outcome::Cancelled,
+            CallEnd::Returned(answer) => return answer.map_err(|message| LoadError::BadMetadata { message }),
+            CallEnd::Error(error) => CallEnd::Error(error),
+            CallEnd::OutOfTime => CallEnd::OutOfTime,
+            CallEnd::Cancelled => CallEnd::Cancelled,
         };
         Err(LoadError::Describe(with_last_words(call::failure(&mut store, ended), &store)))
     }

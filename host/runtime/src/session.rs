@@ -12,7 +12,7 @@ use wasmtime::Store;
 use wasmtime::component::ResourceAny;
 use wasmtime_wasi::p2::TcpSocket;
 
-use crate::call::{self, Call, Outcome};
+use crate::call::{self, Call, CallEnd};
 use crate::contract::{check_limit, check_observation};
 use crate::description::Calibration;
 use crate::guest::Guest;
@@ -275,18 +275,18 @@ impl Session {
         Ok(call)
     }
 
-    fn end<T>(&mut self, call: Call, outcome: Outcome<Result<T, Failure>>) -> Result<T, Failure> {
+    fn end<T>(&mut self, call: Call, outcome: CallEnd<Result<T, Failure>>) -> Result<T, Failure> {
         self.in_call = false;
         let used = call.end(&self.store);
         self.wall += u64::try_from(used.wall.as_nanos()).unwrap_or(u64::MAX);
         self.fuel = self.fuel.saturating_add(used.fuel);
         let ended = match outcome {
-            Outcome::Returned(answer) => {
+            CallEnd::Returned(answer) => {
                 return answer.map_err(|failure| call::returned(&mut self.store, failure));
             }
-            Outcome::Error(error) => Outcome::Error(error),
-            Outcome::OutOfTime => Outcome::OutOfTime,
-            Outcome::Cancelled => Outcome::Cancelled,
+            CallEnd::Error(error) => CallEnd::Error(error),
+            CallEnd::OutOfTime => CallEnd::OutOfTime,
+            CallEnd::Cancelled => CallEnd::Cancelled,
         };
         let mut failure = call::failure(&mut self.store, ended);
         // A guest that traps after a cancellation counts as cancelled.

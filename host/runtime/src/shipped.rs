@@ -40,14 +40,27 @@ pub(crate) fn load(folder: &Path, engine: &Engine, component: &[u8; 32]) -> Opti
         .ok()
 }
 
+/// Why a component was not compiled ahead. Each variant has wasmtime's message.
+#[derive(Debug, thiserror::Error)]
+pub enum CompileError {
+    /// The compiler could not be set up for this architecture.
+    #[error("{0}")]
+    Engine(String),
+    /// The compiler refused the component.
+    #[error("{0}")]
+    Component(String),
+}
+
 /// Compile a component for such a folder. The code runs on any processor of this architecture. Returns the file's name
 /// and its content.
 ///
 /// # Errors
-/// The compiler's message.
-pub fn compile_ahead(component: &[u8]) -> Result<(PathBuf, Vec<u8>), String> {
-    let engine = engine::for_any_processor().map_err(|error| format!("{error:#}"))?;
-    let code = engine.precompile_component(component).map_err(|error| format!("{error:#}"))?;
+/// If the compiler cannot be set up, or refuses the component.
+pub fn compile_ahead(component: &[u8]) -> Result<(PathBuf, Vec<u8>), CompileError> {
+    let engine = engine::for_any_processor().map_err(|error| CompileError::Engine(format!("{error:#}")))?;
+    let code = engine
+        .precompile_component(component)
+        .map_err(|error| CompileError::Component(format!("{error:#}")))?;
     Ok((name(&Sha256::digest(component).into()), code))
 }
 

@@ -18,7 +18,7 @@ use inquisitor_resources::threads::Threads;
 use inquisitor_substrate::table::{Format, unfinished};
 use inquisitor_values::Failure;
 
-use crate::failure::{ReadError, file_failure, invalid, unavailable};
+use crate::failure::{ReadError, file_failure, invalid, redact_losses, unavailable};
 
 /// The timeout for connecting to a server, and for its first answer.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -132,7 +132,7 @@ impl<'a> Context<'a> {
     pub(crate) fn explain(&self, mut error: ReadError) -> ReadError {
         let redactor = self.secrets.redactor();
         redactor.redact_failure(&mut error.failure);
-        error.losses.iter_mut().for_each(|loss| redactor.redact(&mut loss.why));
+        redact_losses(&mut error.losses, &redactor);
         if self.has_begun.load(Ordering::Relaxed) { ReadError::cut_short(error.failure) } else { error }
     }
 

@@ -2,11 +2,13 @@
 
 use std::fmt::Display;
 
+use inquisitor_findings::legacy::losses::{SOURCE_FAILED, of_failure, sentence};
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_folder::confine::Refusal;
 use inquisitor_journal::now;
 use inquisitor_manifest::ParameterProblem;
-use inquisitor_values::Failure;
+use inquisitor_net::redact::Redactor;
+use inquisitor_values::{Denial, Failure};
 
 /// Why a source gave no rows, with the data that it knows to exist and could not read.
 #[derive(Debug)]
@@ -20,13 +22,13 @@ pub struct ReadError {
 impl ReadError {
     /// The answer had begun, and its rest did not arrive. A retry or the next round asks for all of it again.
     pub(crate) fn cut_short(failure: Failure) -> Self {
-        let loss = Loss::new(Part::Page, now(), now(), cause(&failure));
+        let loss = Loss::new(Part::Page, now(), now(), of_failure(&failure));
         Self { failure, losses: vec![Loss { is_recoverable: true, ..loss }] }
     }
 
     /// The rows arrived, and the host cannot parse one of them.
     pub(crate) fn unreadable(failure: Failure) -> Self {
-        Self { losses: vec![Loss::new(Part::Round, now(), now(), cause(&failure))], failure }
+        Self { losses: vec![Loss::new(Part::Round, now(), now(), of_failure(&failure))], failure }
     }
 }
 
@@ -36,13 +38,12 @@ impl From<Failure> for ReadError {
     }
 }
 
-/// The message of a failure without its prefixes, as the cause of a loss.
-pub(crate) fn cause(failure: &Failure) -> String {
-    match failure {
-        Failure::Unavailable { message, .. } | Failure::Failed { message } => {
-            message.trim_start_matches("substrate: ").to_owned()
+/// Replaces the secrets in the causes of losses.
+pub fn redact_losses(losses: &mut [Loss], redactor: &Redactor) {
+    for loss in losses {
+        for text in loss.cause.texts() {
+            redactor.redact(text);
         }
-        other => other.to_string(),
     }
 }
 
@@ -64,18 +65,25 @@ pub(crate) fn invalid_at(field: &str, error: impl Display) -> Failure {
 
 /// Another attempt would fail in the same way.
 pub(crate) fn failed(error: impl Display) -> Failure {
-    Failure::Failed { message: format!("substrate: {error}") }
+    Failure::Failed { message: format!("{SOURCE_FAILED}{error}") }
+}
+
+/// The same failure, in a case where another attempt would not help.
+pub(crate) fn permanent(failure: &Failure) -> Failure {
+    failed(sentence(&of_failure(failure)))
 }
 
 /// Another attempt may succeed.
 pub(crate) fn unavailable(error: impl Display) -> Failure {
-    Failure::Unavailable { message: format!("substrate: {error}"), retry_after: None }
+    Failure::Unavailable { message: format!("{SOURCE_FAILED}{error}"), retry_after: None }
 }
 
 /// The failure of a step that could not open the file or folder which the manifest's `field` names.
 pub fn file_failure(field: &str, refusal: Refusal) -> Failure {
     match refusal {
-        Refusal::Denied(message, _) => Failure::CapabilityDenied { asked: format!("{field}: {message}") },
+        Refusal::Denied(message, _) => {
+            Failure::CapabilityDenied { asked: Denial::Other(format!("{field}: {message}")) }
+        }
         Refusal::Unavailable(message) => {
             Failure::Unavailable { message: format!("{field}: {message}"), retry_after: None }
         }

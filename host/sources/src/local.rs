@@ -54,7 +54,7 @@ pub async fn open_file(
     if let Some(table) = &table {
         file = tables::convert(file, table, timeout).await.map_err(|error| match error {
             Error::Malformed(message) => {
-                OpenError::Malformed { path: path.to_owned(), message, is_row: false }
+                OpenError::Malformed { path: path.to_owned(), message: message.into(), is_row: false }
             }
             Error::Unavailable(message) => OpenError::Unavailable { path: path.to_owned(), message },
         })?;

@@ -1,7 +1,8 @@
 //! Typed columnar batches and the trait of what yields them.
 
-use serde::{Deserialize, Serialize};
+use inquisitor_findings::explanation::Explanation;
 
+pub use crate::column::{ColumnInfo, ColumnType};
 use crate::description::Description;
 use crate::lost::Marker;
 
@@ -10,34 +11,7 @@ pub const MAX_BATCH_ROWS: usize = 65_536;
 /// Bytes a batch may have at most (values, not overhead). A batch of one row may have more.
 pub const MAX_BATCH_BYTES: usize = 8 << 20;
 
-/// The type of a column.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ColumnType {
-    /// 64-bit floating point.
-    Number,
-    /// 64-bit signed integer.
-    Integer,
-    /// UTF-8 text.
-    Text,
-    /// True or false.
-    Boolean,
-    /// Bytes.
-    Bytes,
-    /// Nanoseconds since the Unix epoch.
-    Timestamp,
-}
-
-/// A column of a source.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ColumnInfo {
-    /// Name, unique in the source.
-    pub name: String,
-    /// Type of the values.
-    pub kind: ColumnType,
-    /// UCUM code where the source knows it.
-    pub unit: Option<String>,
-}
+const MALFORMED: &str = "the source is malformed: ";
 
 /// Values of one column. An absent value has a filler in its place.
 #[derive(Debug, Clone, PartialEq)]
@@ -105,7 +79,7 @@ pub struct Selection {
 }
 
 /// Why a source gave no rows.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum SourceError {
     /// There is no column of this name.
     #[error("there is no column `{0}`")]
@@ -114,8 +88,18 @@ pub enum SourceError {
     #[error("the source is unavailable: {0}")]
     Unavailable(String),
     /// The data are not as declared; says where and why.
-    #[error("the source is malformed: {0}")]
-    Malformed(String),
+    #[error("{MALFORMED}{0}")]
+    Malformed(Explanation),
+}
+
+impl SourceError {
+    /// The error as it displays, with its advice as types.
+    pub fn explanation(self) -> Explanation {
+        match self {
+            Self::Malformed(explanation) => explanation.after(MALFORMED),
+            other => other.to_string().into(),
+        }
+    }
 }
 
 /// A source of rows. Opened once for a step; may be read many times.

@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use inquisitor_findings::explanation::{Explanation, Piece};
+use inquisitor_findings::legacy;
+use inquisitor_findings::loss::Cause;
+use inquisitor_values::Parameter;
+
 use crate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
@@ -20,13 +25,16 @@ use crate::units::Conversion;
 /// # Errors
 /// When there are no parts, or if some have times in a zone and others only as written.
 pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Source>, OpenError> {
-    let malformed =
-        |path: &str, message: String| OpenError::Malformed { path: path.to_owned(), message, is_row: false };
+    let malformed = |path: &str, message: Explanation| OpenError::Malformed {
+        path: path.to_owned(),
+        message,
+        is_row: false,
+    };
     let mut columns: Vec<ColumnInfo> = Vec::new();
     let (mut time, mut as_written, mut placed) = (None::<String>, None, None);
     let mut all = Vec::with_capacity(parts.len());
     for (name, source) in parts {
-        let own = source.columns().map_err(|error| malformed(&name, error.to_string()))?;
+        let own = source.columns().map_err(|error| malformed(&name, error.explanation()))?;
         let description = source.description().unwrap_or_default();
         match description.zone {
             Zone::NoTimes => {}
@@ -51,11 +59,11 @@ pub fn concatenate(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn Sour
         all.push(Part { name, source, columns: names.into_iter().zip(own).collect() });
     }
     if let (Some(as_written), Some(placed)) = (as_written, placed) {
-        let message = format!("its times have no zone, and those of `{placed}` have one; give `time_zone`");
-        return Err(malformed(&as_written, message));
+        let message = format!("its times have no zone, and those of `{placed}` have one; give ");
+        return Err(malformed(&as_written, Explanation::from(message).then(Parameter::TimeZone)));
     }
     if all.is_empty() {
-        return Err(malformed("", "the list of files is empty".to_owned()));
+        return Err(malformed("", "the list of files is empty".into()));
     }
     Ok(Arc::new(Concatenated { parts: all.into(), columns }))
 }
@@ -81,12 +89,14 @@ struct Part {
 impl Part {
     fn column(&self, name: &str) -> Result<&ColumnInfo, SourceError> {
         let found = self.columns.iter().find(|(whole, _)| whole == name).map(|(_, own)| own);
-        found.ok_or_else(|| SourceError::Malformed(format!("there is no column {}", shown(name))))
+        found.ok_or_else(|| SourceError::Malformed(format!("there is no column {}", shown(name)).into()))
     }
 
     fn blame(&self, error: SourceError) -> SourceError {
         match error {
-            SourceError::Malformed(message) => SourceError::Malformed(format!("`{}`: {message}", self.name)),
+            SourceError::Malformed(message) => {
+                SourceError::Malformed(message.after(format!("`{}`: ", self.name)))
+            }
             SourceError::Unavailable(message) => {
                 SourceError::Unavailable(format!("`{}`: {message}", self.name))
             }
@@ -142,7 +152,7 @@ impl Source for Concatenated {
         let mut all = Markers::default();
         for Part { name, source, .. } in self.parts.iter() {
             for marker in source.lost(written) {
-                all.add(Marker { why: format!("`{name}`: {}", marker.why), ..marker });
+                all.add(Marker { cause: in_file(name, marker.cause), ..marker });
             }
         }
         all.into_vec()
@@ -167,9 +177,23 @@ impl Source for Concatenated {
     }
 }
 
+/// A cause that names the file of its row.
+fn in_file(name: &str, cause: Cause) -> Cause {
+    match cause {
+        Cause::UnreadableRow(mut row) => {
+            row.file = Some(name.to_owned());
+            Cause::UnreadableRow(row)
+        }
+        // The file has a marker that an earlier version stored.
+        other => Cause::Sentence { text: format!("`{name}`: {}", legacy::losses::sentence(&other)) },
+    }
+}
+
 /// A part's description whose assumptions name the part.
 fn named((name, mut description): (String, Description)) -> Description {
-    description.assumptions.iter_mut().for_each(|assumption| *assumption = format!("{name}: {assumption}"));
+    for assumption in &mut description.assumptions {
+        *assumption = std::mem::take(assumption).after(format!("{name}: "));
+    }
     description
 }
 
@@ -282,7 +306,8 @@ impl Rows for Chain {
 
 /// Gives a part's column the type and the unit of the whole record.
 fn adapt(column: &mut Column, rows: usize, own: &ColumnInfo, wanted: &ColumnInfo) -> Result<(), SourceError> {
-    let refuse = |why: String| Err(SourceError::Malformed(format!("column {} {why}", shown(&own.name))));
+    let refuse =
+        |why: Explanation| Err(SourceError::Malformed(why.after(format!("column {} ", shown(&own.name)))));
     if column.present.as_ref().is_some_and(|present| present.iter().all(|byte| *byte == 0)) {
         column.values = match wanted.kind {
             ColumnType::Number => ColumnValues::Number(vec![0.0; rows]),
@@ -298,14 +323,17 @@ fn adapt(column: &mut Column, rows: usize, own: &ColumnInfo, wanted: &ColumnInfo
             column.values = ColumnValues::Number(integers.iter().map(|integer| *integer as f64).collect());
         }
         _ if own.kind == wanted.kind => {}
-        _ => return refuse("has another type than in the other files; declare it in `types`".to_owned()),
+        _ => {
+            let advice = Piece::ForManifest("; declare it in `types`".to_owned());
+            return refuse(Explanation::from("has another type than in the other files").then(advice));
+        }
     }
     if let (ColumnValues::Number(values), Some(to)) = (&mut column.values, &wanted.unit) {
         let Some(from) = &own.unit else {
-            return refuse(format!("states no unit, and is in `{to}` in another file"));
+            return refuse(format!("states no unit, and is in `{to}` in another file").into());
         };
         let Some(conversion) = Conversion::between(from, to) else {
-            return refuse(format!("is in `{from}`, and in `{to}` in another file"));
+            return refuse(format!("is in `{from}`, and in `{to}` in another file").into());
         };
         values.iter_mut().for_each(|value| *value = conversion.apply(*value));
     }

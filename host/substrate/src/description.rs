@@ -1,5 +1,6 @@
 //! How a file was read and what it held, for people to check before they trust a verdict.
 
+use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
 use serde::Serialize;
 
@@ -23,7 +24,7 @@ pub struct Description {
     /// What the file says about its logger.
     pub logger: Logger,
     /// Short sentences about what the file did not settle.
-    pub assumptions: Vec<String>,
+    pub assumptions: Vec<Explanation>,
     /// The header and the first rows as the file has them, without control characters. Long lines are cut.
     pub first_lines: Vec<String>,
     /// Rows of data, selected or not.

@@ -1,13 +1,17 @@
 //! Why a substrate could not be opened.
 
+use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::ParameterProblem;
+use inquisitor_values::Setting;
+
+use crate::parameters::{ExplainedProblem, for_manifest};
 
 /// Why a substrate could not be opened.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum OpenError {
     /// The manifest's parameters are wrong; all problems at once, at least one.
-    #[error("the substrate's parameters are wrong: {}", ParameterProblem::list(.0))]
-    Parameters(Vec<ParameterProblem>),
+    #[error("the substrate's parameters are wrong: {}", ParameterProblem::list(&for_manifest(.0)))]
+    Parameters(Vec<ExplainedProblem>),
     /// The path is relative and there is no folder that it is relative to.
     #[error(
         "the path `{path}` is relative, and this inquiry has no folder that it could be relative to; use an absolute path"
@@ -44,7 +48,7 @@ pub enum OpenError {
         /// The path as resolved.
         path: String,
         /// Where and why.
-        message: String,
+        message: Explanation,
         /// Whether the fault is in a row. Otherwise the file is no table of the declared form at all.
         is_row: bool,
     },
@@ -53,12 +57,10 @@ pub enum OpenError {
     Ambiguous {
         /// The path as resolved.
         path: String,
-        /// The parameter that settles it.
-        parameter: &'static str,
-        /// The values of the parameter that fit the file; empty if they cannot be listed.
-        choices: Vec<String>,
+        /// The settings that fit the file; empty if they cannot be listed.
+        choices: Vec<Setting>,
         /// The question, with the parameter and its values.
-        message: String,
+        message: Explanation,
         /// The header and the first rows, as in a [`crate::description::Description`].
         first_lines: Vec<String>,
     },

@@ -10,6 +10,7 @@
 mod ahead;
 pub mod batch;
 pub mod cell;
+mod column;
 mod concatenate;
 pub mod description;
 mod error;
@@ -20,6 +21,7 @@ pub mod reader;
 pub mod roles;
 pub mod table;
 mod units;
+mod words;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -30,6 +32,7 @@ use inquisitor_manifest::spec::{Parameters, Substrate};
 
 use crate::batch::Source;
 use crate::file::{Opened, Origin};
+use crate::parameters::{ExplainedProblem, for_manifest};
 use crate::table::{Format, Table};
 
 pub use crate::concatenate::concatenate;
@@ -44,12 +47,11 @@ pub use crate::units::ucum_of;
 /// When the parameters are wrong, or the file cannot be read or does not match them.
 pub fn open(substrate: &Substrate, base_dir: Option<&Path>) -> Result<Arc<dyn Source>, OpenError> {
     let Substrate::File { path, parameters } = substrate else {
-        let message = "a list of files is read only in an inquiry; name one file".to_owned();
-        return Err(OpenError::Parameters(vec![ParameterProblem { pointer: "/path".to_owned(), message }]));
+        let message = "a list of files is read only in an inquiry; name one file".into();
+        return Err(OpenError::Parameters(vec![ExplainedProblem { pointer: "/path".to_owned(), message }]));
     };
     if Table::of(path, parameters).map_err(OpenError::Parameters)?.is_some() {
-        let message =
-            "workbooks, Parquet and SQLite are read by `inquisitor run` and by a host alone".to_owned();
+        let message = "workbooks, Parquet and SQLite are read by `inquisitor run` and by a host alone".into();
         return Err(OpenError::Malformed { path: path.clone(), message, is_row: false });
     }
     let (file, path) = find(path, base_dir)?;
@@ -97,7 +99,7 @@ pub fn read(
 /// # Errors
 /// All problems of the parameters.
 pub fn check(name: &str, parameters: &Parameters, origin: Origin) -> Result<(), Vec<ParameterProblem>> {
-    match Table::of(name, parameters)? {
+    match Table::of(name, parameters).map_err(|problems| for_manifest(&problems))? {
         Some(_) => Ok(()),
         None => file::check(name, parameters, origin),
     }

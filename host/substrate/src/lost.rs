@@ -6,6 +6,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use inquisitor_findings::legacy;
+use inquisitor_findings::loss::Cause;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -17,14 +19,15 @@ pub const MAX_MARKERS: usize = 64;
 pub(crate) const MEMBER: &str = "inquisitor:lost";
 
 /// What is known of one or more rows that could not be read. Markers are stored among pushed rows.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Marker {
     /// The earliest time that the rows may be from, in nanoseconds since the Unix epoch.
     pub from: i64,
     /// The latest such time.
     pub until: i64,
     /// Where the first row is, and why it could not be read.
-    pub why: String,
+    #[serde(flatten, with = "legacy::losses")]
+    pub cause: Cause,
     /// The text columns whose values are known.
     pub labels: BTreeMap<String, String>,
     /// Whether the rows certainly had no other text column.
@@ -34,6 +37,11 @@ pub struct Marker {
 }
 
 impl Marker {
+    /// A marker for rows that may have any labels and columns. A [`Timeline`] gives it its time.
+    pub(crate) fn new(cause: Cause) -> Self {
+        Self { from: 0, until: 0, cause, labels: BTreeMap::new(), has_all_labels: false, columns: None }
+    }
+
     /// Widens this marker so that it also stands for the rows of `other`.
     fn absorb(&mut self, other: Self) {
         self.from = self.from.min(other.from);
@@ -166,6 +174,8 @@ impl Drop for Timeline {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_findings::loss::RowFault;
+
     use super::*;
 
     /// A lost `level` of the measurement `tank`.
@@ -174,7 +184,7 @@ mod tests {
         Marker {
             from: at,
             until: at,
-            why: "it is odd".to_owned(),
+            cause: RowFault::UnclosedList.into(),
             labels: labels.into_iter().map(|(name, label)| (name.to_owned(), label.to_owned())).collect(),
             has_all_labels: true,
             columns: Some(BTreeSet::from(["level".to_owned()])),
@@ -190,7 +200,7 @@ mod tests {
         assert_eq!((last.from, last.until, last.has_all_labels), (63, 999, false));
         assert_eq!(last.labels.keys().collect::<Vec<_>>(), ["measurement"]);
 
-        let any = Marker { until: 999, why: "it is odd".to_owned(), ..Marker::default() };
+        let any = Marker { until: 999, ..Marker::new(RowFault::UnclosedList.into()) };
         assert_eq!(markers.into_lines(1000), any.line());
     }
 }

@@ -2,8 +2,11 @@
 
 use std::ops::RangeInclusive;
 
+use inquisitor_findings::explanation::Explanation;
+use inquisitor_findings::loss::Excerpt;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_values::Parameter;
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -36,17 +39,51 @@ pub(crate) fn position_of<'a>(name: &str, names: impl Iterator<Item = &'a str> +
     })
 }
 
-/// Longest wrong value that a message repeats, in characters.
-const MAX_SHOWN: usize = 64;
-
 /// A value for a message: quoted, control characters escaped, cut where it is long.
 pub fn shown(value: &str) -> String {
-    if value.chars().count() > MAX_SHOWN {
-        let head: String = value.chars().take(MAX_SHOWN).collect();
-        format!("{head:?}…")
-    } else {
-        format!("{value:?}")
+    Excerpt::of(value).to_string()
+}
+
+/// The name of a parameter in a message.
+fn named(name: &str) -> Explanation {
+    match Parameter::from_name(name) {
+        Some(parameter) => parameter.into(),
+        None => format!("`{name}`").into(),
     }
+}
+
+/// A [`ParameterProblem`] whose advice keeps its type, so that `check` can name its own options.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ExplainedProblem {
+    /// JSON Pointer to the parameter, within the parameters' owner.
+    pub pointer: String,
+    /// What is wrong and what would be right.
+    pub message: Explanation,
+}
+
+impl ExplainedProblem {
+    /// The problem, preceded by the name of its parameter in place of a pointer.
+    pub fn with_name(&self) -> Explanation {
+        let name = self.pointer.trim_start_matches("/parameters/").split('/').next().unwrap_or_default();
+        named(name).then(": ").then(self.message.clone())
+    }
+}
+
+impl From<ParameterProblem> for ExplainedProblem {
+    fn from(problem: ParameterProblem) -> Self {
+        Self { pointer: problem.pointer, message: problem.message.into() }
+    }
+}
+
+/// The problems in the terms of a manifest.
+pub fn for_manifest(problems: &[ExplainedProblem]) -> Vec<ParameterProblem> {
+    problems
+        .iter()
+        .map(|problem| ParameterProblem {
+            pointer: problem.pointer.clone(),
+            message: problem.message.to_string(),
+        })
+        .collect()
 }
 
 /// Those of the parameters that have these names.
@@ -61,7 +98,7 @@ pub struct Reader<'a> {
     object: &'a Parameters,
     pointer: String,
     /// What is wrong so far.
-    pub problems: Vec<ParameterProblem>,
+    pub problems: Vec<ExplainedProblem>,
 }
 
 impl<'a> Reader<'a> {
@@ -70,25 +107,34 @@ impl<'a> Reader<'a> {
         let mut reader = Self { object, pointer: pointer.to_owned(), problems: Vec::new() };
         for name in object.keys().filter(|name| !known.contains(&name.as_str())) {
             let message = match nearest(name, known) {
-                Some(near) => format!("unknown parameter {}; did you mean `{near}`?", shown(name)),
-                None if known.is_empty() => format!("unknown parameter {}; there are none here", shown(name)),
-                None => format!("unknown parameter {}; there are {}", shown(name), known.join(", ")),
+                Some(near) => {
+                    named(near).after(format!("unknown parameter {}; did you mean ", shown(name))).then("?")
+                }
+                None if known.is_empty() => {
+                    format!("unknown parameter {}; there are none here", shown(name)).into()
+                }
+                None => format!("unknown parameter {}; there are {}", shown(name), known.join(", ")).into(),
             };
             reader.problem(name, message);
         }
         reader
     }
 
+    /// What is wrong, in the terms of a manifest.
+    pub fn into_problems(self) -> Vec<ParameterProblem> {
+        for_manifest(&self.problems)
+    }
+
     /// Notes a problem with a member.
-    pub fn problem(&mut self, name: &str, message: impl Into<String>) {
+    pub fn problem(&mut self, name: &str, message: impl Into<Explanation>) {
         let pointer = self.pointer_to(name);
-        self.problems.push(ParameterProblem { pointer, message: message.into() });
+        self.problems.push(ExplainedProblem { pointer, message: message.into() });
     }
 
     /// Notes a problem with an entry of a member that is a list.
-    pub fn problem_at(&mut self, name: &str, position: usize, message: impl Into<String>) {
+    pub fn problem_at(&mut self, name: &str, position: usize, message: impl Into<Explanation>) {
         let pointer = format!("{}/{position}", self.pointer_to(name));
-        self.problems.push(ParameterProblem { pointer, message: message.into() });
+        self.problems.push(ExplainedProblem { pointer, message: message.into() });
     }
 
     /// The JSON Pointer of a parameter.
@@ -105,7 +151,8 @@ impl<'a> Reader<'a> {
     pub fn alias(&mut self, name: &'static str, other: &'static str) -> &'static str {
         match (self.value(name), self.value(other)) {
             (Some(_), Some(_)) => {
-                self.problem(other, format!("`{other}` is another name of `{name}`; give only one of them"));
+                let message = named(other).then(" is another name of ").then(named(name));
+                self.problem(other, message.then("; give only one of them"));
                 name
             }
             (None, Some(_)) => other,

@@ -3,8 +3,8 @@
 use inquisitor_columns::{is_calculated, is_counter, is_limit, quantity_in};
 use serde::Serialize;
 
-use crate::batch::ColumnInfo;
-use crate::file::words;
+use crate::column::ColumnInfo;
+use crate::words::words;
 
 /// What a column is, whatever a reader asks of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

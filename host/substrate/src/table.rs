@@ -7,15 +7,16 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-use inquisitor_manifest::ParameterProblem;
+use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_values::{Parameter, Setting};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::batch::Source;
 use crate::error::OpenError;
 use crate::file::{self, Opened};
-use crate::parameters::{Reader, only, shown};
+use crate::parameters::{ExplainedProblem, Reader, only, shown};
 
 const MAX_VALUES: usize = 100;
 
@@ -71,7 +72,7 @@ impl Table {
     ///
     /// # Errors
     /// All that is wrong with the parameters.
-    pub fn of(path: &str, parameters: &Parameters) -> Result<Option<Self>, Vec<ParameterProblem>> {
+    pub fn of(path: &str, parameters: &Parameters) -> Result<Option<Self>, Vec<ExplainedProblem>> {
         format(path, parameters).map(|format| Self::new(format, path, parameters)).transpose()
     }
 
@@ -84,7 +85,7 @@ impl Table {
         path: &str,
         parameters: &Parameters,
         file: &File,
-    ) -> Result<Option<Self>, Vec<ParameterProblem>> {
+    ) -> Result<Option<Self>, Vec<ExplainedProblem>> {
         let mut magic = [0; 4];
         let format = match (file.read_exact_at(&mut magic, 0).map(|()| &magic), format(path, parameters)) {
             (Ok(b"PK\x03\x04" | b"\xd0\xcf\x11\xe0"), _) => Some(Format::Workbook),
@@ -94,7 +95,7 @@ impl Table {
         format.map(|format| Self::new(format, path, parameters)).transpose()
     }
 
-    fn new(format: Format, path: &str, parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
+    fn new(format: Format, path: &str, parameters: &Parameters) -> Result<Self, Vec<ExplainedProblem>> {
         let own = only(parameters, &["query", "values", "sheet"]);
         let known: &[&str] = match format {
             Format::Sqlite => &["query", "values"],
@@ -114,7 +115,7 @@ impl Table {
         if !reader.problems.is_empty() {
             return Err(reader.problems);
         }
-        file::check(path, &format.of_rows(parameters), file::Origin::Finished)?;
+        file::check_explained(path, &format.of_rows(parameters), file::Origin::Finished)?;
         let columns =
             parameters.get("columns").and_then(|columns| serde_json::from_value(columns.clone()).ok());
         Ok(Self { format, query, values, columns, sheet })
@@ -139,17 +140,18 @@ pub(crate) fn read(
         };
         let list = |sheets: &[String]| sheets.iter().map(|sheet| shown(sheet)).collect::<Vec<_>>().join(", ");
         let [sheet] = chosen.as_slice() else {
-            let message = format!("several {what}s hold readings: {}; name one with `sheet`", list(&chosen));
+            let question = format!("several {what}s hold readings: {}; name one with ", list(&chosen));
             return Err(OpenError::Ambiguous {
                 path,
-                parameter: "sheet",
-                choices: chosen,
-                message,
+                choices: chosen.into_iter().map(|name| Setting::Sheet { name }).collect(),
+                message: Explanation::from(question).then(Parameter::Sheet),
                 first_lines: Vec::new(),
             });
         };
-        assumption = (!left_out.is_empty())
-            .then(|| format!("The {what} {} is read, and not {}.", shown(sheet), list(&left_out)));
+        if !left_out.is_empty() {
+            assumption =
+                Some(format!("The {what} {} is read, and not {}.", shown(sheet), list(&left_out)).into());
+        }
         own.insert("sheet".to_owned(), sheet.as_str().into());
         (opened.start, opened.is_sheet) = (start, format == Format::Workbook);
     }
@@ -235,7 +237,7 @@ mod tests {
 
     use super::*;
 
-    fn of(path: &str, parameters: &Value) -> Result<Option<Table>, Vec<ParameterProblem>> {
+    fn of(path: &str, parameters: &Value) -> Result<Option<Table>, Vec<ExplainedProblem>> {
         Table::of(path, parameters.as_object().unwrap())
     }
 

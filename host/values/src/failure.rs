@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::denial::Denial;
+
 /// Why a call gave no result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "outcome", rename_all = "kebab-case")]
@@ -91,10 +93,10 @@ pub enum Failure {
         asked: u64,
     },
     /// The guest asked for what was not granted, and could not go on without it.
-    #[error("capability denied: {asked}{}", grant(asked))]
+    #[error("capability denied: {asked}{}", asked.advice())]
     CapabilityDenied {
-        /// What it asked for, as `tcp 10.0.0.5:502`.
-        asked: String,
+        /// What it asked for.
+        asked: Denial,
     },
     /// The guest called `exit`.
     #[error("exited with code {code}")]
@@ -138,7 +140,7 @@ impl Failure {
             | Self::ContractViolation { message }
             | Self::InstanceLimit { message }
             | Self::Host { message } => vec![message],
-            Self::CapabilityDenied { asked } => vec![asked],
+            Self::CapabilityDenied { asked } => vec![asked.text_mut()],
             Self::MemoryLimit { .. }
             | Self::TableLimit { .. }
             | Self::WallLimit { .. }
@@ -180,25 +182,4 @@ impl Failure {
     pub fn is_transient(&self) -> bool {
         matches!(self, Self::Unavailable { .. } | Self::WallLimit { .. } | Self::Host { .. })
     }
-}
-/// Advice on how to grant in the manifest what was asked for; empty if the manifest cannot.
-fn grant(asked: &str) -> String {
-    let (field, address) = match asked.split_once(' ') {
-        Some((field @ ("tcp" | "http"), address)) => (field, address.to_owned()),
-        Some(("lookup", name)) => ("tcp", format!("{name}:PORT")),
-        _ => return String::new(),
-    };
-    // With more text behind the address, the manifest does grant it, but the host refuses.
-    if address.contains(' ') {
-        return String::new();
-    }
-    let mut advice =
-        format!("; to grant it, add `capabilities: {{ {field}: [\"{address}\"] }}` to the instrument");
-    if let Some(name) = asked.strip_prefix("lookup ")
-        && name != "localhost"
-        && crate::serial_port::is_port_name(name)
-    {
-        advice.push_str(&format!(", or `capabilities: {{ serial: [{name}] }}` if it is a serial port"));
-    }
-    advice
 }

@@ -7,6 +7,7 @@
 
 mod appended_field;
 mod data_format;
+mod denial;
 mod digest;
 mod failure;
 mod inquiry_id;
@@ -18,6 +19,7 @@ mod timestamp;
 
 pub use self::appended_field::{AppendedField, default_at_end};
 pub use self::data_format::DataFormat;
+pub use self::denial::Denial;
 pub use self::digest::{Digest, MAX_BLOB_BYTES};
 pub use self::failure::Failure;
 pub use self::inquiry_id::InquiryId;

@@ -156,7 +156,8 @@ pub enum Setting {
 macro_rules! parameters {
     ($($variant:ident = $name:literal,)*) => {
         /// A parameter of a manifest that advice can name. It displays as its name.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(rename_all = "snake_case")]
         pub enum Parameter {
             $(#[doc = concat!("`", $name, "`")] $variant,)*
         }

@@ -33,7 +33,7 @@ async fn an_inquiry_from_submission_to_finding() {
     assert!(second > first);
     done(&conductor, record("q", 0, second, readings(4.25), true)).await;
     let skipped = leased(&conductor, "q", 1, 1).await;
-    let skip = with_result(StepResult::Skipped { reason: "no need".into() });
+    let skip = with_result(StepResult::Skipped { reason: "no need".to_owned().into() });
     done(&conductor, record("q", 1, skipped, skip.clone(), true)).await;
 
     let inquiry = conductor.inquiry("q").await.unwrap().unwrap();

@@ -37,7 +37,7 @@ fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
         StepResult::Failed(failure) => {
             (StepStatus::Failed(failure.name().to_owned()), Some(failure.to_string()))
         }
-        StepResult::Skipped { reason } => (StepStatus::Skipped, Some(reason.clone())),
+        StepResult::Skipped { reason } => (StepStatus::Skipped, Some(reason.to_string())),
     };
     if state.round == 0 && state.missed == 0 {
         return (outcome, message, readings);

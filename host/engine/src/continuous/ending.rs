@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use inquisitor_executor::LONGEST_IDLE;
+use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::{Command, now};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::{Leaving, keeps_listening};
 
-use crate::commit::STOPPED;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
@@ -161,7 +161,7 @@ async fn read_last_rows(
             if !progress.done.contains_key(&position) {
                 // A first round could wait for a whole window.
                 let mut recorded =
-                    run.skip(position, 0, progress.of_step(position), STOPPED.to_owned()).await?;
+                    run.skip(position, 0, progress.of_step(position), SkipReason::InquiryStopped).await?;
                 progress.note(step, &mut recorded);
             }
             let so_far = progress.of_step(position);
@@ -185,7 +185,7 @@ async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>,
     for (position, step) in run.inquiry.plan.steps.iter().enumerate() {
         if !is_final_step(step) && !progress.done.contains_key(&position) {
             let so_far = stored.of_step(position);
-            let mut recorded = run.skip(position, 0, so_far, STOPPED.to_owned()).await?;
+            let mut recorded = run.skip(position, 0, so_far, SkipReason::InquiryStopped).await?;
             progress.note(step, &mut recorded);
         }
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use inquisitor_executor::LONGEST_IDLE;
+use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::rounds::{Due, Rounds, missed};
 use inquisitor_sources::keeps_listening;
@@ -77,7 +78,8 @@ pub(super) async fn observe(
             if leased > so_far.round && round > leased {
                 // No round begins before the one before it has its record.
                 let reason = "the host was interrupted while this round ran, and its time is over";
-                let mut recorded = run.skip(position, leased, so_far, reason.to_owned()).await?;
+                let mut recorded =
+                    run.skip(position, leased, so_far, SkipReason::Other(reason.to_owned())).await?;
                 progress.note(step, &mut recorded);
                 if let Some(broken) = broken(step, &recorded.record) {
                     break 'observing broken;
@@ -94,8 +96,9 @@ pub(super) async fn observe(
                     continue;
                 }
                 emit_missed(run, position, so_far.round, round);
-                let mut recorded =
-                    run.skip(position, round, so_far, skip_reason(&plan.steps, missing)).await?;
+                let mut recorded = run
+                    .skip(position, round, so_far, SkipReason::Other(skip_reason(&plan.steps, missing)))
+                    .await?;
                 progress.note(step, &mut recorded);
                 updates.note(position);
                 waiting.insert(position, rounds);

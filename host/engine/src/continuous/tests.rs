@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use inquisitor_executor::catalogue::Catalogue;
+use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::{Abort, Inquiry, Status, StepResult};
 use inquisitor_testing::{Heard, MemoryJournal, component, plan};
@@ -117,7 +118,9 @@ async fn a_round_that_was_interrupted_is_recorded_as_such_when_its_time_is_over(
     assert_eq!((state.round, state.missed), (6, 4));
     let (round, record) = &state.history[1];
     assert_eq!(*round, 1);
-    assert!(matches!(&record.result, StepResult::Skipped { reason } if reason.contains("interrupted")));
+    assert!(
+        matches!(&record.result, StepResult::Skipped { reason: SkipReason::Other(reason) } if reason.contains("interrupted"))
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -221,7 +224,7 @@ async fn what_never_ran_is_skipped_when_it_is_stopped_at_once() {
     let ended = engine.drive("it", Arc::new(Silent), drive).await.unwrap();
     assert!(matches!(ended.status, Status::Concluded { .. }));
     let record = ended.steps[&OBSERVED].record.as_ref().unwrap();
-    assert!(matches!(&record.result, StepResult::Skipped { reason } if reason.contains("stopped")));
+    assert!(matches!(&record.result, StepResult::Skipped { reason: SkipReason::InquiryStopped }));
 }
 
 #[tokio::test(start_paused = true)]

@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use inquisitor_codec::decode_readings;
-use inquisitor_findings::loss::{Loss, MAX_WHY, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
@@ -10,7 +10,6 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
-use inquisitor_values::text::escape;
 
 use super::losses::Reported;
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts};
@@ -38,12 +37,9 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
         && plan.source_of_step(step).and_then(Substrate::url).is_some()
         && failed_on_rows(plan, step, record)
     {
-        losses.push(Loss::new(
-            Part::Round,
-            record.started,
-            record.ended,
-            escape(&failure.to_string(), MAX_WHY),
-        ));
+        let mut cause = Cause::Failed { message: failure.to_string() };
+        cause.shorten();
+        losses.push(Loss::new(Part::Round, record.started, record.ended, cause));
     }
     Reported {
         instrument: step.action.instrument().unwrap_or_default().to_owned(),

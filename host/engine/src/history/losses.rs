@@ -100,7 +100,9 @@ impl StepLosses {
             Some(observation) => {
                 let earlier = self.unreadable.take().filter(|earlier| {
                     let first = earlier.rows.iter().map(|row| row.from).min().unwrap_or(i64::MIN);
-                    earlier.rows != rows && !earlier.file.goes_on_in(observation, first.saturating_add(1))
+                    let is_unchanged = earlier.rows.len() == rows.len()
+                        && earlier.rows.iter().zip(&rows).all(|(old, new)| old.is_same_as(new));
+                    !is_unchanged && !earlier.file.goes_on_in(observation, first.saturating_add(1))
                 });
                 self.unreadable = (!rows.is_empty()).then(|| Unreadable {
                     instrument: instrument.to_owned(),
@@ -131,7 +133,13 @@ fn is_read_again(page: &Loss, observation: &Observation, had_readings: bool) -> 
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_findings::loss::Cause;
+
     use super::*;
+
+    fn cause(message: &str) -> Cause {
+        Cause::Failed { message: message.to_owned() }
+    }
 
     fn rows(times: &[i64]) -> Observation {
         let values = vec![1.0; times.len()];
@@ -145,7 +153,7 @@ mod tests {
 
     #[test]
     fn a_missing_page_is_recovered_only_by_an_answer_that_reaches_back_before_it() {
-        let page = Loss::new(Part::Page, 21, 21, "cut");
+        let page = Loss::new(Part::Page, 21, 21, cause("cut"));
         for (times, lost) in [(&[5, 15, 25][..], vec![]), (&[25], vec![Loss { from: 10, ..page.clone() }])] {
             let mut step = StepLosses::default();
             assert_eq!(step.next(&round(10, vec![]), Some(&rows(&[5])), 9), []);
@@ -161,7 +169,7 @@ mod tests {
 
     #[test]
     fn a_page_that_is_still_missing_becomes_final_before_its_record_is_forgotten() {
-        let page = Loss { is_recoverable: true, ..Loss::new(Part::Page, 10, 10, "cut") };
+        let page = Loss { is_recoverable: true, ..Loss::new(Part::Page, 10, 10, cause("cut")) };
         let mut step = StepLosses::default();
         let lost = [vec![page], vec![], vec![]].map(|losses| step.next(&round(10, losses), None, 4).len());
         assert_eq!(lost, [0, 0, 1]);
@@ -169,7 +177,7 @@ mod tests {
 
     #[test]
     fn an_unreadable_row_of_a_file_counts_until_it_is_corrected() {
-        let cell = Loss::new(Part::Message, 2, 2, "E04");
+        let cell = Loss::new(Part::Message, 2, 2, cause("E04"));
         let of_file = |losses| Reported { is_of_file: true, ..round(10, losses) };
         let pending = |step: &StepLosses| Vec::from_iter(step.pending().flat_map(|(_, losses)| losses));
         let (corrected, begun_anew) = (Some(rows(&[1, 2, 3, 4])), Some(rows(&[5, 6, 7, 8])));
@@ -187,8 +195,11 @@ mod tests {
 
     #[test]
     fn the_oldest_round_of_a_history_loses_one_interval_and_not_all_time_before_it() {
-        let lost =
-            StepLosses::default().next(&round(500, vec![Loss::new(Part::Round, 500, 501, "")]), None, 9);
+        let lost = StepLosses::default().next(
+            &round(500, vec![Loss::new(Part::Round, 500, 501, cause(""))]),
+            None,
+            9,
+        );
         assert_eq!(lost[0].from, 490);
     }
 }

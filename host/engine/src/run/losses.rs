@@ -1,6 +1,6 @@
 //! Carries losses from one attempt of a round to the next. Findings read only a round's final record.
 
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::{Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::spec::Substrate;
@@ -31,17 +31,12 @@ impl RoundLosses {
                 Part::Window,
                 self.submitted,
                 record.started,
-                "a host stopped while it listened",
+                Cause::StoppedWhileListening,
             ));
         }
         if self.has_windows && matches!(record.result, StepResult::Failed(_)) && record.usage.peak_memory > 0
         {
-            losses.push(Loss::new(
-                Part::Window,
-                record.started,
-                record.ended,
-                "the instrument failed on them",
-            ));
+            losses.push(Loss::new(Part::Window, record.started, record.ended, Cause::InstrumentFailed));
         }
         // A later attempt may report the same loss again, or a longer one.
         losses.retain(|loss| {
@@ -64,13 +59,17 @@ mod tests {
         StepRecord { losses, ..StepRecord::without_call(StepResult::Failed(Failure::Cancelled), 10, 20) }
     }
 
+    fn cause(message: &str) -> Cause {
+        Cause::Failed { message: message.to_owned() }
+    }
+
     fn completed() -> StepRecord {
         StepRecord::without_call(StepResult::Inline(Default::default()), 30, 40)
     }
 
     #[test]
     fn a_missing_page_stays_a_loss_until_an_attempt_reads_the_answer() {
-        let page = Loss { is_recoverable: true, ..Loss::new(Part::Page, 15, 15, "cut") };
+        let page = Loss { is_recoverable: true, ..Loss::new(Part::Page, 15, 15, cause("cut")) };
         let mut round = RoundLosses { has_windows: false, submitted: 0, earlier: Vec::new() };
         let mut records = [failed(vec![page.clone()]), failed(Vec::new()), completed()];
         records.iter_mut().for_each(|record| round.carry(record, false));
@@ -79,7 +78,7 @@ mod tests {
 
     #[test]
     fn unreadable_rows_of_one_moment_are_all_carried() {
-        let rows = ["line 2", "line 3"].map(|why| Loss::new(Part::Message, 15, 15, why)).to_vec();
+        let rows = ["line 2", "line 3"].map(|why| Loss::new(Part::Message, 15, 15, cause(why))).to_vec();
         let mut round = RoundLosses { has_windows: false, submitted: 0, earlier: Vec::new() };
         let mut records = [failed(rows.clone()), failed(Vec::new()), failed(rows.clone())];
         records.iter_mut().for_each(|record| round.carry(record, false));

@@ -5,6 +5,7 @@ use std::pin::Pin;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 
@@ -89,7 +90,8 @@ impl Run<'_> {
             let step = &steps[position];
             let so_far = progress.of_step(position);
             if let Some(missing) = progress.missing_need(step) {
-                let mut recorded = self.skip(position, 0, so_far, skip_reason(steps, missing)).await?;
+                let mut recorded =
+                    self.skip(position, 0, so_far, SkipReason::Other(skip_reason(steps, missing))).await?;
                 progress.note(step, &mut recorded);
                 ready_steps.finish(position);
                 skipped.push(position);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_executor::Attempt;
+use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
 use inquisitor_journal::{
@@ -48,7 +49,9 @@ impl Run<'_> {
         let execution = &self.inquiry.plan.execution;
         let step = &self.inquiry.plan.steps[position];
         if so_far.is_spent(step, round) {
-            return Box::pin(self.skip(position, round, so_far, String::new())).await.map(Some);
+            return Box::pin(self.skip(position, round, so_far, SkipReason::Other(String::new())))
+                .await
+                .map(Some);
         }
         let mut number = so_far.attempts;
         let (leased, failed_before) = so_far.leased;
@@ -273,7 +276,7 @@ impl Run<'_> {
         position: usize,
         round: u32,
         so_far: StepProgress,
-        reason: String,
+        reason: SkipReason,
     ) -> Result<Recorded, EngineError> {
         let result = match so_far.is_spent(&self.inquiry.plan.steps[position], round) {
             true => StepResult::Failed(not_repeated("the attempt was interrupted")),

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use inquisitor_codec::archive::{Archive, Provenance};
+use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::lineage::{Chunk, ChunkData, Lineage};
-use inquisitor_journal::{AttemptStore, Inquiry, Journal};
+use inquisitor_journal::{AttemptStore, Inquiry, Journal, StepResult};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::DataFormat;
 use inquisitor_values::text::bounded;
 
-use crate::commit::STOPPED;
 use crate::error::EngineError;
 use crate::history::counts;
 use crate::history::load::outcome;
@@ -68,8 +68,11 @@ pub(super) async fn collect(
                         previous = Some(all).filter(|all| !all.is_empty());
                     }
                     Ok(observed) => round.add_round(observed, provenance, false),
-                    Err(_) if matches!(&record.result, inquisitor_journal::StepResult::Skipped { reason } if reason == STOPPED) =>
-                        {}
+                    Err(_)
+                        if matches!(
+                            &record.result,
+                            StepResult::Skipped { reason: SkipReason::InquiryStopped }
+                        ) => {}
                     Err(message) => {
                         let instrument = step.action.instrument().unwrap_or_default();
                         round.add_failure(instrument, &step.name, record.started, bounded(message));

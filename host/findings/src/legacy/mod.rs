@@ -6,3 +6,4 @@
 pub mod advice;
 pub mod findings;
 pub mod losses;
+mod rows;

@@ -274,9 +274,14 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::loss::cause::Cause;
+
+    fn reported(message: &str) -> Cause {
+        Cause::Reported { message: message.to_owned() }
+    }
 
     fn window(from: i64, until: i64) -> Loss {
-        Loss::new(Part::Window, from, until, "cut")
+        Loss::new(Part::Window, from, until, reported("cut"))
     }
 
     #[test]
@@ -299,19 +304,19 @@ mod tests {
     }
 
     fn row(line: i64, at: i64) -> Loss {
-        Loss::new(Part::Message, at, at, format!("line {line}"))
+        Loss::new(Part::Message, at, at, reported(&format!("line {line}")))
     }
 
     /// The number of rows, the causes of the first three, and whether the shortest `max_loss` tolerates all.
-    fn outline(losses: &Losses) -> (u64, Vec<String>, bool) {
+    fn outline(losses: &Losses) -> (u64, Vec<Cause>, bool) {
         let listed = losses.listed();
-        let first = listed.iter().take(3).map(|one| one.loss.why.clone()).collect();
+        let first = listed.iter().take(3).map(|one| one.loss.cause.clone()).collect();
         (listed.iter().map(|one| one.loss.number()).sum(), first, losses.beyond("a", Some(1)).count() == 0)
     }
 
     #[test]
     fn many_unreadable_rows_keep_their_number_their_length_and_the_first_texts() {
-        let expected = (100, ["line 0", "line 1", "line 2"].map(str::to_owned).to_vec(), true);
+        let expected = (100, ["line 0", "line 1", "line 2"].map(reported).to_vec(), true);
         // Rows without times all have the time of their file.
         for step in [0, 60] {
             let (mut record, mut losses) = (Vec::new(), Losses::default());

@@ -3,10 +3,11 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::cause::Cause;
+use crate::legacy;
+
 /// The most losses that a record keeps, and that are kept of one instrument. Losses of rows and other losses each have this limit.
 pub const MAX_LOSSES: usize = 16;
-/// The most bytes of a loss's cause that are kept.
-pub const MAX_WHY: usize = 300;
 
 /// Data that a source or an instrument could not read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -17,8 +18,10 @@ pub struct Loss {
     pub from: i64,
     /// The latest such time.
     pub until: i64,
-    /// The cause, such as `mqtt://broker closed the connection`.
-    pub why: String,
+    /// Why the data were not read.
+    #[serde(flatten, with = "legacy::losses")]
+    #[schemars(with = "legacy::losses::StoredCause")]
+    pub cause: Cause,
     /// Whether a later round may still read the data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_recoverable: bool,
@@ -46,16 +49,8 @@ pub enum Part {
 
 impl Loss {
     /// Data from this span of time that will never be read.
-    pub fn new(what: Part, from: i64, until: i64, why: impl Into<String>) -> Self {
-        Self {
-            what,
-            from,
-            until: until.max(from),
-            why: why.into(),
-            is_recoverable: false,
-            count: None,
-            longest: None,
-        }
+    pub fn new(what: Part, from: i64, until: i64, cause: Cause) -> Self {
+        Self { what, from, until: until.max(from), cause, is_recoverable: false, count: None, longest: None }
     }
 
     /// The length of the span in nanoseconds.
@@ -95,16 +90,19 @@ impl Loss {
 
     /// Whether both are one loss. Rows with different causes stay apart, so that each is listed with its text.
     pub(super) fn is_continued_by(&self, other: &Self) -> bool {
-        self.touches(other.from, other.until) && (!self.is_of_rows() || self.why == other.why)
+        self.touches(other.from, other.until)
+            && (!self.is_of_rows() || legacy::losses::is_same(&self.cause, &other.cause))
     }
 
-    /// The text of an unreadable cell, if the cause proposes it for `null_values` and quotes it whole.
+    /// Whether two records report the same loss, although different versions may have written them.
+    pub fn is_same_as(&self, other: &Self) -> bool {
+        legacy::losses::is_same(&self.cause, &other.cause)
+            && *self == Self { cause: self.cause.clone(), ..other.clone() }
+    }
+
+    /// The text of an unreadable cell, if it can be proposed for `null_values`.
     pub(crate) fn placeholder(&self) -> Option<String> {
-        let (_, quoted) = self.why.strip_suffix("`null_values`")?.split_once("\" holds ")?;
-        let mut texts = serde_json::Deserializer::from_str(quoted).into_iter::<String>();
-        let text = texts.next()?.ok()?;
-        // A manifest would take `${` for a secret.
-        (!quoted.get(texts.byte_offset()..)?.starts_with('…') && !text.contains("${")).then_some(text)
+        self.cause.placeholder().map(str::to_owned)
     }
 
     /// Whether the span has a moment in common with another one.
@@ -121,16 +119,21 @@ impl Loss {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
-    fn a_placeholder_is_proposed_only_if_its_whole_text_is_known() {
-        let of = |cell: &str, hint: &str| {
-            let why = format!("line 6: column \"t\" holds {cell}, which is not a number{hint}");
-            Loss::new(Part::Message, 1, 1, why).placeholder()
-        };
-        let hint = "; if it stands for a missing reading, add it to `null_values`";
-        assert_eq!(of(r#""E \"4\"""#, hint).as_deref(), Some("E \"4\""));
-        assert_eq!([of(r#""E04""#, ""), of(r#""long"…"#, hint), of(r#""${A}""#, hint)], [None, None, None]);
+    fn a_loss_is_stored_with_its_sentence_and_read_with_or_without_its_fields() {
+        let loss = Loss::new(Part::Window, 1, 2, Cause::Burst { max_queued: 9 });
+        let mut stored = json!(loss);
+        assert_eq!(stored["why_detail"], json!({ "code": "burst", "max_queued": 9 }));
+        assert_eq!(Loss::deserialize(&stored).unwrap(), loss);
+
+        // An older member drops the fields.
+        stored.as_object_mut().unwrap().remove("why_detail");
+        let old = Loss::deserialize(&stored).unwrap();
+        assert!(old != loss && old.is_same_as(&loss));
+        assert_eq!(json!(old), stored);
     }
 }

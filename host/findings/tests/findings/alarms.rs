@@ -3,7 +3,7 @@
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, NoData};
 use inquisitor_findings::alarm::{Incident, Pause, Progress, Signature, Standing, Topic, Transition, Watch};
 use inquisitor_findings::finding::{Remark, State, SubjectReason, Verdict};
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
 use inquisitor_findings::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
@@ -244,7 +244,7 @@ fn unreadable_messages_do_not_restart_a_delay() {
         for minute in 0..45 {
             if has_losses && minute % 5 == 0 {
                 let at = START + minute * MINUTE - MINUTE / 2;
-                fridge.memory.losses.add("a", Loss::new(Part::Message, at, at, "offline"));
+                fridge.memory.losses.add("a", Loss::new(Part::Message, at, at, Cause::NoRoom));
             }
             fridge.round(minute, &[(minute, if minute < 3 { 5.0 } else { 12.0 })]);
         }

@@ -3,7 +3,9 @@
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::finding::{Reason, Remark, Remedy, SubjectReason, Verdict, Withheld};
-use inquisitor_findings::loss::{Loss, LostData, Part};
+use inquisitor_findings::loss::{
+    Cause, CellProblem, Excerpt, Loss, LostData, Part, Place, RowFault, UnreadableRow,
+};
 use inquisitor_findings::{Carryover, Clock, Draft, conclude_running, conclude_unless};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, Belief, Requirement};
@@ -16,7 +18,12 @@ use crate::common::{
 /// A loss of 10 s that begins 5 s after a reading. Readings are a minute apart.
 fn after(minute: i64) -> Loss {
     let from = START + minute * MINUTE + 5 * SECOND;
-    Loss::new(Part::Window, from, from + 10 * SECOND, "the broker closed the connection")
+    Loss::new(
+        Part::Window,
+        from,
+        from + 10 * SECOND,
+        Cause::Failed { message: "the broker closed the connection".to_owned() },
+    )
 }
 
 fn asking(ids: &[&str], asked: Requirement) -> Plan {
@@ -117,10 +124,10 @@ fn a_running_inquiry_counts_a_loss_of_settled_time_and_forgets_one_that_was_reco
 /// An unreadable cell 30 s after a reading.
 fn cell(minute: i64, text: &str) -> Loss {
     let at = START + minute * MINUTE + 30 * SECOND;
-    let why = format!(
-        "line {minute}: column \"t\" holds {text:?}, which is not a number; if it stands for a missing reading, add it to `null_values`"
-    );
-    Loss::new(Part::Message, at, at, why)
+    let fault =
+        RowFault::Cell { column: Excerpt::of("t"), text: Excerpt::of(text), problem: CellProblem::NoNumber };
+    let place = Some(Place { line: minute.unsigned_abs(), item: None });
+    Loss::new(Part::Message, at, at, UnreadableRow { place, ..UnreadableRow::new(fault) }.into())
 }
 
 #[test]
@@ -154,7 +161,8 @@ fn an_unreadable_row_prevents_verified_wherever_it_is_until_it_is_accepted() {
 
 #[test]
 fn placeholders_are_proposed_only_if_they_explain_every_unreadable_row() {
-    let torn = Loss::new(Part::Message, START + 6 * MINUTE, START + 8 * MINUTE, "line 7 is torn");
+    let torn =
+        Loss::new(Part::Message, START + 6 * MINUTE, START + 8 * MINUTE, RowFault::UnclosedList.into());
     let finding = find(&asking(&["a"], fridge()), 5.0, &[("a", cell(2, "E04")), ("a", torn)]);
     assert_eq!(
         finding.requirements[0].advice_details,
@@ -169,7 +177,8 @@ fn an_unreadable_row_does_not_cut_an_excursion_in_two() {
     let allowance = Allowance { per_excursion: Some(5 * MINUTE.unsigned_abs()), ..Allowance::default() };
     let plan = asking(&["a"], Requirement { allow: vec![allowance], ..fridge() });
     let observed = [logger("a", 1, &[5.0, 12.0, 12.1, 12.0, 12.1, 12.0, 12.1, 12.0, 12.1, 5.0])];
-    let torn = Loss::new(Part::Message, START + 4 * MINUTE, START + 5 * MINUTE, "line 6 is torn");
+    let torn =
+        Loss::new(Part::Message, START + 4 * MINUTE, START + 5 * MINUTE, RowFault::UnclosedList.into());
     for (loss, verdict) in
         [(cell(4, "E04"), Verdict::Falsified), (torn, Verdict::Falsified), (after(4), Verdict::Inconclusive)]
     {

@@ -60,9 +60,16 @@ pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Res
     // Replaced secrets change the length.
     parts.headers.remove(CONTENT_LENGTH);
     let (packed, held) = Default::default();
-    let answer =
-        Answer { body: Some(body), is_plain: false, is_torn: false, gzip: None, packed, held, redactor };
-    let body = StreamBody::new(stream::try_unfold(answer, Answer::next)).boxed_unsync();
+    let answer = RedactedResponse {
+        body: Some(body),
+        is_plain: false,
+        is_torn: false,
+        gzip: None,
+        packed,
+        held,
+        redactor,
+    };
+    let body = StreamBody::new(stream::try_unfold(answer, RedactedResponse::next)).boxed_unsync();
     Ok(Response::from_parts(parts, body))
 }
 
@@ -72,7 +79,7 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// Bytes that are unpacked at a time. They may become a thousand times as many.
 const UNPACKED_AT_ONCE: usize = 256;
 
-struct Answer {
+struct RedactedResponse {
     /// `None` at its end.
     body: Option<Body>,
     /// The first bytes are not those of gzip.
@@ -91,7 +98,7 @@ fn unreadable() -> HttpError {
     HttpError::ContentCoding("gzip".to_owned())
 }
 
-impl Answer {
+impl RedactedResponse {
     /// Add the next bytes of the answer to those that are held.
     async fn read(&mut self) -> Result<(), HttpError> {
         if let Some(gzip) = self.gzip.as_mut().filter(|_| !self.packed.is_empty()) {

@@ -11,6 +11,7 @@ use http::uri::{Authority, Scheme};
 use http::{HeaderValue, Method, Request, Response, Uri};
 use http_body_util::{BodyExt as _, Empty, StreamBody};
 use hyper::body::Incoming;
+use inquisitor_values::Denial;
 use rustls::ClientConfig;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
@@ -72,13 +73,13 @@ pub fn send(
     let authority = uri.authority().ok_or(HttpError::InvalidUri)?;
     let (host, port) = (authority.host().to_owned(), authority.port_u16().unwrap_or(default));
     if !gate.allows_http(&host, port, default) {
-        gate.deny(&format!("http {host}:{port}"));
+        gate.deny(Denial::Http(format!("{host}:{port}")));
         return Err(HttpError::Denied);
     }
     let (added, trust) = (gate.headers(&host, port), gate.trust(&host, port));
     let expects_tls = port == HTTPS || trust.is_some();
     if !added.is_empty() && expects_tls && default != HTTPS {
-        gate.deny(&format!("http {host}:{port} without TLS, to which secrets would be added"));
+        gate.deny(Denial::Other(format!("http {host}:{port} without TLS, to which secrets would be added")));
         return Err(HttpError::Denied);
     }
     for added in &added {

@@ -5,6 +5,7 @@ use std::error::Error as _;
 use clap::error::ContextKind;
 use clap::{Args as _, Command, FromArgMatches as _};
 use inquisitor_check::Options;
+use inquisitor_report::Audience;
 
 use crate::form::{Field, Form, Group, Kind};
 
@@ -131,7 +132,7 @@ pub(super) fn options(form: &Form) -> Result<Options, String> {
     });
     let matches =
         Options::augment_args(Command::new("check").no_binary_name(true)).try_get_matches_from(arguments);
-    matches.and_then(|matches| Options::from_arg_matches(&matches)).map_err(|error| {
+    let options = matches.and_then(|matches| Options::from_arg_matches(&matches)).map_err(|error| {
         let option = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
         let why = match (error.source(), error.get(ContextKind::ValidValue)) {
             (Some(why), _) => why.to_string(),
@@ -140,12 +141,21 @@ pub(super) fn options(form: &Form) -> Result<Options, String> {
                 if let Some(other) =
                     error.get(ContextKind::PriorArg).filter(|other| other.to_string() != option) =>
             {
-                format!("leave it empty, or else {}", other.to_string().split(' ').next().unwrap_or_default())
+                format!("leave it empty, or else {}", field_of(&other.to_string()))
             }
             (None, None) => "another field needs one value here".to_owned(),
         };
-        format!("{}: {why}", option.split(' ').next().unwrap_or_default())
-    })
+        format!("{}: {why}", field_of(&option))
+    })?;
+    Ok(Options { audience: Audience::Form, ..options })
+}
+
+/// The field for an argument that clap writes as `--min <NUMBER>`.
+fn field_of(argument: &str) -> String {
+    match argument.split(' ').next().unwrap_or_default().strip_prefix("--") {
+        Some(option) => Audience::Form.option(option),
+        None => String::new(),
+    }
 }
 
 /// The label of the field for an option.
@@ -161,7 +171,6 @@ mod tests {
 
     async fn parsed(form: &'static str) -> Result<Options, String> {
         options(&Form::plain(form.into()).await.unwrap())
-            .map_err(|why| inquisitor_report::Audience::Form.words(&why))
     }
 
     #[test]

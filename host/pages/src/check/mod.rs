@@ -107,7 +107,8 @@ fn complete(form: &Form, only_reads: bool) -> Result<Options, String> {
         return Err("Choose the files to check.".to_owned());
     }
     if !only_reads && !options.has_limits() {
-        return Err("Type a limit into --min or --max, or choose --limits.".to_owned());
+        let [min, max, limits] = ["min", "max", "limits"].map(|option| Audience::Form.option(option));
+        return Err(format!("Type a limit into {min} or {max}, or choose {limits}."));
     }
     Ok(options)
 }
@@ -145,11 +146,4 @@ async fn run(
     let id = admission::submit(app, principal, validation, origin, None, Replaces::Nothing).await?.id();
     admission::until_ended(app, &id, PATIENCE).await;
     Ok(Redirect::to(&format!("/inquiries/{id}")).into_response())
-}
-
-impl Check {
-    /// A message of `inquisitor check`, with the label of a field in place of each option.
-    fn in_words(text: &str) -> String {
-        Audience::Form.words(text)
-    }
 }

@@ -6,14 +6,14 @@ use bytes::Bytes;
 use inquisitor_check::{Export, Files, Input, Options, Purpose, Question, Record};
 use inquisitor_findings::format;
 use inquisitor_manifest::spec::time_zone_named;
-use inquisitor_report::Times;
+use inquisitor_report::{Audience, Times};
 use inquisitor_substrate::description::Zone;
 
 /// The records of a file that are listed.
 const MAX_RECORDS: usize = 8;
 /// The tag of the inquiries that this page submits.
 pub(crate) const TAG: &str = "check";
-const PURPOSE: Purpose = Purpose { report: Some("pdf"), advice: "form", is_saved: false, tag: Some(TAG) };
+const PURPOSE: Purpose = Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG) };
 
 /// How a file was read.
 pub(super) struct Reading {
@@ -59,7 +59,9 @@ pub(super) fn manifest(files: &Files, options: &Options) -> Result<String, Strin
     let written = inquisitor_check::write(options, PURPOSE, files).map_err(|error| format!("{error:#}"))?;
     match written.assumptions.first() {
         None => Ok(written.text),
-        Some(note) => Err(format!("{note}. To confirm or change that, fill in --time-zone.")),
+        Some(note) => {
+            Err(format!("{note}. To confirm or change that, fill in {}.", Audience::Form.option("time-zone")))
+        }
     }
 }
 
@@ -86,6 +88,7 @@ impl Reading {
         let read = inquisitor_sources::file_read(&export.shown, description.clone(), None, usize::MAX);
         let facts =
             inquisitor_report::about_file(&[&read]).into_iter().map(|(name, text)| (name.to_owned(), text));
+        let assumptions = description.assumptions.iter().map(|assumption| Audience::Form.explain(assumption));
         Ok(Self {
             facts: facts.collect(),
             name: export.shown.clone(),
@@ -93,7 +96,7 @@ impl Reading {
             rows: description.rows,
             period: description.period.map(|(from, until)| times.span(from, until)),
             zone,
-            notes: export.notes.iter().cloned().chain(description.assumptions).chain(missing).collect(),
+            notes: export.notes.iter().cloned().chain(assumptions).chain(missing).collect(),
             first_lines: description.first_lines,
         })
     }

@@ -11,6 +11,7 @@ use inquisitor_journal::{Attached, StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::Session;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::Failure;
@@ -120,9 +121,10 @@ pub(super) async fn replay(
             .filter(|_| readings.is_some() && record.losses.is_empty())
             .and_then(|rows| rows.lost(started).pop());
         return Ok(match lost {
-            Some(lost) => {
-                Shown::OtherRows(format!("the record leaves out that a row is unreadable: {}", lost.why))
-            }
+            Some(lost) => Shown::OtherRows(format!(
+                "the record leaves out that a row is unreadable: {}",
+                cause_in_words(&lost.cause, Audience::Manifest)
+            )),
             None => Shown::Agrees(inputs.unwrap_or_default()),
         });
     };
@@ -187,8 +189,12 @@ fn difference(attempted: &Attempted<'_>, replayed: &Replayed) -> Option<String> 
             let mut reported = replayed.losses.iter();
             let left_out = reported
                 .find(|loss| !recorded.iter().any(|one| one.from <= loss.from && one.until >= loss.until));
-            left_out
-                .map(|loss| format!("the record leaves out a loss that the instrument reports: {}", loss.why))
+            left_out.map(|loss| {
+                format!(
+                    "the record leaves out a loss that the instrument reports: {}",
+                    cause_in_words(&loss.cause, Audience::Manifest)
+                )
+            })
         }
     }
 }

@@ -52,11 +52,10 @@ pub(super) fn excluded(finding: &Finding) -> Vec<(String, String)> {
 }
 
 pub(super) fn lost(finding: &Finding) -> Vec<(String, String)> {
-    let mut all: BTreeMap<&String, (u64, &str)> = BTreeMap::new();
+    let mut all: BTreeMap<&String, (u64, String)> = BTreeMap::new();
     for one in &finding.losses {
-        // Advice follows a semicolon.
         let (count, _) =
-            all.entry(&one.instrument).or_insert((0, one.loss.why.split("; ").next().unwrap_or_default()));
+            all.entry(&one.instrument).or_insert_with(|| (0, crate::losses::fact(&one.loss.cause)));
         *count = count.saturating_add(one.loss.number());
     }
     all.into_iter()

@@ -75,7 +75,7 @@ fn files_read(page: &mut Page, accounts: &[Account<'_>], audience: Audience) {
             page.line(INDENT, 2 * INDENT, &[(DIM, format!("{name}: {}", printable(text)))]);
         }
         for note in &account.notes {
-            page.line(INDENT, 2 * INDENT, &[(DOUBTFUL, format!("! {}", printable(&audience.words(note))))]);
+            page.line(INDENT, 2 * INDENT, &[(DOUBTFUL, format!("! {}", printable(&audience.explain(note))))]);
         }
     }
 }

@@ -15,14 +15,13 @@ const MAX_UNREADABLE: usize = 5;
 
 /// A single unreadable row needs no section, because a remark has its text.
 pub(super) fn unreadable(page: &mut Page, finding: &Finding, audience: Audience, times: &Times) {
-    let (rows, number) = losses::unreadable(finding, times);
+    let (rows, number) = losses::unreadable(finding, audience, times);
     if number < 2 {
         return;
     }
     page.section("Not read", &counted_as(number, "row or message", "rows or messages"));
     let line = |row: &Unreadable<'_>| {
-        let why = audience.words(row.why);
-        vec![plain(name(row.instrument)), plain(&*row.when), plain(printable(&why))]
+        vec![plain(name(row.instrument)), plain(&*row.when), plain(printable(&row.why))]
     };
     let lines: Vec<_> = rows.iter().take(MAX_UNREADABLE).map(line).collect();
     page.columns(&lines, "row", "rows");

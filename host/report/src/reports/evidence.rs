@@ -117,7 +117,7 @@ fn file_facts(file: &NamedFile, accounts: &[Account<'_>], audience: Audience) ->
     if let Some(account) = account {
         facts.push(fact("Read as", &account.summary));
         facts.extend(account.facts.iter().map(|(name, text)| fact(name, text)));
-        facts.extend(account.notes.iter().map(|note| fact("Note", audience.words(note))));
+        facts.extend(account.notes.iter().map(|note| fact("Note", audience.explain(note))));
     }
     Block::Facts(facts)
 }

@@ -1,7 +1,7 @@
 //! Data that were not read.
 
 use inquisitor_findings::format::{counted_as, elapsed};
-use inquisitor_findings::loss::{Loss, LostData, Part};
+use inquisitor_findings::loss::{Cause, Loss, LostData, Part};
 
 use super::reader::Reader;
 
@@ -33,7 +33,11 @@ pub(super) fn unreadable_rows(count: u64, first: Option<&LostData>, reader: Read
 
 /// Why the data were lost.
 pub(super) fn cause(loss: &Loss, reader: Reader<'_>) -> String {
-    reader.stored_sentence(&loss.why)
+    match &loss.cause {
+        // Only such a sentence can have times and advice that are not fields.
+        Cause::Sentence { text } => reader.stored_sentence(text),
+        cause => crate::losses::cause(cause, reader.audience),
+    }
 }
 
 fn rows(count: u64) -> String {

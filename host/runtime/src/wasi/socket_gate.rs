@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use inquisitor_net::Gate;
+use inquisitor_values::Denial;
 use wasmtime_wasi::WasiCtxBuilder;
 use wasmtime_wasi::sockets::SocketAddrUse;
 
@@ -35,13 +36,19 @@ fn check(gate: &Gate, address: SocketAddr, used_for: SocketAddrUse) -> bool {
         }
         // Dropped without a note: the guest asked for nothing.
         SocketAddrUse::UdpReceive => false,
-        SocketAddrUse::TcpConnect | SocketAddrUse::TcpAccept => refuse(gate, "tcp", address),
-        SocketAddrUse::TcpBind | SocketAddrUse::TcpListen => refuse(gate, "tcp-listen", address),
-        SocketAddrUse::UdpBind | SocketAddrUse::UdpSend => refuse(gate, "udp", address),
+        SocketAddrUse::TcpConnect | SocketAddrUse::TcpAccept => {
+            refuse(gate, Denial::Tcp(address.to_string()))
+        }
+        SocketAddrUse::TcpBind | SocketAddrUse::TcpListen => {
+            refuse(gate, Denial::Other(format!("tcp-listen {address}")))
+        }
+        SocketAddrUse::UdpBind | SocketAddrUse::UdpSend => {
+            refuse(gate, Denial::Other(format!("udp {address}")))
+        }
     }
 }
 
-fn refuse(gate: &Gate, protocol: &str, address: SocketAddr) -> bool {
-    gate.deny(&format!("{protocol} {address}"));
+fn refuse(gate: &Gate, denial: Denial) -> bool {
+    gate.deny(denial);
     false
 }

@@ -2,6 +2,7 @@
 //! The refusal comes when it connects, and so can name the address.
 
 use inquisitor_net::conversation::Tap;
+use inquisitor_values::Denial;
 use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::ip_name_lookup::{self, ResolveAddressStream};
 use wasmtime_wasi::p2::bindings::sockets::network::{self, ErrorCode, IpAddress, IpAddressFamily, Network};
@@ -77,7 +78,7 @@ impl ip_name_lookup::Host for Guest {
         }
         // An address is refused when the guest connects, so that the refusal can name the port.
         if !self.wasi.gate.allows_lookup(&name) && name.parse::<std::net::IpAddr>().is_err() {
-            self.wasi.gate.deny(&format!("lookup {name}"));
+            self.wasi.gate.deny(Denial::Lookup(name.to_string()));
             return Err(ErrorCode::AccessDenied.into());
         }
         let stream = ip_name_lookup::Host::resolve_addresses(&mut self.sockets(), network, name.clone())?;

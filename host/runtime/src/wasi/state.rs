@@ -8,6 +8,7 @@ use inquisitor_folder::confine::FolderGrant;
 use inquisitor_net::conversation::Player;
 use inquisitor_net::serial::Port;
 use inquisitor_net::{Gate, Grants};
+use inquisitor_values::Denial;
 use wasmtime_wasi::WasiCtx;
 use wasmtime_wasi_http::WasiHttpCtx;
 
@@ -57,7 +58,7 @@ impl Wasi {
     }
 
     /// What was refused last in this step. An instrument may fail only in the call after that.
-    pub(crate) fn last_denied(&self) -> Option<String> {
+    pub(crate) fn last_denied(&self) -> Option<Denial> {
         self.gate.last_denied()
     }
 

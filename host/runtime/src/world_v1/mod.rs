@@ -68,7 +68,7 @@ pub(crate) struct Pre(bindings::InstrumentPluginPre<Guest>);
 pub(crate) struct Instance(bindings::InstrumentPlugin);
 
 /// What a guest's function returned, if it did not trap: a value, or the guest's own error.
-type Answer<T> = wasmtime::Result<Result<T, Failure>>;
+type GuestResult<T> = wasmtime::Result<Result<T, Failure>>;
 
 impl Pre {
     /// # Errors
@@ -93,7 +93,11 @@ impl Instance {
         Ok(convert::description(described, found))
     }
 
-    pub(crate) async fn open(&self, store: &mut Store<Guest>, parameters: &String) -> Answer<ResourceAny> {
+    pub(crate) async fn open(
+        &self,
+        store: &mut Store<Guest>,
+        parameters: &String,
+    ) -> GuestResult<ResourceAny> {
         let session = self.0.inquisitor_instrument_instrument().session();
         Ok(session.call_open(store, parameters).await?.map_err(convert::error))
     }
@@ -102,7 +106,7 @@ impl Instance {
         &self,
         store: &mut Store<Guest>,
         session: ResourceAny,
-    ) -> Answer<Calibration> {
+    ) -> GuestResult<Calibration> {
         let calls = self.0.inquisitor_instrument_instrument().session();
         Ok(match calls.call_calibrate(store, session).await? {
             Ok(calibration) => convert::attributes(calibration.attributes, || "calibration".to_owned())
@@ -118,7 +122,7 @@ impl Instance {
         name: &str,
         parameters: String,
         description: &Description,
-    ) -> Answer<Observation> {
+    ) -> GuestResult<Observation> {
         let calls = self.0.inquisitor_instrument_instrument().session();
         let step = Step { name: name.to_owned(), parameters };
         let observed = match store.data().packed {
@@ -138,7 +142,11 @@ impl Instance {
         })
     }
 
-    pub(crate) async fn checkpoint(&self, store: &mut Store<Guest>, session: ResourceAny) -> Answer<Vec<u8>> {
+    pub(crate) async fn checkpoint(
+        &self,
+        store: &mut Store<Guest>,
+        session: ResourceAny,
+    ) -> GuestResult<Vec<u8>> {
         let calls = self.0.inquisitor_instrument_instrument().session();
         Ok(calls.call_checkpoint(store, session).await?.map_err(convert::error))
     }
@@ -148,7 +156,7 @@ impl Instance {
         store: &mut Store<Guest>,
         session: ResourceAny,
         checkpoint: &[u8],
-    ) -> Answer<()> {
+    ) -> GuestResult<()> {
         let calls = self.0.inquisitor_instrument_instrument().session();
         Ok(calls.call_restore(store, session, checkpoint).await?.map_err(convert::error))
     }

@@ -24,7 +24,7 @@ const MAX_SELECTED: usize = 4_096;
 /// Progress is reported from this row on. Fewer rows are read in an instant.
 const FIRST_REPORTED_ROW: u64 = 100_000;
 
-type Answer<T> = wasmtime::Result<Result<T, SubstrateError>>;
+type HostResult<T> = wasmtime::Result<Result<T, SubstrateError>>;
 
 fields!(substrate::ColumnInfo: name, type_, unit);
 fields!(substrate::Batch: first_row, rows, columns);
@@ -76,7 +76,7 @@ impl Guest {
 }
 
 impl substrate::Host for Guest {
-    async fn columns(&mut self) -> Answer<Vec<substrate::ColumnInfo>> {
+    async fn columns(&mut self) -> HostResult<Vec<substrate::ColumnInfo>> {
         let Some(source) = self.substrate.clone() else { return Ok(Err(SubstrateError::None)) };
         let columns = off_thread(source.may_block(), move || source.columns()).await?;
         Ok(columns.map(|columns| columns.into_iter().map(column_info).collect()).map_err(source_error))
@@ -84,7 +84,7 @@ impl substrate::Host for Guest {
 }
 
 impl substrate::HostRows for Guest {
-    async fn open(&mut self, selection: substrate::Selection) -> Answer<Resource<Reader>> {
+    async fn open(&mut self, selection: substrate::Selection) -> HostResult<Resource<Reader>> {
         let Some(source) = self.substrate.clone() else { return Ok(Err(SubstrateError::None)) };
         if selection.columns.len() > MAX_SELECTED || selection.where_equal.len() > MAX_SELECTED {
             let message = format!("a selection has at most {MAX_SELECTED} columns and conditions");
@@ -107,7 +107,11 @@ impl substrate::HostRows for Guest {
         }
     }
 
-    async fn next(&mut self, reader: Resource<Reader>, max_rows: u32) -> Answer<Option<substrate::Batch>> {
+    async fn next(
+        &mut self,
+        reader: Resource<Reader>,
+        max_rows: u32,
+    ) -> HostResult<Option<substrate::Batch>> {
         let place = self.table.get_mut(&reader)?;
         let may_block = place.may_block;
         let Some(mut rows) = place.rows.take() else {
@@ -162,7 +166,7 @@ fn source_error(error: SourceError) -> SubstrateError {
     match error {
         SourceError::NoSuchColumn(name) => SubstrateError::NoSuchColumn(name),
         SourceError::Unavailable(message) => SubstrateError::Unavailable(message),
-        SourceError::Malformed(message) => SubstrateError::Malformed(message),
+        SourceError::Malformed(message) => SubstrateError::Malformed(message.to_string()),
     }
 }
 

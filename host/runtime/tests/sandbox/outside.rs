@@ -6,6 +6,7 @@ use inquisitor_folder::confine::FolderGrant;
 use inquisitor_journal::LogLevel;
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::SessionRequest;
+use inquisitor_values::Denial;
 use inquisitor_values::Failure;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -79,7 +80,7 @@ async fn tcp_elsewhere_is_denied_by_name() {
     let asked = format!("tcp {address}");
     for request in [request(), tcp("127.0.0.1:1"), tcp(&format!("127.0.0.2:{}", address.port()))] {
         let report = misbehave(request, step("tcp")).await;
-        assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: asked.clone() }));
+        assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: Denial::Tcp(address.to_string()) }));
         assert_eq!(report.denials, [asked.as_str()]);
     }
     let report = misbehave(request(), step("tcp-survive")).await;
@@ -90,7 +91,10 @@ async fn tcp_elsewhere_is_denied_by_name() {
 #[tokio::test(flavor = "multi_thread")]
 async fn udp_is_denied_by_name() {
     let report = misbehave(tcp("127.0.0.1:9"), json!({"behaviour": "udp", "target": "127.0.0.1:9"})).await;
-    assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: "udp 127.0.0.1:9".to_owned() }));
+    assert_eq!(
+        report.result,
+        Err(Failure::CapabilityDenied { asked: Denial::Other("udp 127.0.0.1:9".to_owned()) })
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -100,7 +104,7 @@ async fn names_are_looked_up_where_their_host_is_granted() {
     let found = text(&report.result.unwrap());
     assert!(found.contains("127") || found.contains("Ipv6"), "{found}");
     let failed = failure(request(), step).await;
-    assert_eq!(failed, Failure::CapabilityDenied { asked: "lookup localhost".to_owned() });
+    assert_eq!(failed, Failure::CapabilityDenied { asked: Denial::Lookup("localhost".to_owned()) });
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -118,7 +122,7 @@ async fn http_elsewhere_is_denied_by_name() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let target = listener.local_addr().unwrap().to_string();
     let report = misbehave(tcp(&target), json!({"behaviour": "http", "target": target})).await;
-    assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: format!("http {target}") }));
+    assert_eq!(report.result, Err(Failure::CapabilityDenied { asked: Denial::Http(target.clone()) }));
     assert_eq!(report.denials, [format!("http {target}")]);
 }
 

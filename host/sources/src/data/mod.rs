@@ -105,7 +105,7 @@ impl Data {
     pub fn losses(&self) -> Vec<Loss> {
         let markers = self.rows.lost(self.written.unwrap_or_else(now)).into_iter();
         let unreadable =
-            markers.map(|marker| Loss::new(Part::Message, marker.from, marker.until, marker.why));
+            markers.map(|marker| Loss::new(Part::Message, marker.from, marker.until, marker.cause));
         self.losses.iter().cloned().chain(unreadable).collect()
     }
 

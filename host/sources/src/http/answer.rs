@@ -14,7 +14,7 @@ use super::signs::Signs;
 use super::table::{BYTE_ORDER_MARK, Layout, drop_torn_line, end_line};
 
 /// The pages so far.
-pub(super) struct Answer {
+pub(super) struct JoinedPages {
     pub(super) file: File,
     /// `None` until a page has any content.
     shape: Option<Shape>,
@@ -36,11 +36,11 @@ pub(super) struct Page {
     /// The number of its rows, if that is known without the file reader.
     pub(super) count: Option<u64>,
     pub(super) signs: Signs,
-    /// The cause of a loss that the file reader cannot see.
+    /// The parser's error, if the page has damage that the file reader cannot see.
     pub(super) damage: Option<String>,
 }
 
-impl Answer {
+impl JoinedPages {
     pub(super) fn new() -> io::Result<Self> {
         Ok(Self { file: tempfile::tempfile()?, shape: None })
     }
@@ -110,7 +110,7 @@ impl Answer {
             Err(error) => error,
         };
         self.shape.get_or_insert(Shape::Json);
-        let damage = Some(format!("the JSON is damaged, so rows or pages may be missing: {error}"));
+        let damage = Some(error.to_string());
         if api.rows.is_empty() {
             self.file.write_all(text)?;
             // The member that `next` names cannot be read.
@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     fn collected(parameters: &Value, pages: &[&str], is_cut: bool) -> io::Result<String> {
-        let (api, mut answer) = (Api::new(parameters.as_object().unwrap()).unwrap(), Answer::new()?);
+        let (api, mut answer) = (Api::new(parameters.as_object().unwrap()).unwrap(), JoinedPages::new()?);
         for page in pages {
             let mut body = tempfile::tempfile()?;
             body.write_all(page.as_bytes())?;

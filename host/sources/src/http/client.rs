@@ -6,7 +6,7 @@ use bytes::Bytes;
 use http::header::{ACCEPT, ETAG, IF_NONE_MATCH, LAST_MODIFIED, RANGE, USER_AGENT};
 use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
 use inquisitor_net::http::HostRange;
-use inquisitor_net::{Answer, Grants};
+use inquisitor_net::{Grants, StreamedResponse};
 use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 use url::Url;
@@ -123,7 +123,7 @@ impl Client<'_, '_> {
         Err(partial(&format!("there are more than {MAX_PAGES} parts")))
     }
 
-    async fn send(&self, get: Get<'_>) -> Result<Answer, Failure> {
+    async fn send(&self, get: Get<'_>) -> Result<StreamedResponse, Failure> {
         let mut retries = 0;
         loop {
             let mut request = Request::get(get.url.as_str())
@@ -164,7 +164,7 @@ impl Client<'_, '_> {
     async fn save(
         &self,
         url: &str,
-        answer: &mut Answer,
+        answer: &mut StreamedResponse,
         file: &mut tokio::fs::File,
         before: u64,
     ) -> Result<u64, Failure> {
@@ -189,7 +189,7 @@ impl Client<'_, '_> {
 }
 
 /// Whether the answer to a request with `Range` says that the range is empty.
-fn is_beyond_end(answer: &Answer) -> bool {
+fn is_beyond_end(answer: &StreamedResponse) -> bool {
     matches!(answer.head.status(), StatusCode::RANGE_NOT_SATISFIABLE | StatusCode::NO_CONTENT)
 }
 

@@ -23,7 +23,7 @@ use std::fs::File;
 use std::io::Seek as _;
 
 use async_trait::async_trait;
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::now;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
@@ -41,7 +41,7 @@ use self::parameters::{Api, NAME, file_parameters};
 use self::tries::Tries;
 use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::{Context, Request};
-use crate::failure::{ReadError, failed, invalid, invalid_at, problems, unavailable};
+use crate::failure::{ReadError, failed, invalid, invalid_at, problems, redact_losses, unavailable};
 use crate::s3::{path_style, signed_get};
 use crate::shared::parse::{Input, parse, table_problems};
 
@@ -109,13 +109,14 @@ impl Connector for Http {
 
         let parameters = file_parameters(source.parameters(), is_json);
         if let Some(total) = total {
-            missing.extend(total.shortfall(count_rows(context, &file, &parameters).await?, "rows"));
+            let rows = count_rows(context, &file, &parameters).await?;
+            missing.extend(total.missing_rows(rows).map(Cause::from));
             file.rewind().map_err(unavailable)?;
         }
-        let redactor = context.secrets.redactor();
-        missing.iter_mut().for_each(|why| redactor.redact(why));
-        let loss = |why| Loss { is_recoverable: true, ..Loss::new(Part::Page, now(), now(), why) };
-        Ok(Output::Spooled { file, name: NAME, parameters, losses: missing.into_iter().map(loss).collect() })
+        let loss = |cause| Loss { is_recoverable: true, ..Loss::new(Part::Page, now(), now(), cause) };
+        let mut losses: Vec<Loss> = missing.into_iter().map(loss).collect();
+        redact_losses(&mut losses, &context.secrets.redactor());
+        Ok(Output::Spooled { file, name: NAME, parameters, losses })
     }
 
     fn forget(&self, inquiry: &str) {

@@ -5,17 +5,18 @@ use std::io::{self, Seek as _};
 
 use http::header::ETAG;
 use http::{HeaderValue, StatusCode};
+use inquisitor_findings::legacy::losses::of_failure;
+use inquisitor_findings::loss::{Cause, PagingProblem};
 use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 use tokio::time::{Instant, timeout_at};
 
-use super::answer::{Answer, Page};
+use super::answer::{JoinedPages, Page};
 use super::client::{Client, Get, check_size};
 use super::paging::{Pager, Step};
 use super::parameters::{Api, Paging};
 use super::signs::Total;
-use super::table::CANNOT_JOIN;
-use crate::failure::{cause, failed, unavailable};
+use crate::failure::{failed, unavailable};
 use crate::shared::spool::check_room;
 
 /// The last try leaves one part in so many of the step's timeout for keeping the rows that have arrived.
@@ -26,7 +27,7 @@ pub(super) struct Fetched {
     pub(super) file: File,
     pub(super) is_json: bool,
     /// The causes of losses.
-    pub(super) missing: Vec<String>,
+    pub(super) missing: Vec<Cause>,
     /// The number of rows that the file must have, if they are not counted yet.
     pub(super) total: Option<Total>,
     /// The `ETag`, if the answer is complete and can have no second page.
@@ -48,7 +49,7 @@ impl Fetch<'_, '_> {
     pub(super) async fn all(&self, mut pager: Pager) -> Result<Option<Fetched>, Failure> {
         let timeout = self.client.context.request.timeout;
         let deadline = Instant::now() + timeout.saturating_sub(timeout / TIME_RESERVE);
-        let mut answer = Answer::new().map_err(unavailable)?;
+        let mut answer = JoinedPages::new().map_err(unavailable)?;
         let (mut missing, mut total, mut tag) = (Vec::new(), None, None);
         let failure = loop {
             let get = pager.get();
@@ -91,13 +92,15 @@ impl Fetch<'_, '_> {
             if let Err(failure) = check_size(&shown, length(&answer.file)?) {
                 break Some(failure);
             }
-            missing.extend(
-                page.damage.take().filter(|_| missing.is_empty()).map(|why| format!("{shown}: {why}")),
-            );
+            if let Some(message) = page.damage.take()
+                && missing.is_empty()
+            {
+                missing.push(Cause::from(PagingProblem::DamagedJson { page: shown.clone(), message }));
+            }
             let step = if self.api.paging == Paging::Off { Ok(Step::End) } else { pager.step(&head, page) };
             match step {
                 Ok(Step::Continue) if self.api.table.is_some_and(|layout| !layout.is_text) => {
-                    missing.push(CANNOT_JOIN.to_owned());
+                    missing.push(PagingProblem::CannotJoin.into());
                 }
                 Ok(Step::Continue) => continue,
                 Ok(Step::End) => match pager.finish() {
@@ -106,19 +109,19 @@ impl Fetch<'_, '_> {
                             is_first && missing.is_empty() && uncounted.is_none() && self.api.has_one_page();
                         (total, tag) = (uncounted, head.headers().get(ETAG).filter(|_| is_whole).cloned());
                     }
-                    Err(why) => missing.push(why),
+                    Err(why) => missing.push(why.into()),
                 },
                 Ok(Step::Repeated(why)) => {
                     answer.file.set_len(before).map_err(unavailable)?;
-                    missing.push(why);
+                    missing.push(why.into());
                 }
-                Err(why) => missing.push(why),
+                Err(why) => missing.push(why.into()),
             }
             break None;
         };
         match failure {
             Some(failure) if length(&answer.file)? == 0 => return Err(failure),
-            failure => missing.extend(failure.as_ref().map(cause)),
+            failure => missing.extend(failure.as_ref().map(of_failure)),
         }
         answer.file.rewind().map_err(unavailable)?;
         Ok(Some(Fetched { is_json: answer.is_json(), file: answer.file, missing, total, tag }))
@@ -126,10 +129,10 @@ impl Fetch<'_, '_> {
 
     async fn add(
         &self,
-        mut answer: Answer,
+        mut answer: JoinedPages,
         body: File,
         is_cut: bool,
-    ) -> Result<(Answer, io::Result<Page>), Failure> {
+    ) -> Result<(JoinedPages, io::Result<Page>), Failure> {
         let api = self.api.clone();
         let added = self.client.context.host.threads.spawn_blocking(move || {
             let page = answer.add(&api, body, is_cut);

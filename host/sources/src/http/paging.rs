@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use http::{HeaderName, HeaderValue, Response, StatusCode};
+use inquisitor_findings::loss::PagingProblem;
 use inquisitor_net::redact::REDACTED;
 use url::Url;
 
@@ -11,7 +12,7 @@ use super::client::{Get, MAX_PAGES};
 use super::continuation::{self, Continuation};
 use super::link;
 use super::range::{Part, Range, remainder};
-use super::signs::{ALL_AT_ONCE, Next, ONE_PAGE, Signs, Total};
+use super::signs::{Next, Signs, Total};
 
 /// So many empty pages in a row end an answer whose addresses only count on. CKAN names a next page for ever. One empty page is not
 /// enough, because a server may filter its rows after it has divided them into pages.
@@ -26,8 +27,8 @@ pub(super) enum Step {
     /// [`Pager::get`] has the next request.
     Continue,
     End,
-    /// The server ignored a token or a range, so this page repeats an earlier one. The text is the cause of the loss.
-    Repeated(String),
+    /// The server ignored a token or a range, so this page repeats an earlier one.
+    Repeated(PagingProblem),
 }
 
 /// The way through the pages of one answer.
@@ -80,7 +81,7 @@ impl Pager {
     ///
     /// # Errors
     /// The cause of a loss, if rows may be missing and the host cannot request them.
-    pub(super) fn step(&mut self, head: &Response<()>, page: Page) -> Result<Step, String> {
+    pub(super) fn step(&mut self, head: &Response<()>, page: Page) -> Result<Step, PagingProblem> {
         let Page { count, signs: body, .. } = page;
         let headers = Signs::of_headers(head.headers());
         let address = match &body.next {
@@ -102,8 +103,7 @@ impl Pager {
         self.pages += 1;
         self.rows = self.rows.zip(count).map(|(before, count)| before + count);
         self.empty = if count == Some(0) { self.empty + 1 } else { 0 };
-        let partial = |why| format!("the answer may be partial, and {why}; {ALL_AT_ONCE}, or {ONE_PAGE}");
-        let rest = match rest.map_err(partial) {
+        let rest = match rest.map_err(|message| PagingProblem::Partial { message }) {
             Err(why) if self.range.as_ref().is_some_and(|range| range.follows(head.headers())) => {
                 return Ok(Step::Repeated(why));
             }
@@ -123,7 +123,7 @@ impl Pager {
         }
     }
 
-    fn follow(&mut self, next: Continuation, has_more: Option<bool>) -> Result<Step, String> {
+    fn follow(&mut self, next: Continuation, has_more: Option<bool>) -> Result<Step, PagingProblem> {
         let before = self.url.clone();
         let (shown, header) = match next {
             Continuation::Address(address) => {
@@ -140,13 +140,10 @@ impl Pager {
         if self.asked.contains(&self.digest()) {
             return match header {
                 _ if may_end => Ok(Step::End),
-                Some(name) if self.empty == 0 => Ok(Step::Repeated(format!(
-                    "the header `{name}` announces another page, and the server ignores the host's request for it; {ALL_AT_ONCE}, or \
-                     {ONE_PAGE}"
-                ))),
-                _ => Err(format!(
-                    "the answer leads back to a page that the host has read; {ALL_AT_ONCE}, or {ONE_PAGE}"
-                )),
+                Some(name) if self.empty == 0 => {
+                    Ok(Step::Repeated(PagingProblem::TokenIgnored { header: name.to_string() }))
+                }
+                _ => Err(PagingProblem::Loop),
             };
         }
         let letters = |url: &Url| url.as_str().replace(|letter: char| letter.is_ascii_digit(), "");
@@ -158,19 +155,16 @@ impl Pager {
             return Ok(Step::End);
         }
         if self.empty >= MAX_EMPTY {
-            return Err(format!(
-                "the answer announces another page after {MAX_EMPTY} empty ones; {ALL_AT_ONCE}, or {ONE_PAGE}"
-            ));
+            return Err(PagingProblem::EmptyPages { count: MAX_EMPTY });
         }
         self.within_limit()
     }
 
-    fn within_limit(&self) -> Result<Step, String> {
-        match self.pages < MAX_PAGES as u64 {
-            true => Ok(Step::Continue),
-            false => {
-                Err(format!("there are more than {MAX_PAGES} pages; request fewer rows, or larger pages"))
-            }
+    fn within_limit(&self) -> Result<Step, PagingProblem> {
+        if self.pages < MAX_PAGES as u64 {
+            Ok(Step::Continue)
+        } else {
+            Err(PagingProblem::TooManyPages { max_pages: MAX_PAGES })
         }
     }
 
@@ -183,13 +177,12 @@ impl Pager {
     ///
     /// # Errors
     /// The cause of a loss, if a total is not reached.
-    pub(super) fn finish(self) -> Result<Option<Total>, String> {
+    pub(super) fn finish(self) -> Result<Option<Total>, PagingProblem> {
         if self.skips_rows && self.pages > 1 {
             return Ok(None);
         }
-        let rows =
-            self.total_rows.as_ref().zip(self.rows).and_then(|(total, rows)| total.shortfall(rows, "rows"));
-        match rows.or_else(|| self.total_pages?.shortfall(self.pages, "pages")) {
+        let rows = self.total_rows.as_ref().zip(self.rows).and_then(|(total, rows)| total.missing_rows(rows));
+        match rows.or_else(|| self.total_pages?.missing_pages(self.pages)) {
             Some(why) => Err(why),
             None => Ok(self.total_rows.filter(|_| self.rows.is_none())),
         }
@@ -210,10 +203,13 @@ fn missing_rows(get: Get<'_>, head: &Response<()>, count: Option<u64>) -> Result
 }
 
 /// The address of the next page, which the page at `url` names.
-fn joined(url: &Url, next: &str) -> Result<Url, String> {
-    let joined = url.join(next).map_err(|error| format!("the next page `{next}`: {error}"))?;
+fn joined(url: &Url, next: &str) -> Result<Url, PagingProblem> {
+    let joined = url.join(next).map_err(|error| PagingProblem::WrongAddress {
+        address: next.to_owned(),
+        message: error.to_string(),
+    })?;
     if joined.scheme() != url.scheme() {
-        return Err(format!("the next page `{next}` is not reached over {}, as this one", url.scheme()));
+        return Err(PagingProblem::OtherScheme { address: next.to_owned(), scheme: url.scheme().to_owned() });
     }
     Ok(with_secrets_of(url, joined))
 }
@@ -241,7 +237,7 @@ mod tests {
     use super::*;
 
     /// How an answer ends whose pages have these numbers of rows and then none, and always name a next page.
-    fn end(counts: &[u64], total: Option<u64>, link: fn(usize) -> String) -> Result<usize, String> {
+    fn end(counts: &[u64], total: Option<u64>, link: fn(usize) -> String) -> Result<usize, PagingProblem> {
         let mut pager = Pager::new(Url::parse("https://a.example/").unwrap(), "");
         for pages in 1.. {
             let head = Response::builder().header("link", format!("<{}>; rel=next", link(pages)));
@@ -261,9 +257,9 @@ mod tests {
         assert_eq!(end(&[10, 0, 0, 5], None, offset), Ok(9));
         assert_eq!(end(&[10, 5], Some(15), opaque), Ok(7));
         assert_eq!(end(&[10], None, |_| "?same".to_owned()), Ok(2));
-        assert!(end(&[10, 5], None, opaque).unwrap_err().contains("after 100 empty ones"));
+        assert_eq!(end(&[10, 5], None, opaque), Err(PagingProblem::EmptyPages { count: 100 }));
         assert!(end(&[10, 5], Some(16), offset).is_err());
-        assert!(end(&[10, 5], None, |_| "?same".to_owned()).unwrap_err().contains("leads back"));
+        assert_eq!(end(&[10, 5], None, |_| "?same".to_owned()), Err(PagingProblem::Loop));
     }
 
     #[test]

@@ -78,7 +78,7 @@ impl Api {
             None => {}
             Some(Value::Object(keys)) => match Keys::new(keys, "/parameters/s3") {
                 Ok(keys) => api.s3 = Some(keys),
-                Err(problems) => reader.problems.extend(problems),
+                Err(problems) => reader.problems.extend(problems.into_iter().map(Into::into)),
             },
             Some(_) => reader.problem("s3", "must have `region`, `access_key` and `secret_key`"),
         }
@@ -99,7 +99,7 @@ impl Api {
             reader.problem("next", "can only be `false` for a table, whose pages are linked by headers");
         }
         if !reader.problems.is_empty() {
-            return Err(reader.problems);
+            return Err(reader.into_problems());
         }
         api.is_json = api.has_envelope() || parameters.get("format").is_some_and(|format| format == "json");
         api.of_file = file_parameters(parameters, api.is_json);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use http::header::{LOCATION, RETRY_AFTER};
 use http::{HeaderMap, StatusCode};
-use inquisitor_net::Answer;
+use inquisitor_net::StreamedResponse;
 use inquisitor_net::redact::Redactor;
 use inquisitor_values::Failure;
 use jiff::Timestamp;
@@ -27,7 +27,7 @@ pub fn retry_after(headers: &HeaderMap) -> Option<Duration> {
 }
 
 /// The status of an error answer, with the beginning of its body. Of an S3 error, only the code and the message are shown.
-pub async fn error_text(answer: &mut Answer, redactor: &Redactor) -> String {
+pub async fn error_text(answer: &mut StreamedResponse, redactor: &Redactor) -> String {
     let mut body = answer.beginning(MAX_READ).await;
     // Before the text is cut, which could leave a part of a secret.
     redactor.redact_bytes(&mut body);
@@ -49,7 +49,7 @@ fn summary(body: &str) -> String {
 }
 
 /// The failure for an answer that has no rows.
-pub(super) async fn refusal(url: &str, mut answer: Answer) -> Failure {
+pub(super) async fn refusal(url: &str, mut answer: StreamedResponse) -> Failure {
     let status = answer.head.status();
     if status.is_redirection()
         && let Some(place) = answer.head.headers().get(LOCATION).and_then(|place| place.to_str().ok())

@@ -1,7 +1,8 @@
 //! Finds the signs of further pages: in the JSON around the rows, and in the headers.
 
 use http::HeaderMap;
-use inquisitor_substrate::parameters::{nearest, shown};
+use inquisitor_findings::loss::{MAX_SIMILAR, PagingProblem};
+use inquisitor_substrate::parameters::nearest;
 use serde_json::value::RawValue;
 
 use super::link::has_next;
@@ -10,7 +11,7 @@ use super::raw::{self, each_member, escaped, member, text};
 /// Bounds of the search: the levels of objects, the bytes of a name, and the members that a message lists.
 const MAX_DEPTH: usize = 5;
 const MAX_NAME: usize = 100;
-const MAX_LISTED: usize = 5;
+const MAX_LISTED: usize = MAX_SIMILAR;
 
 /// Names are compared in lower case, and without other characters than letters and digits. These may follow `next` or `nextpage`.
 const AFTER_NEXT: &[&str] = &[
@@ -83,9 +84,6 @@ const BEFORE_TOTAL: &[&str] = &[
 /// Headers with these words are about the client's allowance or about bytes.
 const NOT_PAGING: &[&str] = &["ratelimit", "quota", "size", "retry"];
 
-pub(super) const ALL_AT_ONCE: &str = "request all rows at once";
-pub(super) const ONE_PAGE: &str = "write `next: false` to read only the first page";
-
 /// What a page says about the page after it.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) enum Next {
@@ -93,7 +91,7 @@ pub(super) enum Next {
     #[default]
     None,
     /// There may be a next page. This is the cause of a loss, unless a header leads to that page.
-    Unclear(String),
+    Unclear(PagingProblem),
 }
 
 /// The number of rows or pages that the whole answer is said to have.
@@ -105,14 +103,20 @@ pub(super) struct Total {
 }
 
 impl Total {
-    /// The cause of a loss, if the host has read fewer of `what`.
-    pub(super) fn shortfall(&self, read: u64, what: &str) -> Option<String> {
-        let Self { sign, number } = self;
-        (read < *number).then(|| {
-            format!(
-                "{sign} announces {number} {what}, and the host read {read}; {ALL_AT_ONCE}, or {ONE_PAGE}"
-            )
-        })
+    /// The cause of a loss, if this is a total of rows and the host has read fewer.
+    pub(super) fn missing_rows(&self, read: u64) -> Option<PagingProblem> {
+        if read >= self.number {
+            return None;
+        }
+        Some(PagingProblem::TooFewRows { sign: self.sign.clone(), announced: self.number, read })
+    }
+
+    /// The cause of a loss, if this is a total of pages and the host has read fewer.
+    pub(super) fn missing_pages(&self, read: u64) -> Option<PagingProblem> {
+        if read >= self.number {
+            return None;
+        }
+        Some(PagingProblem::TooFewPages { sign: self.sign.clone(), announced: self.number, read })
     }
 }
 
@@ -188,12 +192,8 @@ impl Signs {
             }
         }
         let sign = found.addresses.first().or(found.unreachable());
-        let next = sign.map_or(Next::None, |sign| {
-            Next::Unclear(format!(
-                "{} announces another page, which the host cannot request; {ALL_AT_ONCE}, or {ONE_PAGE}",
-                named(sign)
-            ))
-        });
+        let next =
+            sign.map_or(Next::None, |sign| Next::Unclear(PagingProblem::Unreachable { sign: sign.clone() }));
         found.into_signs(next)
     }
 }
@@ -210,9 +210,7 @@ fn address(value: &RawValue) -> Next {
     match text(found) {
         _ if is_unset(found) => Next::None,
         Some(address) => Next::At(address),
-        None => {
-            Next::Unclear(format!("the member that `next` names is no address; {ALL_AT_ONCE}, or {ONE_PAGE}"))
-        }
+        None => Next::Unclear(PagingProblem::NextIsNoAddress),
     }
 }
 
@@ -298,7 +296,7 @@ impl Found {
             && let Some((_, total)) = counts.into_iter().find(|(names, _)| names.contains(&name))
         {
             if total.as_ref().is_none_or(|total| total.number < number) {
-                *total = Some(Total { sign: named(path), number });
+                *total = Some(Total { sign: path.to_owned(), number });
             }
         } else if value.get().starts_with('[') && in_links(value).is_some() {
             add(&mut self.addresses);
@@ -334,32 +332,17 @@ impl Found {
 
     /// The outcome if the parameter `next` is not set, or names nothing in this page.
     fn unfollowed(&self, pointer: Option<&[String]>, may_be_mistyped: bool) -> Next {
-        let (sign, advice) = match self.addresses.first() {
-            Some(address) => (Some(address), format!("write `next: {}` to follow it", quoted(address))),
-            None => (
-                self.unreachable(),
-                format!("the host can follow only the address of a page, so {ALL_AT_ONCE}"),
-            ),
-        };
-        let Some(pointer) = pointer else {
-            return sign.map_or(Next::None, |sign| {
-                Next::Unclear(format!(
-                    "the answer announces another page at `{sign}`; {advice}, or {ONE_PAGE}"
-                ))
-            });
-        };
-        let missing = format!("the answer has nothing at `{}`, which `next` names", raw::pointer(pointer));
-        if let Some(sign) = sign {
-            return Next::Unclear(format!("{missing}, but it has `{sign}`; {advice}, or {ONE_PAGE}"));
+        let next = pointer.map(raw::pointer);
+        if let Some(sign) = self.addresses.first().or(self.unreachable()) {
+            let is_address = !self.addresses.is_empty();
+            return Next::Unclear(PagingProblem::NotFollowed { sign: sign.clone(), is_address, next });
         }
-        if !may_be_mistyped || !self.has_members {
-            return Next::None;
+        match next {
+            Some(next) if may_be_mistyped && self.has_members => {
+                Next::Unclear(PagingProblem::NoNext { next, similar: self.similar.clone() })
+            }
+            _ => Next::None,
         }
-        let similar = match self.similar.is_empty() {
-            true => String::new(),
-            false => format!(" (similar members: `{}`)", self.similar.join("`, `")),
-        };
-        Next::Unclear(format!("{missing}{similar}; correct `next`, or {ONE_PAGE}"))
     }
 
     fn into_signs(self, next: Next) -> Signs {
@@ -367,11 +350,6 @@ impl Found {
         let totals = self.rows.into_iter().chain(self.total.filter(|_| self.describes_a_page));
         Signs { next, has_more, rows: totals.max_by_key(|total| total.number), pages: self.pages }
     }
-}
-
-/// A member or a header, for messages.
-fn named(path: &str) -> String {
-    if path.starts_with('/') { format!("the member `{path}`") } else { format!("the header `{path}`") }
 }
 
 /// Whether this is what servers write in place of a cursor on the last page.
@@ -399,14 +377,10 @@ fn plain(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase()).collect()
 }
 
-/// A pointer as YAML.
-fn quoted(pointer: &str) -> String {
-    let is_plain = pointer.chars().all(|letter| letter.is_ascii_alphanumeric() || "/_-.@~".contains(letter));
-    if is_plain { pointer.to_owned() } else { shown(pointer) }
-}
-
 #[cfg(test)]
 mod tests {
+    use inquisitor_findings::legacy::losses::sentence;
+
     use super::*;
 
     /// The outcome for a first page with these members after its rows.
@@ -420,11 +394,12 @@ mod tests {
 
     /// The outcome for a page of one row.
     fn told(signs: Signs) -> String {
-        let short =
-            [signs.rows, signs.pages].into_iter().flatten().find_map(|total| total.shortfall(1, "parts"));
-        match signs.next {
-            Next::At(text) | Next::Unclear(text) => text,
-            Next::None => short.unwrap_or_else(|| "last".to_owned()),
+        let missing_rows = signs.rows.and_then(|total| total.missing_rows(1));
+        let missing = missing_rows.or(signs.pages.and_then(|total| total.missing_pages(1)));
+        match (signs.next, missing) {
+            (Next::At(address), _) => address,
+            (Next::Unclear(problem), _) | (Next::None, Some(problem)) => sentence(&problem.into()),
+            (Next::None, None) => "last".to_owned(),
         }
     }
 

@@ -13,7 +13,7 @@ const MAX_HEAD: u64 = 1 << 20;
 pub(super) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// The error for a second page of Parquet, SQLite, a workbook or UTF-16.
-pub(super) const CANNOT_JOIN: &str = "there is a next page, but the host can join only pages of text, and none in \
+const CANNOT_JOIN: &str = "there is a next page, but the host can join only pages of text, and none in \
     UTF-16; request JSON or CSV, or write `next: false` to read only the first page";
 
 /// The lines that each page has above its rows.

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::filter::{matches, overlap, unshared};
 use super::packet::{self, Codec, DISCONNECT, Error, PINGREQ, Packet, RECEIVE_MAXIMUM, Version};
 use crate::context::Context;
-use crate::failure::{cause, failed, invalid, unavailable};
+use crate::failure::{failed, invalid, permanent, unavailable};
 use crate::shared::broker::{Endpoint, Incoming, MAX_EARLY, Message, Protocol, Topics};
 
 /// AWS IoT Core takes no more filters in one SUBSCRIBE.
@@ -80,7 +80,7 @@ impl Protocol for Client {
         };
         let subscribed = timeout(asked.timeout, subscribe).await;
         match subscribed.unwrap_or_else(|_| Err(unavailable(endpoint.silence(asked.timeout)))) {
-            Err(failure) if session.is_some() && !is_resumed => Err(failed(cause(&failure))),
+            Err(failure) if session.is_some() && !is_resumed => Err(permanent(&failure)),
             subscribed => subscribed.map(|()| (client, is_resumed)),
         }
     }
@@ -156,7 +156,7 @@ impl Client {
                 Login::Refused(IDENTIFIER_REJECTED) => continue,
                 Login::Refused(code) => Err(refused(url, code)),
                 Login::NotUnderstood(failure) if is_clean || !was_silent => Err(failure),
-                Login::NotUnderstood(failure) => Err(failed(cause(&failure))),
+                Login::NotUnderstood(failure) => Err(permanent(&failure)),
                 Login::Silence if is_clean => Err(unavailable(endpoint.silence(asked.timeout))),
                 Login::Silence => Err(failed(endpoint.silence(asked.timeout))),
             };

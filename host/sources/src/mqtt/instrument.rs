@@ -10,7 +10,7 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::networks::named;
 use inquisitor_net::{Encryption, Grants, Trust};
 use inquisitor_resources::threads::Threads;
-use inquisitor_values::Failure;
+use inquisitor_values::{Denial, Failure};
 use serde::Deserialize;
 
 use super::filter::unshared;
@@ -85,7 +85,7 @@ fn endpoint(url: String, address: &str, mut grants: Grants, threads: &Threads) -
     Ok(Endpoint {
         url,
         authority: granted
-            .ok_or_else(|| Failure::CapabilityDenied { asked: format!("tcp {address}") })?
+            .ok_or_else(|| Failure::CapabilityDenied { asked: Denial::Tcp(address.to_string()) })?
             .to_owned(),
         encryption: if tls.is_some() { Encryption::AtOnce } else { Encryption::None },
         grants,

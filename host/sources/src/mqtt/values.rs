@@ -6,6 +6,7 @@
 //! The instrument's parameters promise JSON Pointers and values that keep their JSON type. The decoder of rows has neither: its
 //! columns have one declared type each, and it splits a list before a pointer could lead into it.
 
+use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::message::unpacked;
 use jiff::Timestamp;
@@ -37,7 +38,7 @@ pub(super) struct Entry {
 pub(super) struct Values(pub(super) Vec<Entry>);
 
 impl Decode for Values {
-    fn decode(&self, message: &Message, received: i64) -> Result<Rows, String> {
+    fn decode(&self, message: &Message, received: i64) -> Result<Rows, MessageProblem> {
         let (topic, is_retained, mut rows) = (&message.topic, message.delivery.is_retained, Rows::default());
         let mut entries =
             Vec::from_iter(self.0.iter().enumerate().filter(|(_, entry)| delivers(&entry.topic, topic)));
@@ -52,9 +53,9 @@ impl Decode for Values {
             ));
             return Ok(rows);
         };
-        let too_large = || format!("it is larger than {} KiB", MAX_MESSAGE >> 10);
-        let payload = unpacked(message.payload.as_deref().ok_or_else(too_large)?);
-        let document = document(&payload.map_err(|refused| refused.to_string())?)?;
+        let too_large = MessageProblem::TooLarge { max_bytes: MAX_MESSAGE };
+        let payload = unpacked(message.payload.as_deref().ok_or(too_large)?);
+        let document = document(&payload?)?;
         let received = Timestamp::from_nanosecond(received.into()).unwrap_or_default().to_string();
         for (position, entry) in &entries {
             let mut readings = 0;
@@ -67,7 +68,7 @@ impl Decode for Values {
                 });
                 rows.lines += &format!("{row}\n");
                 if rows.lines.len() > MAX_LINES {
-                    return Err(format!("its values take more than {} MiB", MAX_LINES >> 20));
+                    return Err(MessageProblem::ValuesTooLarge { max_bytes: MAX_LINES });
                 }
             }
             rows.counts.push((*position, readings));
@@ -122,16 +123,16 @@ impl Entry {
 }
 
 /// A message as JSON, or else as text.
-fn document(payload: &[u8]) -> Result<Value, String> {
+fn document(payload: &[u8]) -> Result<Value, MessageProblem> {
     let error = match serde_json::from_slice(&inquisitor_loose_json::strict(payload)) {
         Ok(document) => return Ok(document),
         Err(error) => error,
     };
     match std::str::from_utf8(payload) {
-        Err(_) => Err("it is no text".to_owned()),
+        Err(_) => Err(MessageProblem::NoText),
         // As a text, it would pass for a message without the value.
         Ok(text) if text.trim_start().starts_with(['{', '[']) => {
-            Err(format!("`{text:.60}` is broken JSON: {error}"))
+            Err(MessageProblem::BrokenJson { text: format!("{text:.60}"), message: error.to_string() })
         }
         Ok(text) => Ok(text.into()),
     }
@@ -158,7 +159,11 @@ mod tests {
     use super::*;
     use crate::shared::broker::Delivery;
 
-    fn decode(mut entry: Value, payload: impl AsRef<[u8]>, is_retained: bool) -> Result<Rows, String> {
+    fn decode(
+        mut entry: Value,
+        payload: impl AsRef<[u8]>,
+        is_retained: bool,
+    ) -> Result<Rows, MessageProblem> {
         (entry["topic"], entry["unit"]) = (json!("tank/+"), json!("m"));
         let delivery = Delivery { is_retained, ..Delivery::default() };
         let message =
@@ -182,9 +187,8 @@ mod tests {
             assert_eq!(Vec::from_iter(found), values, "{payload}");
             assert_eq!(rows.counts, [(0, readings)], "{payload}");
         }
-        assert!(
-            decode(json!({ "value": "/v" }), r#"{"v": 50,"#, false).err().unwrap().contains("broken JSON")
-        );
+        let broken = decode(json!({ "value": "/v" }), r#"{"v": 50,"#, false);
+        assert!(matches!(broken, Err(MessageProblem::BrokenJson { .. })));
     }
 
     #[test]

@@ -44,7 +44,7 @@ impl Keys {
         if reader.problems.is_empty() {
             Ok(Self { region, key, session_token })
         } else {
-            Err(reader.problems)
+            Err(reader.into_problems())
         }
     }
 }

@@ -85,7 +85,7 @@ impl Query {
             );
         }
         if !reader.problems.is_empty() {
-            return Err(reader.problems);
+            return Err(reader.into_problems());
         }
         file::check(NAME, &file_parameters(parameters), file::Origin::Live)?;
         Ok(query)

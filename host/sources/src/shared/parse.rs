@@ -4,12 +4,12 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
+use inquisitor_substrate::parameters::ExplainedProblem;
 use inquisitor_substrate::table::Table;
 use inquisitor_values::Failure;
 
@@ -64,7 +64,7 @@ pub(crate) fn one_table(parts: Vec<(String, Arc<dyn Source>)>) -> Result<Arc<dyn
 }
 
 /// The failure for wrong parameters of a table, in the same form as for those of a text file.
-pub(crate) fn table_problems(problems: Vec<ParameterProblem>) -> Failure {
+pub(crate) fn table_problems(problems: Vec<ExplainedProblem>) -> Failure {
     unavailable(OpenError::Parameters(problems))
 }
 

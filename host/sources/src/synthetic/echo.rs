@@ -30,7 +30,7 @@ impl Echo {
             reader.problem("prefix", format!("must not be longer than {MAX_PREFIX_BYTES} bytes"));
         }
         let count = reader.whole("count", 0..=MAX_ROWS).unwrap_or(1);
-        if reader.problems.is_empty() { Ok(Self { prefix, count }) } else { Err(reader.problems) }
+        if reader.problems.is_empty() { Ok(Self { prefix, count }) } else { Err(reader.into_problems()) }
     }
 
     pub(super) fn records(&self) -> EchoRecords {

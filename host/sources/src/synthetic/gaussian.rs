@@ -33,7 +33,7 @@ impl Gaussian {
             unit: reader.unit("unit"),
             timeline: Timeline::read(&mut reader, 1_000_000_000, 1),
         };
-        if reader.problems.is_empty() { Ok(gaussian) } else { Err(reader.problems) }
+        if reader.problems.is_empty() { Ok(gaussian) } else { Err(reader.into_problems()) }
     }
 
     pub(super) fn records(&self, seed: &Seed) -> GaussianRecords {

@@ -59,7 +59,8 @@ pub(crate) fn open(
     parameters: &Parameters,
     seed: [u8; 32],
 ) -> Result<Arc<dyn Source>, OpenError> {
-    let generator = Generator::read(generator, parameters).map_err(OpenError::Parameters)?;
+    let generator = Generator::read(generator, parameters)
+        .map_err(|problems| OpenError::Parameters(problems.into_iter().map(Into::into).collect()))?;
     let seed = Seed::of(parameters, seed);
     let columns = match &generator {
         Generator::Echo(_) => {

@@ -72,7 +72,7 @@ impl Temperature {
             timeline,
             sensors,
         };
-        if reader.problems.is_empty() { Ok(temperature) } else { Err(reader.problems) }
+        if reader.problems.is_empty() { Ok(temperature) } else { Err(reader.into_problems()) }
     }
 
     pub(super) fn records(&self, seed: &Seed) -> TemperatureRecords {

@@ -67,7 +67,7 @@ impl Walk {
         } else if !(walk.min..=walk.max).contains(&walk.initial) {
             reader.problem("initial", "must lie between `min` and `max`");
         }
-        if reader.problems.is_empty() { Ok(walk) } else { Err(reader.problems) }
+        if reader.problems.is_empty() { Ok(walk) } else { Err(reader.into_problems()) }
     }
 
     pub(super) fn records(&self, seed: &Seed) -> WalkRecords {

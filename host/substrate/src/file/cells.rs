@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use inquisitor_findings::loss::{CellProblem, Excerpt, RowFault};
 use inquisitor_units::OVERLOAD;
 
 use super::dialect::Dialect;
@@ -10,7 +11,6 @@ use super::time::History;
 use super::value::{Value, boolean, integer};
 use crate::batch::ColumnType;
 use crate::cell::Cell;
-use crate::parameters::shown;
 use crate::units::{self, Conversion};
 
 /// What one reader remembers of a column.
@@ -27,19 +27,19 @@ pub(super) struct ColumnState {
     pub(super) first_unit: Option<String>,
 }
 
-/// Why a cell has no value.
+/// Why a cell has no value. The fault is boxed, because the result of reading every cell has room for it.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Unreadable {
     /// Only this cell is lost.
-    Cell(String),
+    Cell(Box<RowFault>),
     /// The column has no unit of its own and has shown a second quantity, so nothing tells which rows are the readings.
-    Column(String),
+    Column(Box<RowFault>),
 }
 
-impl From<Unreadable> for String {
-    fn from(unreadable: Unreadable) -> Self {
-        let (Unreadable::Cell(why) | Unreadable::Column(why)) = unreadable;
-        why
+impl Unreadable {
+    pub(super) fn into_fault(self) -> RowFault {
+        let (Self::Cell(fault) | Self::Column(fault)) = self;
+        *fault
     }
 }
 
@@ -53,58 +53,52 @@ pub(super) fn read<'a>(
     record: &'a Record,
     state: &mut ColumnState,
 ) -> Result<Cell<'a>, Unreadable> {
-    let name = || shown(&dialect.columns[column].info.name);
-    let (text, numbers) = (record.trimmed(column), &dialect.numbers);
-    if let Some(why) = record.why_unreadable(column) {
-        return Err(Unreadable::Cell(format!("column {} {why}", name())));
+    let name = &dialect.columns[column].info.name;
+    let numbers = &dialect.numbers;
+    let text = record.trimmed(column);
+    if let Some(fault) = record.why_unreadable(column) {
+        return Err(Unreadable::Cell(Box::new(fault.in_column(name))));
     }
     let is_missing = || matches!(numbers.value(text), Value::Empty | Value::Placeholder);
-    let holds = |why: String| format!("column {} holds {}, which {why}", name(), shown(&record.text(column)));
     let kind = dialect.columns[column].info.kind;
     let cell = match kind {
         ColumnType::Text | ColumnType::Bytes => return Ok(label(dialect, record.get(column))),
         _ if text.is_empty() || numbers.is_null(text) => Ok(Cell::Absent),
         ColumnType::Timestamp if !numbers.null_numbers.is_empty() && is_missing() => Ok(Cell::Absent),
         ColumnType::Timestamp => time(dialect, column, record, state).map(Cell::Timestamp),
-        ColumnType::Boolean => {
-            boolean(text).map(Cell::Boolean).ok_or_else(|| "is not true or false".to_owned())
-        }
+        ColumnType::Boolean => boolean(text).map(Cell::Boolean).ok_or(CellProblem::NoBoolean),
         ColumnType::Number | ColumnType::Integer => match (numbers.value(text), kind) {
             (Value::Empty | Value::Placeholder, _) => Ok(Cell::Absent),
             (Value::Overload(overload), ColumnType::Number) => Ok(Cell::Number(overload)),
             (Value::Number(number, unit), ColumnType::Number) => {
-                match conversion(dialect, column, record, unit, state) {
-                    Ok(to) => Ok(Cell::Number(to.apply(number))),
-                    Err(Unreadable::Cell(why)) => Err(why),
-                    Err(Unreadable::Column(why)) => return Err(Unreadable::Column(holds(why))),
-                }
+                conversion(dialect, column, record, unit, state).map(|to| Cell::Number(to.apply(number)))
             }
             (Value::Number(number, unit), _)
                 if conversion(dialect, column, record, unit, state) == Ok(Conversion::NONE) =>
             {
                 let exact = (number.fract() == 0.0 && number.abs() < 9e15).then_some(number as i64);
-                integer(text).or(exact).map(Cell::Integer).ok_or_else(|| NO_INTEGER.to_owned())
+                integer(text).or(exact).map(Cell::Integer).ok_or(CellProblem::NoInteger)
             }
             (Value::Other, _) => Err(why_no_number(text, numbers.mark)),
-            _ => Err(NO_INTEGER.to_owned()),
+            _ => Err(CellProblem::NoInteger),
         },
     };
     let is_possible =
         |number: f64| dialect.columns[column].possible.contains(&number) || number.abs() == OVERLOAD;
-    let cell = match cell {
-        Ok(Cell::Number(number)) if !is_possible(number) => Err(IMPOSSIBLE.to_owned()),
-        Ok(Cell::Integer(integer)) if !is_possible(integer as f64) => Err(IMPOSSIBLE.to_owned()),
-        cell => cell,
+    let problem = match cell {
+        Ok(Cell::Number(number)) if !is_possible(number) => CellProblem::Impossible,
+        Ok(Cell::Integer(integer)) if !is_possible(integer as f64) => CellProblem::Impossible,
+        Ok(cell) => return Ok(cell),
+        Err(problem) => problem,
     };
-    cell.or_else(|why| match is_missing() {
-        true => Ok(Cell::Absent),
-        false => Err(Unreadable::Cell(holds(why))),
-    })
+    if is_missing() {
+        return Ok(Cell::Absent);
+    }
+    let is_of_column = matches!(problem, CellProblem::SecondQuantity { .. });
+    let text = Excerpt::of(&record.text(column));
+    let fault = Box::new(RowFault::Cell { column: Excerpt::of(name), text, problem });
+    Err(if is_of_column { Unreadable::Column(fault) } else { Unreadable::Cell(fault) })
 }
-
-const IMPOSSIBLE: &str =
-    "is not a possible value; if it stands for a missing reading, add it to `null_values`";
-const NO_INTEGER: &str = "is not an integer of 64 bits; declare the column in `types` as `number`";
 
 /// A text as it is written. One that is not UTF-8, beyond the part that decided the encoding, is read as Windows wrote it.
 fn label<'a>(dialect: &Dialect, text: &'a [u8]) -> Cell<'a> {
@@ -115,13 +109,12 @@ fn label<'a>(dialect: &Dialect, text: &'a [u8]) -> Cell<'a> {
     }
 }
 
-fn why_no_number(text: &[u8], mark: u8) -> String {
-    let (other, name) = if mark == b'.' { (b',', "comma") } else { (b'.', "point") };
-    match Value::of(text, other) {
-        Value::Number(..) => {
-            format!("has a {name}; if that is the decimal mark of all numbers, write `decimal: {name}`")
-        }
-        _ => "is not a number; if it stands for a missing reading, add it to `null_values`".to_owned(),
+fn why_no_number(text: &[u8], mark: u8) -> CellProblem {
+    let (other_mark, problem) =
+        if mark == b'.' { (b',', CellProblem::HasComma) } else { (b'.', CellProblem::HasPoint) };
+    match Value::of(text, other_mark) {
+        Value::Number(..) => problem,
+        _ => CellProblem::NoNumber,
     }
 }
 
@@ -143,7 +136,12 @@ pub(super) fn usual_time(
 }
 
 #[inline]
-fn time(dialect: &Dialect, column: usize, record: &Record, state: &mut ColumnState) -> Result<i64, String> {
+fn time(
+    dialect: &Dialect,
+    column: usize,
+    record: &Record,
+    state: &mut ColumnState,
+) -> Result<i64, CellProblem> {
     if let Some((row, moment)) = state.last_time
         && row == record.number
     {
@@ -162,7 +160,7 @@ fn conversion(
     record: &Record,
     own: Option<&str>,
     state: &mut ColumnState,
-) -> Result<Conversion, Unreadable> {
+) -> Result<Conversion, CellProblem> {
     let column = &dialect.columns[column];
     let unit_column = column.unit_column.filter(|_| !state.ignores_unit_column);
     let written =
@@ -175,19 +173,15 @@ fn conversion(
     let text = String::from_utf8_lossy(written);
     let known = own.or_else(|| units::spelled(&text));
     let from = known.unwrap_or(&text);
-    let differs = |to: &str| format!("is in {}, and other rows are in {}", shown(from), shown(to));
+    let other_unit =
+        |usual: &str| CellProblem::OtherUnit { unit: Excerpt::of(from), usual: Excerpt::of(usual) };
     let conversion = match (&column.info.unit, &state.first_unit) {
         // The manifest's `units` say what an unknown spelling means.
-        (Some(to), _) if known.is_some() => {
-            Conversion::between(from, to).ok_or_else(|| Unreadable::Cell(differs(to)))?
-        }
-        (None, None) if column.unit_column.is_none() => {
-            let why = "has a unit, unlike the first rows; give the column's unit in `units`";
-            return Err(Unreadable::Cell(why.to_owned()));
-        }
-        (Some(_), Some(first)) if first != from => return Err(Unreadable::Cell(differs(first))),
+        (Some(to), _) if known.is_some() => Conversion::between(from, to).ok_or_else(|| other_unit(to))?,
+        (None, None) if column.unit_column.is_none() => return Err(CellProblem::UnexpectedUnit),
+        (Some(_), Some(first)) if first != from => return Err(other_unit(first)),
         (None, Some(first)) if first != from => {
-            return Err(Unreadable::Column(differs(first) + "; select one quantity's rows with `where`"));
+            return Err(CellProblem::SecondQuantity { unit: Excerpt::of(from), usual: Excerpt::of(first) });
         }
         _ => Conversion::NONE,
     };

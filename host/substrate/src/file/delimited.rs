@@ -4,6 +4,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use inquisitor_findings::loss::{Cause, DecimalComma, RowFault};
+
 use super::content::Input;
 use super::limits::{MAX_COLUMNS, MAX_LINE_BYTES};
 use super::lines::{Lines, malformed};
@@ -126,13 +128,13 @@ impl Delimited {
         for expected in layout.header.iter().chain(&layout.unit_rows) {
             while rows.split(&mut record)? && record.filled() == 0 {
                 if let Some(fault) = &record.fault {
-                    return Err(malformed(record.line, &fault.why));
+                    return Err(malformed(record.line, Cause::from(fault.why.clone())));
                 }
                 rows.skipped.blank += 1;
             }
             if !record.is_like(expected) {
                 return Err(SourceError::Malformed(
-                    "the header has changed since the file was opened".to_owned(),
+                    "the header has changed since the file was opened".into(),
                 ));
             }
         }
@@ -166,14 +168,14 @@ impl Delimited {
     }
 
     /// Joins the halves of numbers. Returns the reason if the record's fields do not fit the columns.
-    fn fit(&self, record: &mut Record) -> Option<String> {
+    fn fit(&self, record: &mut Record) -> Option<RowFault> {
         let Layout { width, splits_numbers, delimiter, .. } = *self.layout;
         if !splits_numbers && record.filled() <= width {
-            let (fields, full) = (record.len(), self.layout.full);
-            let is_short = self.layout.may_be_shifted(record);
-            return is_short.then(|| {
-                format!("{} has {fields} fields, and other rows have {full}", record.written(delimiter))
-            });
+            if !self.layout.may_be_shifted(record) {
+                return None;
+            }
+            let text = record.written(delimiter);
+            return Some(RowFault::TooFewFields { text, fields: record.len(), usual: self.layout.full });
         }
         let mut mended = record.clone();
         let is_paired = delimiter != Delimiter::COMMA || mend_numbers(&mut mended);
@@ -183,18 +185,13 @@ impl Delimited {
             *record = mended;
             return None;
         }
-        let hint = match (splits_numbers, has_halves) {
-            (true, _) => {
-                "; the comma is both the delimiter and the decimal mark, so export the file with another delimiter"
-            }
-            (false, true) => "; if the comma is the decimal mark too, export the file with another delimiter",
-            (false, false) => "",
+        let decimal_comma = match (splits_numbers, has_halves) {
+            (true, _) => DecimalComma::Yes,
+            (false, true) => DecimalComma::Maybe,
+            (false, false) => DecimalComma::No,
         };
-        Some(format!(
-            "{} has {} fields for {width} columns{hint}",
-            record.written(delimiter),
-            record.filled()
-        ))
+        let text = record.written(delimiter);
+        Some(RowFault::WrongFieldCount { text, fields: record.filled(), columns: width, decimal_comma })
     }
 
     /// Reads on after a remark. It begins the trailer if only remarks follow. Otherwise all are rows, and reading their cells
@@ -262,7 +259,7 @@ impl Delimited {
             !is_comment(self.lines.line(), delimiter, comment) && record.split(self.lines.line(), delimiter);
         while is_open {
             if record.size() > MAX_LINE_BYTES || !self.lines.advance()? || self.holds_row() {
-                record.lose(format!("a quote is opened and not closed in {}", record.written(delimiter)));
+                record.lose(RowFault::UnclosedQuote { text: record.written(delimiter) });
                 break;
             }
             is_open = record.split_more(self.lines.line(), delimiter);

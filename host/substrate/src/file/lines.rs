@@ -2,6 +2,8 @@
 
 use std::io::{self, BufRead, BufReader, ErrorKind};
 
+use inquisitor_findings::explanation::Explanation;
+
 use super::content::Input;
 use super::limits::{BUFFER_BYTES, MAX_LINE_BYTES};
 use crate::batch::SourceError;
@@ -62,7 +64,7 @@ impl Lines {
             let used = end.map_or(buffer.len(), |end| end + 1);
             self.input.consume(used);
             if self.line.len() > MAX_LINE_BYTES {
-                return Err(malformed(self.number + 1, format_args!("longer than {MAX_LINE_BYTES} bytes")));
+                return Err(malformed(self.number + 1, format!("longer than {MAX_LINE_BYTES} bytes")));
             }
             if end.is_some() {
                 self.number += 1;
@@ -104,13 +106,13 @@ impl Lines {
 pub(super) fn unreadable(error: &io::Error) -> SourceError {
     let message = format!("the file cannot be read: {error}");
     match error.kind() {
-        ErrorKind::InvalidData | ErrorKind::InvalidInput => SourceError::Malformed(message),
+        ErrorKind::InvalidData | ErrorKind::InvalidInput => SourceError::Malformed(message.into()),
         _ => SourceError::Unavailable(message),
     }
 }
 
-pub(super) fn malformed(line: u64, what: impl std::fmt::Display) -> SourceError {
-    SourceError::Malformed(format!("line {line}: {what}"))
+pub(super) fn malformed(line: u64, what: impl Into<Explanation>) -> SourceError {
+    SourceError::Malformed(what.into().after(format!("line {line}: ")))
 }
 
 #[cfg(test)]

@@ -27,7 +27,6 @@ mod value;
 mod window;
 
 pub use self::detect::unit_in_name;
-pub(crate) use self::detect::words;
 pub use self::limits::{MAX_COLUMNS, MAX_LINE_BYTES, MAX_SKIPPED_ROWS, SAMPLE_ROWS};
 pub use self::options::TextFormat;
 pub use self::origin::Origin;
@@ -50,6 +49,7 @@ use crate::batch::{ColumnInfo, Rows, Selection, Source, SourceError};
 use crate::description::Description;
 use crate::error::OpenError;
 use crate::lost::{Lost, Marker, Timeline};
+use crate::parameters::{ExplainedProblem, for_manifest};
 use crate::reader::Reader;
 
 /// An open file and how it came to be.
@@ -84,6 +84,15 @@ impl<'a> Opened<'a> {
 /// # Errors
 /// All problems of the parameters.
 pub fn check(path: &str, parameters: &Parameters, origin: Origin) -> Result<(), Vec<ParameterProblem>> {
+    check_explained(path, parameters, origin).map_err(|problems| for_manifest(&problems))
+}
+
+/// Like [`check`], with the advice as types.
+pub(crate) fn check_explained(
+    path: &str,
+    parameters: &Parameters,
+    origin: Origin,
+) -> Result<(), Vec<ExplainedProblem>> {
     options::read(path, parameters, origin).map(|_| ())
 }
 
@@ -109,10 +118,9 @@ pub(crate) fn read(
             return Err(OpenError::Malformed { path, message, is_row: false });
         }
         Err(Refusal::Row(message)) => return Err(OpenError::Malformed { path, message, is_row: true }),
-        Err(Refusal::Question { parameter, choices, message }) => {
+        Err(Refusal::Question { choices, message }) => {
             return Err(OpenError::Ambiguous {
                 path,
-                parameter,
                 choices,
                 message,
                 first_lines: description.first_lines,
@@ -120,11 +128,13 @@ pub(crate) fn read(
         }
     };
     amend(&mut description);
+    let detected_assumptions = description.assumptions.len();
     let description = Arc::new(Mutex::new(description));
     Ok(Arc::new(FileSource {
         content,
         dialect,
         description,
+        detected_assumptions,
         lost: Arc::default(),
         position: Mutex::default(),
         reads_ahead: Arc::default(),
@@ -137,6 +147,8 @@ struct FileSource {
     dialect: Arc<Dialect>,
     /// Each reader adds its counts when it reaches the end.
     description: Arc<Mutex<Description>>,
+    /// How many of the description's assumptions detection made. The others are those of the last reader that reached the end.
+    detected_assumptions: usize,
     /// What the readers could not read.
     lost: Arc<Mutex<Lost>>,
     /// The position of the latest reader in the file.
@@ -154,8 +166,14 @@ impl Source for FileSource {
         *self.position.lock() = position.clone();
         let rows = self.dialect.syntax.rows(self.content.watched(position))?;
         let timeline = Timeline::new(self.lost.clone());
-        let records =
-            FileRecords::new(rows, self.dialect.clone(), selection, self.description.clone(), timeline);
+        let records = FileRecords::new(
+            rows,
+            self.dialect.clone(),
+            selection,
+            self.description.clone(),
+            self.detected_assumptions,
+            timeline,
+        );
         let rows: Box<dyn Rows> = Box::new(Reader::new(self.columns()?, selection, records)?);
         Ok(if selection.where_equal.is_empty() {
             Box::new(ReadAhead::new(rows, self.reads_ahead.clone()))

@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use encoding_rs::Encoding;
-use inquisitor_manifest::ParameterProblem;
+use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_values::{Parameter, Setting};
 use jiff::fmt::strtime;
 use jiff::tz::TimeZone;
 use serde_json::Value;
@@ -16,7 +17,7 @@ use super::time::written::{DateOrder, Written};
 use super::time::zone::NamedZone;
 use super::time::{COUNTS, Format};
 use crate::batch::ColumnType;
-use crate::parameters::{Reader, check_unit, one_of, position_of, rfc3339, shown};
+use crate::parameters::{ExplainedProblem, Reader, check_unit, one_of, position_of, rfc3339, shown};
 
 /// The syntax of a text with rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -110,7 +111,7 @@ pub(super) fn read(
     path: &str,
     parameters: &Parameters,
     origin: Origin,
-) -> Result<Options, Vec<ParameterProblem>> {
+) -> Result<Options, Vec<ExplainedProblem>> {
     let format =
         parameters.get("format").and_then(Value::as_str).map(str::to_owned).or_else(|| extension(path));
     let named = match format.as_deref() {
@@ -126,7 +127,7 @@ pub(super) fn read(
     if path.is_empty() {
         reader
             .problems
-            .push(ParameterProblem { pointer: "/path".to_owned(), message: "must not be empty".to_owned() });
+            .push(ExplainedProblem { pointer: "/path".to_owned(), message: "must not be empty".into() });
     }
     if let Some(other) =
         reader.text("format").filter(|format| named.is_none() && !matches!(*format, "csv" | "tsv"))
@@ -172,7 +173,8 @@ pub(super) fn read(
         unit_rows: reader.whole("unit_rows", 0..=MAX_UNIT_ROWS as u64).map(|rows| rows as usize),
     };
     if options.has_header == Some(false) && options.unit_rows.is_some_and(|rows| rows > 0) {
-        reader.problem("unit_rows", "counts the rows below a header; without one, use `skip_rows`");
+        let message = Explanation::from("counts the rows below a header; without one, use ");
+        reader.problem("unit_rows", message.then(Parameter::SkipRows));
     }
     if reader.problems.is_empty() { Ok(options) } else { Err(reader.problems) }
 }
@@ -232,10 +234,12 @@ fn times(reader: &mut Reader<'_>, origin: Origin) -> TimeOptions {
         _ => {}
     }
     if since.is_some() && !is_counted {
-        reader.problem("since", "is for times that are counted, as `timestamp_format: epoch_s`");
+        let seconds = Setting::TimestampFormat { format: "epoch_s".to_owned() };
+        reader.problem("since", Explanation::from("is for times that are counted, as ").then(seconds));
     }
     if order.is_some() && format.as_ref().is_some_and(|format| *format != Format::Written) {
-        reader.problem("date_order", "is for dates that are read without a `timestamp_format`");
+        let message = Explanation::from("is for dates that are read without a ");
+        reader.problem("date_order", message.then(Parameter::TimestampFormat));
     }
     let parameter = ["timestamp_format", "since", "join", "time_zone", "date_order"]
         .into_iter()
@@ -333,10 +337,10 @@ fn by_column<T>(
     let mut all = Vec::with_capacity(object.len());
     let mut problems = Vec::new();
     for (column, value) in object {
-        let mut problem = |message| {
+        let mut problem = |message: String| {
             let pointer =
                 format!("{}/{}", reader.pointer_to(name), column.replace('~', "~0").replace('/', "~1"));
-            problems.push(ParameterProblem { pointer, message });
+            problems.push(ExplainedProblem { pointer, message: message.into() });
         };
         if columns.is_some_and(|columns| position_of(column, columns.iter().map(String::as_str)).is_none()) {
             problem(format!("there is no column {} in `columns`", shown(column)));

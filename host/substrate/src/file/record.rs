@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use inquisitor_findings::loss::{Cause, Excerpt, Place, RowFault};
+
 /// What separates the fields of a line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Delimiter {
@@ -38,8 +40,32 @@ impl Delimiter {
     }
 }
 
-/// How a field begins that holds the reason why it has no value. No text is like it, because it is not UTF-8.
-const UNREADABLE: &[u8] = b"\xff\0";
+/// Why a field of a row that names its values has none.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum FieldFault {
+    Repeated,
+    Nested,
+    WrongEscape,
+}
+
+impl FieldFault {
+    /// How a field begins that holds a fault, whose number follows. No text is like it, because it is not UTF-8.
+    const MARK: [u8; 2] = [0xff, 0];
+    const ALL: [Self; 3] = [Self::Repeated, Self::Nested, Self::WrongEscape];
+
+    fn to_bytes(self) -> [u8; 3] {
+        [Self::MARK[0], Self::MARK[1], self as u8]
+    }
+
+    pub(super) fn in_column(self, name: &str) -> RowFault {
+        let column = Excerpt::of(name);
+        match self {
+            Self::Repeated => RowFault::RepeatedField { column },
+            Self::Nested => RowFault::NestedValue { column },
+            Self::WrongEscape => RowFault::WrongEscape { column },
+        }
+    }
+}
 
 /// A byte that is not UTF-8 is read as Latin-1, which is what such devices mostly send.
 pub(super) fn decoded(text: &[u8]) -> Cow<'_, str> {
@@ -57,13 +83,13 @@ pub(super) fn decoded(text: &[u8]) -> Cow<'_, str> {
 /// Why a record has no values. Its fields hold only the time and the labels that are known.
 #[derive(Debug, Clone)]
 pub(super) struct Fault {
-    pub(super) why: String,
+    pub(super) why: RowFault,
     /// The columns whose values are lost. `None` means that they may be any.
     pub(super) columns: Option<BTreeSet<String>>,
     /// Whether a text column that is empty was empty in the row too.
     pub(super) has_all_labels: bool,
-    /// The span of time, if the record is a stored marker. `why` then names the place too.
-    pub(super) stored: Option<(i64, i64)>,
+    /// The cause with its original place, and the span of time, if the record is a stored marker.
+    pub(super) stored: Option<(Cause, (i64, i64))>,
 }
 
 impl Fault {
@@ -114,17 +140,14 @@ impl Record {
     }
 
     /// Makes this a record of which nothing is known but its place.
-    pub(super) fn lose(&mut self, why: String) {
+    pub(super) fn lose(&mut self, why: RowFault) {
         self.empty();
         self.fault = Some(Box::new(Fault { why, columns: None, has_all_labels: false, stored: None }));
     }
 
     /// Where a person finds the record.
-    pub(super) fn place(&self) -> String {
-        match self.item {
-            Some(item) => format!("line {}, item {item}", self.line),
-            None => format!("line {}", self.line),
-        }
+    pub(super) fn place(&self) -> Place {
+        Place { line: self.line, item: self.item }
     }
 
     /// Whether the row has this field, even if it is empty.
@@ -136,30 +159,33 @@ impl Record {
     pub(super) fn put(&mut self, field: usize, text: &[u8]) {
         let was_named = self.named.as_mut().is_some_and(|named| std::mem::replace(&mut named[field], true));
         match was_named && self.get(field) != text {
-            true => self.set(field, &[UNREADABLE, b"occurs twice"].concat()),
+            true => self.set(field, &FieldFault::Repeated.to_bytes()),
             false => self.set(field, text),
         }
     }
 
-    /// `why` continues "column `x` ".
-    pub(super) fn put_unreadable(&mut self, field: usize, why: &str) {
-        self.put(field, &[UNREADABLE, why.as_bytes()].concat());
+    /// Gives a field a fault in place of a value.
+    pub(super) fn put_unreadable(&mut self, field: usize, fault: FieldFault) {
+        self.put(field, &fault.to_bytes());
     }
 
-    /// The reason that [`Self::put_unreadable`] gave a field.
+    /// The fault that [`Self::put_unreadable`] gave a field.
     #[inline]
-    pub(super) fn why_unreadable(&self, field: usize) -> Option<Cow<'_, str>> {
-        self.get(field).strip_prefix(UNREADABLE).map(String::from_utf8_lossy)
+    pub(super) fn why_unreadable(&self, field: usize) -> Option<FieldFault> {
+        let rest = self.get(field).strip_prefix(&FieldFault::MARK)?;
+        let known = rest.first().and_then(|number| FieldFault::ALL.get(usize::from(*number)));
+        // A damaged file may have the mark by chance.
+        Some(known.copied().unwrap_or(FieldFault::WrongEscape))
     }
 
     /// The fields as they might have been written, for a message.
-    pub(super) fn written(&self, delimiter: Delimiter) -> String {
+    pub(super) fn written(&self, delimiter: Delimiter) -> Excerpt {
         let between = match delimiter {
             Delimiter::Byte(byte) => byte,
             Delimiter::Whitespace => b' ',
         };
         let fields: Vec<&[u8]> = (0..self.len()).map(|field| self.get(field)).collect();
-        crate::parameters::shown(&decoded(&fields.join(&between)))
+        Excerpt::of(&decoded(&fields.join(&between)))
     }
 
     pub(super) fn len(&self) -> usize {

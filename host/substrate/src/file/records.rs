@@ -4,6 +4,8 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use inquisitor_findings::explanation::Explanation;
+use inquisitor_findings::loss::{Cause, Excerpt, UnreadableRow};
 use inquisitor_units::OVERLOAD;
 use parking_lot::Mutex;
 
@@ -21,10 +23,6 @@ use crate::reader::Records;
 
 /// Bytes of a label that is counted. Longer texts are remarks.
 const MAX_LABEL_BYTES: usize = 256;
-/// How the assumption about a trailer begins.
-const TRAILER: &str = "The table ends before line";
-/// How the assumption about many unreadable rows begins.
-const UNREADABLE: &str = "Rows that cannot be read:";
 
 /// The labels of a column, each with its rows and whether it matches a filter.
 type Labels = HashMap<Vec<u8>, (u64, bool)>;
@@ -47,29 +45,31 @@ struct Losses {
     /// The number of the last such row.
     last: u64,
     /// Why the first one could not be read.
-    first: String,
+    first: Option<Cause>,
 }
 
 impl Losses {
     /// Marks a row once, however many of its cells are lost.
-    fn add(&mut self, row: u64, why: String, span: Option<(i64, i64)>) {
+    fn add(&mut self, row: u64, cause: Cause, span: Option<(i64, i64)>) {
         if std::mem::replace(&mut self.last, row) != row {
             self.count += 1;
             if self.count == 1 {
-                self.first.clone_from(&why);
+                self.first = Some(cause.clone());
             }
-            self.timeline.add(Marker { why, ..Marker::default() }, span);
+            self.timeline.add(Marker::new(cause), span);
         }
     }
 
     /// A sentence, if there are more losses than can be listed, or if they put the layout in doubt.
-    fn remark(&self) -> Option<String> {
+    fn remark(&self) -> Option<Explanation> {
         let Self { rows, count, first, .. } = self;
-        match 2 * count > *rows {
-            true => Some(format!(
-                "{UNREADABLE} {count} of {rows}, so the layout may be misread. The first is {first}."
-            )),
-            false => (*count > MAX_MARKERS as u64).then(|| format!("{UNREADABLE} {count} of {rows}.")),
+        let counts = Explanation::from(format!("Rows that cannot be read: {count} of {rows}"));
+        if 2 * count > *rows {
+            Some(counts.then(", so the layout may be misread. The first is ").then(first.clone()?).then("."))
+        } else if *count > MAX_MARKERS as u64 {
+            Some(counts.then("."))
+        } else {
+            None
         }
     }
 }
@@ -88,7 +88,7 @@ pub(super) struct FileRecords {
     /// The columns that are selected or have a condition.
     used: Vec<usize>,
     /// Why none of the current row's cells is given.
-    void: Option<String>,
+    void: Option<UnreadableRow>,
     losses: Losses,
     /// The numeric columns that are selected, with their counts.
     read: Vec<(usize, ColumnRead)>,
@@ -97,6 +97,8 @@ pub(super) struct FileRecords {
     labels: Vec<(usize, Labels)>,
     /// Where the counts go at the end.
     description: Arc<Mutex<Description>>,
+    /// How many of its assumptions stay when this reader adds its own.
+    detected_assumptions: usize,
 }
 
 impl FileRecords {
@@ -105,6 +107,7 @@ impl FileRecords {
         dialect: Arc<Dialect>,
         selection: &Selection,
         description: Arc<Mutex<Description>>,
+        detected_assumptions: usize,
         timeline: Timeline,
     ) -> Self {
         let columns = dialect.columns.len();
@@ -134,11 +137,12 @@ impl FileRecords {
             time: None,
             used,
             void: None,
-            losses: Losses { timeline, rows: 0, count: 0, last: 0, first: String::new() },
+            losses: Losses { timeline, rows: 0, count: 0, last: 0, first: None },
             read: Vec::new(),
             period: None,
             labels: Vec::new(),
             description,
+            detected_assumptions,
         }
     }
 
@@ -169,19 +173,20 @@ impl FileRecords {
             return used.is_empty()
                 || !others.iter().filter(is_filled).any(|column| Some(*column) > self.clock);
         };
-        let text = shown(&self.record.text(*reading));
-        self.void = self.void.take().map(|why| format!("{text} is not judged, because {why}"));
+        if let Some(row) = &mut self.void {
+            row.reading = Some(Excerpt::of(&self.record.text(*reading)));
+        }
         true
     }
 
     /// Marks the current row.
-    fn lose(&mut self, why: &str) {
-        let why = format!("{}: {why}", self.record.place());
-        self.losses.add(self.record.number, why, self.time.map(|time| (time, time)));
+    fn lose(&mut self, row: UnreadableRow) {
+        let cause = UnreadableRow { place: Some(self.record.place()), ..row }.into();
+        self.losses.add(self.record.number, cause, self.time.map(|time| (time, time)));
     }
 
     /// A label matches as it is written, whatever type its column was given; and so does its typed value.
-    fn is_match(&self, column: usize, wanted: &Wanted) -> Result<bool, String> {
+    fn is_match(&self, column: usize, wanted: &Wanted) -> Result<bool, Unreadable> {
         let of = &self.dialect.columns[column];
         let text = self.record.trimmed(column);
         if !text.is_empty()
@@ -192,7 +197,7 @@ impl FileRecords {
         }
         match self.read(column) {
             Ok(cell) => Ok(wanted.equals(&cell)),
-            Err(why) if of.is_declared || self.record.why_unreadable(column).is_some() => Err(why.into()),
+            Err(why) if of.is_declared || self.record.why_unreadable(column).is_some() => Err(why),
             Err(_) => Ok(false),
         }
     }
@@ -203,14 +208,14 @@ impl FileRecords {
         let mut description = self.description.lock();
         let (skipped, trailer) = self.rows.skipped();
         (description.rows, description.skipped, description.period) = (self.rows.count, skipped, self.period);
-        description
-            .assumptions
-            .retain(|assumption| !assumption.starts_with(TRAILER) && !assumption.starts_with(UNREADABLE));
+        description.assumptions.truncate(self.detected_assumptions);
         description.assumptions.extend(self.losses.remark());
         if let Some(first) = trailer {
             let fields: Vec<_> =
                 (0..first.len()).map(|field| first.text(field)).filter(|text| !text.is_empty()).collect();
-            description.assumptions.push(format!("{TRAILER} {}: {}.", first.line, shown(&fields.join(" "))));
+            let assumption =
+                format!("The table ends before line {}: {}.", first.line, shown(&fields.join(" ")));
+            description.assumptions.push(assumption.into());
         }
         let column_states = self.column_states.borrow();
         description.columns_read.clear();
@@ -259,7 +264,7 @@ impl Records for FileRecords {
     }
 
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError> {
-        self.read(column).map_err(|why| malformed(self.record.line, String::from(why)))
+        self.read(column).map_err(|why| malformed(self.record.line, Cause::from(why.into_fault())))
     }
 
     /// A row that may meet the condition counts as meeting it, so that its loss is not overlooked.
@@ -286,7 +291,7 @@ impl Records for FileRecords {
         let is_match = match self.is_match(column, wanted) {
             Ok(is_match) => is_match,
             Err(why) => {
-                self.void = Some(why);
+                self.void = Some(UnreadableRow::new(why.into_fault()));
                 return Ok(true);
             }
         };
@@ -305,7 +310,7 @@ impl Records for FileRecords {
                 match cells::read(&self.dialect, clock, &self.record, state) {
                     Ok(Cell::Timestamp(time)) => return Some(time),
                     Ok(_) => {}
-                    Err(why) => self.void = Some(why.into()),
+                    Err(why) => self.void = Some(UnreadableRow::new(why.into_fault())),
                 }
                 None
             })
@@ -317,18 +322,18 @@ impl Records for FileRecords {
             if !self.used.iter().any(|column| fault.loses(&self.dialect.columns[*column].info.name)) {
                 return false;
             }
-            if fault.stored.is_some() {
-                self.losses.add(self.record.number, fault.why, fault.stored);
+            if let Some((cause, span)) = fault.stored {
+                self.losses.add(self.record.number, cause, Some(span));
                 return false;
             }
-            self.void = Some(fault.why);
+            self.void = Some(UnreadableRow::new(fault.why));
         }
         self.losses.rows += 1;
         if let Some(time) = self.time {
             self.losses.timeline.pass(time);
         }
-        if let Some(why) = self.void.clone() {
-            self.lose(&why);
+        if let Some(row) = &self.void {
+            self.lose(row.clone());
         }
         true
     }
@@ -367,7 +372,7 @@ impl Records for FileRecords {
         let (cell, why) = match self.read(column) {
             Ok(cell) => (cell, None),
             Err(Unreadable::Cell(why)) => (Cell::Absent, Some(why)),
-            Err(Unreadable::Column(why)) => return Err(malformed(self.record.line, why)),
+            Err(Unreadable::Column(why)) => return Err(malformed(self.record.line, Cause::from(*why))),
         };
         let held = match cell {
             Cell::Number(number) if number.abs() == OVERLOAD => Held::Overload,
@@ -380,7 +385,7 @@ impl Records for FileRecords {
             self.hold(column, held);
         }
         if let Some(why) = why {
-            self.lose(&why);
+            self.lose(UnreadableRow::new(*why));
         }
         Ok(bytes)
     }

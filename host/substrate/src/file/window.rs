@@ -57,7 +57,7 @@ impl Window {
     /// Checks that the input ends with [`Self::rest`], for a row that does not end before.
     pub(super) fn check_end(&self) -> Result<(), SourceError> {
         match self.bytes.len() - self.start > MAX_LINE_BYTES {
-            true => Err(malformed(self.line, format_args!("longer than {MAX_LINE_BYTES} bytes"))),
+            true => Err(malformed(self.line, format!("longer than {MAX_LINE_BYTES} bytes"))),
             false => Ok(()),
         }
     }

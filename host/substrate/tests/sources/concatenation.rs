@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::common::{batches, log_of, open_text};
+use inquisitor_findings::loss::{Cause, Place};
 use inquisitor_substrate::batch::{Selection, Source};
 use inquisitor_substrate::{OpenError, concatenate};
 use serde_json::json;
@@ -45,7 +46,8 @@ fn an_error_names_its_part() {
     }
     let damaged = record(&[FIRST, "Time,Temp\n,°C\n2026-03-22 08:20,ERR\n2026-03-22 08:30,4.5\n"]).unwrap();
     assert_eq!(log_of(&*damaged, "Temp", Selection::default()).unwrap().rows.len(), 4);
-    assert!(damaged.lost(0)[0].why.starts_with("`b.csv`: line 3: "));
+    let Cause::UnreadableRow(row) = damaged.lost(0).remove(0).cause else { panic!() };
+    assert_eq!((row.file.as_deref(), row.place), (Some("b.csv"), Some(Place { line: 3, item: None })));
     let told = record(&[FIRST, "Time,Temp\n2026-03-22T08:20:00+01:00,4\n"]).err().unwrap().to_string();
     assert!(told.starts_with("`a.csv`: its times have no zone"), "{told}");
 }

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use crate::common::{export, log_of, open_text, rows};
+use inquisitor_findings::loss::{Cause, Excerpt, Place};
 use inquisitor_substrate::batch::{Scalar, Selection};
 use inquisitor_substrate::description::{ColumnRead, Skipped};
 use serde_json::json;
@@ -50,7 +51,9 @@ fn rows_before_the_clock_was_set_stay_below_the_header() {
     )
     .unwrap();
     let lost = source.lost(0);
-    assert!(lost.len() == 6 && lost[0].why.starts_with("line 2: \"21.5\" is not judged"), "{lost:?}");
+    assert_eq!(lost.len(), 6, "{lost:?}");
+    let Cause::UnreadableRow(row) = &lost[0].cause else { panic!("{lost:?}") };
+    assert_eq!((row.place, &row.reading), (Some(Place { line: 2, item: None }), &Some(Excerpt::of("21.5"))));
 }
 
 #[test]
@@ -171,7 +174,7 @@ fn placeholders_and_overloads_are_counted() {
         (description.rows, description.period),
         (6, Some((1_772_438_400_000_000_000, 1_772_438_580_000_000_000)))
     );
-    assert_eq!(description.assumptions, ["The table ends before line 11: \"Average 4.5\"."]);
+    assert_eq!(description.assumptions, ["The table ends before line 11: \"Average 4.5\".".into()]);
     assert_eq!(description.first_lines[..2], ["time,Temp", ",°C"]);
 }
 
@@ -216,7 +219,7 @@ fn a_file_without_a_header_keeps_its_first_row() {
     // Small whole numbers may name channels.
     let (log, description) = export("place,1,2\nnorth,4.5,5.5\n", "2", &json!({})).unwrap();
     assert_eq!(log.rows, ["5.5"]);
-    assert!(description.assumptions[0].starts_with("Line 1 is taken as the header"));
+    assert!(description.assumptions[0].to_string().starts_with("Line 1 is taken as the header"));
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::Path;
 
 use crate::common::{batches, file, open_text, rows, table};
+use inquisitor_findings::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection, SourceError};
 use inquisitor_substrate::{OpenError, open};
 use serde_json::{Value, json};
@@ -17,7 +18,7 @@ fn text_of(name: &str, text: &str, parameters: &Value) -> String {
 /// The message without the temporary folder.
 fn error_text(error: &OpenError) -> String {
     match error {
-        OpenError::Malformed { message, .. } => message.clone(),
+        OpenError::Malformed { message, .. } => message.to_string(),
         error => error.to_string(),
     }
 }
@@ -28,7 +29,7 @@ fn read_error(name: &str, text: impl AsRef<[u8]>, parameters: &Value) -> String 
     match source {
         Err(error) => error_text(&error),
         Ok(source) => batches(&*source, &Selection::default(), 1000)
-            .map_or_else(|error| error.to_string(), |_| source.lost(0).remove(0).why),
+            .map_or_else(|error| error.to_string(), |_| sentence(&source.lost(0)[0].cause)),
     }
 }
 
@@ -196,7 +197,10 @@ fn good_rows_come_before_the_error_and_the_error_stays() {
     let mut reader = source.unwrap().open(&Selection::default()).unwrap();
     assert_eq!(reader.next(100).unwrap().unwrap().rows, 2);
     let error = reader.next(100).unwrap_err();
-    assert!(matches!(&error, SourceError::Malformed(message) if message.contains("line 4")), "{error}");
+    assert!(
+        matches!(&error, SourceError::Malformed(message) if message.to_string().contains("line 4")),
+        "{error}"
+    );
     assert_eq!(reader.next(100), Err(error));
 }
 
@@ -259,7 +263,7 @@ fn a_changed_header_is_noticed() {
     std::fs::write(folder.path().join("a.csv"), "b,a\n1,2\n").unwrap();
     let error = source.unwrap().open(&Selection::default()).err().unwrap();
     assert!(
-        matches!(&error, SourceError::Malformed(message) if message.contains("header has changed")),
+        matches!(&error, SourceError::Malformed(message) if message.to_string().contains("header has changed")),
         "{error}"
     );
 }

@@ -2,9 +2,12 @@
 
 use std::io::Write as _;
 
+use inquisitor_findings::legacy::losses::sentence;
+use inquisitor_findings::loss::{Cause, Excerpt, Place, PointProblem, RowFault};
 use inquisitor_substrate::batch::{Scalar, Selection};
 use inquisitor_substrate::file::{Opened, Origin, TextFormat};
 use inquisitor_substrate::message::{Decoded, Decoder, MAX_BYTES, Message, Refused};
+use inquisitor_values::Timestamp;
 use serde_json::{Value, json};
 
 use crate::common::log_of;
@@ -293,13 +296,10 @@ fn an_odd_point_with_a_declared_value_leaves_a_marker() {
 #[test]
 fn a_wrong_precision_is_named() {
     let decoded = write(b"tank level=1 1700000000\ntank level=2 1700000001");
-    let first = &decoded.faults[0];
-    assert!(
-        first.starts_with("line 1: ")
-            && first.contains("it is of 1970-01-01")
-            && first.contains("`precision=s`"),
-        "{first}"
-    );
+    let Cause::UnreadableRow(first) = &decoded.faults[0] else { panic!("{decoded:?}") };
+    assert_eq!(first.place, Some(Place { line: 1, item: None }));
+    let problem = PointProblem::TooEarly { time: Timestamp::from_nanos(1_700_000_000) };
+    assert_eq!(first.fault, RowFault::Point { text: Excerpt::of("tank level=1 1700000000"), problem });
     assert_eq!((decoded.rows, decoded.unreadable), (0, 2));
 }
 
@@ -310,5 +310,5 @@ fn markers_do_not_outgrow_what_may_be_pushed() {
     let decoded = write(&[good, odd.into_bytes()].concat());
     assert!(decoded.lines.len() <= MAX_BYTES && decoded.lines.contains("inquisitor:lost"));
     assert_eq!(decoded.unreadable, 100);
-    assert!(decoded.faults[0].len() < 1000);
+    assert!(sentence(&decoded.faults[0]).len() < 1000);
 }

@@ -7,6 +7,7 @@ use inquisitor_substrate::batch::{Scalar, Selection};
 use inquisitor_substrate::description::{Description, Zone, ZoneOrigin};
 use inquisitor_substrate::file::{Opened, Origin};
 use inquisitor_substrate::{OpenError, read};
+use inquisitor_values::Setting;
 use serde_json::{Value, json};
 
 use crate::common::{export, open_text, rows};
@@ -54,13 +55,9 @@ fn the_order_of_a_date_follows_from_the_dates() {
 fn an_order_that_nothing_tells_is_asked_for() {
     let cells = ["03/02/2026 08:00", "03/02/2026 09:00", "04/02/2026 10:00"];
     let (_folder, source) = open_text("a.csv", text("Time", &cells), &json!({}));
-    let Some(error @ OpenError::Ambiguous { parameter, choices, first_lines, .. }) = &source.err() else {
-        panic!()
-    };
-    assert_eq!(
-        (*parameter, choices.join(" "), first_lines[1].as_str()),
-        ("date_order", "dmy mdy".into(), "03/02/2026 08:00;1.5")
-    );
+    let Some(error @ OpenError::Ambiguous { choices, first_lines, .. }) = &source.err() else { panic!() };
+    assert_eq!(*choices, ["dmy", "mdy"].map(|order| Setting::DateOrder { order: order.to_owned() }));
+    assert_eq!(first_lines[1], "03/02/2026 08:00;1.5");
     assert!(!error.is_transient());
     assert_eq!(times("Time", &cells, &json!({ "date_order": "dmy" })).unwrap().0[0], "2026-02-03T08:00:00Z");
 }
@@ -87,7 +84,7 @@ fn numbers_are_times_by_name_and_range() {
 fn what_looks_like_times_is_never_ignored() {
     let (elapsed, description) = times("Time (s)", &["0", "1", "7200"], &json!({})).unwrap();
     assert_eq!(elapsed[2], "1970-01-01T02:00:00Z");
-    assert!(description.assumptions[0].starts_with("Nothing says from when \"Time (s)\" counts"));
+    assert!(description.assumptions[0].to_string().starts_with("Nothing says from when \"Time (s)\" counts"));
     assert!(
         first("when", &["08:00", "08:10"])
             .contains("line 2: column \"when\" has times such as \"08:00\", with no date")
@@ -105,7 +102,9 @@ fn what_looks_like_times_is_never_ignored() {
 fn dates_alone_are_times_unless_they_group_rows() {
     assert_eq!(first("date", &["2026-03-02", "2026-03-03"]), "2026-03-02T00:00:00Z");
     let (_, grouped) = times("date", &["03/02/2026", "03/02/2026", "04/02/2026"], &json!({})).unwrap();
-    assert!(grouped.time_column.is_none() && grouped.assumptions[0].contains("the dates are labels"));
+    assert!(
+        grouped.time_column.is_none() && grouped.assumptions[0].to_string().contains("the dates are labels")
+    );
     let (_folder, source) = open_text("a.csv", "date,v\n2026-03-02,1\n2026-03-03,2\n", &json!({}));
     let where_equal = vec![("date".to_owned(), Scalar::Text("2026-03-03".into()))];
     let selection = Selection { columns: vec!["v".into()], where_equal, from_row: 0 };
@@ -126,7 +125,10 @@ fn the_description_says_how_times_were_placed() {
         named("+13:00", ZoneOrigin::Parameter)
     );
     let reversed = described("Time", json!({ "time_zone": "Etc/GMT+2" }));
-    assert_eq!(reversed.assumptions, ["The zone Etc/GMT+2 is UTC-02:00: such names have the sign reversed."]);
+    assert_eq!(
+        reversed.assumptions,
+        ["The zone Etc/GMT+2 is UTC-02:00: such names have the sign reversed.".into()]
+    );
     let mixed = first("Time", &["2026-03-02T08:00:00+01:00", "2026-03-02T08:10:00"]);
     assert!(mixed.contains("line 3") && mixed.contains("has no offset"), "{mixed}");
 }

@@ -1,5 +1,6 @@
 //! A cell or row that cannot be read is marked at its place in time, and takes no other row along.
 
+use inquisitor_findings::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection, Source};
 use serde_json::{Value, json};
 
@@ -14,7 +15,7 @@ pub(crate) fn markers(source: &dyn Source) -> Vec<String> {
         |time: i64| jiff::Timestamp::from_nanosecond(time.into()).unwrap().to_string()[11..16].to_owned();
     let lost = source.lost(WRITTEN);
     lost.iter()
-        .map(|marker| format!("{}-{} {}", clock(marker.from), clock(marker.until), marker.why))
+        .map(|marker| format!("{}-{} {}", clock(marker.from), clock(marker.until), sentence(&marker.cause)))
         .collect()
 }
 
@@ -115,7 +116,7 @@ fn a_column_that_is_hardly_readable_puts_the_layout_in_doubt() {
     assert_eq!(source.lost(WRITTEN).len(), inquisitor_substrate::lost::MAX_MARKERS);
     let assumptions = source.description().unwrap().assumptions;
     assert!(
-        matches!(&assumptions[..], [one] if one.contains("200 of 202, so the layout may be misread. The first is line 4")),
+        matches!(&assumptions[..], [one] if one.to_string().contains("200 of 202, so the layout may be misread. The first is line 4")),
         "{assumptions:?}"
     );
 }

@@ -281,7 +281,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: i64) ->
 pub(super) fn failure(record: &StepRecord) -> Option<String> {
     match &record.result {
         StepResult::Failed(failure) => Some(failure.to_string()),
-        StepResult::Skipped { reason } => Some(reason.clone()),
+        StepResult::Skipped { reason } => Some(reason.to_string()),
         _ => None,
     }
 }

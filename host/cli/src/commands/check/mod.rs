@@ -104,8 +104,7 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
     if report.zip(carrier).is_some_and(|(report, carrier)| report != carrier) {
         bail!("--bundle names a PDF, which is the report; leave out --report, or let it name a PDF too");
     }
-    let purpose =
-        Purpose { report: report.or(carrier), advice: "options", is_saved: args.save.is_some(), tag: None };
+    let purpose = Purpose { report: report.or(carrier), is_saved: args.save.is_some(), tag: None };
     let files = match inquisitor_check::open(&inputs, &args.options, purpose).await {
         Ok(files) => files,
         Err(questions) => bail!(questions.iter().join("\nerror: ")),
@@ -124,7 +123,7 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
         .iter()
         .flat_map(|export| export.notes.iter().map(|note| format!("{}: {note}", export.shown)));
     for note in assumptions.into_iter().chain(notes).chain(of_files) {
-        print::note(&printable(&format!("note: {}", Audience::Flags.words(&note))));
+        print::note(&printable(&format!("note: {note}")));
     }
     let name = args.save.as_ref().map_or_else(|| "<check>".to_owned(), |path| path.display().to_string());
     let manifest = input::Text { name, text, folder: outputs.folder.clone() };

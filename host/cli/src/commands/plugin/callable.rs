@@ -17,6 +17,7 @@ use inquisitor_net::conversation::Tap;
 use inquisitor_net::networks::named;
 use inquisitor_net::serial::Ports;
 use inquisitor_net::{Grants, Trust};
+use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Tape};
 use inquisitor_values::text::escape;
@@ -195,7 +196,10 @@ async fn run_on_messages(
     let mut report = plugin.run(request, step).await;
     report.logs.extend(losses.iter().map(|loss| LogLine {
         level: LogLevel::Warn,
-        message: escape(&format!("messages may be missing: {}", loss.why), MAX_WHY),
+        message: escape(
+            &format!("messages may be missing: {}", cause_in_words(&loss.cause, Audience::Manifest)),
+            MAX_WHY,
+        ),
         attributes: Vec::new(),
     }));
     report

@@ -6,7 +6,7 @@ use std::time::Duration;
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
 use inquisitor_journal::{LogLine, Usage};
 use inquisitor_runtime::request::Report;
-use inquisitor_values::Failure;
+use inquisitor_values::{Denial, Failure};
 use serde::Serialize;
 
 use crate::args::Global;
@@ -47,24 +47,26 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
 /// A failure in words. A refusal names the flag that grants it, where a host would name the line of a manifest.
 pub(super) fn with_flag(failure: &Failure) -> String {
     let Failure::CapabilityDenied { asked } = failure else { return failure.to_string() };
-    let flag = match Vec::from_iter(asked.split(' '))[..] {
+    let flag = match asked {
         // The SDKs take an address without a port for a serial port, and give it the number 1.
-        ["tcp", address] if address.ends_with(":1") => {
+        Denial::Tcp(address) if address.ends_with(":1") => {
             return format!(
                 "capability denied: {asked}; the address lacks its port, so write it as HOST:PORT"
             );
         }
-        ["lookup", device] if device.starts_with('/') => {
+        Denial::Lookup(name) if name.contains(' ') => return failure.to_string(),
+        Denial::Lookup(device) if device.starts_with('/') => {
             format!("--serial-port bus={device},9600,8N1, and use `bus` as the address")
         }
-        [protocol @ ("tcp" | "http"), address] => format!("--allow-{protocol} {address}"),
-        ["lookup", name] if name == "localhost" || name.contains(['.', ':']) => {
+        Denial::Tcp(address) => format!("--allow-tcp {address}"),
+        Denial::Http(address) => format!("--allow-http {address}"),
+        Denial::Lookup(name) if name == "localhost" || name.contains(['.', ':']) => {
             format!("--allow-tcp {name}:PORT")
         }
-        ["lookup", name] => format!(
+        Denial::Lookup(name) => format!(
             "--allow-tcp {name}:PORT, or --serial-port {name}=/dev/ttyUSB0,9600,8N1 if it is a serial port"
         ),
-        _ => return failure.to_string(),
+        Denial::Other(_) => return failure.to_string(),
     };
     format!("capability denied: {asked}; to grant it, add {flag}")
 }
@@ -186,7 +188,9 @@ mod tests {
             ("tcp 127.0.0.1:1", "lacks its port"),
             ("lookup /dev/ttyUSB0", "--serial-port bus=/dev/ttyUSB0,"),
         ] {
-            assert!(with_flag(&Failure::CapabilityDenied { asked: asked.to_owned() }).contains(advice));
+            assert!(
+                with_flag(&Failure::CapabilityDenied { asked: asked.to_owned().into() }).contains(advice)
+            );
         }
     }
 

@@ -15,6 +15,7 @@ use inquisitor_conductor::MAX_PUSH_BYTES;
 use inquisitor_journal::Command;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_substrate::file::TextFormat;
 use inquisitor_substrate::message::{self, Decoded, Decoder, Message, Refused};
 use serde::Deserialize;
@@ -103,6 +104,7 @@ pub(super) async fn keep(
     let decoded = app.in_turn(principal, decode).await?;
     let Decoded { lines, rows, ignored, unreadable, faults, notice, is_line_protocol, .. } =
         decoded.inspect_err(|error| note(PushOutcome::Refused, Some(error.detail().to_owned())))?;
+    let faults: Vec<String> = faults.iter().map(|fault| cause_in_words(fault, Audience::Manifest)).collect();
     if !lines.is_empty() {
         // The rows may be much larger than the body was.
         let _memory = reserve(&app.budgets.bodies, Some(tenant), lines.len())?;

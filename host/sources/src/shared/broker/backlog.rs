@@ -4,9 +4,9 @@
 //! fewer messages than the queue holds arrive between two moments at which it was empty. A ping finds such moments: a broker queues
 //! messages only while the most that it allows are unacknowledged, and all unacknowledged ones arrive between the ping and its answer.
 
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 
-use super::protocol::Delivery;
+use super::message::Delivery;
 
 /// The host pings once this fraction of the queue's size has arrived, so that ordinary traffic never adds up to a full queue.
 const PING_DIVISOR: u64 = 10;
@@ -62,12 +62,7 @@ impl Backlog {
     }
 
     fn loss(&self, now: i64) -> Loss {
-        let why = format!(
-            "more than {} messages came in one burst, so the broker's queue may have overflowed; if the queue is larger, set \
-             `max_queued_messages`",
-            self.max_queued
-        );
-        Loss::new(Part::Window, self.since, now, why)
+        Loss::new(Part::Window, self.since, now, Cause::Burst { max_queued: self.max_queued })
     }
 }
 

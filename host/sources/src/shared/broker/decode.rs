@@ -1,16 +1,17 @@
 //! From messages to rows, and what a step remembers about the messages that gave none.
 
+use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::message::{self, Decoder};
 use serde_json::Value;
 
-use super::protocol::{Delivery, Message};
+use super::message::{Delivery, Message};
 
 /// Turns messages into rows.
 pub(crate) trait Decode: Send + Sync {
     /// The rows of a message that arrived at `received`. The error says why the whole message is lost.
-    fn decode(&self, message: &Message, received: i64) -> Result<Rows, String>;
+    fn decode(&self, message: &Message, received: i64) -> Result<Rows, MessageProblem>;
 
     /// The parameters for reading the lines of all messages as one file.
     fn file_parameters(&self) -> Parameters;
@@ -21,7 +22,7 @@ pub(crate) trait Decode: Send + Sync {
 pub(crate) struct Rows {
     /// JSON Lines.
     pub(crate) lines: String,
-    /// How many rows count towards which entry of [`Topics::enough`](super::parameters::Topics::enough).
+    /// How many rows count towards which entry of `Topics::enough`.
     pub(crate) counts: Vec<(usize, u64)>,
     /// Why there are no lines, if the reason may be a mistake in the manifest.
     pub(crate) hint: Option<String>,
@@ -48,16 +49,16 @@ pub(super) fn of_source(mut parameters: Parameters) -> Result<Decoder, Vec<Param
 }
 
 impl Decode for Decoder {
-    fn decode(&self, message: &Message, received: i64) -> Result<Rows, String> {
+    fn decode(&self, message: &Message, received: i64) -> Result<Rows, MessageProblem> {
         // Nobody knows how old a retained message is.
         if message.delivery.is_retained {
             return Ok(Rows::default());
         }
         let topic = message.topic.as_str();
-        let body = message.payload.as_deref().ok_or("it is larger than 1 MiB")?;
+        let body =
+            message.payload.as_deref().ok_or(MessageProblem::TooLarge { max_bytes: message::MAX_BYTES })?;
         let decoded =
-            self.decode(&message::Message { topic: Some(topic), ..message::Message::new(body, received) });
-        let decoded = decoded.map_err(|refused| refused.to_string())?;
+            self.decode(&message::Message { topic: Some(topic), ..message::Message::new(body, received) })?;
         let hint = decoded.notice.map(|notice| format!("messages arrive on `{topic}`, but {notice}"));
         Ok(Rows { lines: decoded.lines, counts: vec![(0, decoded.rows as u64)], hint })
     }
@@ -70,7 +71,7 @@ impl Decode for Decoder {
 /// Whether a subscription has ever given a row. Until then, the messages without one probably show a mistake in the manifest. Later
 /// they are events of another kind.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(super) enum RowsSoFar {
     #[default]
     Silence,
     /// Only retained messages came, and this is why they gave no row. A new message may still give one.
@@ -80,7 +81,7 @@ pub(super) enum Outcome {
     Rows,
 }
 
-impl Outcome {
+impl RowsSoFar {
     pub(super) fn note(&mut self, rows: &Rows, delivery: Option<Delivery>) {
         let is_retained = delivery.is_some_and(|delivery| delivery.is_retained);
         *self = match (&*self, &rows.hint) {

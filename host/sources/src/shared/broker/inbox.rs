@@ -2,25 +2,19 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::{StepRecord, StepState};
 use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_values::TimeSpan;
 
-use super::decode::Outcome;
-use super::protocol::Delivery;
+use super::decode::RowsSoFar;
+use super::message::Delivery;
 use super::subscription::Heard;
 
 /// KiB that each tenant can always have for its messages.
 pub(crate) const MIN_MESSAGE_KIB: usize = 4 << 10;
 /// KiB for the rows of a round that a listener has from its start, whatever others take later.
 pub(super) const RESERVED: usize = 128;
-
-const NO_ROOM: &str = "this host has no room for all messages between two rounds; shorten `probeInterval`, or name fewer topics";
-
-const QUEUE_FULL: &str = "the broker's queue may have overflowed while nobody listened; if it is larger, set `max_queued_messages`";
-
-/// The cause in the mark of a handover. If messages expire, ` for N s` follows, so that the next driver knows how long it may be away.
-const KEPT: &str = "the broker keeps the messages";
 
 #[derive(Default)]
 pub(super) struct Inbox {
@@ -37,9 +31,9 @@ pub(super) struct Inbox {
     queue_left: u64,
     /// Whether every message so far was durable; `None` before the first.
     is_durable: Option<bool>,
-    /// The fewest seconds after which a message so far would have expired at the broker.
-    expiry: Option<u32>,
-    pub(super) outcome: Outcome,
+    /// The shortest time after which a message so far would have expired at the broker.
+    expiry: Option<TimeSpan>,
+    pub(super) so_far: RowsSoFar,
 }
 
 /// Lines of JSON, and the host's memory that they occupy.
@@ -62,21 +56,23 @@ impl Inbox {
         let last = step.record.as_ref().filter(|last| last.result.is_completed());
         let mark = last.and_then(outage).filter(|loss| loss.length() == 0);
         let is_kept = mark.is_some();
-        let expiry =
-            |mark: Loss| mark.why.strip_prefix(KEPT)?.strip_prefix(" for ")?.strip_suffix(" s")?.parse().ok();
-        let loss = Loss::new(Part::Window, since, since, "the host stopped, or the cluster's leader changed");
+        let expiry = match mark {
+            Some(Loss { cause: Cause::KeptByBroker { expiry }, .. }) => expiry,
+            _ => None,
+        };
+        let loss = Loss::new(Part::Window, since, since, Cause::DriverChanged);
         Self {
             outage: Some(Loss { is_recoverable: is_kept, ..loss }),
             is_durable: is_kept.then_some(true),
-            expiry: mark.and_then(expiry),
-            outcome: if last.is_some() { Outcome::Rows } else { Outcome::Silence },
+            expiry,
+            so_far: if last.is_some() { RowsSoFar::Rows } else { RowsSoFar::Silence },
             ..Self::default()
         }
     }
 
     /// Takes what arrived at `now`. `memory` counts in KiB.
     pub(super) fn push(&mut self, heard: Heard, now: i64, memory: &Shares, tenant: &str) {
-        self.outcome.note(&heard.rows, heard.delivery);
+        self.so_far.note(&heard.rows, heard.delivery);
         if let Some(delivery) = heard.delivery.filter(|delivery| !delivery.is_retained) {
             self.learn(delivery);
         }
@@ -85,7 +81,7 @@ impl Inbox {
         if self.make_room(lines.len(), memory, tenant) {
             self.fresh.rows.extend_from_slice(lines);
         } else {
-            Loss::new(Part::Message, now, now, NO_ROOM).append_to(&mut self.losses);
+            Loss::new(Part::Message, now, now, Cause::NoRoom).append_to(&mut self.losses);
         }
     }
 
@@ -94,13 +90,15 @@ impl Inbox {
         self.is_durable = Some(delivery.is_durable && self.is_durable != Some(false));
         // A kept message shows only the time that it had left.
         if self.outage.is_none() || self.expiry.is_none() {
-            self.expiry = self.expiry.into_iter().chain(delivery.expiry).min();
+            let expiry = delivery.expiry.map(|seconds| TimeSpan::from_secs(seconds.into()));
+            self.expiry = self.expiry.into_iter().chain(expiry).min();
         }
         self.queue_left = self.queue_left.saturating_sub(1);
         if let Some(outage) =
             self.outage.as_mut().filter(|outage| outage.is_recoverable && self.queue_left == 0)
         {
-            (outage.is_recoverable, outage.why) = (false, QUEUE_FULL.to_owned());
+            outage.is_recoverable = false;
+            outage.cause = Cause::QueueFull;
         }
     }
 
@@ -118,19 +116,22 @@ impl Inbox {
     }
 
     /// Notes that nobody listens from `since` on, unless that is known. `has_session` says whether the broker goes on collecting.
-    pub(super) fn disconnected(&mut self, since: i64, why: String, has_session: bool) {
+    pub(super) fn disconnected(&mut self, since: i64, cause: Cause, has_session: bool) {
         let is_kept = has_session && self.is_durable == Some(true);
         let outage = self
             .outage
-            .get_or_insert(Loss { is_recoverable: true, ..Loss::new(Part::Window, since, since, why) });
+            .get_or_insert(Loss { is_recoverable: true, ..Loss::new(Part::Window, since, since, cause) });
         outage.is_recoverable &= is_kept;
     }
 
     /// The mark of an orderly stop at `now`, if the broker keeps all later messages. [`Inbox::after`] looks for it.
     pub(super) fn handover(&self, now: i64) -> Option<Loss> {
-        let why = self.expiry.map_or_else(|| KEPT.to_owned(), |seconds| format!("{KEPT} for {seconds} s"));
-        let mark = Loss { is_recoverable: true, ..Loss::new(Part::Window, now, now, why) };
-        (self.outage.is_none() && self.is_durable == Some(true)).then_some(mark)
+        if self.outage.is_some() || self.is_durable != Some(true) {
+            return None;
+        }
+        // The expiry tells the next driver how long it may be away.
+        let cause = Cause::KeptByBroker { expiry: self.expiry };
+        Some(Loss { is_recoverable: true, ..Loss::new(Part::Window, now, now, cause) })
     }
 
     pub(super) fn has_outage(&self) -> bool {
@@ -155,12 +156,11 @@ impl Inbox {
     pub(super) fn end_outage(&mut self, now: i64) {
         let Some(outage) = self.outage.take() else { return };
         let mut outage = Loss { until: now.max(outage.from), ..outage };
-        let has_passed =
-            |seconds: &u32| outage.is_recoverable && outage.length() >= u64::from(*seconds) * 1_000_000_000;
-        if let Some(seconds) = self.expiry.filter(has_passed) {
-            outage.why = format!(
-                "nobody listened for longer than the {seconds} s after which messages expire at the broker"
-            );
+        if let Some(expiry) = self.expiry
+            && outage.is_recoverable
+            && outage.length() >= expiry.as_nanos()
+        {
+            outage.cause = Cause::Expired { expiry };
             outage.is_recoverable = false;
         }
         if !outage.is_recoverable {
@@ -196,6 +196,10 @@ mod tests {
 
     use super::super::decode::Rows;
     use super::*;
+
+    fn cut() -> Cause {
+        Cause::Failed { message: "cut".to_owned() }
+    }
 
     fn memory() -> Shares {
         Shares::with_least(MIN_MESSAGE_KIB, MIN_MESSAGE_KIB)
@@ -252,7 +256,7 @@ mod tests {
         for (messages, is_recoverable) in [(&[true, true][..], true), (&[false, true], false), (&[], false)] {
             let mut inbox = Inbox::default();
             messages.iter().for_each(|is_durable| inbox.push(heard("a", *is_durable), 1, &memory(), "acme"));
-            inbox.disconnected(2, "cut".to_owned(), true);
+            inbox.disconnected(2, cut(), true);
             assert_eq!(take(&mut inbox, 5).1, [(2, 5, is_recoverable)]);
             inbox.acknowledge();
             inbox.connected(7, true, 9);
@@ -264,7 +268,10 @@ mod tests {
     #[test]
     fn the_next_driver_relies_on_the_broker_only_after_a_handover() {
         for (until, is_recoverable) in [(2, true), (3, false)] {
-            let step = ended_with(Loss { is_recoverable: true, ..Loss::new(Part::Window, 2, until, "away") });
+            let step = ended_with(Loss {
+                is_recoverable: true,
+                ..Loss::new(Part::Window, 2, until, Cause::KeptByBroker { expiry: None })
+            });
             assert_eq!(take(&mut Inbox::after(&step, 0), 5).1, [(2, 5, is_recoverable)]);
         }
     }
@@ -281,8 +288,10 @@ mod tests {
             for heard in [expiring(3600), expiring(60), heard("a", true)] {
                 first.push(heard, 0, &memory(), "acme");
             }
-            let next = Inbox::after(&ended_with(first.handover(0).unwrap()), 0);
-            first.disconnected(0, "cut".to_owned(), true);
+            let mark = first.handover(0).unwrap();
+            assert_eq!(mark.cause, Cause::KeptByBroker { expiry: Some(TimeSpan::MINUTE) });
+            let next = Inbox::after(&ended_with(mark), 0);
+            first.disconnected(0, cut(), true);
             for mut inbox in [first, next] {
                 inbox.connected(away, true, 9);
                 inbox.push(expiring(1), away, &memory(), "acme");
@@ -297,7 +306,7 @@ mod tests {
         for (kept, losses) in [(2, 0), (3, 1)] {
             let mut inbox = Inbox::default();
             inbox.push(heard("a", true), 1, &memory(), "acme");
-            inbox.disconnected(2, "cut".to_owned(), true);
+            inbox.disconnected(2, cut(), true);
             inbox.connected(7, true, 3);
             (0..kept).for_each(|_| inbox.push(heard("a", true), 7, &memory(), "acme"));
             inbox.end_outage(8);

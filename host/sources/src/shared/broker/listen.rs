@@ -2,12 +2,13 @@
 
 use std::fs::File;
 
+use inquisitor_findings::legacy::losses::sentence;
 use inquisitor_findings::loss::Loss;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_values::Failure;
 
-use super::decode::Outcome;
+use super::decode::RowsSoFar;
 use super::endpoint::Endpoint;
 use super::listener::Listeners;
 use super::parameters::{NAME, Topics};
@@ -64,12 +65,12 @@ pub(crate) async fn listen_once<P: Protocol>(
     asked: &Topics,
 ) -> Result<(File, Vec<Loss>), ReadError> {
     match window::listen::<P>(endpoint, asked).await? {
-        (file, Outcome::Rows, losses) => Ok((file, losses)),
+        (file, RowsSoFar::Rows, losses) => Ok((file, losses)),
         // After a loss there is no retry: a later window would say nothing about the lost messages.
-        (_, outcome, losses) => Err(ReadError {
+        (_, so_far, losses) => Err(ReadError {
             failure: losses
                 .first()
-                .map_or_else(|| no_rows(endpoint, asked, outcome), |loss| failed(&loss.why)),
+                .map_or_else(|| no_rows(endpoint, asked, so_far), |loss| failed(sentence(&loss.cause))),
             losses,
         }),
     }
@@ -106,25 +107,25 @@ async fn messages<P: Protocol>(
         Some(leaving) => listener.close::<P>(endpoint, asked, leaving).await,
         None => None,
     };
-    let (rows, outcome, mut losses) = listener.take().await?;
+    let (rows, so_far, mut losses) = listener.take().await?;
     losses.extend(handover);
     match (rows, connected) {
         // What came before the connection broke still counts.
         (Some(rows), _) => Ok((rows, losses)),
         (None, Err(failure)) => Err(ReadError { failure, losses }),
         // Messages may be rarer than rounds. The finding says how long an instrument has been silent.
-        (None, Ok(())) if !is_first && !matches!(outcome, Outcome::Unused(_)) => {
+        (None, Ok(())) if !is_first && !matches!(so_far, RowsSoFar::Unused(_)) => {
             Ok((Spool::new()?.finish().await?, losses))
         }
-        (None, Ok(())) => Err(ReadError { failure: no_rows(endpoint, asked, outcome), losses }),
+        (None, Ok(())) => Err(ReadError { failure: no_rows(endpoint, asked, so_far), losses }),
     }
 }
 
-fn no_rows(endpoint: &Endpoint, asked: &Topics, outcome: Outcome) -> Failure {
+fn no_rows(endpoint: &Endpoint, asked: &Topics, so_far: RowsSoFar) -> Failure {
     let url = &endpoint.url;
-    unavailable(match outcome {
-        Outcome::Retained(hint) | Outcome::Unused(hint) => format!("{url}: {hint}"),
-        Outcome::Silence | Outcome::Rows => {
+    unavailable(match so_far {
+        RowsSoFar::Retained(hint) | RowsSoFar::Unused(hint) => format!("{url}: {hint}"),
+        RowsSoFar::Silence | RowsSoFar::Rows => {
             let (topics, seconds) = (asked.topics.join("`, `"), asked.window.as_secs_f64());
             format!("{url} passed on no message of `{topics}` within {seconds} s")
         }

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::Arc;
 
+use inquisitor_findings::legacy::losses::of_failure;
 use inquisitor_findings::loss::Loss;
 use inquisitor_journal::{Inquiry, now};
 use inquisitor_values::Failure;
@@ -15,14 +16,14 @@ use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::decode::Outcome;
+use super::decode::RowsSoFar;
 use super::endpoint::Endpoint;
 use super::inbox::{Inbox, RESERVED};
 use super::parameters::Topics;
 use super::protocol::Protocol;
 use super::subscription::{Heard, Subscription};
 use crate::context::{CONNECT_TIMEOUT, Context, Leaving};
-use crate::failure::{cause, unavailable};
+use crate::failure::unavailable;
 use crate::shared::spool::{CHUNK, Spool};
 
 /// How often a resumed session gets more time for its kept messages, about a minute in all. On a busy topic, the end of those
@@ -155,7 +156,7 @@ impl Listener {
         let session = (P::HAS_SESSIONS && (has_outage || !is_last_round)).then(|| self.session.clone());
         let subscribed = self.subscribe::<P>(context, endpoint, asked, session).await;
         subscribed.inspect_err(|failure| {
-            self.inbox.lock().disconnected(began, cause(failure), failure.is_transient());
+            self.inbox.lock().disconnected(began, of_failure(failure), failure.is_transient());
         })
     }
 
@@ -221,7 +222,11 @@ impl Listener {
             match &collected {
                 Ok(()) => subscription.disconnect().await,
                 Err(failure) => {
-                    inbox.lock().disconnected(subscription.alive_at, cause(failure), failure.is_transient());
+                    inbox.lock().disconnected(
+                        subscription.alive_at,
+                        of_failure(failure),
+                        failure.is_transient(),
+                    );
                 }
             }
             collected
@@ -279,13 +284,13 @@ impl Listener {
     }
 
     /// The rows that are not acknowledged, or `None` if there are none, what the subscription has given so far, and the losses.
-    pub(super) async fn take(&self) -> Result<(Option<File>, Outcome, Vec<Loss>), Failure> {
-        let ((batches, losses), outcome) = {
+    pub(super) async fn take(&self) -> Result<(Option<File>, RowsSoFar, Vec<Loss>), Failure> {
+        let ((batches, losses), so_far) = {
             let mut inbox = self.inbox.lock();
-            (inbox.take(now()), inbox.outcome.clone())
+            (inbox.take(now()), inbox.so_far.clone())
         };
         if batches.is_empty() {
-            return Ok((None, outcome, losses));
+            return Ok((None, so_far, losses));
         }
         let mut rows = Spool::new()?;
         for batch in batches {
@@ -293,6 +298,6 @@ impl Listener {
                 rows.push(chunk).await?;
             }
         }
-        Ok((Some(rows.finish().await?), outcome, losses))
+        Ok((Some(rows.finish().await?), so_far, losses))
     }
 }

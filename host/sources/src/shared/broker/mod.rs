@@ -7,6 +7,7 @@ mod endpoint;
 mod inbox;
 mod listen;
 mod listener;
+mod message;
 mod parameters;
 mod preview;
 mod protocol;
@@ -19,8 +20,9 @@ pub(crate) use self::endpoint::Endpoint;
 pub(crate) use self::inbox::MIN_MESSAGE_KIB;
 pub use self::listen::keeps_listening;
 pub(crate) use self::listen::listen_once;
+pub(crate) use self::message::{Delivery, Message};
 pub(crate) use self::parameters::{
     MAX_MESSAGE, MAX_QUEUED, MAX_ROWS, NAME, Topics, WRONG_WILDCARD, is_filter,
 };
 pub(crate) use self::preview::{Viewer, preview};
-pub(crate) use self::protocol::{Delivery, Incoming, MAX_EARLY, Message, Protocol};
+pub(crate) use self::protocol::{Incoming, MAX_EARLY, Protocol};

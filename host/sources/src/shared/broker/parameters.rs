@@ -120,7 +120,7 @@ impl Topics {
         of_rows.retain(|name, _| !OWN.contains(&name.as_str()));
         let decoder = match decode::of_source(of_rows) {
             Ok(decoder) if reader.problems.is_empty() => Arc::new(decoder),
-            decoder => return Err([reader.problems, decoder.err().unwrap_or_default()].concat()),
+            decoder => return Err([reader.into_problems(), decoder.err().unwrap_or_default()].concat()),
         };
         let asked = Self {
             topics,

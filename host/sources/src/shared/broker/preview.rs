@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::{Grants, Trust};
 use inquisitor_values::Failure;
@@ -11,8 +12,9 @@ use tokio::sync::mpsc;
 
 use super::decode::{Decode, Rows};
 use super::endpoint::Endpoint;
+use super::message::Message;
 use super::parameters::Topics;
-use super::protocol::{Message, Protocol};
+use super::protocol::Protocol;
 use super::subscription::Subscription;
 use crate::connector::scheme;
 use crate::context::Host;
@@ -25,7 +27,7 @@ const MAX_SHOWN: usize = 32 << 10;
 pub(crate) type Viewer = mpsc::Sender<(String, Bytes)>;
 
 impl Decode for Viewer {
-    fn decode(&self, message: &Message, _: i64) -> Result<Rows, String> {
+    fn decode(&self, message: &Message, _: i64) -> Result<Rows, MessageProblem> {
         if let Some(payload) = &message.payload {
             let _ = self.try_send((message.topic.clone(), payload.clone()));
         }

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use inquisitor_net::Encryption;
 use inquisitor_values::Failure;
 
 use super::endpoint::Endpoint;
+use super::message::{Delivery, Message};
 use super::parameters::Topics;
 use crate::context::Context;
 use crate::failure::invalid;
@@ -22,25 +22,6 @@ pub(crate) enum Incoming {
     /// The answer to a ping.
     Pong,
     Other,
-}
-
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Message {
-    pub(crate) topic: String,
-    /// `None` if the message is larger than [`Topics::max_message`].
-    pub(crate) payload: Option<Bytes>,
-    pub(crate) delivery: Delivery,
-}
-
-/// How a broker treats a message.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Delivery {
-    /// Whether the broker would have kept the message for a session that is not connected.
-    pub(crate) is_durable: bool,
-    /// Whether the broker sends the message for a new subscription. It may then be of any age.
-    pub(crate) is_retained: bool,
-    /// The seconds after which the broker would have discarded the message.
-    pub(crate) expiry: Option<u32>,
 }
 
 /// A client that has subscribed. `url` is the broker's address, for messages.

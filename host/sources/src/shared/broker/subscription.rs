@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::now;
 use inquisitor_values::Failure;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -11,8 +11,9 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::backlog::Backlog;
 use super::decode::{Decode, Rows};
 use super::endpoint::Endpoint;
+use super::message::Delivery;
 use super::parameters::Topics;
-use super::protocol::{Delivery, Incoming, Protocol};
+use super::protocol::{Incoming, Protocol};
 use crate::failure::unavailable;
 
 /// How long messages are read before others get the processor.
@@ -91,9 +92,9 @@ impl<P: Protocol> Subscription<P> {
                     Ok(rows) => heard.rows = rows,
                     // It was published before the host listened, or it was lost when it was new.
                     Err(_) if message.delivery.is_retained => {}
-                    Err(why) => {
-                        let why = format!("a message of `{}` cannot be read: {why}", message.topic);
-                        heard.losses.push(Loss::new(Part::Message, now, now, why));
+                    Err(problem) => {
+                        let cause = Cause::UnreadableMessage { topic: message.topic, problem };
+                        heard.losses.push(Loss::new(Part::Message, now, now, cause));
                     }
                 }
             }

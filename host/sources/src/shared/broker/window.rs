@@ -3,17 +3,18 @@
 use std::fs::File;
 use std::time::Duration;
 
+use inquisitor_findings::legacy::losses::of_failure;
 use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_journal::now;
 use inquisitor_values::Failure;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::decode::Outcome;
+use super::decode::RowsSoFar;
 use super::endpoint::Endpoint;
 use super::parameters::Topics;
 use super::protocol::Protocol;
 use super::subscription::{Heard, Subscription};
-use crate::failure::{cause, failed, unavailable};
+use crate::failure::{failed, unavailable};
 use crate::shared::spool::Spool;
 
 /// The pause before each attempt to reconnect.
@@ -28,7 +29,7 @@ struct Window {
     /// The rows that are still wanted, as in [`Topics::enough`].
     wanted: Vec<u64>,
     has_enough: bool,
-    outcome: Outcome,
+    so_far: RowsSoFar,
     losses: Vec<Loss>,
 }
 
@@ -36,7 +37,7 @@ struct Window {
 pub(super) async fn listen<P: Protocol>(
     endpoint: &Endpoint,
     asked: &Topics,
-) -> Result<(File, Outcome, Vec<Loss>), Failure> {
+) -> Result<(File, RowsSoFar, Vec<Loss>), Failure> {
     let mut subscription = Some(Subscription::<P>::open(endpoint, asked, None).await?);
     let end = Instant::now() + asked.window;
     let mut window = Window {
@@ -44,7 +45,7 @@ pub(super) async fn listen<P: Protocol>(
         rows: Spool::new()?,
         wanted: asked.enough.clone(),
         has_enough: false,
-        outcome: Outcome::Silence,
+        so_far: RowsSoFar::Silence,
         losses: Vec::new(),
     };
     while let Some(current) = subscription.take() {
@@ -62,12 +63,12 @@ pub(super) async fn listen<P: Protocol>(
         subscription = timeout_at(end, reconnect).await.ok();
         Loss { until: now(), ..broken }.append_to(&mut window.losses);
     }
-    Ok((window.rows.finish().await?, window.outcome, window.losses))
+    Ok((window.rows.finish().await?, window.so_far, window.losses))
 }
 
 impl Window {
     async fn take(&mut self, heard: Heard) -> Result<(), Failure> {
-        self.outcome.note(&heard.rows, heard.delivery);
+        self.so_far.note(&heard.rows, heard.delivery);
         self.has_enough = heard.rows.complete(&mut self.wanted);
         heard.losses.into_iter().for_each(|loss| loss.append_to(&mut self.losses));
         self.rows.push(heard.rows.lines.as_bytes()).await
@@ -79,10 +80,15 @@ impl Window {
         subscription: &mut Subscription<impl Protocol>,
     ) -> Result<Result<(), Failure>, Failure> {
         let (mut last, mut bytes) = (Vec::new(), 0);
-        let keep = |heard: Heard| {
-            let why = heard.losses.iter().map(|loss| &loss.why).chain(&heard.rows.hint);
-            bytes += size_of::<Heard>() + heard.rows.lines.len() + why.map(String::len).sum::<usize>();
-            last.extend((bytes <= MAX_LAST_BYTES).then_some(heard));
+        let keep = |mut heard: Heard| {
+            bytes +=
+                size_of::<Heard>() + heard.rows.lines.len() + heard.rows.hint.as_ref().map_or(0, String::len);
+            for loss in &mut heard.losses {
+                bytes += size_of::<Loss>() + loss.cause.texts().iter().map(|text| text.len()).sum::<usize>();
+            }
+            if bytes <= MAX_LAST_BYTES {
+                last.push(heard);
+            }
         };
         let ended = subscription.catch_up(keep).await.map(drop);
         for heard in last {
@@ -119,6 +125,6 @@ impl Window {
             }
         };
         let since = subscription.alive_at;
-        Ok((self, ended.err().map(|failure| Loss::new(Part::Window, since, since, cause(&failure)))))
+        Ok((self, ended.err().map(|failure| Loss::new(Part::Window, since, since, of_failure(&failure)))))
     }
 }

@@ -1,5 +1,9 @@
 //! The zone and the start of a file's times, from the options, the header or the preamble.
 
+use inquisitor_findings::explanation::Explanation;
+use inquisitor_findings::loss::{Cause, RowFault};
+use inquisitor_values::Setting;
+
 use super::layout::spaced;
 use super::names;
 use super::order::Votes;
@@ -15,6 +19,7 @@ use crate::file::time::written::{DateOrder, SECOND, Written};
 use crate::file::time::zone::NamedZone;
 use crate::file::time::{Clock, Format, History, has_offset};
 use crate::parameters::shown;
+use crate::words::words;
 
 /// The text and the line of the start that a preamble states: in one line, or as a date and a time in two.
 pub(super) fn stated_start(preamble: &[Record]) -> Option<(String, u64)> {
@@ -28,7 +33,7 @@ pub(super) fn stated_start(preamble: &[Record]) -> Option<(String, u64)> {
                 .unwrap_or_default(),
             _ => (line.text(0).into_owned(), line.text(1).into_owned()),
         };
-        let words = names::words(&key);
+        let words = words(&key);
         if !(names::is_time(&key) || words.iter().any(|word| word.starts_with("start") || word == "begin")) {
             continue;
         }
@@ -50,7 +55,7 @@ fn stated_zone(name: &str, column: usize, layout: Option<&Layout>) -> Option<(Na
         let states_zone = |line: &String| {
             let speaks_of =
                 |word: &String| matches!(word.as_str(), "timezone" | "zeitzone" | "tz" | "zone" | "times");
-            names::words(line).iter().any(speaks_of)
+            words(line).iter().any(speaks_of)
                 || line.contains("UTC offset")
                 || ["UTC+", "UTC-", "GMT+", "GMT-", "UTC +", "UTC -", "GMT +", "GMT -"]
                     .iter()
@@ -105,21 +110,24 @@ impl Evidence<'_> {
         };
         if let Some((zone, _)) = &named {
             description.parameters.insert("time_zone".to_owned(), zone.name.as_str().into());
-            let note =
-                |offset| format!("The zone {} is UTC{offset}: such names have the sign reversed.", zone.name);
+            let note = |offset| {
+                format!("The zone {} is UTC{offset}: such names have the sign reversed.", zone.name).into()
+            };
             description.assumptions.extend(zone.reversed_offset().map(note));
         }
         let zone = named.map(|(zone, _)| zone).or((description.zone == Zone::AsWritten).then(NamedZone::utc));
         if let (true, None, false, Some(time)) =
             (is_local, &zone, self.is_declared, sample.cells(column).next())
         {
-            let message = format!(
-                "column {} has times as {}, and nothing says of which zone: write that of the clock, such as `time_zone: Europe/Berlin`. If these are not the times \
-                 of the rows, declare the column in `types` as `text`",
+            let fact = format!(
+                "column {} has times as {}, and nothing says of which zone: write that of the clock, such as ",
                 shown(name),
                 shown(&String::from_utf8_lossy(time))
             );
-            return Err(Refusal::question("time_zone", &[], message));
+            let message = Explanation::from(fact)
+                .then(Setting::TimeZone { zone: Some("Europe/Berlin".to_owned()) })
+                .then(". If these are not the times of the rows, declare the column in `types` as `text`");
+            return Err(Refusal::Question { choices: Vec::new(), message });
         }
         let mut clock = Clock { format: times.format.clone(), order, zone, since: 0 };
         clock.since = match start {
@@ -127,7 +135,7 @@ impl Evidence<'_> {
             Some(Start::Moment(moment)) => moment,
             Some(Start::Shown(shown)) => clock
                 .place(shown, &mut History::default())
-                .map_err(|why| Refusal::Malformed(format!("the start is a time which {why}")))?,
+                .map_err(|problem| Refusal::malformed(Cause::from(RowFault::Start { problem })))?,
         };
         let since = start.filter(|_| times.is_elapsed).and_then(|start| match start {
             Start::Moment(moment) => Some(jiff::Timestamp::from_nanosecond(moment.into()).ok()?.to_string()),
@@ -149,7 +157,7 @@ impl Evidence<'_> {
         Ok(clock)
     }
 
-    fn start(&self, assumptions: &mut Vec<String>) -> Result<Option<Start>, Refusal> {
+    fn start(&self, assumptions: &mut Vec<Explanation>) -> Result<Option<Start>, Refusal> {
         let Some((text, line)) = self.layout.and_then(|layout| stated_start(&layout.preamble)) else {
             return Ok(None);
         };
@@ -165,9 +173,10 @@ impl Evidence<'_> {
                 (shown, Some(offset)) => shown.checked_sub(i64::from(offset) * SECOND).map(Start::Moment),
             }
         });
-        assumptions.push(format!("The times in {} count from {text} (line {line}).", shown(self.name)));
+        assumptions
+            .push(format!("The times in {} count from {text} (line {line}).", shown(self.name)).into());
         start.map(Some).ok_or_else(|| {
-            Refusal::Malformed(format!(
+            Refusal::malformed(format!(
                 "line {line}: the start {} is not a day of the calendar",
                 shown(&text)
             ))

@@ -4,7 +4,8 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_columns::quantity_in;
-use inquisitor_manifest::ParameterProblem;
+use inquisitor_findings::explanation::Explanation;
+use inquisitor_values::Parameter;
 use serde_json::Value as Json;
 
 use super::clock::{Evidence, stated_start};
@@ -25,9 +26,10 @@ use crate::file::record::Record;
 use crate::file::time::written::Written;
 use crate::file::time::{Clock, Format};
 use crate::file::value::{Value, integer};
-use crate::parameters::{nearest, position_of, shown};
+use crate::parameters::{ExplainedProblem, nearest, position_of, shown};
 use crate::roles::{self, Role, Sampled};
 use crate::units::{Conversion, spelled};
+use crate::words::words;
 
 /// Different units in one column that are told apart.
 const MAX_UNITS: usize = 64;
@@ -111,7 +113,7 @@ pub(in crate::file) fn values(columns: &[Column]) -> impl Iterator<Item = usize>
 fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refusal> {
     match (&options.columns, &layout.header) {
         (Some(columns), _) if columns.len() == layout.width => Ok(columns.clone()),
-        (Some(columns), _) => Err(Refusal::Malformed(format!(
+        (Some(columns), _) => Err(Refusal::malformed(format!(
             "`columns` names {} columns and the header {}",
             columns.len(),
             layout.width
@@ -137,8 +139,7 @@ fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refus
 
 /// The name in a line of the preamble such as `Channel 1:`, `Temperature (°C)`. The channels are the last columns.
 fn channel(line: &Record) -> Option<String> {
-    let is_key =
-        |field: &usize| line.text(*field).ends_with(':') && names::words(&line.text(*field)) == ["channel"];
+    let is_key = |field: &usize| line.text(*field).ends_with(':') && words(&line.text(*field)) == ["channel"];
     let key = (0..line.filled().saturating_sub(1)).find(is_key)?;
     Some(line.text(key + 1).into_owned())
 }
@@ -230,9 +231,11 @@ impl Table<'_> {
         if let Some(join) = &self.options.join {
             let position = |name: &String| {
                 let message = || {
-                    format!("`join` names {}, and the columns are {}", shown(name), self.names().join(", "))
+                    let fact =
+                        format!(" names {}, and the columns are {}", shown(name), self.names().join(", "));
+                    Explanation::from(Parameter::Join).then(fact)
                 };
-                self.position(name).ok_or_else(|| Refusal::Malformed(message()))
+                self.position(name).ok_or_else(|| Refusal::malformed(message()))
             };
             self.add_joined(join.iter().map(position).collect::<Result<_, _>>()?, &join.join(" "));
         } else if let parts @ [_, ..] = self.search().parts().as_slice() {
@@ -255,14 +258,13 @@ impl Table<'_> {
         }
         match (&times, self.options.times.parameter) {
             (None, Some(parameter)) if !self.sample.rows.is_empty() && !self.options.is_message => {
-                Err(Refusal::Parameters(vec![ParameterProblem {
+                Err(Refusal::Parameters(vec![ExplainedProblem {
                     pointer: format!("/parameters/{parameter}"),
                     message: format!(
                         "no column has times in this format. The columns are: {}. Declare the time column in `types` as `timestamp`; the error \
                      then shows the first value that does not fit",
-                        self.names().join(", ")
-                    ),
-                }]))
+                        self.names().join(", ")).into(),
+}]))
             }
             (None, None) if !self.join.is_empty() => {
                 // The parts were joined in vain.
@@ -286,9 +288,9 @@ impl Table<'_> {
             let hint = nearest(name, &self.names())
                 .map(|near| format!("; did you mean {}?", shown(near)))
                 .unwrap_or_default();
-            ParameterProblem {
+            ExplainedProblem {
                 pointer: format!("/parameters/{parameter}/{}", name.replace('~', "~0").replace('/', "~1")),
-                message: format!("the file has no column {}{hint}", shown(name)),
+                message: format!("the file has no column {}{hint}", shown(name)).into(),
             }
         };
         let problems: Vec<_> = named.filter(|(_, name)| self.position(name).is_none()).map(problem).collect();
@@ -329,7 +331,7 @@ impl Table<'_> {
                 info.unit = Some(unit.to_owned());
                 description
                     .assumptions
-                    .push(format!("The unit of {} is taken from the preamble.", shown(&info.name)));
+                    .push(format!("The unit of {} is taken from the preamble.", shown(&info.name)).into());
             }
         }
     }

@@ -49,7 +49,7 @@ pub(super) fn of_file(
             (TextFormat::LineProtocol, "line-protocol")
         }
         (_, [b'<', b'?' | b'!', ..] | [b'<', b'h' | b'H', b't' | b'T', ..]) => {
-            return Err(Refusal::Malformed("this is XML or HTML; export the readings as CSV".to_owned()));
+            return Err(Refusal::malformed("this is XML or HTML; export the readings as CSV"));
         }
         _ => return Ok(TextFormat::Delimited),
     };

@@ -5,6 +5,9 @@
 
 use std::ops::Range;
 
+use inquisitor_findings::explanation::Explanation;
+use inquisitor_values::Setting;
+
 use super::names;
 use super::refusal::Refusal;
 use crate::file::delimited::{Layout, is_comment, mend_numbers};
@@ -76,7 +79,7 @@ struct Reading<'a> {
 pub(super) fn detect(
     head: &Head,
     options: &Options,
-    assumptions: &mut Vec<String>,
+    assumptions: &mut Vec<Explanation>,
 ) -> Result<Layout, Refusal> {
     let stated = head.first().and_then(|(_, line)| stated_delimiter(line));
     let skipped = options.skip_rows.unwrap_or(u64::from(stated.is_some()));
@@ -93,16 +96,27 @@ pub(super) fn detect(
         if options.mark.is_none()
             && best.rows().all(|row| row.record.filled() <= width && row.looks.len() <= width + 1)
         {
-            let message = format!(
-                "line {}: the rows have more fields than the header, and the comma may be both the delimiter and the decimal mark. \
-                 Write `decimal: comma` if it is, and `decimal: point` if the numbers are whole",
-                best.lines[best.first].record.line
+            let line = best.lines[best.first].record.line;
+            let fact = format!(
+                "line {line}: the rows have more fields than the header, and the comma may be both the delimiter and the \
+                 decimal mark. Write "
             );
-            return Err(Refusal::question("decimal", &["comma", "point"], message));
+            let message = Explanation::from(fact)
+                .then(Setting::DecimalComma)
+                .then(" if it is, and ")
+                .then(Setting::DecimalPoint)
+                .then(" if the numbers are whole");
+            return Err(Refusal::Question {
+                choices: vec![Setting::DecimalComma, Setting::DecimalPoint],
+                message,
+            });
         }
-        let assumption =
-            "The rows have more fields than the header; the comma is read as the decimal mark too.";
-        assumptions.extend(options.mark.is_none().then(|| assumption.to_owned()));
+        if options.mark.is_none() {
+            assumptions.push(
+                "The rows have more fields than the header; the comma is read as the decimal mark too."
+                    .into(),
+            );
+        }
         best = read(Delimiter::COMMA, true);
     }
     best.into_layout(head, skipped, splits_numbers, assumptions)
@@ -501,7 +515,7 @@ impl<'a> Reading<'a> {
         head: &Head,
         skipped: u64,
         splits_numbers: bool,
-        assumptions: &mut Vec<String>,
+        assumptions: &mut Vec<Explanation>,
     ) -> Result<Layout, Refusal> {
         let Options { columns, skip_rows, has_header, comment, .. } = self.options;
         let header = self.header.map(|header| self.lines[header].record.clone());
@@ -512,7 +526,7 @@ impl<'a> Reading<'a> {
             (Some(header), _) => header.filled().max(self.filled().min(header.len())),
             (None, Some(columns)) => columns.len(),
             (None, None) if self.lines.is_empty() => {
-                return Err(Refusal::Malformed("the file is empty; a header was expected".to_owned()));
+                return Err(Refusal::malformed("the file is empty; a header was expected"));
             }
             (None, None) => {
                 self.lines[self.first..].iter().map(|line| line.record.filled()).max().unwrap_or(0)
@@ -520,14 +534,14 @@ impl<'a> Reading<'a> {
         };
         if width > MAX_COLUMNS {
             let line = top.unwrap_or(1);
-            return Err(Refusal::Row(format!(
-                "line {line}: {width} columns; at most {MAX_COLUMNS} are read"
-            )));
+            return Err(Refusal::Row(
+                format!("line {line}: {width} columns; at most {MAX_COLUMNS} are read").into(),
+            ));
         }
         if has_header.is_none() && self.header.is_some_and(|header| self.run.contains(&header)) {
             let line = top.unwrap_or(1);
-            assumptions
-                .push(format!("Line {line} is taken as the header; `has_header: false` reads it as a row."));
+            let fact = Explanation::from(format!("Line {line} is taken as the header; "));
+            assumptions.push(fact.then(Setting::NoHeader).then(" reads it as a row."));
         }
         let above = &head[..head.partition_point(|(number, _)| *number < top.unwrap_or(0))];
         let preamble = (0..above.len()).map(|line| split(&above[line..=line], self.delimiter).0);

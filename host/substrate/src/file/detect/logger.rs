@@ -1,10 +1,10 @@
 //! What a file says about its logger: in the preamble, in the names of its columns, or in a column of its own.
 
-use super::names;
 use super::sample::Sample;
 use crate::description::Logger;
 use crate::file::record::Record;
 use crate::file::shape::Look;
+use crate::words::words;
 
 /// The characters of a fact. A longer text is a remark.
 const LONGEST: usize = 60;
@@ -67,7 +67,7 @@ type Test = fn(&str) -> bool;
 
 /// The fact that a key names, and the test for its value.
 fn field<'l>(logger: &'l mut Logger, key: &str) -> Option<(&'l mut Option<String>, Test)> {
-    let words = names::words(key);
+    let words = words(key);
     let has = |starts: &[&str]| words.iter().any(|word| starts.iter().any(|start| word.starts_with(start)));
     let is = |keys: &[&str]| keys.contains(&words.join(" ").as_str());
     let is_date: Test = |text| Look::of(text.as_bytes()) == Look::Time;

@@ -20,7 +20,6 @@ mod units;
 
 pub(super) use self::columns::values;
 pub use self::names::unit as unit_in_name;
-pub(crate) use self::names::words;
 use std::io::Read as _;
 use std::sync::Arc;
 
@@ -56,12 +55,12 @@ fn encoding(
     }
     let mut head = Vec::new();
     content.open().take(BUFFER_BYTES as u64).read_to_end(&mut head).map_err(|error| unreadable(&error))?;
-    let found = encoding::of(&head).map_err(|what| Refusal::Malformed(what.to_owned()))?;
+    let found = encoding::of(&head).map_err(|what| Refusal::malformed(what))?;
     if let Some((encoding, is_guess)) = found {
         let name = encoding.name().to_lowercase();
-        description
-            .assumptions
-            .extend(is_guess.then(|| format!("The text is not UTF-8; it is read as {name}.")));
+        if is_guess {
+            description.assumptions.push(format!("The text is not UTF-8; it is read as {name}.").into());
+        }
         description.parameters.insert("encoding".to_owned(), name.into());
     }
     Ok(found.map(|(encoding, _)| encoding))

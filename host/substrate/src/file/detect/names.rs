@@ -4,24 +4,7 @@ use inquisitor_units::{CELSIUS, FAHRENHEIT, Place, spellings};
 
 use crate::file::time::written::DateOrder;
 use crate::units;
-
-/// The words of a name in lower case. `dateTime`, `date_time` and `Date/Time` have the same two.
-pub(crate) fn words(name: &str) -> Vec<String> {
-    let mut spaced = String::with_capacity(name.len());
-    let mut previous = ' ';
-    for letter in name.chars() {
-        if letter.is_uppercase() && previous.is_lowercase() {
-            spaced.push(' ');
-        }
-        spaced.extend(letter.to_lowercase());
-        previous = letter;
-    }
-    spaced
-        .split(|letter: char| !letter.is_alphabetic())
-        .filter(|word| !word.is_empty())
-        .map(str::to_owned)
-        .collect()
-}
+use crate::words::words;
 
 #[rustfmt::skip]
 const TIME_WORDS: &[&str] = &[

@@ -1,5 +1,8 @@
 //! The order of day, month and year, from the dates themselves.
 
+use inquisitor_findings::explanation::Explanation;
+use inquisitor_values::Setting;
+
 use super::refusal::Refusal;
 use crate::file::time::written::{DAY, Date, DateOrder, Written};
 
@@ -75,16 +78,17 @@ impl Votes {
         &self,
         column: &str,
         stated: Option<DateOrder>,
-        assumptions: &mut Vec<String>,
+        assumptions: &mut Vec<Explanation>,
     ) -> Result<Option<DateOrder>, Refusal> {
         let Some((date, text, line)) = &self.first else { return Ok(None) };
         let same = || self.left().find(|order| self.left().all(|other| !self.differ[*order][other]));
         if let Some(order) = self.winner().or_else(same) {
             if self.left().any(|other| self.differ[order][other]) {
                 let name = DateOrder::ALL[order].name();
-                assumptions.push(format!(
-                    "Dates are read in the order {name}, in which midnight leads to the next day."
-                ));
+                assumptions.push(
+                    format!("Dates are read in the order {name}, in which midnight leads to the next day.")
+                        .into(),
+                );
             }
             return Ok(Some(DateOrder::ALL[order]));
         }
@@ -92,22 +96,27 @@ impl Votes {
             return Ok(stated);
         }
         if date.is_dotted() {
-            assumptions.push(format!("Dates such as {text} are read with the day first."));
+            assumptions.push(format!("Dates such as {text} are read with the day first.").into());
             return Ok(Some(DateOrder::Dmy));
         }
         // With a single date, the order changes no interval, and nearly every program writes the year last.
         if let [order @ (0 | 1), 2] = self.left().collect::<Vec<_>>()[..]
             && !self.has_several_days
         {
-            assumptions.push(format!("The date in {text} is read with the year last."));
+            assumptions.push(format!("The date in {text} is read with the year last.").into());
             return Ok(Some(DateOrder::ALL[order]));
         }
-        let choices: Vec<&str> = self.left().map(|order| DateOrder::ALL[order].name()).collect();
-        let options: Vec<String> = choices.iter().map(|order| format!("`date_order: {order}`")).collect();
-        let message = format!(
-            "{column} has dates such as {text:?} (line {line}), and nothing tells the order of day, month and year; write {}",
-            options.join(" or ")
-        );
-        Err(Refusal::question("date_order", &choices, message))
+        let setting = |order: usize| Setting::DateOrder { order: DateOrder::ALL[order].name().to_owned() };
+        let choices: Vec<Setting> = self.left().map(setting).collect();
+        let mut message = Explanation::from(format!(
+            "{column} has dates such as {text:?} (line {line}), and nothing tells the order of day, month and year; write "
+        ));
+        for (position, choice) in choices.iter().enumerate() {
+            if position > 0 {
+                message = message.then(" or ");
+            }
+            message = message.then(choice.clone());
+        }
+        Err(Refusal::Question { choices, message })
     }
 }

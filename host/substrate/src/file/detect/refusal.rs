@@ -1,32 +1,32 @@
 //! Why the options of a file could not be completed from its content.
 
+use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::ParameterProblem;
+use inquisitor_values::Setting;
 
 use crate::batch::SourceError;
+use crate::parameters::{ExplainedProblem, for_manifest};
 
 /// Why a file cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub(in crate::file) enum Refusal {
-    #[error("{}", ParameterProblem::list(.0))]
-    Parameters(Vec<ParameterProblem>),
+    #[error("{}", ParameterProblem::list(&for_manifest(.0)))]
+    Parameters(Vec<ExplainedProblem>),
     #[error("{0}")]
     Unavailable(String),
     #[error("{0}")]
-    Malformed(String),
+    Malformed(Explanation),
     /// The file is a table, and one of its rows is malformed.
     #[error("{0}")]
-    Row(String),
+    Row(Explanation),
+    /// The file can be read in several ways. `choices` is empty if they cannot be listed.
     #[error("{message}")]
-    Question { parameter: &'static str, choices: Vec<String>, message: String },
+    Question { choices: Vec<Setting>, message: Explanation },
 }
 
 impl Refusal {
-    pub(super) fn question(parameter: &'static str, choices: &[&str], message: String) -> Self {
-        Self::Question {
-            parameter,
-            choices: choices.iter().map(|choice| (*choice).to_owned()).collect(),
-            message,
-        }
+    pub(super) fn malformed(message: impl Into<Explanation>) -> Self {
+        Self::Malformed(message.into())
     }
 }
 
@@ -35,7 +35,7 @@ impl From<SourceError> for Refusal {
         match error {
             SourceError::Unavailable(message) => Self::Unavailable(message),
             SourceError::Malformed(message) => Self::Row(message),
-            SourceError::NoSuchColumn(_) => Self::Malformed(error.to_string()),
+            SourceError::NoSuchColumn(_) => Self::malformed(error.to_string()),
         }
     }
 }

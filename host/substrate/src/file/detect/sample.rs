@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use inquisitor_findings::loss::{Cause, UnreadableRow};
+
 use super::refusal::Refusal;
 use crate::batch::SourceError;
 use crate::file::content::Content;
@@ -35,15 +37,20 @@ impl Sample {
             match &record.fault {
                 _ if !has_more => {}
                 Some(fault) => {
-                    first_fault.get_or_insert_with(|| format!("{}: {}", record.place(), fault.why));
+                    first_fault.get_or_insert_with(|| UnreadableRow {
+                        place: Some(record.place()),
+                        ..UnreadableRow::new(fault.why.clone())
+                    });
                 }
                 None => rows.push(record.clone()),
             }
         }
         if let (Syntax::Named { members, .. }, Some(found)) = (syntax, reader.members()) {
             if found.names.is_empty() {
-                let empty = || Refusal::Malformed("there are no members in the file's first rows".to_owned());
-                return Err(first_fault.map_or_else(empty, Refusal::Row));
+                return Err(match first_fault {
+                    Some(row) => Refusal::Row(Cause::from(row).into()),
+                    None => Refusal::malformed("there are no members in the file's first rows"),
+                });
             }
             Arc::make_mut(found).is_open = false;
             members.clone_from(found);

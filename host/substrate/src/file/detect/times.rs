@@ -3,6 +3,8 @@
 use std::collections::HashSet;
 use std::ops::Range;
 
+use inquisitor_findings::explanation::Explanation;
+use inquisitor_values::{Setting, Timestamp};
 use jiff::fmt::strtime;
 
 use super::names;
@@ -16,6 +18,7 @@ use crate::file::time::written::{Written, is_bare_clock};
 use crate::file::time::{Format, epoch, has_offset};
 use crate::file::value::{Value, number};
 use crate::parameters::shown;
+use crate::words::words;
 
 /// Cells of a column that are looked at for times.
 const LOOKED_AT: usize = 100;
@@ -215,7 +218,7 @@ impl Search<'_> {
         let mut parts: Vec<usize> = date.into_iter().collect();
         for spellings in &names::PARTS[if date.is_some() { 3 } else { 0 }..] {
             let is_part = |column: &usize| {
-                matches!(names::words(self.name(*column)).as_slice(), [word] if spellings.contains(&word.as_str()))
+                matches!(words(self.name(*column)).as_slice(), [word] if spellings.contains(&word.as_str()))
                     && !parts.contains(column)
                     && self.mostly(*column, |text| {
                         text.iter().all(u8::is_ascii_digit) || text.iter().all(u8::is_ascii_alphabetic)
@@ -231,7 +234,7 @@ impl Search<'_> {
     pub(super) fn times(
         &self,
         has_start: bool,
-        assumptions: &mut Vec<String>,
+        assumptions: &mut Vec<Explanation>,
     ) -> Result<Option<Times>, Refusal> {
         let holds: Vec<(usize, Holds)> = self.open().map(|column| (column, self.holds(column))).collect();
         let with =
@@ -349,7 +352,7 @@ impl Search<'_> {
     }
 
     fn is_utc(&self, column: usize) -> bool {
-        names::words(self.name(column)).iter().any(|word| word == "utc")
+        words(self.name(column)).iter().any(|word| word == "utc")
     }
 
     /// Lower is more likely the time of the row. `ColumnInfo::of_times` of the SDK chooses in the same order.
@@ -379,7 +382,7 @@ impl Search<'_> {
         &self,
         column: usize,
         has_start: bool,
-        assumptions: &mut Vec<String>,
+        assumptions: &mut Vec<Explanation>,
     ) -> Option<(&'static str, bool)> {
         let (name, mut values) = (self.name(column), self.values(column)?);
         let rises = self.rises(column);
@@ -394,7 +397,7 @@ impl Search<'_> {
         }
         let unit = names::count(name);
         let is_dated = values.iter().any(|value| value.fract() != 0.0)
-            || names::words(name).iter().any(|word| word.starts_with("dat"));
+            || words(name).iter().any(|word| word.starts_with("dat"));
         if names::is_time(name)
             && unit.is_none()
             && is_dated
@@ -407,10 +410,10 @@ impl Search<'_> {
             {
                 return None;
             }
-            assumptions.push(format!(
-                "The numbers in {} are read as the serial days of a spreadsheet.",
-                shown(name)
-            ));
+            assumptions.push(
+                format!("The numbers in {} are read as the serial days of a spreadsheet.", shown(name))
+                    .into(),
+            );
             return Some(("excel", false));
         }
         let is_complete = self.origin == Origin::Finished && values.len() > 2;
@@ -421,13 +424,13 @@ impl Search<'_> {
             return None;
         }
         if !has_start {
-            assumptions.push(format!(
-                "Nothing says from when {} counts, so it counts from 1970-01-01. For the true start, write `since: TIME`.",
-                shown(name)
-            ));
+            let fact =
+                format!("Nothing says from when {} counts, so it counts from 1970-01-01. ", shown(name));
+            let advice = Explanation::from("For the true start, write ").then(Setting::Since { time: None });
+            assumptions.push(advice.after(fact).then("."));
         }
         if unit.is_none() {
-            assumptions.push(format!("The numbers in {} are read as seconds.", shown(name)));
+            assumptions.push(format!("The numbers in {} are read as seconds.", shown(name)).into());
         }
         Some((unit.unwrap_or("epoch_s"), true))
     }
@@ -439,7 +442,7 @@ impl Search<'_> {
 
     /// Dates alone are times if there is one row a day for each label. Otherwise they are labels themselves, as the day on
     /// which tablets were weighed.
-    fn dates_are_times(&self, column: usize, assumptions: &mut Vec<String>) -> bool {
+    fn dates_are_times(&self, column: usize, assumptions: &mut Vec<Explanation>) -> bool {
         if !(names::is_time(self.name(column))
             || column == 0
             || (self.has_joined && column + 1 == self.columns.len()))
@@ -462,47 +465,73 @@ impl Search<'_> {
         let are_times =
             is_unique(&[column]) || (0..self.columns.len()).filter(is_label).take(8).any(has_series);
         let name = shown(self.name(column));
-        assumptions.push(match are_times {
-            true => format!("The dates in {name} have no time of day; each is taken as its midnight."),
-            false => format!(
+        let assumption = if are_times {
+            format!("The dates in {name} have no time of day; each is taken as its midnight.")
+        } else {
+            format!(
                 "Several rows share each date in {name}, so the dates are labels and the rows have no times."
-            ),
-        });
+            )
+        };
+        assumptions.push(assumption.into());
         are_times
     }
 
     /// The refusal of a column that looks like times and cannot be read: all rows would count as one moment.
     fn unread_times(&self, holds: &[(usize, Holds)]) -> Option<Refusal> {
-        const ESCAPE: &str = "If these are not the times of the rows, write";
         if self.sample.rows.len() < 2
             || self.options.parameter.is_some_and(|name| name != "time_zone" && name != "date_order")
         {
             return None;
         }
-        holds.iter().find_map(|(column, holds)| {
-            let name = shown(self.name(*column));
-            let is_named = names::is_time(self.name(*column));
-            if is_named && self.rises(*column) && !self.has_serial_days(*column) && self.sample.rows.len() > 2 {
-                let message = format!(
-                    "column {name} counts time, and nothing says from when; write the start, as `since: 2026-02-16T06:00:00Z`. {ESCAPE} `types: {{ {name}: number }}`"
-                );
-                return Some(Refusal::question("since", &[], message));
+        holds.iter().find_map(|(column, holds)| self.unread_column(*column, *holds))
+    }
+
+    fn unread_column(&self, column: usize, holds: Holds) -> Option<Refusal> {
+        const IF_NO_TIMES: &str = ". If these are not the times of the rows, write ";
+        /// 2026-02-16T06:00:00Z.
+        const EXAMPLE_START: Timestamp = Timestamp::from_secs(1_771_221_600);
+        let name = self.name(column);
+        let is_named = names::is_time(name);
+        if is_named && self.rises(column) && !self.has_serial_days(column) && self.sample.rows.len() > 2 {
+            let fact = format!(
+                "column {} counts time, and nothing says from when; write the start, as ",
+                shown(name)
+            );
+            let message = Explanation::from(fact)
+                .then(Setting::Since { time: Some(EXAMPLE_START) })
+                .then(IF_NO_TIMES)
+                .then(Setting::NumberColumn { column: name.to_owned() });
+            return Some(Refusal::Question { choices: Vec::new(), message });
+        }
+        let advice = match holds {
+            Holds::Clocks => Explanation::from(
+                "with no date; add a column with the date, or name the columns that have it, as ",
+            )
+            .then(Setting::Join),
+            Holds::Other if self.columns.len() == 1 && self.name(0).contains([',', ';']) => {
+                "as each whole line is one field; remove the quotes around the lines".into()
             }
-            let is_textual = self.columns[*column].info.kind == ColumnType::Text;
-            let has_digits = |text: &[u8]| text.iter().filter(|byte| byte.is_ascii_digit()).count() >= 4;
-            let advice = match holds {
-                Holds::Clocks => "with no date; add a column with the date, or name the columns that have it, as `join: [DATE, TIME]`",
-                Holds::Other if self.columns.len() == 1 && self.name(0).contains([',', ';']) => {
-                    "as each whole line is one field; remove the quotes around the lines"
-                }
-                Holds::Other if is_textual => "in an unknown form; give a pattern, as `timestamp_format: \"%d.%m.%Y %H:%M\"`",
-                _ => return None,
-            };
-            let is_like = |text: &[u8]| *holds == Holds::Clocks || shows_clock(text) || (is_named && has_digits(text));
-            let row = self.sample.rows.iter().take(LOOKED_AT).find(|row| !row.trimmed(*column).is_empty() && is_like(row.trimmed(*column)))?;
-            let (line, text) = (row.line, shown(&row.text(*column)));
-            Some(Refusal::Row(format!("line {line}: column {name} has times such as {text}, {advice}. {ESCAPE} `types: {{ {name}: text }}`")))
-        })
+            Holds::Other if self.columns[column].info.kind == ColumnType::Text => {
+                Explanation::from("in an unknown form; give a pattern, as ")
+                    .then(Setting::TimestampFormat { format: "%d.%m.%Y %H:%M".to_owned() })
+            }
+            _ => return None,
+        };
+        let has_digits = |text: &[u8]| text.iter().filter(|byte| byte.is_ascii_digit()).count() >= 4;
+        let is_like = |text: &[u8]| {
+            !text.is_empty()
+                && (holds == Holds::Clocks || shows_clock(text) || (is_named && has_digits(text)))
+        };
+        let row = self.sample.rows.iter().take(LOOKED_AT).find(|row| is_like(row.trimmed(column)))?;
+        let fact = format!(
+            "line {}: column {} has times such as {}, ",
+            row.line,
+            shown(name),
+            shown(&row.text(column))
+        );
+        Some(Refusal::Row(
+            advice.after(fact).then(IF_NO_TIMES).then(Setting::TextColumn { column: name.to_owned() }),
+        ))
     }
 }
 

@@ -8,6 +8,7 @@ use crate::file::dialect::Column;
 use crate::file::record::Record;
 use crate::file::shape::Look;
 use crate::units;
+use crate::words::words;
 
 /// The unit of each column from its name, a row of units, or a line of the preamble that has a field for each column.
 pub(super) fn of_header(names: &[String], layout: Option<&Layout>) -> Vec<Option<&'static str>> {
@@ -84,7 +85,7 @@ pub(super) fn unit_columns(
     columns: &[Column],
     is_value: impl Fn(usize) -> bool,
 ) -> Vec<(usize, usize)> {
-    let names: Vec<Vec<String>> = columns.iter().map(|column| names::words(&column.info.name)).collect();
+    let names: Vec<Vec<String>> = columns.iter().map(|column| words(&column.info.name)).collect();
     let holds_units = |column: &usize| {
         let is_named = names::mentions_units(&columns[*column].info.name);
         let spelled = |text: &[u8]| units::spelled(&String::from_utf8_lossy(text)).is_some();

@@ -7,17 +7,18 @@ use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
+use inquisitor_findings::legacy;
+use inquisitor_findings::loss::{Excerpt, RowFault};
 use serde::Deserialize;
 use serde::de::{Deserializer as _, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
 use self::split::{End, MAX_DEPTH, end_of_damage, end_of_object};
 use super::members::Members;
-use super::record::{Fault, Record, decoded};
+use super::record::{Fault, FieldFault, Record, decoded};
 use super::window::Window;
 use crate::batch::SourceError;
 use crate::lost::{self, Marker};
-use crate::parameters::shown;
 
 /// The levels and the bytes of a path that names a column.
 const MAX_PATH_LEVELS: usize = 16;
@@ -49,22 +50,22 @@ impl JsonRows {
         record.reset(self.members.names.len(), self.window.line);
         if !is_there {
             let is_torn = self.items.take().is_some() && !self.is_growing;
-            record.lose("the list is not closed, so rows may be missing".to_owned());
+            record.lose(RowFault::UnclosedList);
             return Ok(is_torn);
         }
         self.items = self.items.map(|items| items + 1);
         record.item = self.items;
         let text = self.window.rest();
         let end = if text.starts_with(b"{") { end_of_object(text) } else { End::Broken };
-        let what = match end {
+        let fault: fn(Excerpt) -> RowFault = match end {
             End::After(length) if read_object(&text[..length], &mut self.members, record) => {
                 self.window.consume(length);
                 return Ok(true);
             }
             End::Open if self.is_growing => return self.window.check_end().map(|()| false),
-            End::TooDeep => format!("is nested more than {MAX_DEPTH} levels deep"),
-            _ if text.starts_with(b"{") => "is broken JSON".to_owned(),
-            _ => "is not a JSON object".to_owned(),
+            End::TooDeep => |text| RowFault::TooDeep { text, max_levels: MAX_DEPTH },
+            _ if text.starts_with(b"{") => |text| RowFault::BrokenJson { text },
+            _ => |text| RowFault::NoObject { text },
         };
         let length = end_of_damage(text, self.window.column, self.items.is_some());
         let damage = text[..length.unwrap_or(text.len())].trim_ascii_end();
@@ -74,7 +75,7 @@ impl JsonRows {
         if length.is_none() || damage.ends_with(b"]") {
             self.items = None;
         }
-        record.lose(format!("{} {what}", shown(&decoded(damage))));
+        record.lose(fault(Excerpt::of(&decoded(damage))));
         self.window.consume(damage.len().max(1));
         Ok(true)
     }
@@ -127,7 +128,7 @@ impl Walk<'_> {
     fn value(&mut self, json: &str, level: usize) {
         if json.starts_with(['{', '[']) {
             if let Some(field) = self.members.position(&self.path) {
-                self.record.put_unreadable(field, "is nested; name a value in it by its path, with dots");
+                self.record.put_unreadable(field, FieldFault::Nested);
             }
             if self.path == lost::MEMBER {
                 self.marker(json);
@@ -145,14 +146,14 @@ impl Walk<'_> {
             _ if !json.starts_with('"') => self.members.put_number(self.record, field, json),
             _ => match serde_json::from_str(json) {
                 Ok(Text(text)) => self.record.put(field, text.as_bytes()),
-                Err(_) => self.record.put_unreadable(field, "holds a text with a wrong escape"),
+                Err(_) => self.record.put_unreadable(field, FieldFault::WrongEscape),
             },
         }
     }
 
     /// Makes the record that of the rows for which a stored marker stands.
     fn marker(&mut self, json: &str) {
-        let Ok(Marker { from, until, why, labels, has_all_labels, columns }) = serde_json::from_str(json)
+        let Ok(Marker { from, until, cause, labels, has_all_labels, columns }) = serde_json::from_str(json)
         else {
             return;
         };
@@ -161,8 +162,10 @@ impl Walk<'_> {
                 self.record.set(field, label.as_bytes());
             }
         }
-        self.record.fault =
-            Some(Box::new(Fault { why, columns, has_all_labels, stored: Some((from, until)) }));
+        // If a client has sent the marker, it is an unreadable row of that message.
+        let why = RowFault::Refused { message: legacy::losses::sentence(&cause) };
+        let stored = Some((cause, (from, until)));
+        self.record.fault = Some(Box::new(Fault { why, columns, has_all_labels, stored }));
     }
 }
 

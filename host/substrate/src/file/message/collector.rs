@@ -1,27 +1,25 @@
 //! Writes the rows of one message as JSON lines, and a marker for each part that cannot be read.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use inquisitor_findings::loss::{Cause, CellProblem, Channel, Excerpt, RowFault, UnreadableRow};
 use serde_json::{Map, Value as Json};
 
 use super::schema::{Declared, RECEIVED, Schema, TOPIC};
 use super::{Decoded, MAX_BYTES, Message, Refused};
 use crate::batch::ColumnType;
 use crate::cell::Cell;
-use crate::file::cells::{self, ColumnState};
+use crate::file::cells::{self, ColumnState, Unreadable};
 use crate::file::dialect::Dialect;
 use crate::file::record::Record;
 use crate::file::time::rfc3339;
 use crate::file::value::Value;
 use crate::lost::{Marker, Timeline};
-use crate::parameters::shown;
 
 /// The bytes of a stored row.
 const MAX_ROW_BYTES: usize = 64 << 10;
 /// The bytes that rows leave free, so that one marker with the longest reason always fits.
 const ROOM_FOR_MARKER: usize = 4 << 10;
-/// The characters of a reason.
-const MAX_REASON: usize = 300;
 /// The reasons that [`Decoded::faults`] lists.
 const MAX_FAULTS: usize = 10;
 
@@ -46,7 +44,7 @@ impl<'a> Reading<'a> {
         record: &Record,
         source: usize,
         target: &Declared,
-    ) -> Result<(Json, Option<i64>), String> {
+    ) -> Result<(Json, Option<i64>), Unreadable> {
         let (info, numbers) = (&self.dialect.columns[source].info, &self.dialect.numbers);
         // Without a declared unit, the round's reader takes it from the cells.
         let needs_unit = target.info.unit.is_none() && info.kind == ColumnType::Number;
@@ -56,11 +54,11 @@ impl<'a> Reading<'a> {
         Ok(match cells::read(self.dialect, source, record, &mut self.states[source])? {
             Cell::Absent => (Json::Null, None),
             _ if info.kind != target.info.kind => {
-                return Err(format!(
-                    "column {} holds {}, which has no date",
-                    shown(&info.name),
-                    shown(&record.text(source))
-                ));
+                return Err(Unreadable::Cell(Box::new(RowFault::Cell {
+                    column: Excerpt::of(&info.name),
+                    text: Excerpt::of(&record.text(source)),
+                    problem: CellProblem::NoDate,
+                })));
             }
             Cell::Number(number) if let Some(unit) = info.unit.as_ref().filter(|_| needs_unit) => {
                 (format!("{number:?} {unit}").into(), None)
@@ -83,9 +81,24 @@ struct Row<'a> {
     /// The columns that the record has, with or without a value, apart from times.
     named: Vec<&'a Declared>,
     /// The cells that cannot be read, each with the reason.
-    unreadable: Vec<(&'a Declared, String)>,
+    unreadable: Vec<(&'a Declared, RowFault)>,
     /// Whether one of those is the row's time.
     has_unreadable_time: bool,
+}
+
+/// What is known of a part of a message that cannot be read. See [`Marker`].
+struct LostPart {
+    fault: RowFault,
+    labels: Labels,
+    has_all_labels: bool,
+    columns: Option<BTreeSet<String>>,
+}
+
+impl LostPart {
+    /// A part that may have had any columns, and further labels.
+    fn any(fault: RowFault, labels: Labels) -> Self {
+        Self { fault, labels, has_all_labels: false, columns: None }
+    }
 }
 
 pub(super) struct Collector<'a> {
@@ -149,7 +162,7 @@ impl<'a> Collector<'a> {
                 }
                 Err(why) => {
                     row.has_unreadable_time |= is_time;
-                    row.unreadable.push((column, why));
+                    row.unreadable.push((column, why.into_fault()));
                 }
             }
         }
@@ -162,20 +175,20 @@ impl<'a> Collector<'a> {
         // A loss in the future would lie outside the period that a requirement judges.
         let time = row.time.map(|time| time.min(self.message.received));
         time.into_iter().for_each(|time| self.timeline.pass(time));
-        let marker = |why: &str, columns: &mut dyn Iterator<Item = &Declared>| Marker {
-            why: why.to_owned(),
+        let lost_part = |fault: &RowFault, columns: &mut dyn Iterator<Item = &Declared>| LostPart {
+            fault: fault.clone(),
             labels: row.labels.clone(),
             has_all_labels: true,
             columns: Some(columns.map(|column| column.info.name.clone()).collect()),
-            ..Marker::default()
         };
         if let Some(fault) = &record.fault {
-            let (columns, has_all_labels) = (fault.columns.clone(), fault.has_all_labels);
-            self.mark(
-                Some(record),
-                Marker { columns, has_all_labels, ..marker(&fault.why, &mut std::iter::empty()) },
-                time,
-            );
+            let lost = LostPart {
+                fault: fault.why.clone(),
+                labels: row.labels.clone(),
+                has_all_labels: fault.has_all_labels,
+                columns: fault.columns.clone(),
+            };
+            self.mark(Some(record), lost, time);
             return Ok(());
         }
         if row.named.is_empty() {
@@ -186,8 +199,8 @@ impl<'a> Collector<'a> {
             |column: &&Declared| !row.unreadable.iter().any(|(other, _)| std::ptr::eq(*other, *column));
         let values = || row.named.iter().copied().filter(|column| column.is_value).filter(is_read);
         let mut lost = row.unreadable.first().map(|(_, why)| match row.has_unreadable_time {
-            true => marker(why, &mut row.named.iter().copied()),
-            false => marker(why, &mut row.unreadable.iter().map(|(column, _)| *column)),
+            true => lost_part(why, &mut row.named.iter().copied()),
+            false => lost_part(why, &mut row.unreadable.iter().map(|(column, _)| *column)),
         });
         let has_value = values().next().is_some() && !row.has_unreadable_time;
         let is_counted = has_value || lost.is_none();
@@ -203,12 +216,8 @@ impl<'a> Collector<'a> {
             if let Some(column) =
                 self.schema.columns.iter().find(|column| column.is_own_time && repetitions > 0)
             {
-                let why = format!(
-                    "several rows of the same thing have no time, so nobody knows which came when; give each its `{}`, or send \
-                     them one by one",
-                    column.info.name
-                );
-                lost = Some(marker(&why, &mut row.named.iter().copied().filter(|column| column.is_value)));
+                let why = RowFault::RepeatedWithoutTime { time_column: column.info.name.clone() };
+                lost = Some(lost_part(&why, &mut row.named.iter().copied().filter(|column| column.is_value)));
             }
         }
         for column in
@@ -218,41 +227,45 @@ impl<'a> Collector<'a> {
         }
         let line = format!("{}\n", Json::Object(std::mem::take(&mut row.members)));
         if line.len() > MAX_ROW_BYTES {
-            let why = format!("its declared columns have more than {MAX_ROW_BYTES} bytes");
-            lost = Some(Marker { why, ..Marker::default() });
+            lost = Some(LostPart::any(RowFault::TooLarge { max_bytes: MAX_ROW_BYTES }, Labels::new()));
         } else if !row.has_unreadable_time {
             self.decoded.lines.push_str(&line);
             self.decoded.rows += usize::from(is_counted);
             self.has_values |= has_value;
         }
-        if let Some(marker) = lost {
-            self.mark(Some(record), marker, time);
+        if let Some(lost) = lost {
+            self.mark(Some(record), lost, time);
         }
         // JSON repeats the names of the columns in every row, so a table may grow beyond the limit.
         if self.decoded.lines.len() > MAX_BYTES - ROOM_FOR_MARKER { Err(Refused::TooLarge) } else { Ok(()) }
     }
 
     /// Marks the whole message, or the rest of it.
-    pub(super) fn lose(&mut self, why: String) {
+    pub(super) fn lose(&mut self, fault: RowFault) {
         let label = |column: &Declared| Some((column.info.name.clone(), self.of_topic(column)?.to_owned()));
         let labels = self.schema.columns.iter().filter_map(label).collect();
-        self.mark(None, Marker { why, labels, ..Marker::default() }, None);
+        self.mark(None, LostPart::any(fault, labels), None);
     }
 
-    fn mark(&mut self, record: Option<&Record>, marker: Marker, time: Option<i64>) {
+    fn mark(&mut self, record: Option<&Record>, lost: LostPart, time: Option<i64>) {
+        let LostPart { fault, labels, has_all_labels, columns } = lost;
         // Most messages of a broker have one row, which needs no place.
         let is_alone =
             |record: &&Record| self.message.topic.is_some() && record.line <= 1 && record.item.is_none();
-        let place = record.filter(|record| !is_alone(record)).map(|record| format!("{}: ", record.place()));
-        let fault: String =
-            place.unwrap_or_default().chars().chain(marker.why.chars()).take(MAX_REASON).collect();
-        let why = match self.message.topic {
-            Some(topic) => format!("topic {}: {fault}", shown(topic)),
-            None => format!("pushed rows: {fault}"),
-        };
+        let place = record.filter(|record| !is_alone(record)).map(Record::place);
+        let row = UnreadableRow { place, ..UnreadableRow::new(fault) };
         self.decoded.unreadable += 1;
-        self.decoded.faults.extend((self.decoded.faults.len() < MAX_FAULTS).then_some(fault));
-        self.timeline.add(Marker { why, ..marker }, time.map(|time| (time, time)));
+        if self.decoded.faults.len() < MAX_FAULTS {
+            self.decoded.faults.push(row.clone().into());
+        }
+        let channel = match self.message.topic {
+            Some(topic) => Channel::Broker { topic: Excerpt::of(topic) },
+            None => Channel::Push,
+        };
+        let mut cause = Cause::from(UnreadableRow { channel: Some(channel), ..row });
+        cause.shorten();
+        let marker = Marker { labels, has_all_labels, columns, ..Marker::new(cause) };
+        self.timeline.add(marker, time.map(|time| (time, time)));
     }
 
     /// The rows, followed by the markers.

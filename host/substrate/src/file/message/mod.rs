@@ -11,6 +11,7 @@ use std::collections::HashSet;
 use std::io::Read as _;
 
 use flate2::read::MultiGzDecoder;
+use inquisitor_findings::loss::{Cause, Excerpt, MessageProblem, RowFault};
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 
@@ -28,7 +29,7 @@ use super::record::{Record, decoded};
 use super::value::Value;
 use crate::batch::ColumnType;
 use crate::description::Description;
-use crate::parameters::shown;
+use crate::parameters::{for_manifest, shown};
 
 /// The bytes of a message when it is unpacked, and of its rows as JSON lines.
 pub const MAX_BYTES: usize = 1 << 20;
@@ -71,7 +72,7 @@ pub struct Decoded {
     /// The rows that could not be read, in whole or in part.
     pub unreadable: usize,
     /// The place and the reason for the first few of those.
-    pub faults: Vec<String>,
+    pub faults: Vec<Cause>,
     /// If no row had a declared value and none was unreadable: the first names that the rows did have.
     pub fields: Vec<String>,
     /// In that case also a sentence that says so, with the declared names and `fields`.
@@ -91,6 +92,15 @@ pub enum Refused {
     BrokenGzip(String),
 }
 
+impl From<Refused> for MessageProblem {
+    fn from(refused: Refused) -> Self {
+        match refused {
+            Refused::TooLarge => Self::RowsTooLarge { max_bytes: MAX_BYTES },
+            Refused::BrokenGzip(message) => Self::BrokenGzip { message },
+        }
+    }
+}
+
 /// Reads the messages of one source.
 pub struct Decoder {
     schema: Schema,
@@ -104,7 +114,7 @@ impl Decoder {
     /// # Errors
     /// All problems of the parameters.
     pub fn new(parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
-        let schema = Schema::new(parameters)?;
+        let schema = Schema::new(parameters).map_err(|problems| for_manifest(&problems))?;
         Ok(Self { sources: schema.sources(&schema.dialect), schema })
     }
 
@@ -186,7 +196,7 @@ impl Decoder {
         let dialect = match detect::dialect(&mut content, &options, Origin::Live, &mut description) {
             Ok(dialect) => dialect,
             Err(refusal) => {
-                collector.lose(refusal.to_string());
+                collector.lose(RowFault::Refused { message: refusal.to_string() });
                 return Ok(Vec::new());
             }
         };
@@ -194,10 +204,8 @@ impl Decoder {
         let is_other_table = matches!(&dialect.syntax, Syntax::Delimited(layout)
             if layout.header.is_some() && layout.shape.numeric().next().is_some() && description.first_lines.len() > 1);
         if sources.iter().all(Vec::is_empty) && !is_other_table {
-            let first = shown(description.first_lines.first().map_or("", String::as_str));
-            collector.lose(format!(
-                "{first} is no header with a declared column; if the rows have no header, name the `columns`"
-            ));
+            let text = Excerpt::of(description.first_lines.first().map_or("", String::as_str));
+            collector.lose(RowFault::NoHeader { text });
         } else {
             read_rows(&content, &dialect.syntax, Reading::new(&dialect, &sources), collector)?;
         }
@@ -225,10 +233,9 @@ impl Decoder {
             }
         }
         if std::str::from_utf8(text).is_err() {
-            record.lose(format!("{} is not text", shown(&decoded(text))));
+            record.lose(RowFault::NoText { text: Excerpt::of(&decoded(text)) });
         } else if !has_column && dialect.numbers.value(value.trim_ascii()) != Value::Placeholder {
-            let advice = "if it is a reading, read the column `value`; if not, add it to `null_values`";
-            record.lose(format!("{} names no column; {advice}", shown(&decoded(&value))));
+            record.lose(RowFault::NoColumn { text: Excerpt::of(&decoded(&value)) });
         }
         collector.take(&record, &mut Reading::new(dialect, &self.sources))
     }
@@ -271,7 +278,7 @@ fn read_rows(
             Ok(true) => collector.take(&record, &mut reading)?,
             Ok(false) => return Ok(()),
             Err(error) => {
-                collector.lose(Refusal::from(error).to_string());
+                collector.lose(RowFault::Refused { message: Refusal::from(error).to_string() });
                 return Ok(());
             }
         }

@@ -1,6 +1,5 @@
 //! The columns that a source of messages declares, and where a message has their values.
 
-use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use serde_json::{Value, json};
 
@@ -14,7 +13,7 @@ use crate::file::limits::MAX_COLUMNS;
 use crate::file::members::TIMES;
 use crate::file::options::{self, Options, TextFormat};
 use crate::file::origin::Origin;
-use crate::parameters::{only, position_of};
+use crate::parameters::{ExplainedProblem, only, position_of};
 
 /// The column that says where a message of a broker was published. `topic.0`, `topic.1` and so on are its levels.
 pub const TOPIC: &str = "topic";
@@ -46,9 +45,10 @@ pub(super) struct Declared {
 }
 
 impl Schema {
-    pub(super) fn new(parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
-        let problem =
-            |pointer: &str, message: String| vec![ParameterProblem { pointer: pointer.to_owned(), message }];
+    pub(super) fn new(parameters: &Parameters) -> Result<Self, Vec<ExplainedProblem>> {
+        let problem = |pointer: &str, message: String| {
+            vec![ExplainedProblem { pointer: pointer.to_owned(), message: message.into() }]
+        };
         // `columns` names those of a table without a header. The others, such as `topic`, are declared beside them.
         let mut parameters = parameters.clone();
         let columns = options::read(NAME, &only(&parameters, &["columns"]), Origin::Live)?.columns;

@@ -8,6 +8,9 @@ mod syntax;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use inquisitor_findings::loss::{Excerpt, PointProblem, RowFault};
+use inquisitor_values::Timestamp;
+
 use self::syntax::{Kind, Point, names_of_strings, possible_names};
 use super::members::{Members, TIMES};
 use super::record::{Fault, Record, decoded};
@@ -15,7 +18,6 @@ use super::time::rfc3339;
 use super::time::written::DAY;
 use super::window::Window;
 use crate::batch::SourceError;
-use crate::parameters::shown;
 
 /// No point is of the first year that the Unix epoch counts. Seconds that are read as nanoseconds, or as anything in between, lie in it.
 const FIRST_YEAR: i64 = 365 * DAY;
@@ -60,7 +62,7 @@ impl PointRows {
         let fault = point.fault.as_ref().or(time.as_ref().err()).cloned();
         fill(record, &point, time.ok().flatten(), &mut self.members, fault.is_none());
         if let Some(why) = fault {
-            lose(record, &point, &self.members, &why);
+            lose(record, &point, &self.members, why);
         }
         // Two stray quotes turn the points between them into one string. A string is suspected of that if its last line starts like a
         // point. Its lines never become rows, because the string may be a text that quotes points.
@@ -84,12 +86,7 @@ impl PointRows {
         let point = Point::parse(&self.window.rest()[..length], &self.members);
         if point.fault.is_none() {
             fill(record, &point, time_of(&point, self.unit).ok().flatten(), &mut self.members, false);
-            lose(
-                record,
-                &point,
-                &self.members,
-                "a quote is not closed, and its string includes later points",
-            );
+            lose(record, &point, &self.members, PointProblem::InsideString);
         }
         self.window.consume(length);
         Ok(record.fault.is_some())
@@ -102,16 +99,15 @@ impl PointRows {
 }
 
 /// The field for the time of a point, or why that time cannot be right.
-fn time_of(point: &Point<'_>, unit: Option<i64>) -> Result<Option<String>, String> {
+fn time_of(point: &Point<'_>, unit: Option<i64>) -> Result<Option<String>, PointProblem> {
     let (Some(time), Some(unit)) = (point.time, unit) else {
         return Ok(point.time.map(|time| time.to_string()));
     };
     match time.checked_mul(unit) {
-        None => Err(format!("the time {time} is beyond the year 2262; is `precision` right?")),
-        Some(time) if (0..FIRST_YEAR).contains(&time) => Err(format!(
-            "it is of {}; if its time counts seconds, add `precision=s` to the address, for milliseconds `precision=ms`",
-            rfc3339(time)
-        )),
+        None => Err(PointProblem::TooLate { count: time }),
+        Some(time) if (0..FIRST_YEAR).contains(&time) => {
+            Err(PointProblem::TooEarly { time: Timestamp::from_nanos(time) })
+        }
         Some(time) => Ok(Some(rfc3339(time))),
     }
 }
@@ -144,7 +140,7 @@ fn fill(
 }
 
 /// Turns the record of a point into that of a loss, or empties it if the point had no value of any column.
-fn lose(record: &mut Record, point: &Point<'_>, members: &Members, why: &str) {
+fn lose(record: &mut Record, point: &Point<'_>, members: &Members, problem: PointProblem) {
     let is_wanted = |field: &usize| !TIMES.contains(&members.names[*field].as_str());
     let unparsed = point.unparsed.unwrap_or_default();
     let values = possible_names(unparsed).filter_map(|name| members.position(&name));
@@ -165,7 +161,7 @@ fn lose(record: &mut Record, point: &Point<'_>, members: &Members, why: &str) {
         }
     }
     record.fault = Some(Box::new(Fault {
-        why: format!("{} cannot be read: {why}", shown(&decoded(point.text.trim_ascii()))),
+        why: RowFault::Point { text: Excerpt::of(&decoded(point.text.trim_ascii())), problem },
         columns: (!ends_before_fields)
             .then(|| lost.iter().map(|field| members.names[*field].clone()).collect()),
         has_all_labels: point.unparsed.is_none(),

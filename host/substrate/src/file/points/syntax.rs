@@ -6,10 +6,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use inquisitor_findings::loss::{Excerpt, PointProblem};
+
 use crate::file::limits::MAX_COLUMNS;
 use crate::file::members::Members;
 use crate::file::record::decoded;
-use crate::parameters::shown;
 
 /// The column for the name at the start of a point.
 pub(in crate::file) const MEASUREMENT: &str = "measurement";
@@ -39,7 +40,7 @@ pub(super) struct Point<'a> {
     pub(super) has_field: bool,
     pub(super) time: Option<i64>,
     /// How the point breaks the syntax.
-    pub(super) fault: Option<String>,
+    pub(super) fault: Option<PointProblem>,
     /// The end of the point, from where the parser could not follow it.
     pub(super) unparsed: Option<&'a [u8]>,
 }
@@ -55,7 +56,7 @@ impl<'a> Point<'a> {
             // An unclosed quote has taken the scanner past later points.
             scanner.at = understood;
             point.unparsed = Some(scanner.take_while(|byte| *byte != b'\n'));
-            point.fault.get_or_insert_with(|| fault.to_owned());
+            point.fault.get_or_insert(fault);
         }
         point.text = &text[..scanner.at];
         point
@@ -76,7 +77,7 @@ struct Parser<'a, 'm> {
 }
 
 impl<'a> Parser<'a, '_> {
-    fn parse(&mut self) -> Result<(), &'static str> {
+    fn parse(&mut self) -> Result<(), PointProblem> {
         self.series()?;
         self.scanner.take_while(is_blank);
         self.field()?;
@@ -87,8 +88,7 @@ impl<'a> Parser<'a, '_> {
         self.understood = self.scanner.at;
         let time = self.scanner.take_while(|byte| *byte != b'\n').trim_ascii();
         if !time.is_empty() {
-            self.point.time =
-                Some(number(time).ok_or("its fields are followed by something that is no time")?);
+            self.point.time = Some(number(time).ok_or(PointProblem::WrongTime)?);
         }
         Ok(())
     }
@@ -101,30 +101,30 @@ impl<'a> Parser<'a, '_> {
     }
 
     /// The measurement and the tags.
-    fn series(&mut self) -> Result<(), &'static str> {
+    fn series(&mut self) -> Result<(), PointProblem> {
         let measurement = self.scanner.name(b", ");
         if measurement.is_empty() {
-            return Err("it has no measurement");
+            return Err(PointProblem::NoMeasurement);
         }
         self.keep(MEASUREMENT.into(), Kind::Tag, measurement);
         while self.scanner.eat(b',') {
             let name = self.scanner.name(b", =");
             let value = if self.scanner.eat(b'=') { self.scanner.name(b", ") } else { Cow::Borrowed("") };
             if name.is_empty() || value.is_empty() {
-                return Err("a tag is not written as `name=value`");
+                return Err(PointProblem::BrokenTag);
             }
             let may_replace = name == MEASUREMENT;
             if self.keep(name, Kind::Tag, value) && !may_replace {
-                return Err("a tag occurs twice");
+                return Err(PointProblem::RepeatedTag);
             }
         }
         Ok(())
     }
 
-    fn field(&mut self) -> Result<(), &'static str> {
+    fn field(&mut self) -> Result<(), PointProblem> {
         let name = self.scanner.name(b", =");
         if name.is_empty() || !self.scanner.eat(b'=') {
-            return Err("a field is missing, or is not written as `name=value`");
+            return Err(PointProblem::BrokenField);
         }
         self.point.has_field = true;
         self.understood = self.scanner.at;
@@ -134,19 +134,17 @@ impl<'a> Parser<'a, '_> {
         value.map(drop)
     }
 
-    fn value(&mut self, name: &str) -> Result<(Kind, Cow<'a, str>), &'static str> {
+    fn value(&mut self, name: &str) -> Result<(Kind, Cow<'a, str>), PointProblem> {
         if self.scanner.eat(b'"') {
-            let text = self.scanner.string().ok_or("a quote is not closed")?;
+            let text = self.scanner.string().ok_or(PointProblem::UnclosedQuote)?;
             return Ok((Kind::Field, unescaped(text, ESCAPED_IN_STRINGS)));
         }
         let text = self.scanner.take_while(|byte| !ends_value(*byte));
         if text.contains(&b'=') {
-            return Err("two fields have no comma between them");
+            return Err(PointProblem::NoComma);
         }
         Ok(scalar(text).unwrap_or_else(|| {
-            self.point
-                .fault
-                .get_or_insert_with(|| format!("the field {} is no number, boolean or string", shown(name)));
+            self.point.fault.get_or_insert_with(|| PointProblem::WrongValue { field: Excerpt::of(name) });
             (Kind::Field, Cow::Borrowed(""))
         }))
     }

@@ -6,6 +6,7 @@ pub(super) mod zone;
 
 use std::ops::Range;
 
+use inquisitor_findings::loss::CellProblem;
 use jiff::Timestamp;
 use jiff::fmt::strtime;
 use jiff::fmt::temporal::DateTimeParser;
@@ -88,18 +89,20 @@ pub(super) struct History(Placer);
 
 static PARSER: DateTimeParser = DateTimeParser::new();
 
-const NO_TIME: &str = "is not a time";
-const OUT_OF_RANGE: &str = "is not a time of the years 1678 to 2261";
-
 impl Clock {
     /// Nanoseconds since the Unix epoch. `is_joined` is as in [`Written::scan_parts`].
     ///
     /// # Errors
-    /// What is wrong, as a continuation of "holds `x`, which".
-    pub(super) fn read(&self, text: &[u8], is_joined: bool, history: &mut History) -> Result<i64, String> {
+    /// What is wrong with the text.
+    pub(super) fn read(
+        &self,
+        text: &[u8],
+        is_joined: bool,
+        history: &mut History,
+    ) -> Result<i64, CellProblem> {
         let shown = match &self.format {
             Format::Pattern { pattern, has_offset } => {
-                let wrong = |_| format!("does not fit the `timestamp_format` {pattern:?}");
+                let wrong = |_| CellProblem::OtherPattern { pattern: pattern.clone() };
                 let parsed = strtime::parse(pattern, text).map_err(wrong)?;
                 if *has_offset {
                     return nanoseconds(parsed.to_timestamp().map_err(wrong)?);
@@ -112,7 +115,7 @@ impl Clock {
                 )?
             }
             Format::Counted(unit) if let Some(passed) = scaled(text, *unit) => {
-                return self.since.checked_add(passed).ok_or_else(|| OUT_OF_RANGE.to_owned());
+                return self.since.checked_add(passed).ok_or(CellProblem::TimeOutOfRange);
             }
             Format::Excel if let Some(shown) = excel(text) => shown,
             // A time that is written out is accepted among counted ones too.
@@ -122,7 +125,7 @@ impl Clock {
                     if let Some(offset) = written.offset {
                         return shown
                             .checked_sub(i64::from(offset) * SECOND)
-                            .ok_or_else(|| OUT_OF_RANGE.to_owned());
+                            .ok_or(CellProblem::TimeOutOfRange);
                     }
                     shown
                 }
@@ -144,49 +147,34 @@ impl Clock {
     }
 
     /// The moment at which the clock showed a time.
-    pub(super) fn place(&self, shown: i64, history: &mut History) -> Result<i64, String> {
-        let Some(zone) = &self.zone else {
-            return Err(
-                "has no offset; write the zone of the clock, as `time_zone: Europe/Berlin`".to_owned()
-            );
-        };
-        history.0.place(zone, shown).map_err(|unplaced| {
-            let what = match unplaced {
-                Unplaced::OutOfRange => return OUT_OF_RANGE.to_owned(),
-                Unplaced::Skipped => "skipped when they were put forward",
-                Unplaced::ShownTwice => "showed twice when they were put back, and the rows before it do not tell which is meant",
-            };
-            format!(
-                "the clocks of {} {what}. If the logger's clock does not change, give its offset, as `time_zone: \"+01:00\"`",
-                zone.name
-            )
+    pub(super) fn place(&self, shown: i64, history: &mut History) -> Result<i64, CellProblem> {
+        let Some(zone) = &self.zone else { return Err(CellProblem::NoOffset) };
+        history.0.place(zone, shown).map_err(|unplaced| match unplaced {
+            Unplaced::OutOfRange => CellProblem::TimeOutOfRange,
+            Unplaced::Skipped => CellProblem::SkippedTime { zone: zone.name.clone() },
+            Unplaced::ShownTwice => CellProblem::RepeatedTime { zone: zone.name.clone() },
         })
     }
 
     /// Unix times, and the forms of ISO 8601 and RFC 9557 that [`Written`] leaves out.
-    fn rare(&self, text: &[u8]) -> Result<i64, String> {
+    fn rare(&self, text: &[u8]) -> Result<i64, CellProblem> {
         match (PARSER.parse_timestamp(text), &self.format) {
             (Ok(time), _) => nanoseconds(time),
-            (_, Format::Written) if let Some(number) = super::value::number(text) => epoch(number)
-                .and_then(|(_, unit)| scaled(text, unit))
-                .ok_or_else(|| "is a number; say what it counts, as `timestamp_format: epoch_s`".to_owned()),
-            (_, Format::Written) if text.iter().any(u8::is_ascii_digit) => {
-                Err("is not a time in a known form; `timestamp_format` takes a pattern, as `%d.%m.%Y %H:%M`"
-                    .to_owned())
+            (_, Format::Written) if let Some(number) = super::value::number(text) => {
+                epoch(number).and_then(|(_, unit)| scaled(text, unit)).ok_or(CellProblem::CountedTime)
             }
-            _ => Err(NO_TIME.to_owned()),
+            (_, Format::Written) if text.iter().any(u8::is_ascii_digit) => Err(CellProblem::UnknownTimeForm),
+            _ => Err(CellProblem::NoTime),
         }
     }
 
-    fn why_no_day(&self, written: Written) -> String {
+    fn why_no_day(&self, written: Written) -> CellProblem {
         match (written.date, self.order) {
-            (None, _) => "has no date".to_owned(),
-            (Some(date), order) if date.days(order).is_some() => OUT_OF_RANGE.to_owned(),
-            (Some(date), _) if date.order.is_some() => "is not a day of the calendar".to_owned(),
-            (Some(_), Some(order)) => {
-                format!("is not a day of the calendar with `date_order: {}`", order.name())
-            }
-            (Some(_), None) => "needs `date_order: dmy`, `mdy` or `ymd`".to_owned(),
+            (None, _) => CellProblem::NoDate,
+            (Some(date), order) if date.days(order).is_some() => CellProblem::TimeOutOfRange,
+            (Some(date), _) if date.order.is_some() => CellProblem::NoDay { order: None },
+            (Some(_), Some(order)) => CellProblem::NoDay { order: Some(order.name().to_owned()) },
+            (Some(_), None) => CellProblem::NoDateOrder,
         }
     }
 }
@@ -206,8 +194,8 @@ pub(super) fn has_offset(text: &[u8]) -> bool {
     }
 }
 
-fn nanoseconds(time: Timestamp) -> Result<i64, String> {
-    i64::try_from(time.as_nanosecond()).map_err(|_| OUT_OF_RANGE.to_owned())
+fn nanoseconds(time: Timestamp) -> Result<i64, CellProblem> {
+    i64::try_from(time.as_nanosecond()).map_err(|_| CellProblem::TimeOutOfRange)
 }
 
 /// A decimal number with a point or a comma, times `unit`; without what is left behind the point.

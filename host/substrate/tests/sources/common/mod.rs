@@ -6,6 +6,7 @@ mod text;
 use std::path::Path;
 use std::sync::Arc;
 
+use inquisitor_findings::legacy::losses::sentence;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_substrate::batch::{ColumnType, Selection, Source};
 use inquisitor_substrate::description::Description;
@@ -69,7 +70,7 @@ pub(crate) fn export(
         let source = source.map_err(|error| error.to_string())?;
         let log = log_of(&*source, column, Selection::default())?;
         match source.lost(0).into_iter().next() {
-            Some(marker) => Err(marker.why),
+            Some(marker) => Err(sentence(&marker.cause)),
             None => Ok((log, source.description().unwrap(), source.columns())),
         }
     };

@@ -1,0 +1,112 @@
+//! A message about a file, in which the advice keeps its type.
+
+use std::fmt;
+
+use inquisitor_values::{Parameter, Setting};
+use serde::{Deserialize, Serialize};
+
+use crate::legacy::losses::sentence;
+use crate::loss::cause::Cause;
+
+/// An error or an assumption of the file reader. It displays in the terms of a manifest, and `report` words it for other readers.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Explanation(Vec<Piece>);
+
+/// A part of an [`Explanation`].
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Piece {
+    /// Words that are the same for all readers.
+    Text(String),
+    /// Advice that only the author of a manifest can follow. Other readers do not get it.
+    ForManifest(String),
+    /// A parameter with a value.
+    Setting(Setting),
+    /// The name of a parameter.
+    Parameter(Parameter),
+    /// Why a row cannot be read.
+    Cause(Cause),
+}
+
+impl Explanation {
+    /// This explanation, followed by more.
+    #[must_use]
+    pub fn then(mut self, more: impl Into<Self>) -> Self {
+        for piece in more.into().0 {
+            // Texts are joined, so that two explanations are equal however they were put together.
+            match (self.0.last_mut(), piece) {
+                (_, Piece::Text(text)) if text.is_empty() => {}
+                (Some(Piece::Text(last)), Piece::Text(text)) => last.push_str(&text),
+                (_, piece) => self.0.push(piece),
+            }
+        }
+        self
+    }
+
+    /// This explanation, preceded by a text such as the name of a file.
+    #[must_use]
+    pub fn after(self, text: impl Into<String>) -> Self {
+        Self::from(text.into()).then(self)
+    }
+
+    /// The parts in their order.
+    pub fn pieces(&self) -> &[Piece] {
+        &self.0
+    }
+
+    /// Whether readers may get different words.
+    pub fn has_advice(&self) -> bool {
+        self.0.iter().any(|piece| !matches!(piece, Piece::Text(_)))
+    }
+}
+
+impl fmt::Display for Explanation {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for piece in &self.0 {
+            match piece {
+                Piece::Text(text) | Piece::ForManifest(text) => formatter.write_str(text)?,
+                Piece::Setting(setting) => write!(formatter, "`{setting}`")?,
+                Piece::Parameter(parameter) => write!(formatter, "`{parameter}`")?,
+                Piece::Cause(cause) => formatter.write_str(&sentence(cause))?,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl From<Piece> for Explanation {
+    fn from(piece: Piece) -> Self {
+        Self(vec![piece])
+    }
+}
+
+impl From<String> for Explanation {
+    fn from(text: String) -> Self {
+        Piece::Text(text).into()
+    }
+}
+
+impl From<&str> for Explanation {
+    fn from(text: &str) -> Self {
+        text.to_owned().into()
+    }
+}
+
+impl From<Setting> for Explanation {
+    fn from(setting: Setting) -> Self {
+        Piece::Setting(setting).into()
+    }
+}
+
+impl From<Parameter> for Explanation {
+    fn from(parameter: Parameter) -> Self {
+        Piece::Parameter(parameter).into()
+    }
+}
+
+impl From<Cause> for Explanation {
+    fn from(cause: Cause) -> Self {
+        Piece::Cause(cause).into()
+    }
+}

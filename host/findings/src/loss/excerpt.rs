@@ -1,0 +1,33 @@
+//! The beginning of a text from outside, as a cause quotes it.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The most characters of an excerpt. That is enough to find the text in its file.
+const MAX_CHARACTERS: usize = 64;
+
+/// The beginning of a cell, a row or a name. It displays in quotes, with its control characters escaped.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Excerpt {
+    /// The characters.
+    pub text: String,
+    /// Whether the original goes on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_cut: bool,
+}
+
+impl Excerpt {
+    /// The first characters of a text.
+    pub fn of(original: &str) -> Self {
+        let text: String = original.chars().take(MAX_CHARACTERS).collect();
+        Self { is_cut: text.len() < original.len(), text }
+    }
+}
+
+impl fmt::Display for Excerpt {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{:?}{}", self.text, if self.is_cut { "…" } else { "" })
+    }
+}

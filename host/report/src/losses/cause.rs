@@ -1,0 +1,139 @@
+//! The cause of a loss in words.
+
+use inquisitor_findings::explanation::{Explanation, Piece};
+use inquisitor_findings::legacy;
+use inquisitor_findings::loss::{Cause, MAX_WHY, MessageProblem};
+use inquisitor_values::text::escape;
+
+use super::words::Words;
+use super::{paging, rows};
+use crate::audience::Audience;
+
+impl Audience {
+    /// An error or an assumption of the file reader, with its advice in this reader's terms.
+    pub fn explain(self, explanation: &Explanation) -> String {
+        let mut text = String::new();
+        for piece in explanation.pieces() {
+            match piece {
+                Piece::Text(words) => text += words,
+                Piece::ForManifest(words) if self == Self::Manifest => text += words,
+                Piece::ForManifest(_) => {}
+                Piece::Setting(setting) => text += &self.setting(setting),
+                Piece::Parameter(parameter) => text += &self.parameter(*parameter),
+                Piece::Cause(cause) => text += &words(cause, self).sentence(),
+            }
+        }
+        text
+    }
+
+    /// A sentence that an earlier version stored without its fields, with its advice in this reader's terms.
+    pub fn words(self, stored: &str) -> String {
+        self.explain(&legacy::advice::parse(stored))
+    }
+}
+
+/// Why data were lost, and what this reader can do about it. The text is short, and has no control characters.
+pub fn cause(cause: &Cause, audience: Audience) -> String {
+    escape(&words(cause, audience).sentence(), MAX_WHY)
+}
+
+/// Like [`cause`], without any advice.
+pub(crate) fn fact(cause: &Cause) -> String {
+    let fact = words(cause, Audience::Manifest).fact;
+    match cause {
+        // These causes are whole sentences.
+        Cause::Failed { .. } | Cause::Reported { .. } | Cause::Sentence { .. } => {
+            escape(legacy::losses::without_advice(&fact), MAX_WHY)
+        }
+        _ => escape(&fact, MAX_WHY),
+    }
+}
+
+fn words(cause: &Cause, audience: Audience) -> Words {
+    match cause {
+        Cause::UnreadableRow(row) => rows::row(row, audience),
+        Cause::UnreadableMessage { topic, problem } => {
+            message(problem).after(&format!("a message of `{topic}` cannot be read: "))
+        }
+        Cause::MissingPages { problem } => paging::problem(problem),
+        Cause::Failed { message } => Words::fact(message),
+        // A plugin gets the file reader's errors as text, and may repeat one with its advice for a manifest.
+        Cause::Reported { message: text } | Cause::Sentence { text } => Words::fact(audience.words(text)),
+        Cause::DriverChanged => Words::fact("the host stopped, or the cluster's leader changed"),
+        Cause::StoppedWhileListening => Words::fact("a host stopped while it listened"),
+        Cause::InstrumentFailed => Words::fact("the instrument failed on them"),
+        Cause::NoRoom => Words::advised(
+            "this host has no room for all messages between two rounds",
+            "shorten `probeInterval`, or name fewer topics",
+        ),
+        Cause::QueueFull => Words::advised(
+            "the broker's queue may have overflowed while nobody listened",
+            "if it is larger, set `max_queued_messages`",
+        ),
+        Cause::Burst { max_queued } => Words::advised(
+            format!(
+                "more than {max_queued} messages came in one burst, so the broker's queue may have overflowed"
+            ),
+            "if the queue is larger, set `max_queued_messages`",
+        ),
+        Cause::KeptByBroker { expiry: None } => Words::fact("the broker keeps the messages"),
+        Cause::KeptByBroker { expiry: Some(expiry) } => {
+            Words::fact(format!("the broker keeps the messages for {} s", expiry.as_secs()))
+        }
+        Cause::Expired { expiry } => Words::fact(format!(
+            "nobody listened for longer than the {} s after which messages expire at the broker",
+            expiry.as_secs()
+        )),
+    }
+}
+
+fn message(problem: &MessageProblem) -> Words {
+    match problem {
+        MessageProblem::TooLarge { max_bytes } => {
+            Words::fact(format!("it is larger than {}", size(*max_bytes)))
+        }
+        MessageProblem::RowsTooLarge { max_bytes } => Words::advised(
+            format!("unpacked and as JSON lines, the rows may have {max_bytes} bytes"),
+            "send fewer at once",
+        ),
+        MessageProblem::ValuesTooLarge { max_bytes } => {
+            Words::fact(format!("its values take more than {}", size(*max_bytes)))
+        }
+        MessageProblem::BrokenGzip { message } => Words::fact(format!("the body is no gzip: {message}")),
+        MessageProblem::NoText => Words::fact("it is no text"),
+        MessageProblem::BrokenJson { text, message } => {
+            Words::fact(format!("`{text}` is broken JSON: {message}"))
+        }
+    }
+}
+
+fn size(bytes: usize) -> String {
+    if bytes >= 1 << 20 { format!("{} MiB", bytes >> 20) } else { format!("{} KiB", bytes >> 10) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stored_sentence_gets_options_in_place_of_parameters() {
+        for (sentence, expected) in [
+            ("The first is \"a; b\"; if it is missing, add it to `null_values`.", "The first is \"a; b\"."),
+            ("it has no offset; write `time_zone: \"+01:00\"`", "it has no offset; write --time-zone +01:00"),
+            ("it is torn; `timestamp_format` takes a pattern, as `%d`", "it is torn"),
+            ("write `decimal: comma`", "write --read decimal=comma"),
+            ("write `types: { \"Log time\": text }`", "write --ignore-column 'Log time'"),
+            ("write `null_values: [-127]`", "write --null-value -127"),
+            (
+                "write `falsification: { axioms: [{ quantity: temperature, frozen: 1h }] }`",
+                "write --stuck 1h",
+            ),
+            ("there is no file `a.csv`, only a `", "there is no file `a.csv`, only a `"),
+        ] {
+            assert_eq!(Audience::Flags.words(sentence), expected);
+            assert_eq!(Audience::Manifest.words(sentence), sentence);
+        }
+        assert_eq!(Audience::Form.words("write `max_gap: 2h`."), "write “Longest gap” 2h.");
+        assert_eq!(Audience::Form.option("min"), "“Lowest value”");
+    }
+}

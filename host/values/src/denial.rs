@@ -1,0 +1,116 @@
+//! What an instrument asked for and was refused.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::serial_port::is_port_name;
+use crate::text::escape;
+
+/// A request that the host refused. It is stored and sent as it displays, such as `tcp 10.0.0.5:502`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum Denial {
+    /// A connection to this `host:port`, which the manifest does not grant.
+    Tcp(String),
+    /// An HTTP request to this `host:port`, which the manifest does not grant.
+    Http(String),
+    /// The addresses of this name, which the manifest does not grant.
+    Lookup(String),
+    /// Something that no grant would allow, in words.
+    Other(String),
+}
+
+impl Denial {
+    /// The address, the name or the words. They may come from untrusted code.
+    pub fn text_mut(&mut self) -> &mut String {
+        let (Self::Tcp(text) | Self::Http(text) | Self::Lookup(text) | Self::Other(text)) = self;
+        text
+    }
+
+    /// Escapes control characters, and cuts the text so that the denial displays in about `max_bytes`.
+    pub fn escape(&mut self, max_bytes: usize) {
+        let room = max_bytes.saturating_sub(self.prefix().len());
+        let text = self.text_mut();
+        *text = escape(text, room);
+    }
+
+    /// The stored form begins with this, so it must not change.
+    fn prefix(&self) -> &'static str {
+        match self {
+            Self::Tcp(_) => "tcp ",
+            Self::Http(_) => "http ",
+            Self::Lookup(_) => "lookup ",
+            Self::Other(_) => "",
+        }
+    }
+
+    /// Advice on how to grant in the manifest what was asked for; empty if the manifest cannot.
+    pub(crate) fn advice(&self) -> String {
+        let (field, address) = match self {
+            Self::Tcp(address) => ("tcp", address.clone()),
+            Self::Http(address) => ("http", address.clone()),
+            // A name with a space is no host, so a grant would not help.
+            Self::Lookup(name) if !name.contains(' ') => ("tcp", format!("{name}:PORT")),
+            Self::Lookup(_) | Self::Other(_) => return String::new(),
+        };
+        let mut advice =
+            format!("; to grant it, add `capabilities: {{ {field}: [\"{address}\"] }}` to the instrument");
+        if let Self::Lookup(name) = self
+            && name != "localhost"
+            && is_port_name(name)
+        {
+            advice.push_str(&format!(", or `capabilities: {{ serial: [{name}] }}` if it is a serial port"));
+        }
+        advice
+    }
+}
+
+impl fmt::Display for Denial {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Tcp(text) | Self::Http(text) | Self::Lookup(text) | Self::Other(text)) = self;
+        write!(formatter, "{}{text}", self.prefix())
+    }
+}
+
+impl From<Denial> for String {
+    fn from(denial: Denial) -> Self {
+        denial.to_string()
+    }
+}
+
+impl From<String> for Denial {
+    /// Reads the stored form.
+    fn from(stored: String) -> Self {
+        match stored.split_once(' ') {
+            // With more text behind the address, the manifest does grant it, but the host refuses.
+            Some((_, rest)) if rest.contains(' ') => Self::Other(stored),
+            Some(("tcp", address)) => Self::Tcp(address.to_owned()),
+            Some(("http", address)) => Self::Http(address.to_owned()),
+            Some(("lookup", name)) => Self::Lookup(name.to_owned()),
+            _ => Self::Other(stored),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_denial_is_stored_as_one_text() {
+        let refused = "http a:80 without TLS, to which secrets would be added";
+        for (stored, denial) in [
+            ("tcp 10.0.0.5:502", Denial::Tcp("10.0.0.5:502".to_owned())),
+            ("http a:80", Denial::Http("a:80".to_owned())),
+            ("lookup bus", Denial::Lookup("bus".to_owned())),
+            ("udp 10.0.0.5:9", Denial::Other("udp 10.0.0.5:9".to_owned())),
+            (refused, Denial::Other(refused.to_owned())),
+        ] {
+            assert_eq!(json!(denial), stored);
+            assert_eq!(Denial::deserialize(json!(stored)).unwrap(), denial);
+        }
+    }
+}
