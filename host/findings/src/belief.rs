@@ -24,11 +24,11 @@ use std::rc::Rc;
 use inquisitor_manifest::spec::{Belief, StateRange};
 
 pub(crate) use self::departures::{Covered, Departures};
+use crate::arithmetic::{self, Sum, count, sum};
 use crate::course::thin;
 use crate::coverage;
 use crate::distributions::normal;
 use crate::finding::{BeliefFinding, Departure, InvalidBelief, Moment, Withheld};
-use crate::numeric::{self, Sum, count, sum};
 use crate::series::{self, MOST_SCATTER};
 use crate::units::Converter;
 
@@ -84,7 +84,7 @@ pub fn believe(
     let errors = if course.len() > 1 { ERRORS } else { 1 };
     let values = || course.iter().map(|moment| moment.value).collect::<Vec<_>>();
     let stated: Vec<f64> = course.iter().map(|moment| moment.uncertainty().standard).collect();
-    let most = MOST_SCATTER * numeric::median(&stated).unwrap_or(f64::INFINITY);
+    let most = MOST_SCATTER * arithmetic::median(&stated).unwrap_or(f64::INFINITY);
     let noise = if course.len() > 1 { series::noise(&values()).min(most) } else { f64::INFINITY };
     let transitions = model.transitions(&course);
     let mut held = Sum::new();

@@ -12,9 +12,9 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Calibration;
 use inquisitor_values::Timestamp;
 
+use crate::arithmetic::Squared;
 use crate::coverage::Uncertainty;
 use crate::finding::{BudgetLine, BudgetSource, NotApplied, OverdueCalibration, Source};
-use crate::numeric::Squared;
 use crate::table::Table;
 use crate::units::{Converter, UnitError};
 

@@ -6,8 +6,8 @@
 
 use std::sync::LazyLock;
 
+use crate::arithmetic::{Squared, Sum};
 use crate::distributions::{normal, student};
-use crate::numeric::{Squared, Sum};
 
 /// Level of confidence of every expanded uncertainty.
 pub const LEVEL: f64 = 0.95;

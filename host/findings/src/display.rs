@@ -7,7 +7,7 @@
 //!
 //! A constant value shows no step, nor do values with many digits.
 
-use crate::numeric;
+use crate::arithmetic;
 
 /// Fewer readings show no step.
 const MIN_READINGS: usize = 5;
@@ -52,7 +52,7 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
     // A load that is switched on and off jumps.
     let mut changes: Vec<f64> = readings.windows(2).map(|pair| (pair[1] - pair[0]).abs()).collect();
     changes.retain(|change| *change > 0.0);
-    let is_slow = numeric::into_median(changes).is_some_and(|change| change < 1.5 * step);
+    let is_slow = arithmetic::into_median(changes).is_some_and(|change| change < 1.5 * step);
     let is_long = readings.len() >= MIN_LONG
         && values.len() >= MIN_VALUES
         && values.len() <= readings.len() / COMES_AGAIN;
@@ -66,7 +66,7 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
 /// Whether displays have such steps. From one on, only powers of ten count: values that are 2 or 5 apart are most often
 /// two states.
 fn is_round(step: f64) -> bool {
-    let first_digits = step / crate::numeric::power_of_ten((libm::log10(step) + 1e-6).floor());
+    let first_digits = step / crate::arithmetic::power_of_ten((libm::log10(step) + 1e-6).floor());
     let is = |round: f64| (first_digits / round - 1.0).abs() < 1e-3;
     is(1.0) || (step < 1.0 && ROUND.into_iter().any(is))
 }

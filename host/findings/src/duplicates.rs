@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use inquisitor_manifest::plan::Plan;
 
-use crate::numeric::count;
+use crate::arithmetic::count;
 use crate::reading::Observed;
 
 /// Two records count as copies only if they contain at least this many distinct values.

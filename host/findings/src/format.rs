@@ -4,7 +4,7 @@
 
 use std::fmt::Display;
 
-use crate::numeric::power_of_ten;
+use crate::arithmetic::power_of_ten;
 
 /// Decimal places within which numbers are written out; beyond them scientific notation is used.
 const MAX_PLACES: i32 = 12;

@@ -9,7 +9,7 @@
 //! of the instruments' intervals: one instrument cannot change it if three sample regularly. If no instrument has more
 //! than one time, all readings are one moment. If there is only one instrument, each of its times is a moment.
 
-use crate::numeric;
+use crate::arithmetic;
 use crate::table::{Row, Table};
 
 /// Readings of one instrument about one quantity that have not been excluded, by time, then by row.
@@ -132,7 +132,7 @@ pub(crate) fn mean_value(table: &Table<'_>, rows: &[Row]) -> f64 {
         [only] => table.value[*only as usize],
         _ => {
             let values: Vec<f64> = rows.iter().map(|row| table.value[*row as usize]).collect();
-            numeric::mean(&values).unwrap_or(f64::NAN)
+            arithmetic::mean(&values).unwrap_or(f64::NAN)
         }
     }
 }

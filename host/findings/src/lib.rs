@@ -28,7 +28,7 @@
 //! | `derived` | quantities that are calculated from others |
 //! | [`analysis`] | statistical tests |
 //! | `reasons`, `remarks`, `draft` | collect the reasons and remarks of a finding; a finding without its sentences |
-//! | [`coverage`], [`series`], [`units`], [`mod@format`], [`numeric`] | helpers for the other modules |
+//! | [`coverage`], [`series`], [`units`], [`mod@format`], [`arithmetic`] | helpers for the other modules |
 //! | `distributions`, `curves` | tails and quantiles; the scales of logarithmic and trigonometric units |
 //! | `table`, `trace`, `groups` | all readings in columns; those of one instrument over time; those of one moment |
 //! | `column`, `course` | a compact list of numbers; the moments of an estimate in such lists |
@@ -42,6 +42,7 @@
 pub mod alarm;
 pub mod analysis;
 pub mod arbitration;
+pub mod arithmetic;
 mod arrival;
 pub mod axioms;
 pub mod belief;
@@ -69,7 +70,6 @@ mod instruments;
 pub mod legacy;
 pub mod loss;
 pub mod numbers;
-pub mod numeric;
 mod over_time;
 mod points;
 mod quantity_units;

@@ -1,6 +1,6 @@
 //! The mean of a course whose readings do not come at equal intervals.
 
-use crate::numeric::{Squared, Sum, count};
+use crate::arithmetic::{Squared, Sum, count};
 use crate::trace::LONGEST_GAP;
 
 /// The course that has these values at these times.

@@ -13,9 +13,9 @@
 
 use std::f64::consts::PI;
 
+use crate::arithmetic::{self, Spread, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::distributions::fisher_tail;
-use crate::numeric::{self, Spread, Squared, count};
 
 /// Most scatter of readings of one thing, in standard uncertainties of the instrument. If they vary more, the thing
 /// itself changes.
@@ -67,7 +67,7 @@ pub fn of_mean(values: &[f64], in_time: bool) -> Result<Option<Uncertainty>, Too
 /// real changes do not move.
 pub fn noise(values: &[f64]) -> f64 {
     let steps: Vec<f64> = values.windows(2).map(|pair| (pair[1] - pair[0]).abs()).collect();
-    numeric::into_median(steps).unwrap_or(0.0) * numeric::MAD_TO_SD / 2.0_f64.sqrt()
+    arithmetic::into_median(steps).unwrap_or(0.0) * arithmetic::MAD_TO_SD / 2.0_f64.sqrt()
 }
 
 /// The long-run variance; `None` for fewer than two values.
@@ -85,7 +85,7 @@ pub fn long_run(values: &[f64], in_time: bool) -> Result<Option<LongRun>, TooSho
         return Ok(Some(independent));
     }
     let products =
-        numeric::sum(values.windows(2).map(|pair| (pair[0] - spread.mean) * (pair[1] - spread.mean)));
+        arithmetic::sum(values.windows(2).map(|pair| (pair[0] - spread.mean) * (pair[1] - spread.mean)));
     let correlation = products / spread.squares;
     if n < MIN_SPECTRUM {
         return if correlation > SHORT_CORRELATION { Err(TooShort) } else { Ok(Some(independent)) };
@@ -159,7 +159,7 @@ fn powers(values: &[f64], mean: f64, most: usize) -> Vec<f64> {
             (sin, cos) = (sin * cos_step + cos * sin_step, cos * cos_step - sin * sin_step);
             term
         });
-        2.0 / n * numeric::sum(terms).squared()
+        2.0 / n * arithmetic::sum(terms).squared()
     };
     (1..=most).map(power).collect()
 }

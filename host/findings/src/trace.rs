@@ -13,10 +13,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use crate::arithmetic::{Spread, Squared, count, mean};
 use crate::axioms::Judged;
 use crate::column::Column;
 use crate::display;
-use crate::numeric::{Spread, Squared, count, mean};
 use crate::points::{Point, PointList, Points};
 use crate::table::{Row, Table};
 

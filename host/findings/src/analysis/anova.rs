@@ -5,9 +5,9 @@
 //! more.
 
 use super::{NamedValues, TestFigures, checked};
+use crate::arithmetic::{self, Spread, Squared, count};
 use crate::distributions::fisher_tail;
 use crate::finding::{TestConclusion, TestRefusal};
-use crate::numeric::{self, Spread, Squared, count};
 
 /// Compare the means of two or more groups.
 ///
@@ -35,9 +35,9 @@ pub fn one_way(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRe
     if df_within < 1.0 {
         return Err(TestRefusal::NoRepeatedReadings);
     }
-    let grand = numeric::sum(spreads.iter().map(|s| s.mean * count(s.n))) / count(total);
-    let ss_between = numeric::sum(spreads.iter().map(|s| count(s.n) * (s.mean - grand).squared()));
-    let ss_within = numeric::sum(spreads.iter().map(|s| s.squares));
+    let grand = arithmetic::sum(spreads.iter().map(|s| s.mean * count(s.n))) / count(total);
+    let ss_between = arithmetic::sum(spreads.iter().map(|s| count(s.n) * (s.mean - grand).squared()));
+    let ss_within = arithmetic::sum(spreads.iter().map(|s| s.squares));
     if ss_within <= 0.0 {
         return Err(TestRefusal::NoScatterWithinGroups);
     }
@@ -74,14 +74,14 @@ pub fn one_way(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRe
 /// the comparison of several mean values", Biometrika 38, 330–336).
 fn with_memory(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRefusal> {
     let errors = groups.iter().map(NamedValues::standard_error).collect::<Result<Vec<_>, _>>()?;
-    let means: Vec<f64> = groups.iter().filter_map(|group| numeric::mean(&group.values)).collect();
+    let means: Vec<f64> = groups.iter().filter_map(|group| arithmetic::mean(&group.values)).collect();
     let weights: Vec<f64> = errors.iter().map(|error| 1.0 / error.standard.squared()).collect();
-    let total = numeric::sum(weights.iter().copied());
-    let mean = numeric::sum(weights.iter().zip(&means).map(|(w, mean)| w * mean)) / total;
+    let total = arithmetic::sum(weights.iter().copied());
+    let mean = arithmetic::sum(weights.iter().zip(&means).map(|(w, mean)| w * mean)) / total;
     let k = count(groups.len());
     let lack = weights.iter().zip(&errors).map(|(w, e)| (1.0 - w / total).squared() / e.degrees_of_freedom);
-    let lack = numeric::sum(lack);
-    let between = numeric::sum(weights.iter().zip(&means).map(|(w, one)| w * (one - mean).squared()));
+    let lack = arithmetic::sum(lack);
+    let between = arithmetic::sum(weights.iter().zip(&means).map(|(w, one)| w * (one - mean).squared()));
     let f = between / (k - 1.0) / (1.0 + 2.0 * (k - 2.0) / (k * k - 1.0) * lack);
     let df_within = (k * k - 1.0) / (3.0 * lack);
     let p = fisher_tail(f, checked(k - 1.0)?, checked(df_within)?);

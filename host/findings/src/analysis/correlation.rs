@@ -1,8 +1,8 @@
 //! Pearson's correlation of pairs.
 
 use super::{TestFigures, slope_error, two_sided_t};
+use crate::arithmetic::{self, Spread, count};
 use crate::finding::{TestConclusion, TestRefusal, TestedValues};
-use crate::numeric::{self, Spread, count};
 use crate::series::TooShort;
 
 /// Are two quantities linearly related? If normal quantities are not, t = r √((n − 2) / (1 − r²)) follows Student's t
@@ -24,7 +24,7 @@ pub fn pearson(x: &[f64], y: &[f64], in_time: bool, alpha: f64) -> Result<TestFi
     if sx.squares <= 0.0 || sy.squares <= 0.0 {
         return Err(TestRefusal::ConstantSide);
     }
-    let products = numeric::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
+    let products = arithmetic::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
     let r = (products / sx.squares.sqrt() / sy.squares.sqrt()).clamp(-1.0, 1.0);
     let slope = products / sx.squares;
     let residuals: Vec<f64> = x.iter().zip(y).map(|(x, y)| (y - sy.mean) - slope * (x - sx.mean)).collect();

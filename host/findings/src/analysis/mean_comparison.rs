@@ -1,8 +1,8 @@
 //! The means of groups with their confidence intervals, and the largest difference between two of them.
 
 use super::{NamedValues, TestFigures, critical_t};
+use crate::arithmetic::{self, Spread, count};
 use crate::finding::{TestConclusion, TestRefusal};
-use crate::numeric::{self, Spread, count};
 
 /// Compare the means of one or more groups. Each has a confidence interval of level 1 − alpha after Student; the largest
 /// difference has one after Welch, widened by Bonferroni for having been chosen among all pairs.
@@ -17,7 +17,7 @@ pub fn compare(groups: &[NamedValues], alpha: f64) -> Result<TestFigures, TestRe
     let mut means = Vec::with_capacity(groups.len());
     for group in groups {
         let error = group.standard_error()?;
-        let (n, mean) = (count(group.values.len()), numeric::mean(&group.values).unwrap_or(f64::NAN));
+        let (n, mean) = (count(group.values.len()), arithmetic::mean(&group.values).unwrap_or(f64::NAN));
         let deviation = Spread::of(&group.values).and_then(|spread| spread.variance()).unwrap_or(0.0).sqrt();
         let half = critical_t(alpha, error.degrees_of_freedom)? * error.standard;
         let name = &group.name;

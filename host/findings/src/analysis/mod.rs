@@ -19,12 +19,12 @@ use inquisitor_manifest::spec::{StatisticalTest, TestKind};
 
 use self::parameters::TestParameters;
 use self::sample::Samples;
+use crate::arithmetic::{self, Squared};
 use crate::coverage::Uncertainty;
 use crate::distributions::{self, student};
 use crate::estimate::Estimated;
 use crate::finding::{TestConclusion, TestRefusal, TestResult, TestedValues};
 use crate::groups::Group;
-use crate::numeric::{self, Squared};
 use crate::series::{self, TooShort};
 use crate::table::Table;
 
@@ -195,7 +195,7 @@ impl NamedValues {
     /// Whether the values count as independent of each other.
     fn is_independent(&self) -> bool {
         let free = self.values.len().saturating_sub(1);
-        self.standard_error().is_ok_and(|error| error.degrees_of_freedom == numeric::count(free))
+        self.standard_error().is_ok_and(|error| error.degrees_of_freedom == arithmetic::count(free))
     }
 }
 
@@ -214,16 +214,16 @@ fn standard_error(values: &[f64], in_time: bool, of: TestedValues) -> Result<Unc
 fn slope_error(x: &[f64], residuals: &[f64], in_time: bool) -> Result<Option<(f64, f64)>, TooShort> {
     let n = residuals.len();
     let rest = series::long_run(residuals, in_time)?;
-    if !in_time || rest.is_none_or(|rest| rest.degrees_of_freedom == numeric::count(n - 1)) {
+    if !in_time || rest.is_none_or(|rest| rest.degrees_of_freedom == arithmetic::count(n - 1)) {
         return Ok(None);
     }
-    let center = numeric::mean(x).unwrap_or(0.0);
+    let center = arithmetic::mean(x).unwrap_or(0.0);
     let scores: Vec<f64> = x.iter().zip(residuals).map(|(x, e)| (x - center) * e).collect();
     let Some(scores) = series::long_run(&scores, true)? else { return Ok(None) };
-    let squares = numeric::sum(x.iter().map(|x| (x - center).squared()));
-    let variance = numeric::sum(residuals.iter().map(|e| e * e)) / numeric::count(n - 2);
-    let ratio = (numeric::count(n) * scores.variance / squares / variance).sqrt();
-    Ok(Some((ratio.max(1.0), scores.degrees_of_freedom.min(numeric::count(n - 2)))))
+    let squares = arithmetic::sum(x.iter().map(|x| (x - center).squared()));
+    let variance = arithmetic::sum(residuals.iter().map(|e| e * e)) / arithmetic::count(n - 2);
+    let ratio = (arithmetic::count(n) * scores.variance / squares / variance).sqrt();
+    Ok(Some((ratio.max(1.0), scores.degrees_of_freedom.min(arithmetic::count(n - 2)))))
 }
 
 /// Two-sided probability of a t as far from zero or farther.

@@ -4,8 +4,8 @@
 //! digits and more.
 
 use super::{TestFigures, slope_error, two_sided_t};
+use crate::arithmetic::{self, Spread, count};
 use crate::finding::{FittedLine, Regressor, TestConclusion, TestRefusal};
-use crate::numeric::{self, Spread, count};
 use crate::series::TooShort;
 
 /// Fit a line. `regressor` says what x is, for the conclusion. Surplus values of the longer side are ignored. `in_time` says
@@ -31,11 +31,11 @@ pub fn line(
     if sx.squares <= 0.0 {
         return Err(TestRefusal::ConstantRegressor { x: regressor });
     }
-    let products = numeric::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
+    let products = arithmetic::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
     let slope = products / sx.squares;
     let intercept = sy.mean - slope * sx.mean;
     let rest: Vec<f64> = x.iter().zip(y).map(|(x, y)| (y - sy.mean) - slope * (x - sx.mean)).collect();
-    let residuals = numeric::sum(rest.iter().map(|e| e * e));
+    let residuals = arithmetic::sum(rest.iter().map(|e| e * e));
     let free = count(n - 2);
     let variance = residuals / free;
     // Points on a horizontal line are explained in full, by a slope of zero.

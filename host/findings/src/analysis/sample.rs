@@ -167,7 +167,7 @@ impl<'t, 'a> Samples<'t, 'a> {
             None | Some("time") => Ok(self.against_time(group)),
             Some("position") => {
                 let y = values(self.table, group);
-                let x = (0..y.len()).map(crate::numeric::count).collect();
+                let x = (0..y.len()).map(crate::arithmetic::count).collect();
                 Ok((x, y, Regressor::Position))
             }
             Some(other) => Err(TestRefusal::UnknownRegressor { x: other.to_owned() }),

@@ -5,16 +5,16 @@
 //! ([`crate::series`]).
 
 use super::{NamedValues, TestFigures, critical_t, standard_error, two_sided_t};
+use crate::arithmetic::{self, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::finding::{TestConclusion, TestRefusal, TestedMean, TestedValues};
-use crate::numeric::{self, Squared, count};
 
 /// Is the mean of a group `mu`?
 ///
 /// # Errors
 /// When there are fewer than two values, or all are equal.
 pub fn one_sample(group: &NamedValues, mu: f64, alpha: f64) -> Result<TestFigures, TestRefusal> {
-    let mean = numeric::mean(&group.values).unwrap_or(f64::NAN);
+    let mean = arithmetic::mean(&group.values).unwrap_or(f64::NAN);
     let error = group.standard_error()?;
     test(&Difference {
         estimate: mean,
@@ -40,7 +40,7 @@ pub fn two_samples(
     alpha: f64,
 ) -> Result<TestFigures, TestRefusal> {
     let (ea, eb) = (a.standard_error()?, b.standard_error()?);
-    let mean = |group: &NamedValues| numeric::mean(&group.values).unwrap_or(f64::NAN);
+    let mean = |group: &NamedValues| arithmetic::mean(&group.values).unwrap_or(f64::NAN);
     let (na, nb) = (count(a.values.len()), count(b.values.len()));
     // Pooling presumes independent readings.
     let error = if equal_variance && a.is_independent() && b.is_independent() {
@@ -69,7 +69,7 @@ pub fn paired(a: &[f64], b: &[f64], in_time: bool, mu: f64, alpha: f64) -> Resul
     let values: Vec<f64> = a.iter().zip(b).map(|(a, b)| a - b).collect();
     let error = standard_error(&values, in_time, TestedValues::Pairs)?;
     test(&Difference {
-        estimate: numeric::mean(&values).unwrap_or(f64::NAN),
+        estimate: arithmetic::mean(&values).unwrap_or(f64::NAN),
         against: mu,
         error: error.standard,
         df: error.degrees_of_freedom,

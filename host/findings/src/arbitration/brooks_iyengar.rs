@@ -9,7 +9,7 @@ use inquisitor_manifest::spec::Method;
 
 use super::intervals::{self, Region};
 use super::{Combined, Input, Refusal};
-use crate::numeric::{self, count, midpoint};
+use crate::arithmetic::{self, count, midpoint};
 
 /// Combine the inputs, of which at most `f` are wrong.
 ///
@@ -27,10 +27,10 @@ pub fn combine(inputs: &[Input], f: usize) -> Result<Combined, Refusal> {
         return Err(Refusal::NoOverlap { intervals: n, max_faulty: f, needed });
     };
     let (lower, upper) = (first.lower, last.upper);
-    let votes = numeric::sum(regions.iter().map(|region| count(region.covered_by)));
+    let votes = arithmetic::sum(regions.iter().map(|region| count(region.covered_by)));
     // Relative to the lower end, so that a common offset costs no digits.
     let shift =
-        numeric::sum(regions.iter().map(|r| count(r.covered_by) * (midpoint(r.lower, r.upper) - lower)))
+        arithmetic::sum(regions.iter().map(|r| count(r.covered_by) * (midpoint(r.lower, r.upper) - lower)))
             / votes;
     let weights: Vec<f64> = intervals
         .iter()

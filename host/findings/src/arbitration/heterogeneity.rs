@@ -6,9 +6,9 @@
 //! 21, 1539–1558.
 
 use super::{Input, normalized, weighted};
+use crate::arithmetic::{self, Squared, count};
 use crate::distributions::chi_squared_tail;
 use crate::finding::Heterogeneity;
-use crate::numeric::{self, Squared, count};
 
 /// How well the inputs agree; `None` for fewer than two, or if one has no uncertainty above zero.
 pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
@@ -19,13 +19,13 @@ pub fn between(inputs: &[Input]) -> Option<Heterogeneity> {
     let smallest = uncertainties.iter().copied().fold(f64::INFINITY, f64::min);
     let precisions: Vec<f64> = uncertainties.iter().map(|u| (smallest / u).squared()).collect();
     let value = weighted(inputs, &normalized(&precisions));
-    let q = numeric::sum(
+    let q = arithmetic::sum(
         inputs.iter().zip(&uncertainties).map(|(input, u)| ((input.value - value) / u).squared()),
     );
     let degrees_of_freedom = inputs.len() - 1;
     let nu = count(degrees_of_freedom);
-    let total = numeric::sum(precisions.iter().copied());
-    let squares = numeric::sum(precisions.iter().map(|p| p * p));
+    let total = arithmetic::sum(precisions.iter().copied());
+    let squares = arithmetic::sum(precisions.iter().map(|p| p * p));
     // Calculated in units of the smallest variance, and converted back here.
     let tau_squared = ((q - nu) / (total - squares / total)).max(0.0) * smallest * smallest;
     let between = Heterogeneity {

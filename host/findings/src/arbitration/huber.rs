@@ -2,7 +2,7 @@
 //!
 //! P. J. Huber 1964, "Robust estimation of a location parameter", Ann. Math. Statist. 35, 73–101. Solves
 //! Σ ψ((xᵢ − T)/s) = 0 with ψ(r) = max(−k, min(k, r)), k = 1.345 (95 % efficiency for normal errors) and a scale s fixed
-//! beforehand from the median absolute deviation ([`numeric::robust_deviation`]), by iteratively reweighted means with
+//! beforehand from the median absolute deviation ([`arithmetic::robust_deviation`]), by iteratively reweighted means with
 //! wᵢ = min(1, k/|rᵢ|), starting from the median. The uncertainties of the inputs are not weights here: a liar would
 //! state a small one.
 //!
@@ -10,7 +10,7 @@
 
 use super::median::robust_scatter;
 use super::{Combined, Input, Refusal, at_least, normalized, propagated, weighted};
-use crate::numeric;
+use crate::arithmetic;
 
 /// Bend of ψ in units of the scale.
 pub const K: f64 = 1.345;
@@ -33,8 +33,8 @@ pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
 /// As for [`combine()`].
 pub fn combine_with(inputs: &[Input], k: f64) -> Result<Combined, Refusal> {
     let values: Vec<f64> = inputs.iter().map(|input| input.value).collect();
-    let start = numeric::median(&values).ok_or(Refusal::Nothing)?;
-    let scale = numeric::robust_deviation(&values, start);
+    let start = arithmetic::median(&values).ok_or(Refusal::Nothing)?;
+    let scale = arithmetic::robust_deviation(&values, start);
     let (value, raw) =
         if scale > 0.0 { solve(inputs, start, scale, k) } else { (start, vec![1.0; inputs.len()]) };
     let weights = normalized(&raw);

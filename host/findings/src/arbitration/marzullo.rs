@@ -11,7 +11,7 @@
 use inquisitor_manifest::spec::Method;
 
 use super::{Combined, Input, Refusal, intervals};
-use crate::numeric::{count, midpoint};
+use crate::arithmetic::{count, midpoint};
 
 /// Combine the inputs, of which at most `f` are wrong.
 ///

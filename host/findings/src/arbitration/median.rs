@@ -8,8 +8,8 @@
 //! - the scatter about it with n − 1 degrees of freedom, from the robust deviation (`robust_scatter`).
 
 use super::{Combined, Input, Refusal, at_least, equal, propagated};
+use crate::arithmetic::{self, MEAN_DEVIATION_TO_SD, Spread, count};
 use crate::coverage::Uncertainty;
-use crate::numeric::{self, MEAN_DEVIATION_TO_SD, Spread, count};
 
 /// Combine two or more inputs.
 ///
@@ -19,7 +19,7 @@ pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
     let n = inputs.len();
     let mut sorted: Vec<f64> = inputs.iter().map(|input| input.value).collect();
     sorted.sort_unstable_by(f64::total_cmp);
-    let value = numeric::median_of_sorted(&sorted).ok_or(Refusal::Nothing)?;
+    let value = arithmetic::median_of_sorted(&sorted).ok_or(Refusal::Nothing)?;
     let efficiency = if n == 2 { 1.0 } else { MEAN_DEVIATION_TO_SD };
     let internal = propagated(inputs, &equal(n)).map(|u| u.scaled(efficiency));
     let external = robust_scatter(&sorted, value, efficiency);
@@ -40,7 +40,7 @@ pub(super) fn robust_scatter(values: &[f64], center: f64, efficiency: f64) -> Un
     let deviation = if values.len() < 5 {
         Spread::of(values).and_then(|spread| spread.variance()).unwrap_or(0.0).sqrt()
     } else {
-        efficiency * (1.0 + 3.0 / n) * numeric::robust_deviation(values, center)
+        efficiency * (1.0 + 3.0 / n) * arithmetic::robust_deviation(values, center)
     };
     Uncertainty { standard: deviation / n.sqrt(), degrees_of_freedom: n - 1.0 }
 }

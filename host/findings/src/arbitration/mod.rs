@@ -34,9 +34,9 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::spec::{Arbitration, Method};
 
+use crate::arithmetic::{self, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::finding::{Heterogeneity, Refusal, TauSquaredBy, TooFewInstruments};
-use crate::numeric::{self, Squared, count};
 
 /// What one instrument says.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -336,14 +336,14 @@ fn bound(inputs: &[Input], combined: &mut Combined) {
 pub fn differences(inputs: &[Input], combined: &Combined) -> Vec<Difference> {
     let known = |input: &Input| input.uncertainty.unwrap_or(Uncertainty::NONE);
     let pairs = || inputs.iter().zip(&combined.weights);
-    let squares = numeric::sum(pairs().map(|(input, w)| (w * known(input).standard).squared()));
+    let squares = arithmetic::sum(pairs().map(|(input, w)| (w * known(input).standard).squared()));
     let fourths =
         |standard: f64, dof: f64| if dof.is_finite() { standard.squared().squared() / dof } else { 0.0 };
-    let all_fourths = numeric::sum(
+    let all_fourths = arithmetic::sum(
         pairs().map(|(input, w)| fourths(w * known(input).standard, known(input).degrees_of_freedom)),
     );
     let shared = shared_by_reference(inputs, &combined.weights);
-    let shared_squares = numeric::sum(shared.values().map(|part| part * part));
+    let shared_squares = arithmetic::sum(shared.values().map(|part| part * part));
     pairs()
         .map(|(input, weight)| {
             let own = known(input);
@@ -375,7 +375,7 @@ pub(crate) fn as_stated(inputs: &[Input], weights: &[f64]) -> Uncertainty {
 
 /// The standard uncertainty of Σ wᵢ xᵢ that comes from errors that inputs share.
 fn shared(inputs: &[Input], weights: &[f64]) -> f64 {
-    numeric::sum(shared_by_reference(inputs, weights).values().map(|part| part * part)).sqrt()
+    arithmetic::sum(shared_by_reference(inputs, weights).values().map(|part| part * part)).sqrt()
 }
 
 /// The same for each reference.
@@ -408,7 +408,7 @@ fn propagated(inputs: &[Input], weights: &[f64]) -> Option<Uncertainty> {
 /// For equal weights this is s/√n, for inverse variances the formula of Birge.
 fn scattered(inputs: &[Input], weights: &[f64], value: f64) -> Uncertainty {
     let free = count(inputs.len() - 1);
-    let squares = numeric::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).squared()));
+    let squares = arithmetic::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).squared()));
     Uncertainty { standard: (squares / free).sqrt(), degrees_of_freedom: free }
 }
 
@@ -432,7 +432,7 @@ fn precisions(inputs: &[Input], between: f64) -> Option<Vec<f64>> {
 
 /// Weights scaled so that they sum to 1; equal weights if their sum is zero or infinite.
 fn normalized(weights: &[f64]) -> Vec<f64> {
-    let total = numeric::sum(weights.iter().copied());
+    let total = arithmetic::sum(weights.iter().copied());
     if total > 0.0 && total.is_finite() {
         weights.iter().map(|weight| weight / total).collect()
     } else {
@@ -451,7 +451,7 @@ fn weighted(inputs: &[Input], weights: &[f64]) -> f64 {
         return f64::NAN;
     };
     let top = inputs.iter().map(|input| input.value).fold(origin, f64::max);
-    let shift = numeric::sum(inputs.iter().zip(weights).map(|(input, w)| w * (input.value - origin)));
+    let shift = arithmetic::sum(inputs.iter().zip(weights).map(|(input, w)| w * (input.value - origin)));
     (origin + shift).clamp(origin, top)
 }
 

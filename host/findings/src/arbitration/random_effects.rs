@@ -14,7 +14,7 @@
 use inquisitor_manifest::spec::Method;
 
 use super::{Combined, Input, Refusal, equal, heterogeneity, precisions, scattered, weighted};
-use crate::numeric::{self, Squared, count};
+use crate::arithmetic::{self, Squared, count};
 
 /// Steps towards τ². Each doubles the digits that are right, so a handful is enough.
 const MAX_STEPS: usize = 50;
@@ -58,7 +58,7 @@ fn combine(inputs: &[Input], weights: &[f64], internal: f64) -> Result<Combined,
 fn internal(inputs: &[Input], between: f64) -> f64 {
     let totals = || inputs.iter().filter_map(Input::weighing).map(|u| libm::hypot(u, between));
     let smallest = totals().fold(f64::INFINITY, f64::min);
-    smallest / numeric::sum(totals().map(|u| (smallest / u).squared())).sqrt()
+    smallest / arithmetic::sum(totals().map(|u| (smallest / u).squared())).sqrt()
 }
 
 /// τ after Mandel and Paule; zero if the inputs agree better than their uncertainties say.

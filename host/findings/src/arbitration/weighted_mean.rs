@@ -9,8 +9,8 @@
 //! are weighed by their confidence instead, wᵢ = cᵢ / Σ cⱼ (equally if every confidence is zero).
 
 use super::{Combined, Input, Refusal, at_least, normalized, precisions, propagated, scattered, weighted};
+use crate::arithmetic::{self, Squared, count};
 use crate::coverage::Uncertainty;
-use crate::numeric::{self, Squared, count};
 
 /// Combine two or more inputs.
 ///
@@ -40,13 +40,13 @@ pub fn combine(inputs: &[Input]) -> Result<Combined, Refusal> {
 /// The Type A uncertainty of a weighted mean of values of one population, s²(x̂) = Σwᵢ² · Σwᵢ (xᵢ − x̂)² / (1 − Σwᵢ²), which for
 /// equal weights is s²/n (GUM 4.2.3).
 fn by_confidence(inputs: &[Input], weights: &[f64]) -> Result<Uncertainty, Refusal> {
-    let concentration = numeric::sum(weights.iter().map(|w| w * w));
+    let concentration = arithmetic::sum(weights.iter().map(|w| w * w));
     if concentration > 1.0 - 1e-12 {
         // If one input has all the confidence, there is no scatter to judge by.
         return Err(Refusal::NoUncertainty);
     }
     let value = weighted(inputs, weights);
-    let spread = numeric::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).squared()));
+    let spread = arithmetic::sum(inputs.iter().zip(weights).map(|(i, w)| w * (i.value - value).squared()));
     Ok(Uncertainty {
         standard: (concentration * spread / (1.0 - concentration)).sqrt(),
         degrees_of_freedom: count(inputs.len() - 1),

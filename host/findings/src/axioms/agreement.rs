@@ -16,8 +16,8 @@ use inquisitor_manifest::spec::Center;
 
 use super::comparable::comparable;
 use super::judged::Judged;
+use crate::arithmetic;
 use crate::groups::{Moments, by_instrument, mean_value};
-use crate::numeric;
 use crate::table::{Row, Table};
 
 /// The agreement that is required.
@@ -67,9 +67,9 @@ pub fn disagreeing(values: &[f64], demand: Demand) -> Vec<(usize, f64)> {
         let center = match demand.of {
             Center::Median => {
                 held.sort_unstable_by(f64::total_cmp);
-                numeric::median_of_sorted(&held)
+                arithmetic::median_of_sorted(&held)
             }
-            Center::Mean => numeric::mean(&held),
+            Center::Mean => arithmetic::mean(&held),
         };
         let Some(center) = center else { break };
         let distance = |i: &usize| (values[*i] - center).abs();

@@ -21,7 +21,7 @@
 
 use super::comparable::comparable;
 use super::judged::Judged;
-use crate::numeric::mean;
+use crate::arithmetic::mean;
 use crate::table::{Row, Table};
 
 /// Suspects in a row that make a stretch of their own. Four is the longest burst that is still taken for a fault.

@@ -12,11 +12,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::arithmetic::{self, Spread, Squared, count};
 use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
 use crate::finding::{Estimate, Moment, Source};
 use crate::groups::{Group, of_quantity};
-use crate::numeric::{self, Spread, Squared, count};
 use crate::table::Table;
 use crate::trace;
 use crate::units::Converter;
@@ -64,7 +64,7 @@ impl<'a> Measured<'a> {
             uncertainty: one.uncertainty,
             lasting: one.lasting,
             errors: one,
-            scatter: numeric::sum(of_scatter.map(|line| line.standard_uncertainty.squared())).sqrt(),
+            scatter: arithmetic::sum(of_scatter.map(|line| line.standard_uncertainty.squared())).sqrt(),
             readings,
         }
     }
@@ -145,7 +145,7 @@ impl Readings<'_> {
 /// Pearson's correlation; `None` if there are too few pairs.
 fn of_pairs(x: &[f64], y: &[f64]) -> Option<f64> {
     let (sx, sy) = (Spread::of(x)?, Spread::of(y)?);
-    let products = numeric::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
+    let products = arithmetic::sum(x.iter().zip(y).map(|(x, y)| (x - sx.mean) * (y - sy.mean)));
     let r = products / (sx.squares * sy.squares).sqrt();
     (x.len() >= MIN_PAIRS).then(|| if r.is_finite() { r } else { 0.0 })
 }

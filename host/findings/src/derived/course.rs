@@ -7,9 +7,9 @@
 
 use super::formula::Formula;
 use super::together::Together;
+use crate::arithmetic::{self, Squared};
 use crate::coverage::Uncertainty;
 use crate::finding::NoResult;
-use crate::numeric::{self, Squared};
 use crate::over_time::{mean_over_time, timed, weights_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::trace::LONGEST_GAP;
@@ -102,7 +102,7 @@ fn cells(rows: &[Vec<f64>], means: &[f64], weights: &[f64], operations: usize) -
             let share = if greatest > least { (value - least) / (greatest - least) } else { 0.0 };
             // Between 0 and `parts`.
             #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-            let part = (share * numeric::count(parts)) as usize;
+            let part = (share * arithmetic::count(parts)) as usize;
             place * parts + part.min(parts - 1)
         })
     };
@@ -112,7 +112,7 @@ fn cells(rows: &[Vec<f64>], means: &[f64], weights: &[f64], operations: usize) -
         *whole += weight;
         sum.iter_mut().zip(row).zip(means).for_each(|((sum, value), mean)| *sum += weight * (value - mean));
     }
-    let all = numeric::sum(weights.iter().copied());
+    let all = arithmetic::sum(weights.iter().copied());
     let cell = |(whole, sum): (f64, Vec<f64>)| Cell {
         share: whole / all,
         distances: sum.into_iter().map(|sum| sum / whole).collect(),

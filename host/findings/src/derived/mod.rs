@@ -23,6 +23,7 @@ use self::course::{Input, OverTime, Results};
 use self::formula::Formula;
 use self::monte_carlo::Correlated;
 use self::together::Together;
+use crate::arithmetic;
 use crate::coverage::{Uncertainty, factor};
 use crate::estimate::Estimated;
 use crate::finding::{
@@ -30,7 +31,6 @@ use crate::finding::{
     FormulaTerm, MonteCarlo, NoResult, Source,
 };
 use crate::groups::Group;
-use crate::numeric;
 use crate::table::Table;
 
 /// Part of its uncertainty by which a quantity is moved to find a sensitivity.
@@ -358,7 +358,7 @@ fn propagated(
 ) -> Uncertainty {
     Uncertainty::combined(components.iter().map(|together| {
         let pairs = together.iter().flat_map(|i| together.iter().map(move |j| (*i, *j)));
-        let variance = numeric::sum(pairs.map(|(i, j)| parts[i] * parts[j] * correlations[i][j]));
+        let variance = arithmetic::sum(pairs.map(|(i, j)| parts[i] * parts[j] * correlations[i][j]));
         Uncertainty { standard: variance.max(0.0).sqrt(), degrees_of_freedom: fewest(together, inputs) }
     }))
 }

@@ -9,9 +9,9 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::course::{Input, Results};
+use crate::arithmetic::{Spread, Squared, count};
 use crate::coverage::{LEVEL, Uncertainty};
 use crate::finding::MonteCarlo;
-use crate::numeric::{Spread, Squared, count};
 
 /// Trials of a block.
 const BLOCK: usize = 10_000;

@@ -2,9 +2,9 @@
 
 use super::estimator::{Errors, Estimator};
 use crate::arbitration::{self, Combined, Input};
+use crate::arithmetic::{self, Squared};
 use crate::coverage::Uncertainty;
 use crate::finding::{BudgetLine, BudgetSource, Contribution, Source};
-use crate::numeric::{self, Squared};
 use crate::trace::Trace;
 
 /// Instruments whose parts a budget lists one by one.
@@ -83,13 +83,13 @@ impl Estimator<'_, '_> {
             let part = inputs.iter().zip(weights).filter_map(|(input, weight)| {
                 input.shared.filter(|(of, _)| *of == reference).map(|(_, shared)| weight * shared)
             });
-            let part = Uncertainty::known(numeric::sum(part));
+            let part = Uncertainty::known(arithmetic::sum(part));
             let source = BudgetSource::Reference { name: (*name).to_owned() };
             lines.push(BudgetLine::new(source, Source::Other, part));
         }
         let unexplained = |lines: &[BudgetLine]| {
             combined.uncertainty.standard.squared()
-                - numeric::sum(lines.iter().map(|line| line.standard_uncertainty.squared()))
+                - arithmetic::sum(lines.iter().map(|line| line.standard_uncertainty.squared()))
         };
         if unexplained(&lines) < -1e-9 * combined.uncertainty.standard.squared() {
             // The scatter between few instruments gave the wider interval, so it replaced their own uncertainties.

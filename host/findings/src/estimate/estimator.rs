@@ -3,10 +3,10 @@
 use inquisitor_manifest::spec::Arbitration;
 
 use crate::arbitration::Input;
+use crate::arithmetic::mean_of;
 use crate::calibration::Calibrations;
 use crate::column::Column;
 use crate::coverage::Uncertainty;
-use crate::numeric::mean_of;
 use crate::table::{Row, Table};
 use crate::trace::Trace;
 

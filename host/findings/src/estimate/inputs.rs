@@ -2,9 +2,9 @@
 
 use super::estimator::Errors;
 use crate::arbitration::Input;
+use crate::arithmetic::{self, Squared, count, mean};
 use crate::column::Column;
 use crate::coverage::Uncertainty;
-use crate::numeric::{self, Squared, count, mean};
 use crate::over_time::{mean_over_time, widening};
 use crate::series::{self, TooShort};
 use crate::trace::{Aligned, Trace};
@@ -149,6 +149,6 @@ fn common_course<'a>(aligned: &'a Aligned<'_>) -> Column<'a, f64> {
 
 /// The standard deviation of one value.
 fn plain_scatter(values: &[f64]) -> Option<Uncertainty> {
-    let spread = numeric::Spread::of(values)?;
+    let spread = arithmetic::Spread::of(values)?;
     Some(Uncertainty { standard: spread.variance()?.sqrt(), degrees_of_freedom: count(spread.n - 1) })
 }

@@ -2,11 +2,11 @@
 
 use super::estimator::{Errors, Estimator};
 use crate::arbitration::{self, Input, Quorum};
+use crate::arithmetic::{self, Squared, count};
 use crate::column::Column;
 use crate::course::Course;
 use crate::coverage::Uncertainty;
 use crate::finding::Moment;
-use crate::numeric::{self, Squared, count};
 use crate::points::Point;
 use crate::series;
 use crate::trace::{Aligned, Trace};
@@ -124,7 +124,7 @@ fn repeatability(values: &Column<'_, f64>) -> Option<Uncertainty> {
         (1..values.len()).map(|at| (values[at] - values[at - 1]).squared()).filter(|square| !square.is_nan());
     let n = pairs.clone().count();
     (n >= 2).then(|| Uncertainty {
-        standard: (numeric::sum(pairs) / (2.0 * count(n))).sqrt(),
+        standard: (arithmetic::sum(pairs) / (2.0 * count(n))).sqrt(),
         degrees_of_freedom: count(n),
     })
 }

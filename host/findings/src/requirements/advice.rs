@@ -278,7 +278,7 @@ pub(crate) fn max_loss_for(span: &Span) -> Option<u64> {
 
 /// The next smaller number with two significant digits.
 fn rounded_down(value: f64) -> f64 {
-    let step = crate::numeric::power_of_ten(libm::log10(value).floor() - 1.0);
+    let step = crate::arithmetic::power_of_ten(libm::log10(value).floor() - 1.0);
     libm::fma((value / step).ceil(), step, -step)
 }
 

@@ -10,10 +10,10 @@ use super::limits::Limits;
 use super::record::{Record, Value};
 use super::sample::{Sample, seconds};
 use super::tally::{Period, Tallies};
+use crate::arithmetic::Squared;
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
 use crate::finding::Combination;
-use crate::numeric::Squared;
 use crate::points::Points;
 
 /// The instruments that should measure one quantity.

@@ -6,7 +6,7 @@ use super::evidence::Evidence;
 use super::limits::Limits;
 use super::sample::Sample;
 use super::tally::Period;
-use crate::numeric::mean_of;
+use crate::arithmetic::mean_of;
 use crate::points::{Point, PointList, Points};
 use crate::reading;
 use crate::table::{Place, Row, Table};

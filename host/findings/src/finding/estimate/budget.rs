@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::arithmetic::{self, Squared};
 use crate::coverage::Uncertainty;
 use crate::finding::detail;
-use crate::numeric::{self, Squared};
 
 /// One line of an uncertainty budget.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -102,7 +102,7 @@ impl BudgetLine {
         lines.retain(|line| line.standard_uncertainty > 0.0);
         let largest = lines.iter().map(|line| line.standard_uncertainty).fold(0.0, f64::max);
         let square = |line: &Self| (line.standard_uncertainty / largest).squared();
-        let total = numeric::sum(lines.iter().map(square));
+        let total = arithmetic::sum(lines.iter().map(square));
         for line in &mut lines {
             line.share = square(line) / total;
         }
@@ -117,7 +117,7 @@ impl BudgetLine {
             return Vec::new();
         }
         lines.iter_mut().for_each(|line| line.share = (line.standard_uncertainty / total).squared());
-        let share = 1.0 - numeric::sum(lines.iter().map(|line| line.share));
+        let share = 1.0 - arithmetic::sum(lines.iter().map(|line| line.share));
         if share.abs() > 1e-6 {
             let part = Uncertainty::known(total * share.abs().sqrt());
             lines.push(Self { share, ..Self::new(rest, Source::Other, part) });
