@@ -59,37 +59,36 @@ pub(crate) fn believe(
     let is_undecided = decision.is_none();
     let max_faulty = quorum.max_faulty as usize;
     let mut dissenters = carryover.outvoted.clone();
-    let mut first_doubt = || {
+    believed.withheld = 'doubts: {
         if !one.estimate.accuracy_is_known {
-            return Some(Withheld::NoAccuracy { quantity: belief.quantity.clone() });
+            break 'doubts Some(Withheld::NoAccuracy { quantity: belief.quantity.clone() });
         }
         if let Some(too_few) = arbitration::too_few(&plan.arbitration, &belief.quantity, quorum.listed) {
-            return Some(Withheld::TooFewInstruments(too_few));
+            break 'doubts Some(Withheld::TooFewInstruments(too_few));
         }
         let silent = silent_witnesses(estimator.table, &ids, &seen);
         if silent.len() > max_faulty && (is_asserted || is_undecided) {
-            return Some(Withheld::Silent { instruments: silent });
+            break 'doubts Some(Withheld::Silent { instruments: silent });
         }
         // Missing data can hide a departure, but cannot undo one. So the remaining doubts concern only the asserted state.
         if !is_asserted {
-            return None;
+            break 'doubts None;
         }
         if let Some(cause) = ids.iter().find_map(|id| carryover.unjudged(id)) {
-            return Some(Withheld::Unjudged { cause });
+            break 'doubts Some(Withheld::Unjudged { cause });
         }
         if let Some(cause) =
             evidence.unknown_value(carryover, &belief.quantity, |id| ids.contains(id), max_faulty)
         {
-            return Some(Withheld::Unjudged { cause });
+            break 'doubts Some(Withheld::Unjudged { cause });
         }
         if let Some(lost) = lost(evidence.losses, &ids, belief.max_loss, max_faulty) {
-            return Some(lost);
+            break 'doubts Some(lost);
         }
-        let range = belief::asserted_range(belief, unit)?;
+        let Some(range) = belief::asserted_range(belief, unit) else { break 'doubts None };
         dissent(plan, estimator, number, &seen, range, unit, &mut dissenters)
             .or_else(|| possibly_true(plan, estimator.table, judged, &seen, number, range, unit))
     };
-    believed.withheld = first_doubt();
     let finding = &mut believed.finding;
     // The systematic error is one for the whole record, so the worst stretch decides.
     finding.held_throughout = carryover.held.map_or(1.0, |(_, held)| held).min(finding.held_throughout);

@@ -56,7 +56,7 @@ pub(super) fn judge<'a>(
                 }
             }
             Err(error) => {
-                judged.exclude_unevaluated(row, rule, &EvaluationError::InvalidUnit { error: error.clone() })
+                judged.exclude_unevaluated(row, rule, &EvaluationError::InvalidUnit { error: error.clone() });
             }
         }
     }
