@@ -5,6 +5,7 @@
 
 mod alarms;
 mod assets;
+mod audience;
 mod badge;
 mod chart;
 mod check;

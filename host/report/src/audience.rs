@@ -1,9 +1,10 @@
-//! Advice in the terms in which the reader asked: lines of a manifest, options of `check`, or fields of the page "Check files".
+//! Advice in the terms in which the reader asked: lines of a manifest, options of `check`, or fields of a form.
 
 use inquisitor_findings::finding::{Finding, RequirementFinding};
 use inquisitor_findings::format;
 use inquisitor_values::{Parameter, Setting};
 
+use crate::sensor_form;
 use crate::text::shell_word;
 use crate::times::Times;
 use crate::wording::scale::Scale;
@@ -18,6 +19,8 @@ pub enum Audience {
     Flags,
     /// With the form of the page "Check files".
     Form,
+    /// With the forms for sensors.
+    SensorForm,
 }
 
 /// Each option of `check`, with the label of its field.
@@ -47,7 +50,8 @@ impl Audience {
     /// The value of a report's parameter `advice` that chooses this reader.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Manifest => "manifest",
+            // The forms for sensors do not set this parameter.
+            Self::Manifest | Self::SensorForm => "manifest",
             Self::Flags => "options",
             Self::Form => "form",
         }
@@ -55,11 +59,17 @@ impl Audience {
 
     /// A setting within a sentence: `` `max_gap: 2h` ``, `--max-gap 2h` or `“Longest gap” 2h`.
     pub fn setting(self, setting: &Setting) -> String {
+        if self == Self::SensorForm {
+            return sensor_form::setting(setting);
+        }
         self.option_for(setting).unwrap_or_else(|| format!("`{setting}`"))
     }
 
     /// A parameter within a sentence: `` `max_gap` ``, `--max-gap` or `“Longest gap”`.
     pub fn parameter(self, parameter: Parameter) -> String {
+        if self == Self::SensorForm {
+            return sensor_form::parameter(parameter);
+        }
         match option_of(parameter) {
             Some(_) if self == Self::Manifest => format!("`{parameter}`"),
             Some(READ) => format!("{} {parameter}=VALUE", self.option(READ)),
@@ -88,7 +98,7 @@ impl Audience {
         Some(each.join(" "))
     }
 
-    /// What a user of `check` or of its form does for a setting that would settle the requirement `asked`. `None` means that the
+    /// What a user of `check` or of a form does for a setting that would settle the requirement `asked`. `None` means that the
     /// reader gets the manifest's line.
     pub fn remedy(
         self,
@@ -99,6 +109,9 @@ impl Audience {
     ) -> Option<String> {
         if self == Self::Manifest {
             return None;
+        }
+        if self == Self::SensorForm {
+            return Some(sensor_form::remedy(setting));
         }
         let is_beside = finding.requirements.len() > 1 && asked.quantity == "humidity";
         let accuracy = self.option(if is_beside { "humidity-accuracy" } else { "accuracy" });

@@ -34,6 +34,7 @@ mod losses;
 mod overview;
 mod parameters;
 mod reports;
+pub mod sensor_form;
 mod step_outcome;
 mod text;
 mod times;

@@ -29,7 +29,7 @@ use self::log::Log;
 use self::steps::Timeline;
 use crate::badge::Badge;
 use crate::frame::{Frame, period_folder, render};
-use crate::{alarms, check};
+use crate::{alarms, audience};
 
 /// The most rows of a table, and the most sentences of one kind.
 const MAX_ROWS: usize = 50;
@@ -101,6 +101,9 @@ pub(super) async fn page(
     let has_readings = removed.is_none();
     let mut details = inquiries::details(&app, summary, removed, InquiryDetails::clone).await?;
     let own = details.finding.take().or(details.interim.take().map(|interim| interim.finding));
+    let manifest = inquiries::manifest(&app, &principal, &id).await?;
+    let manifest = String::from_utf8_lossy(&manifest);
+    let audience = audience::of(&details.inquiry, &manifest);
     let (period, answer) = match &choices.period {
         Some(name) => {
             let PeriodDetails { period, finding } = periods::details(&app, &principal, &id, name).await?;
@@ -109,6 +112,7 @@ pub(super) async fn page(
                 &details,
                 &finding,
                 &choices,
+                audience,
                 period.readings_bytes.is_some() || name == periods::RUNNING || is_range(name),
             );
             // The running period is found only as `current`.
@@ -116,7 +120,8 @@ pub(super) async fn page(
         }
         None => (
             None,
-            own.as_ref().map(|finding| ShownFinding::of(&frame, &details, finding, &choices, has_readings)),
+            own.as_ref()
+                .map(|finding| ShownFinding::of(&frame, &details, finding, &choices, audience, has_readings)),
         ),
     };
     let older = inquisitor_api_types::periods::ListQuery { limit: Some(PERIODS), cursor: choices.before };
@@ -136,7 +141,7 @@ pub(super) async fn page(
         } else {
             Log::default()
         },
-        manifest: cut(&String::from_utf8_lossy(&inquiries::manifest(&app, &principal, &id).await?), MAX_TEXT),
+        manifest: cut(&manifest, MAX_TEXT),
         details,
         frame,
     })
@@ -154,6 +159,7 @@ impl ShownFinding {
         details: &InquiryDetails,
         finding: &Finding,
         choices: &Choices,
+        audience: Audience,
         has_readings: bool,
     ) -> Self {
         let inquiry = &details.inquiry;
@@ -168,9 +174,8 @@ impl ShownFinding {
             checkpoint: None,
             steps: &steps,
         };
-        let is_check = inquiry.tags.iter().any(|tag| tag == check::TAG);
-        let mut overview =
-            Overview::of(&summary, if is_check { Audience::Form } else { Audience::Manifest }, &times);
+
+        let mut overview = Overview::of(&summary, audience, &times);
         overview.text = cut(&overview.text, MAX_TEXT);
         let quantities: Vec<String> =
             Plot::quantities(finding).into_iter().take(MAX_ROWS).map(str::to_owned).collect();

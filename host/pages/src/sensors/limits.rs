@@ -5,6 +5,7 @@
 use inquisitor_check::NamedLimits;
 use inquisitor_findings::units::Converter;
 use inquisitor_manifest::show_duration;
+use inquisitor_report::sensor_form;
 use inquisitor_server::problem::{HttpError, Result};
 use serde_json::{Value, json};
 
@@ -60,7 +61,7 @@ pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
         sensor.reading().map(|_| {
             Field::new(
                 "accuracy",
-                "Accuracy",
+                sensor_form::ACCURACY,
                 "The ± of the data sheet, such as 0.5. Empty: readings count as shown",
             )
         }),
@@ -76,7 +77,7 @@ pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
             "And may reach",
             &format!("Beyond this, the alarm is immediate. Empty: {DOOR_REACH} °C above the highest value"),
         ),
-        Field::new("silence", "Alarm after a silence of", "At least twice the time between two messages")
+        Field::new("silence", sensor_form::SILENCE, "At least twice the time between two messages")
             .required(true),
     ];
     let date = |name, label| {

@@ -34,7 +34,10 @@ impl Audience {
 
 /// Why data were lost, and what this reader can do about it. The text is short, and has no control characters.
 pub fn cause(cause: &Cause, audience: Audience) -> String {
-    escape(&words(cause, audience).sentence(), MAX_WHY)
+    let words = words(cause, audience);
+    // No field of the forms for sensors prevents a loss.
+    let text = if audience == Audience::SensorForm { words.fact } else { words.sentence() };
+    escape(&text, MAX_WHY)
 }
 
 /// Like [`cause`], without any advice.

@@ -95,7 +95,7 @@ fn cell(problem: &CellProblem, audience: Audience) -> Words {
     // A user of `check` cannot follow advice that names a parameter without its value.
     let for_manifest = |fact: &str, advice: &str| match audience {
         Audience::Manifest => Words::advised(fact, advice),
-        Audience::Flags | Audience::Form => Words::fact(fact),
+        Audience::Flags | Audience::Form | Audience::SensorForm => Words::fact(fact),
     };
     let write = |setting: Setting| audience.setting(&setting);
     let decimal_mark =

@@ -8,6 +8,7 @@ use inquisitor_values::{Parameter, Setting};
 use super::reader::Reader;
 use super::scale::Scale;
 use super::{figures, lost};
+use crate::audience::Audience;
 
 /// The remarks of a finding, worded for a reader.
 pub fn remarks(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
@@ -106,10 +107,10 @@ pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -
         Remark::PeriodBeginsWithEdit { predecessor, editor, changes } => format!(
             "this period begins where the manifest of inquiry {predecessor} was replaced by {} ({}); totals begin anew here",
             name_of(editor),
-            list_of(changes)
+            list_of(changes, reader)
         ),
         Remark::Edit { number, at, editor, changes } => {
-            format!("edit {number}, at {} by {}: {}", reader.time(*at), name_of(editor), list_of(changes))
+            format!("edit {number}, at {} by {}: {}", reader.time(*at), name_of(editor), list_of(changes, reader))
         }
         Remark::TakenOver { successor } => format!("this period ends early, because inquiry {successor} took over"),
         Remark::Sentence { text } => reader.stored_sentence(text),
@@ -141,6 +142,13 @@ fn name_of(editor: &Editor) -> String {
     }
 }
 
-fn list_of(changes: &[String]) -> String {
-    if changes.is_empty() { "no change".to_owned() } else { changes.join("; ") }
+fn list_of(changes: &[String], reader: Reader<'_>) -> String {
+    if changes.is_empty() {
+        "no change".to_owned()
+    } else if reader.audience == Audience::SensorForm {
+        // The ledger has each change as a line that names a field of the manifest.
+        format!("{}, which the report lists", counted(changes.len(), "change"))
+    } else {
+        changes.join("; ")
+    }
 }

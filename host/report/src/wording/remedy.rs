@@ -5,6 +5,7 @@ use inquisitor_findings::format::elapsed;
 use inquisitor_values::Setting;
 
 use super::reader::Reader;
+use crate::audience::Audience;
 
 /// For each piece of advice on a requirement, what the reader should write, and the condition under which that is right.
 pub fn advice(finding: &Finding, asked: &RequirementFinding, reader: Reader<'_>) -> Vec<(String, String)> {
@@ -56,7 +57,9 @@ fn for_check(
     let option = reader.audience.remedy(&setting, finding, asked, reader.times?)?;
     let condition = match setting {
         // Only `--stuck` lets `check` exclude a reading that may be true, so its user is told to leave that option out.
-        Setting::BoundAxiom { .. } => "if the value that did not change was true".to_owned(),
+        Setting::BoundAxiom { .. } if reader.audience != Audience::SensorForm => {
+            "if the value that did not change was true".to_owned()
+        }
         _ => condition(remedy),
     };
     Some((option, condition))

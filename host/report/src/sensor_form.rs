@@ -1,0 +1,99 @@
+//! The words of the forms for sensors, whose readers have never seen the manifest of their watch.
+
+use inquisitor_values::{Parameter, Setting};
+
+/// The label of the field for a sensor's accuracy.
+pub const ACCURACY: &str = "Accuracy";
+/// The label of the field for the longest silence of a sensor.
+pub const SILENCE: &str = "Alarm after a silence of";
+
+/// The label of the field that sets a parameter.
+fn label(parameter: Parameter) -> Option<&'static str> {
+    match parameter {
+        Parameter::Accuracy => Some(ACCURACY),
+        // A loss is no worse than a silence of the same length, so one field sets both.
+        Parameter::MaxGap | Parameter::MaxLoss => Some(SILENCE),
+        _ => None,
+    }
+}
+
+/// A parameter within a sentence: its label, or else its name as plain words.
+pub(crate) fn parameter(parameter: Parameter) -> String {
+    match label(parameter) {
+        Some(label) => format!("“{label}”"),
+        None => parameter.name().replace('_', " "),
+    }
+}
+
+/// A setting within a sentence, after "write".
+pub(crate) fn setting(setting: &Setting) -> String {
+    filled_field(setting).unwrap_or_else(|| "a line for it in the watch's manifest".to_owned())
+}
+
+/// What the reader does for a setting that would settle a requirement.
+pub(crate) fn remedy(setting: &Setting) -> String {
+    match setting {
+        Setting::SimpleAcceptance => format!("leave {} empty", parameter(Parameter::Accuracy)),
+        _ => filled_field(setting).unwrap_or_else(|| "have the watch's manifest changed".to_owned()),
+    }
+}
+
+/// The label of a field with the value to type. `None` if no field has this setting.
+fn filled_field(setting: &Setting) -> Option<String> {
+    let label = label(setting.parameter())?;
+    Some(format!("“{label}” {}", setting.value()))
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_findings::finding::Finding;
+    use inquisitor_findings::loss::Cause;
+    use serde::de::DeserializeOwned;
+    use serde_json::Value;
+
+    use crate::audience::Audience;
+    use crate::times::Times;
+    use crate::wording::{self, Reader};
+
+    fn cases<T: DeserializeOwned>(name: &str) -> T {
+        let mut all: Value = serde_json::from_str(include_str!("wording/cases.json")).unwrap();
+        if let Some(cases) = all[name].as_array_mut() {
+            // An earlier version stored these without their fields.
+            cases.retain(|case| case["code"] != "sentence");
+        }
+        serde_json::from_value(all[name].take()).unwrap()
+    }
+
+    /// Every kind of remark and of advice, and the losses whose advice names a parameter.
+    fn all_advice(audience: Audience) -> String {
+        let mut finding: Finding = cases("Finding");
+        finding.remarks_details = cases("Remark");
+        finding.requirements[0].advice_details = cases("Remedy");
+        let times = Times::of(&[], None);
+        let reader = Reader::new(audience, &times);
+
+        let mut lines = wording::remarks(&finding, reader);
+        for (line, condition) in wording::advice(&finding, &finding.requirements[0], reader) {
+            lines.push(format!("{line} {condition}"));
+        }
+        for cause in [Cause::NoRoom, Cause::QueueFull] {
+            lines.push(crate::losses::cause(&cause, audience));
+        }
+        lines.join("\n")
+    }
+
+    #[test]
+    fn the_reader_of_the_forms_sees_labels_and_no_syntax_of_manifests() {
+        let for_manifest = all_advice(Audience::Manifest);
+        let for_forms = all_advice(Audience::SensorForm);
+        for syntax in ["max_gap", "max_loss", "null_values", "on_change", "{ ", "probeInterval", "max_queued"]
+        {
+            assert!(for_manifest.contains(syntax), "{syntax} is missing in:\n{for_manifest}");
+            assert!(!for_forms.contains(syntax), "{syntax} is in:\n{for_forms}");
+        }
+        assert!(!for_forms.contains("--"), "{for_forms}");
+        assert!(for_forms.contains("which “Alarm after a silence of” accepts"), "{for_forms}");
+        assert!(for_forms.contains("2 changes, which the report lists"), "{for_forms}");
+        assert!(for_forms.contains("leave “Accuracy” empty"), "{for_forms}");
+    }
+}
