@@ -55,7 +55,7 @@ fn encoding(
     }
     let mut head = Vec::new();
     content.open().take(BUFFER_BYTES as u64).read_to_end(&mut head).map_err(|error| unreadable(&error))?;
-    let found = encoding::of(&head).map_err(|what| Refusal::malformed(what))?;
+    let found = encoding::of(&head).map_err(Refusal::malformed)?;
     if let Some((encoding, is_guess)) = found {
         let name = encoding.name().to_lowercase();
         if is_guess {
