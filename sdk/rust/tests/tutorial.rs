@@ -10,9 +10,9 @@ mod power_meter {
 #[test]
 fn the_manual_shows_the_files_as_they_are() {
     let files = [
-        ("tutorials/write-a-plugin.md", "rust", include_str!("../tutorial/freezer_door.rs")),
-        ("tutorials/write-a-plugin.md", "csv", include_str!("../tutorial/door.csv")),
-        ("tutorials/write-a-plugin.md", "yaml", include_str!("../tutorial/inquiry.yaml")),
+        ("tutorials/rust-plugin.md", "rust", include_str!("../tutorial/freezer_door.rs")),
+        ("tutorials/rust-plugin.md", "csv", include_str!("../tutorial/door.csv")),
+        ("tutorials/rust-plugin.md", "yaml", include_str!("../tutorial/inquiry.yaml")),
         ("reference/rust-sdk.md", "rust", include_str!("../tutorial/power_meter.rs")),
     ];
     for (page, language, file) in files {

@@ -146,5 +146,5 @@ fn the_interval_holds_the_truth_in_long_records_too() {
     let rows = table(&[1, 10, 100, 1000]);
     let head = "| scenario | instruments | 1 reading | 10 | 100 | 1,000 |\n|---|--:|--:|--:|--:|--:|\n";
     // The last digits depend on the machine's cosine, so the table is written but not compared.
-    crate::common::manual::write_table("statistics.md", "coverage", &format!("{head}{rows}"));
+    crate::common::manual::write_table("docs/design/statistics.md", "coverage", &format!("{head}{rows}"));
 }

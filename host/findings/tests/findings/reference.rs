@@ -307,5 +307,5 @@ fn ours_are_the_answers_of_others() {
         }
     }
     assert!(wrong.is_empty(), "\n{wrong}");
-    crate::common::manual::assert_table("reference-cases.md", "reference cases", &table);
+    crate::common::manual::assert_table("tests/reference/results.md", "reference cases", &table);
 }

@@ -1,4 +1,4 @@
-//! Tables of the manual that tests calculate. Their pages are in `docs/design`.
+//! Tables of the manual that tests calculate. A page is named by its path in the repository.
 
 use std::path::{Path, PathBuf};
 
@@ -10,7 +10,7 @@ struct Table {
 }
 
 fn find(page: &str, name: &str) -> Table {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/design").join(page);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(page);
     let text = std::fs::read_to_string(&path).unwrap();
     let (begin, end) = (format!("<!-- {name} -->\n"), format!("<!-- end of {name} -->\n"));
     let from = text.find(&begin).unwrap_or_else(|| panic!("{page} has no `{begin}`")) + begin.len();
@@ -33,7 +33,7 @@ pub(crate) fn assert_table(page: &str, name: &str, table: &str) {
     let Table { text, range, .. } = find(page, name);
     assert!(
         &text[range] == table,
-        "the table `{name}` of docs/design/{page} is out of date; regenerate it with `UPDATE_DOCS=1 cargo xtask \
+        "the table `{name}` of {page} is out of date; regenerate it with `UPDATE_DOCS=1 cargo xtask \
          test only findings --all`"
     );
 }
