@@ -40,6 +40,10 @@ pub(super) struct SideLimits {
     pub(super) limit: f64,
     /// Largest value that an allowance covers. It may be infinite.
     pub(super) ceiling: f64,
+    /// The limit as the requirement states it: not negated, and without the margin for rounding errors.
+    pub(super) stated_limit: f64,
+    /// The ceiling in the same way.
+    pub(super) stated_ceiling: f64,
     /// The allowances that limit a duration, the mildest first.
     pub(super) spells: Vec<SpellLimit>,
 }
@@ -56,6 +60,8 @@ pub(super) struct SpellLimit {
 pub(super) struct KineticLimit {
     /// The largest mean of [`Limits::activity`].
     pub(super) max: f64,
+    /// The largest mean kinetic temperature, as the allowance states it.
+    pub(super) stated_max: f64,
     /// Nanoseconds.
     pub(super) window: u64,
 }
@@ -117,8 +123,9 @@ impl Limits {
             limits.sides.extend(side);
         }
         let bounds = limits.allowances.iter().filter_map(|one| one.mean_kinetic_temperature);
-        limits.kinetic =
-            bounds.map(|(max, window)| KineticLimit { max: limits.activity(max), window }).collect();
+        limits.kinetic = bounds
+            .map(|(max, window)| KineticLimit { max: limits.activity(max), stated_max: max, window })
+            .collect();
         Ok(limits)
     }
 
@@ -218,7 +225,14 @@ impl SideLimits {
             }
             level = equal[0].0;
         }
-        Self { is_upper, limit: lenient(sign * limit), ceiling: lenient(level), spells }
+        Self {
+            is_upper,
+            limit: lenient(sign * limit),
+            ceiling: lenient(level),
+            stated_limit: limit,
+            stated_ceiling: sign * level,
+            spells,
+        }
     }
 
     pub(super) fn turned(&self, value: f64) -> f64 {

@@ -72,14 +72,14 @@ impl SubjectReasons<'_, '_, '_> {
                 let limits = &self.limits.sides[side];
                 let extreme = self.extreme_beyond(side).or(tally.sides[side].worst_read)?;
                 let permitted =
-                    if limits.ceiling > limits.limit { Some(limits.turned(limits.ceiling)) } else { None };
+                    if limits.ceiling > limits.limit { Some(limits.stated_ceiling) } else { None };
                 SubjectReason::BeyondLimit { exceedance: self.exceedance(side, extreme), permitted }
             }
             Cause::Near { side, sample } => {
                 let limits = &self.limits.sides[side];
                 SubjectReason::NearLimit {
                     side: side_of(limits),
-                    limit: limits.turned(limits.ceiling),
+                    limit: limits.stated_ceiling,
                     reading: self.reading(sample.value, sample.time),
                     guard_band: self.limits.band(&sample),
                 }
@@ -114,7 +114,7 @@ impl SubjectReasons<'_, '_, '_> {
                 SubjectReason::WindowTooWarm {
                     reached: kinetic_temperature(highest, self.unit).unwrap_or(f64::NAN),
                     window: TimeSpan::from_nanos(limit.window),
-                    limit: kinetic_temperature(limit.max, self.unit).unwrap_or(f64::NAN),
+                    limit: limit.stated_max,
                     is_certain,
                 }
             }
@@ -164,7 +164,7 @@ impl SubjectReasons<'_, '_, '_> {
         let tally = &self.judged.tally.sides[side];
         Exceedance {
             side: side_of(limits),
-            limit: limits.turned(limits.limit),
+            limit: limits.stated_limit,
             extreme: self.reading(extreme.value, extreme.time),
             duration: TimeSpan::from_nanos(tally.out),
             readings: tally.samples_out.max(1),

@@ -223,7 +223,7 @@ fn one_reading_without_uncertainty_is_a_value_without_an_interval() {
     let finding = conclude(&plan, &[of_readings("a", vec![one.clone()])], &[]);
     assert_eq!((finding.verdict, finding.estimates[0].value), (Verdict::Measured, 5.0));
     assert_eq!(finding.estimates[0].expanded_uncertainty, None);
-    assert_eq!(finding.estimates[0].no_interval_detail, Some(NoInterval::NoAccuracy));
+    assert_eq!(finding.estimates[0].no_interval_detail, Some(NoInterval::NoUncertainty));
     one.uncertainty = Some(0.2);
     let finding = conclude(&plan, &[of_readings("a", vec![one])], &[]);
     assert_eq!((finding.verdict, finding.estimates[0].standard_uncertainty), (Verdict::Measured, Some(0.2)));

@@ -26,7 +26,7 @@ fn assert_conforms(finding: &Finding, least: f64, greatest: f64) {
 
 #[track_caller]
 fn assert_verdict(finding: &Finding, verdict: Verdict) {
-    assert_eq!(finding.verdict, verdict, "{}", why(&finding));
+    assert_eq!(finding.verdict, verdict, "{}", why(finding));
 }
 
 fn as_shown(plan: &mut Plan) {

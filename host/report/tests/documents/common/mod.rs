@@ -362,7 +362,7 @@ pub(crate) fn logger(values: &[f64], zone: Zone, change: impl Fn(&mut Plan)) -> 
     case
 }
 
-/// Loggers that read every `interval` minutes with this standard uncertainty, and limits of 2 to 8 °C. `change` edits the requirement and
+/// Loggers in one file that read every `interval` minutes with this standard uncertainty, and limits of 2 to 8 °C. `change` edits the requirement and
 /// the series of each logger.
 pub(crate) fn loggers(
     records: &[(&str, &[f64])],
@@ -373,6 +373,10 @@ pub(crate) fn loggers(
     let mut plan = plan("Loggers", &Vec::from_iter(records.iter().map(|(id, _)| *id)));
     plan.requirements = shipment_plan().requirements;
     plan.requirements[0].max_gap = None;
+    plan.substrate = Some(Substrate::File { path: "loggers.csv".to_owned(), parameters: Parameters::new() });
+    for (id, instrument) in &mut plan.instruments {
+        instrument.parameters.insert("value".to_owned(), id.clone().into());
+    }
     let mut all = Vec::new();
     for (id, values) in records {
         let times = (0..).take(values.len()).map(|row| START + row * interval * MINUTE).collect();
